@@ -27,6 +27,8 @@ export class RoutedAppends {
   readonly #streams = new Map<string, ForwardedAppends>();
   /** The node that gets the appends to a log, by the log's name. */
   readonly #nodes = new Map<string, string>();
+  /** Resolves when all appends to a log that were passed on are answered, by the log's name. */
+  readonly #passedOn = new Map<string, Promise<unknown>>();
   /** The last search for the node that appends to a log, by the log's name. */
   readonly #located = new Map<string, Promise<unknown>>();
 
@@ -45,7 +47,7 @@ export class RoutedAppends {
         uses.use(appender.log);
         return await serviceOf(appender.replica).answerAppend(request, this.#context);
       }
-      return this.#translated(await this.#streamTo(request.log, appender).append(request));
+      return this.#translated(await this.#passOn(request, appender));
     } catch (error) {
       if (!(error instanceof ApiError) || this.#context.signal.aborted) throw error;
       return { result: { $case: 'error', value: toStatus(error) } };
@@ -69,9 +71,8 @@ export class RoutedAppends {
 
   /** One after the other: the appends to a log must keep their order. */
   async #locate(log: string): Promise<Appender> {
-    const { router } = this.#with;
     const before = this.#located.get(log) ?? Promise.resolve();
-    const located = before.then(() => router.appenderOf(log, this.#context));
+    const located = before.then(() => this.#appenderOf(log));
     const over = located.catch(() => {});
     this.#located.set(log, over);
     try {
@@ -79,6 +80,23 @@ export class RoutedAppends {
     } finally {
       if (this.#located.get(log) === over) this.#located.delete(log);
     }
+  }
+
+  /** A node that has become the leader must not overtake the appends that it has passed on. */
+  async #appenderOf(log: string): Promise<Appender> {
+    const appender = await this.#with.router.appenderOf(log, this.#context);
+    if (appender.replica !== undefined) await this.#passedOn.get(log);
+    return appender;
+  }
+
+  #passOn(request: logV1.AppendRequest, appender: Appender & { readonly node: string }): Promise<logV1.AppendResponse> {
+    const { log } = request;
+    const response = this.#streamTo(log, appender).append(request);
+    const answered = Promise.allSettled([this.#passedOn.get(log), response]).then(() => {
+      if (this.#passedOn.get(log) === answered) this.#passedOn.delete(log);
+    });
+    this.#passedOn.set(log, answered);
+    return response;
   }
 
   /** Stays with one node while its stream is open, because another one could overtake it. */
