@@ -5,7 +5,7 @@ import { ownCopy } from '../logs/catalog-records.js';
 import { TaskLimit } from '../logs/task-limit.js';
 import { pagesOf } from '../system/pages.js';
 import type { SystemStore } from '../system/system-store.js';
-import type { Group } from './group.js';
+import { type Group, leaseMs } from './group.js';
 import type { GroupAccess } from './group-access.js';
 import { decodeGroup, groupKeys, parseGroupKey, type StoredCursor } from './group-records.js';
 import type { IndexedLog, LogIndex } from './log-index.js';
@@ -158,6 +158,7 @@ export class GroupAdministration {
     const { access, index, rounds } = this.#with;
     access.requireOnGroup(principal, ['admin'], group);
     await index.loaded();
+    await this.#untilOwnersAreKnown(group);
     await this.#untilEpochsArePast(group);
     return await rounds.run({
       ...{ groups: [group], isCreating: false },
@@ -166,6 +167,19 @@ export class GroupAdministration {
         return () => ({});
       },
     });
+  }
+
+  /** Waits for one lease if all members are only known from the store: they may have died. */
+  async #untilOwnersAreKnown(name: string): Promise<void> {
+    const { rounds, clock } = this.#with;
+    const isUnsure = await rounds.run({
+      ...{ groups: [name], isCreating: false },
+      change: (find, nowMs) => {
+        const members = requireGroup(find, name).members(nowMs);
+        return () => members.length > 0 && members.every(({ report }) => report === undefined);
+      },
+    });
+    if (isUnsure) await new Promise<void>((resolve) => clock.after(leaseMs, resolve));
   }
 
   /**

@@ -266,6 +266,14 @@ export class Group {
     this.#isPlanStale = true;
   }
 
+  /**
+   * Takes all logs from their former owners, which would get a new lease when the group is read
+   * from the store again. Call this only without members.
+   */
+  releaseAll(): void {
+    for (const [log, stored] of this.#cursors) if (stored.owner !== '') this.#change(log, { ...stored, owner: '' });
+  }
+
   /** Deletes the group. Call this only without members. */
   delete(): void {
     this.#isDeleted = true;

@@ -158,7 +158,8 @@ export class Rounds {
     const outcomes = steps.map((step) => attempt(() => step.change(find, nowMs)));
     const groups = [...isCreated.keys()].flatMap((name) => this.#groups.get(name) ?? []);
     for (const group of groups) group.settle(nowMs);
-    await this.#store(groups);
+    const unused = this.#sweep(nowMs);
+    await this.#store([...new Set([...groups, ...unused])]);
     for (const [at, { resolve, reject }] of steps.entries()) {
       const outcome = outcomes[at]!;
       const answer = 'error' in outcome ? outcome : attempt(outcome.value);
@@ -166,7 +167,7 @@ export class Rounds {
       else resolve(answer.value);
     }
     onSettled(groups.filter(({ isDeleted }) => !isDeleted));
-    this.#sweep(nowMs);
+    for (const { name } of unused) this.#groups.delete(name);
   }
 
   async #store(groups: readonly Group[]): Promise<void> {
@@ -217,13 +218,14 @@ export class Rounds {
     return this.#with.index.get(log) === undefined && (await this.#with.store.get(keys.log(log))) === undefined;
   }
 
-  #sweep(nowMs: number): void {
-    if (nowMs - this.#sweptMs < sweepMs) return;
+  /** From time to time, returns the groups that can leave the memory once they are stored. */
+  #sweep(nowMs: number): readonly Group[] {
+    if (nowMs - this.#sweptMs < sweepMs) return [];
     this.#sweptMs = nowMs;
-    for (const [name, group] of this.#groups) {
-      if (group.members(nowMs - sweepMs).length === 0) this.#groups.delete(name);
-    }
+    const unused = [...this.#groups.values()].filter((group) => group.members(nowMs - sweepMs).length === 0);
+    for (const group of unused) group.releaseAll();
     this.#with.onSweep();
+    return unused;
   }
 }
 

@@ -219,6 +219,29 @@ describe('the coordinator of consumer groups', () => {
     expect(again.held.get('orders/0')!.epoch).toBeGreaterThan(epoch);
   });
 
+  it('does not show a member again that died long ago, and gives its logs away at once', async () => {
+    const groups = await TestGroups.open(four);
+    await groups.member().sync();
+    await groups.system.pass(120_000);
+    // The request of another group removes groups without members from the memory.
+    await groups.member({ group: 'other' }).sync();
+    const request = { group: 'billing', after: '', limit: 0 };
+    expect((await groups.result((admin, principal) => admin.describe(request, principal))).members).toEqual([]);
+    const next = groups.member();
+    await next.sync();
+    expect(next.logs).toEqual(four);
+  });
+
+  it('deletes a group whose member died under an earlier coordinator', async () => {
+    const groups = await TestGroups.open(four);
+    await groups.member().sync();
+    await groups.system.pass(10_000);
+    groups.coordinator = groups.newCoordinator('b');
+    const remove = () => groups.result((admin, principal) => admin.delete({ group: 'billing' }, principal));
+    await remove();
+    await expect(remove()).rejects.toMatchObject({ code: 'GROUP_NOT_FOUND' });
+  });
+
   it('gives members only the logs that they may consume', async () => {
     const grants = new Set(['join billing', 'consume orders/1', 'consume orders/2']);
     const isAllowed = (_: unknown, action: string, name: string) => grants.has(`${action} ${name}`);
