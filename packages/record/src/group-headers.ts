@@ -1,10 +1,13 @@
 import { Buffer } from 'node:buffer';
+import { crc32 } from 'node:zlib';
 import type { RecordHeader } from './record.js';
 
 /* Headers that consumer groups add to records. Servers and clients read them. */
 
 const deadPrefix = 'commitlog-dead-';
 const sourceHeader = 'commitlog-source';
+/** Maximum length of the name of a group. */
+const groupNameMax = 128;
 
 /**
  * The headers that a dead letter has besides those of its record. A record near the size limit has
@@ -20,11 +23,23 @@ export const deadLetterHeaders = {
 
 /**
  * Whether a dead letter is one of a group, according to its headers. Several groups may have dead
- * letters from the same log. One without a name may be of any group.
+ * letters from the same log. One without a name may be of any group. One that several groups have
+ * given up on belongs to the last of them.
  */
 export function isDeadLetterOf(group: string, headers: readonly RecordHeader[]): boolean {
-  const name = headers.find(({ key }) => key === deadLetterHeaders.group)?.value;
+  const name = headers.findLast(({ key }) => key === deadLetterHeaders.group)?.value;
   return name === undefined || Buffer.from(name).toString() === group;
+}
+
+/**
+ * The name of the group that stores which dead letters of `group` were replayed: `<group>.replay`.
+ * If that is no valid name, it has the start of `group` and its checksum instead.
+ */
+export function replayGroupOf(group: string): string {
+  const name = `${group}.replay`;
+  if (name.length <= groupNameMax && !name.includes('..')) return name;
+  const end = `-${crc32(group).toString(16)}.replay`;
+  return `${group.slice(0, groupNameMax - end.length)}${end}`;
 }
 
 /** The headers that a dead letter had as a record. */

@@ -22,6 +22,7 @@ export {
   inputOffsetAfter,
   isDeadLetterOf,
   originalHeaders,
+  replayGroupOf,
   sourceHeaderOf,
 } from './group-headers.js';
 export {

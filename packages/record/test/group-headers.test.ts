@@ -13,6 +13,11 @@ it('a dead letter belongs to the group that it names, and to any group without a
   expect(originalHeaders(letter)).toEqual([header('user', 'alice')]);
 });
 
+it('a record that two groups have given up on belongs to the second one', () => {
+  const letter = [header(deadLetterHeaders.group, 'billing'), header(deadLetterHeaders.group, 'mail')];
+  expect([isDeadLetterOf('billing', letter), isDeadLetterOf('mail', letter)]).toEqual([false, true]);
+});
+
 it('the last result says where its input continues, unless the group was reset since', () => {
   const headers = [sourceHeaderOf('orders', 3, 1), sourceHeaderOf('orders', 7, 4)];
   expect(inputOffsetAfter(headers, { logId: 'orders', resetEpoch: 4 })).toBe(7);

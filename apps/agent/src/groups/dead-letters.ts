@@ -8,6 +8,12 @@ export interface DeadLettersComponents {
   readonly append: (request: logV1.AppendRequest, context: CallContext) => Promise<logV1.Appended>;
 }
 
+/** The log that dead letters come from. A new log with an old name has another id. */
+interface SourceLog {
+  readonly log: string;
+  readonly logId: string;
+}
+
 /** The name of the log for records of a log that could not be processed. */
 export function deadLetterLogOf(log: string): string {
   return `${log}.dead`;
@@ -19,16 +25,22 @@ export function deadLetterLogOf(log: string): string {
  * append to other logs.
  */
 export async function appendDeadLetters(
-  log: string,
+  { log, logId }: SourceLog,
   batch: Uint8Array,
   context: CallContext,
   { catalog, append }: DeadLettersComponents,
 ): Promise<groupsV1.AppendDeadLettersResponse> {
   const name = deadLetterLogOf(log);
   await withCatalog(async () => {
-    const found = (await catalog.find(name))?.log ?? (await create(name, log, catalog));
-    if (found.deadLettersOf !== undefined) return;
-    const message = `"${name}" is not a dead-letter log, but one that was created by a user: rename or delete it, or configure another log for dead letters`;
+    const known = (await catalog.find(name))?.log;
+    if (known?.deadLettersOf === logId) return;
+    const found = (await catalog.find(name, { isCurrent: true }))?.log ?? (await create(name, { log, logId }, catalog));
+    if (found.deadLettersOf === logId) return;
+    const content =
+      found.deadLettersOf === undefined
+        ? 'is not a dead-letter log, but one that was created by a user'
+        : `has the dead letters of an earlier log "${log}"`;
+    const message = `"${name}" ${content}: rename or delete it, or configure another log for dead letters`;
     throw new ApiError('FAILED_PRECONDITION', message, { metadata: { log: name } });
   }, name);
   // The call may have come through another node, which says nothing about its way to the log.
@@ -36,9 +48,13 @@ export async function appendDeadLetters(
   return { log: name, baseOffset };
 }
 
-async function create(name: string, log: string, catalog: DeadLettersComponents['catalog']): Promise<CatalogLog> {
+async function create(
+  name: string,
+  { log, logId }: SourceLog,
+  catalog: DeadLettersComponents['catalog'],
+): Promise<CatalogLog> {
   const source = (await catalog.find(log, { isCurrent: true }))?.log;
-  if (source === undefined) {
+  if (source?.id !== logId) {
     throw new ApiError('LOG_NOT_FOUND', `there is no log "${log}" any more`, { metadata: { log } });
   }
   if (source.deadLettersOf !== undefined) {

@@ -9,6 +9,7 @@ import {
   type RecordHeader,
   type RecordInput,
   type RecordView,
+  replayGroupOf,
   sourceHeaderOf,
 } from '@commitlog/record';
 import type { Clock, Random } from '@commitlog/runtime';
@@ -97,7 +98,7 @@ class Replay {
     this.#context = context;
     this.#with = components;
     this.#memberId = newId(components.random);
-    this.#group = `${init.group}.replay`;
+    this.#group = replayGroupOf(init.group);
   }
 
   async run(): Promise<{ readonly replayed: number; readonly isDone: boolean }> {

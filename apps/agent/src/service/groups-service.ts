@@ -74,7 +74,10 @@ export class GroupsService implements Handlers<Definition> {
     return await this.#atLeader(context, {
       here: async ({ coordinator, logs, append }) => {
         const log = await coordinator.requireOwner(request, context.principal);
-        return await appendDeadLetters(log, request.batch, context, { catalog: logs()!.catalog, append });
+        return await appendDeadLetters({ log, logId: request.logId }, request.batch, context, {
+          catalog: logs()!.catalog,
+          append,
+        });
       },
       there: (client, settings) => client.appendDeadLetters(request, settings),
     });

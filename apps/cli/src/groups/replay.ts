@@ -1,5 +1,5 @@
 import type { Commitlog } from '@commitlog/client';
-import { isDeadLetterOf, originalHeaders } from '@commitlog/record';
+import { isDeadLetterOf, originalHeaders, replayGroupOf } from '@commitlog/record';
 import type { World } from '../world.js';
 import { untilEnd } from './until-end.js';
 
@@ -39,7 +39,7 @@ async function replayLog(
   const { bytes } = await import('@commitlog/client');
   const end = (): void => void consumer.close();
   const on = { progress: untilEnd(clock, end) };
-  const consumer = client.consumer({ group: `${group}.replay`, logs: from, on, deadLetterLog: false });
+  const consumer = client.consumer({ group: replayGroupOf(group), logs: from, on, deadLetterLog: false });
   signal.addEventListener('abort', end);
   let replayed = 0;
   let nextOffset = 0;

@@ -102,6 +102,41 @@ it('replays each dead letter once, also when the console does the same', async (
   await expect(payments.get(6)).rejects.toMatchObject({ code: 'OFFSET_OUT_OF_RANGE' });
 });
 
+/** Appends a record, and lets a group give up on it. */
+async function failOnce(group: string, log: string, value: string): Promise<void> {
+  await using client = await connect({ servers: environment.COMMITLOG_SERVERS!, insecure: true, codec: text() });
+  await client.log(log).append(value);
+  const on = { deadLetter: () => void consumer.close() };
+  const consumer = client.consumer({ group, logs: log, maxAttempts: 1, on });
+  await consumer.run((record) => {
+    if (record.value === value) throw new Error('no money');
+  });
+}
+
+it.each([
+  ['has the longest length', 'long', 'g'.repeat(128)],
+  ['ends with a dot', 'dot', 'shop.'],
+])('replays the dead letters of a group whose name %s', async (_, log, group) => {
+  await run('log', 'create', log, '--replicas', '1');
+  await failOnce(group, log, 'bad');
+  expect(lastLine((await run('group', 'replay', group, '--json')).out).logs).toEqual([{ log, records: 1 }]);
+  await failOnce(group, log, 'worse');
+  const response = await fetch(`${url()}/console/replay-group?group=${group}&after=`, { method: 'POST' });
+  expect(await response.json()).toMatchObject({ replayed: 1 });
+});
+
+it('does not mix the dead letters of a log with those of an earlier log with its name', async () => {
+  await run('log', 'create', 'refunds', '--replicas', '1');
+  await failOnce('clerk', 'refunds', 'old');
+  expect(await run('log', 'delete', 'refunds', '--yes')).toMatchObject({ status: 0 });
+  await run('log', 'create', 'refunds', '--replicas', '1');
+  await expect(failOnce('clerk', 'refunds', 'new')).rejects.toThrow('dead letters of an earlier log');
+  expect(await run('log', 'delete', 'refunds.dead', '--yes')).toMatchObject({ status: 0 });
+  await failOnce('clerk', 'refunds', 'new');
+  const { logs } = lastLine((await run('group', 'replay', 'clerk', '--json')).out);
+  expect(logs).toEqual([{ log: 'refunds', records: 1 }]);
+});
+
 it.each([
   [['--last', '5', '--group', 'billing'], '--last and --group contradict each other'],
   [['--no-follow'], '--no-follow needs --group'],
