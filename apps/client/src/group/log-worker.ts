@@ -61,8 +61,11 @@ export class LogWorker implements LogWork {
   #context: HandlerContext | undefined;
   #cursor: number;
   #skipped: number;
-  /** Records after the cursor that retention has removed. */
-  #gap: Gap | undefined;
+  /**
+   * Records after the cursor that retention has removed, in order. They count as skipped when the
+   * cursor passes them: until then, the next owner would count them again.
+   */
+  #gaps: Gap[] = [];
   #sliceEndMs = 0;
   #isPaused: boolean;
   #isEnding = false;
@@ -76,16 +79,13 @@ export class LogWorker implements LogWork {
     this.#isPaused = isPaused;
     this.#cursor = Number(assigned.cursor);
     this.#skipped = Number(assigned.skipped);
-    const { world, reading, onSkipped, processorOf } = components;
+    const { world, reading, processorOf } = components;
     this.#ahead = new ReadAhead(assigned, this.#cursor, {
       ...{ ...reading, world },
       onArrived: () => this.#changes.notify(),
       onSkipped: (gap) => {
-        const count = gap.nextOffset - gap.firstOffset;
-        this.#skipped += count;
-        this.#gap = gap;
+        this.#gaps.push(gap);
         this.processed(this.#cursor);
-        onSkipped(count);
       },
     });
     this.#running = this.#run(processorOf(this))
@@ -185,9 +185,11 @@ export class LogWorker implements LogWork {
   /** All records before `offset` are processed. */
   processed(offset: number): void {
     if (offset > this.#cursor) this.#cursor = offset;
-    if (this.#gap !== undefined && this.#cursor >= this.#gap.firstOffset) {
-      this.#cursor = Math.max(this.#cursor, this.#gap.nextOffset);
-      this.#gap = undefined;
+    while (this.#gaps.length > 0 && this.#cursor >= this.#gaps[0]!.firstOffset) {
+      const { firstOffset, nextOffset } = this.#gaps.shift()!;
+      this.#cursor = Math.max(this.#cursor, nextOffset);
+      this.#skipped += nextOffset - firstOffset;
+      this.#with.onSkipped(nextOffset - firstOffset);
     }
   }
 
@@ -233,6 +235,7 @@ export class LogWorker implements LogWork {
         // An offset after the end must not become the cursor of the group: the next records would
         // be skipped.
         if (offset <= Math.max(this.#cursor, this.#ahead.endOffset ?? 0)) this.#cursor = offset;
+        this.#gaps = [];
         this.#ahead.seek(offset);
         this.#soughtOffset = undefined;
       }

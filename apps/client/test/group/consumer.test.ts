@@ -65,6 +65,24 @@ test('releases a log that moves after its running handler, and goes on with the 
   expect(handlers.started).not.toContain('a:1');
 });
 
+test('reports skipped records with the cursor that has passed them', async () => {
+  const world = new ModelWorld();
+  world.assign('orders');
+  world.put('orders', 'a:0');
+  const handlers = new Handlers();
+  void world.consumer().run(handlers.run);
+  await world.pass(0);
+  world.starts.set('orders', 3);
+  world.put('orders', 'a:1', 'a:2', 'a:3');
+  await world.pass(2000);
+  // The next owner would begin at 0, and count these records again.
+  expect(world.requests.at(-1)!.held).toMatchObject([{ skipped: 0n }]);
+  handlers.end('a:0');
+  await world.pass(2000);
+  expect(handlers.started).toEqual(['a:0', 'a:3']);
+  expect([world.cursors.get('orders'), world.requests.at(-1)!.held[0]!.skipped]).toEqual([3, 2n]);
+});
+
 test('starts no handler after the lease, aborts the signal, and continues when it is renewed', async () => {
   const world = new ModelWorld();
   world.assign('orders');

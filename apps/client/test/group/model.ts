@@ -22,6 +22,8 @@ export class ModelWorld implements GroupWorld {
   readonly host = 'test';
   /** The records of each log. */
   readonly logs = new Map<string, RecordInput[]>();
+  /** The first offset of each log that retention has left. Default: 0. */
+  readonly starts = new Map<string, number>();
   /** What the cluster says that the consumer has. Its ids are the names. */
   assigned: groupsV1.AssignedLog[] = [];
   /** The member that has them. Default: each. */
@@ -84,6 +86,7 @@ export class ModelWorld implements GroupWorld {
 
   read(log: string, { offset, signal }: Parameters<GroupWorld['read']>[1]): BatchSource {
     const endOffset = (): number => this.logs.get(log)?.length ?? 0;
+    const start = (): number => this.starts.get(log) ?? 0;
     const batchFrom = (firstOffset: number): Buffer => {
       const batch = encodeBatch(this.logs.get(log)!.slice(firstOffset));
       stampBatch(batch, { index: 1, term: 1, baseOffset: firstOffset, appendTime: 1 });
@@ -105,6 +108,10 @@ export class ModelWorld implements GroupWorld {
       async *[Symbol.asyncIterator]() {
         opened(1);
         for (let next = offset; !signal.aborted; ) {
+          if (next < start()) {
+            opened(-1);
+            throw new CommitlogError('OFFSET_OUT_OF_RANGE', 'trimmed', { start: start() });
+          }
           if (next === endOffset()) await changed();
           else {
             const firstOffset = next;
