@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { freePorts } from '@commitlog/runtime/node';
 import type { Agent } from '../agent.js';
+import type { Group } from '../cluster/hand-over.js';
 import type { Logger } from '../observability/logger.js';
 import { type AgentSettings, createAgent } from './create-agent.js';
 
@@ -146,7 +147,8 @@ export async function createTestCluster({
     for (const name of names) await startNode(name);
     const voters = Math.min(nodes - ((nodes + 1) % 2), 3);
     const isBehind = ([, agent]: [string, Agent]): boolean =>
-      votersOf(agent) < voters || agent.node.view.servers().servers.length !== nodes;
+      [agent.node.log, agent.node.system.opened].some((group) => votersOf(group) < voters) ||
+      agent.node.view.servers().servers.length !== nodes;
     const behind = (): string[] => [...agents].filter(isBehind).map(([node]) => node);
     await leader();
     await until(
@@ -200,7 +202,9 @@ function isFollowed({ node }: Agent, agents: Iterable<Agent>): boolean {
   return followers.every(({ leader }) => leader === self);
 }
 
-function votersOf({ node }: Agent): number {
-  const { voters, outgoing } = node.log.member.status.configuration.configuration;
+/** 0 if the group is not open yet, or changes its voters. */
+function votersOf(group: Group | undefined): number {
+  if (group === undefined) return 0;
+  const { voters, outgoing } = group.member.status.configuration.configuration;
   return outgoing.length > 0 ? 0 : voters.length;
 }

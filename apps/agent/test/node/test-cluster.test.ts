@@ -41,6 +41,13 @@ describe('three agents in one process', () => {
     return [...cluster.agents.values()].find((agent) => agent !== leader)!;
   };
 
+  it('all vote for the catalog from the start, so that any one of them may stop', () => {
+    for (const { node } of cluster.agents.values()) {
+      const configuration = node.system.opened?.member.status.configuration.configuration;
+      expect(configuration).toMatchObject({ voters: { length: 3 }, outgoing: [] });
+    }
+  });
+
   it('all vote, and each lists the three servers', async () => {
     for (const agent of cluster.agents.values()) {
       // On a busy machine the leader may change in between.

@@ -13,18 +13,6 @@ let cluster: TestCluster | undefined;
 
 afterEach(() => cluster?.stop());
 
-/** Waits until the store has three voters on the running nodes. */
-async function threeVoters(cluster: TestCluster): Promise<void> {
-  await vi.waitFor(() => {
-    for (const { node } of cluster.agents.values()) {
-      expect(node.system.opened?.member.status.configuration.configuration).toMatchObject({
-        voters: { length: 3 },
-        outgoing: [],
-      });
-    }
-  }, patience);
-}
-
 function put({ node }: Agent, key: string, value: string): Promise<unknown> {
   return node.system.store.transact({ do: [{ kind: 'put', key, value: Buffer.from(value) }] });
 }
@@ -44,7 +32,6 @@ it('every node writes, and reads what the others have written', async () => {
 
 it('writes take effect once while nodes stop and return', async () => {
   cluster = await createTestCluster();
-  await threeVoters(cluster);
   for (const stopped of ['n1', 'n2', 'n3']) {
     const [writer, other] = [...cluster.agents].filter(([name]) => name !== stopped).map(([, agent]) => agent);
     const stopping = cluster.stopNode(stopped);
@@ -66,7 +53,6 @@ it('writes take effect once while nodes stop and return', async () => {
 
 it('a removed node that leads the store leaves it', async () => {
   cluster = await createTestCluster();
-  await threeVoters(cluster);
   const leader = await cluster.leader();
   const others = [...cluster.agents.values()].filter((agent) => agent !== leader);
   const out = others[0]!.node;

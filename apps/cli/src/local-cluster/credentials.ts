@@ -1,6 +1,6 @@
 import type { World } from '../world.js';
 import { clusterName, type Layout, subjects } from './layout.js';
-import { replaceFile } from './replace-file.js';
+import { writePrivateFile } from './private-file.js';
 
 const policy = `p, admin, *, produce, allow
 p, admin, *, consume, allow
@@ -18,9 +18,9 @@ const hosts = ['127.0.0.1', 'localhost'];
 export async function makeCredentials(layout: Layout, nodeIds: readonly string[], world: World): Promise<void> {
   // Loaded on demand: it takes longer to load than the rest of the program.
   const { createAuthority, saveIssued } = await import('@commitlog/auth');
-  await replaceFile(layout.policy, policy, world);
+  await writePrivateFile(layout.policy, policy, world);
   const key = Buffer.from(world.random.bytes(32)).toString('hex');
-  await replaceFile(layout.keyring, `${key}\n`, world);
+  await writePrivateFile(layout.keyring, `${key}\n`, world);
   const authority = await createAuthority({ dir: layout.authority, name: `${clusterName} CA` }, world);
   const identities = [
     ...nodeIds.map((nodeId) => ({ kind: 'node' as const, cluster: clusterName, nodeId, hosts })),

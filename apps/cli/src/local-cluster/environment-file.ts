@@ -1,7 +1,7 @@
 import type { Files } from '@commitlog/runtime';
 import type { Subject } from './layout.js';
 import type { LocalCluster } from './local-cluster.js';
-import { replaceFile } from './replace-file.js';
+import { writePrivateFile } from './private-file.js';
 
 /**
  * Writes a file for a shell to read (`. DIR/env`), so that its commands connect to the cluster as
@@ -20,7 +20,7 @@ export async function writeEnvironment(
     COMMITLOG_TLS_KEY: tls!.key,
   };
   const lines = Object.entries(variables).map(([name, value]) => `export ${name}=${quoted(value)}\n`);
-  await replaceFile(cluster.layout.environment, lines.join(''), components);
+  await writePrivateFile(cluster.layout.environment, lines.join(''), components);
 }
 
 /** Quotes any text for a POSIX shell. */

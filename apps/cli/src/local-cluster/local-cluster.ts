@@ -8,7 +8,7 @@ import type { AgentProcess, World } from '../world.js';
 import { makeCredentials } from './credentials.js';
 import { clusterName, Layout, type Subject } from './layout.js';
 import { readStart } from './node-log.js';
-import { replaceFile } from './replace-file.js';
+import { writePrivateFile } from './private-file.js';
 
 export interface LocalNode {
   readonly nodeId: string;
@@ -160,7 +160,7 @@ export class LocalCluster {
       ...this.#settings.settings,
     };
     const lines = Object.entries(settings).map(([path, value]) => `${path}: ${JSON.stringify(value)}\n`);
-    await replaceFile(this.layout.configuration(nodeId), lines.join(''), this.#world);
+    await writePrivateFile(this.layout.configuration(nodeId), lines.join(''), this.#world);
   }
 
   #spawn(nodeId: string): AgentProcess {
@@ -187,9 +187,21 @@ export class LocalCluster {
   async #untilAllVote(): Promise<void> {
     const untilMs = this.#world.clock.monotonicMs() + startMs;
     for (;;) {
-      const members = await this.members().catch(noneWithoutLeader);
-      if (members.filter(({ role }) => role === 'voter').length === this.#settings.nodes) return;
+      if (await this.#doAllVote().catch(falseWithoutLeader)) return;
       await this.#lookAgain(untilMs, 'they do not all vote');
+    }
+  }
+
+  /** The catalog gets its voters later than the log `default`. */
+  async #doAllVote(): Promise<boolean> {
+    const { nodes } = this.#settings;
+    if ((await this.members()).filter(({ role }) => role === 'voter').length !== nodes) return false;
+    const admin = await Admin.open(this.connection(), this.#world);
+    try {
+      const { store } = await admin.leader((client, timeoutMs) => client.getClusterStatus({}, { timeoutMs }));
+      return store?.voters === nodes && !store.isChanging;
+    } finally {
+      admin.close();
     }
   }
 
@@ -201,8 +213,8 @@ export class LocalCluster {
 }
 
 /** The first election may take longer than the deadline of the client. */
-function noneWithoutLeader(error: unknown): never[] {
-  if (error instanceof ApiError && error.code === 'NO_LEADER') return [];
+function falseWithoutLeader(error: unknown): false {
+  if (error instanceof ApiError && error.code === 'NO_LEADER') return false;
   throw error;
 }
 
