@@ -13,8 +13,7 @@
  * - `quorumSyncP50Ms`: the same to three files at once, until the first and another one are synced.
  *   A put of three members on one disk cannot be faster.
  * - `watchersPerSecond`: notifications of 100 watches of the same key.
- * - `snapshotPauseMs`: how much longer the slowest put took while members wrote snapshots of 100 MB
- *   than under the same load without them.
+ * - `snapshotPauseMs`: the time of the slowest put while members wrote snapshots of 100 MB.
  */
 import { mkdtemp, open, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -29,6 +28,8 @@ const value = Buffer.alloc(256, 'x');
 const callers = 256;
 const watches = 100;
 const snapshotBytes = 100e6;
+/** The speed of a disk varies, so puts and bare syncs alternate. The figures are medians. */
+const writeRounds = 5;
 const flags = readFlags();
 
 // The clock's timers do not keep the process running.
@@ -40,20 +41,26 @@ try {
   const putKey = (caller: number, round: number): Promise<number> => leader.put(`${caller} ${round % 100}`, value);
   // The first round compiles the code.
   await rate(putKey);
-  const putsPerSecond = await rate(putKey);
-  const putP50Ms = median(await latencies(() => leader.put('key', value)));
-  const syncP50Ms = median(await syncs(1));
-  const quorumSyncP50Ms = median(await syncs(nodes.length));
+  const rounds: { rate: number; putMs: number; syncMs: number; quorumSyncMs: number }[] = [];
+  for (let round = 0; round < writeRounds; round += 1) {
+    rounds.push({
+      rate: await rate(putKey),
+      putMs: median(await latencies(() => leader.put('key', value))),
+      syncMs: median(await syncs(1)),
+      quorumSyncMs: median(await syncs(nodes.length)),
+    });
+  }
+  const medianOf = (field: keyof (typeof rounds)[number]): number => median(rounds.map((round) => round[field]));
   const linearizableGetsPerSecond = await rate(() => leader.get('key'));
   const serializableGetsPerSecond = await rate(() => leader.get('key', { consistency: 'serializable' }));
   const watchersPerSecond = await notifications(leader);
   await Promise.all(stores.map((store) => store.close()));
   const snapshotPauseMs = await snapshotPause();
   const report = {
-    putsPerSecond,
-    putP50Ms,
-    syncP50Ms,
-    quorumSyncP50Ms,
+    putsPerSecond: medianOf('rate'),
+    putP50Ms: medianOf('putMs'),
+    syncP50Ms: medianOf('syncMs'),
+    quorumSyncP50Ms: medianOf('quorumSyncMs'),
     linearizableGetsPerSecond,
     serializableGetsPerSecond,
     watchersPerSecond,
@@ -142,8 +149,8 @@ async function notifications(store: KvStore): Promise<number> {
 }
 
 /**
- * Puts one value after the other under load, until all members have written a snapshot. They begin
- * it some time after the state has its size, so that the puts before it can be compared.
+ * Puts one value after the other, while another writer adds entries until all members have written
+ * a snapshot. A put is always in flight, so that each pause delays one.
  */
 async function snapshotPause(): Promise<number> {
   const stores = await cluster('snapshot', { snapshotEveryBytes: 1.4 * snapshotBytes });
@@ -158,17 +165,29 @@ async function snapshotPause(): Promise<number> {
   const before = stores.map(({ member }) => member.status.firstIndex);
   /** A member removes the start of its log once the snapshot is complete. */
   const isDone = (at: number): boolean => stores[at]!.member.status.firstIndex > before[at]!;
-  const slowestMs = { usual: 0, writing: 0 };
-  for (let round = 0; !stores.every((_, at) => isDone(at)); round += 1) {
-    const files = await Promise.all(nodes.map((node) => readdir(`${base}/snapshot/${node}/states`)));
-    const phase = files.some(({ length }, at) => length > 0 && !isDone(at)) ? 'writing' : 'usual';
-    const startedMs = performance.now();
-    await leader.put('key', value);
-    slowestMs[phase] = Math.max(slowestMs[phase], performance.now() - startedMs);
-    if (round % 5 === 0) await grow(round);
-  }
+  const isOver = (): boolean => stores.every((_, at) => isDone(at));
+  let isWriting = false;
+  const load = async (): Promise<void> => {
+    for (let round = 0; !isOver(); round += 1) {
+      const files = await Promise.all(nodes.map((node) => readdir(`${base}/snapshot/${node}/states`)));
+      isWriting ||= files.some(({ length }) => length > 0);
+      await grow(round);
+    }
+  };
+  const tookMs: number[] = [];
+  const probe = async (): Promise<void> => {
+    for (let lastMs = 0; !isOver(); ) {
+      const startedMs = performance.now();
+      await leader.put('key', value);
+      // The put before counts too, because the first file is noticed late.
+      if (isWriting) tookMs.push(lastMs, performance.now() - startedMs);
+      lastMs = performance.now() - startedMs;
+    }
+  };
+  await Promise.all([load(), probe()]);
   await Promise.all(stores.map((store) => store.close()));
-  return rounded(Math.max(0, slowestMs.writing - slowestMs.usual));
+  if (tookMs.length === 0) throw new Error('expected puts while the snapshots were written, found none');
+  return rounded(Math.max(...tookMs));
 }
 
 function median(values: readonly number[]): number {

@@ -125,6 +125,8 @@ test('compares and sets, and says when a key has changed', async () => {
 test('appends once under load, while 20 leaders are killed and connections are cut', async () => {
   let isOver = false;
   let appended = 0;
+  /** The node that has answered the latest append. */
+  let leader = '';
   let onAppended = (): void => {};
   /** Appends to a key of its own and to one that all share. Returns what it has appended. */
   const work = async (client: ServiceClient, name: string): Promise<string[]> => {
@@ -134,6 +136,7 @@ test('appends once under load, while 20 leaders are killed and connections are c
       await client.append(name, word);
       await client.append('shared', word);
       words.push(word);
+      leader = nodes[urls.indexOf(client.url)]!;
       appended += 1;
       onAppended();
     }
@@ -149,13 +152,13 @@ test('appends once under load, while 20 leaders are killed and connections are c
   const working = Promise.all(clients.map((client, at) => work(client, `client-${at}`)));
   await progress(4);
   for (let killed = 1; killed <= kills; killed += 1) {
-    const leader = nodes[urls.indexOf(clients[0]!.url)]!;
-    await kill(leader);
-    start(leader);
+    const victim = leader;
+    await kill(victim);
+    start(victim);
     await progress(4);
     if (killed % 4 !== 0) continue;
     // The new leader loses its connections to the others, which elect another one.
-    const isolated = nodes[urls.indexOf(clients[0]!.url)]!;
+    const isolated = leader;
     const lost = wires.filter(({ from, to }) => from === isolated || to === isolated);
     for (const wire of lost) wire.cut();
     await progress(4);

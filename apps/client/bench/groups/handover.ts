@@ -25,6 +25,7 @@ interface LogState {
 export interface HandoverResult {
   readonly handoverMs: { readonly p50: number; readonly p99: number };
   readonly rebalancePauseMs: number;
+  readonly longestGapMs: { readonly usual: number; readonly kill: number; readonly join: number };
 }
 
 /** Kills one member after the other, and measures when others continue with its logs. */
@@ -33,6 +34,7 @@ export class Handovers {
   readonly #client: Commitlog;
   readonly #logs: Map<string, LogState> = new Map();
   readonly #members: Set<ChildProcess> = new Set();
+  readonly #longestGapMs = { usual: 0, kill: 0, join: 0 };
   #isOver = false;
 
   constructor(init: MemberInit, client: Commitlog) {
@@ -47,12 +49,12 @@ export class Handovers {
     const feeding = this.#feed();
     try {
       for (let at = 0; at < members; at += 1) this.#start();
+      await this.#shared();
       for (let kill = 0; kill < kills; kill += 1) {
-        await this.#shared();
         const { took, pausesMs } = await this.#kill();
         for (const ms of took) handovers.record(Math.max(1, Math.round(ms)));
         pauses.push(...pausesMs);
-        this.#start();
+        await this.#join();
       }
     } finally {
       this.#isOver = true;
@@ -62,6 +64,7 @@ export class Handovers {
     return {
       handoverMs: { p50: handovers.percentile(50), p99: handovers.percentile(99) },
       rebalancePauseMs: Math.max(0, Math.round(medianOf(pauses))),
+      longestGapMs: this.#longestGapMs,
     };
   }
 
@@ -76,7 +79,7 @@ export class Handovers {
     // As long as a handover takes, so that the two times can be compared.
     this.#restartGaps();
     await sleep(3500);
-    const usualMs = kept.map(({ gapMs }) => gapMs);
+    const usualMs = this.#gapsOf(kept, 'usual');
     this.#restartGaps();
     const beganMs = performance.now();
     await ended(victim!);
@@ -84,8 +87,25 @@ export class Handovers {
     await until(() => lost.every(({ owner }) => owner !== victim), 'the logs of a killed member have new owners');
     return {
       took: lost.map(({ sinceMs }) => sinceMs - beganMs),
-      pausesMs: kept.map(({ gapMs }, at) => gapMs - usualMs[at]!),
+      pausesMs: this.#gapsOf(kept, 'kill').map((gapMs, at) => gapMs - usualMs[at]!),
     };
+  }
+
+  /** Starts a member, and waits until it has its share. */
+  async #join(): Promise<void> {
+    const beganMs = performance.now();
+    this.#restartGaps();
+    this.#start();
+    await this.#shared();
+    const kept = [...this.#logs.values()].filter(({ sinceMs }) => sinceMs < beganMs);
+    this.#gapsOf(kept, 'join');
+  }
+
+  /** The longest gap of each log, also one that has not ended. Notes the longest of all. */
+  #gapsOf(logs: readonly LogState[], phase: keyof HandoverResult['longestGapMs']): number[] {
+    const gapsMs = logs.map(({ gapMs, atMs }) => Math.max(gapMs, performance.now() - atMs));
+    this.#longestGapMs[phase] = Math.round(Math.max(this.#longestGapMs[phase], ...gapsMs));
+    return gapsMs;
   }
 
   /** Waits until each member has its share of the logs. */

@@ -10,6 +10,8 @@
  * - `handoverMs`: from the death of a member's process until others process records of its logs.
  * - `rebalancePauseMs`: how much longer than before the other logs waited for a record meanwhile;
  *   the median of all logs and kills.
+ * - `longestGapMs`: the longest time between two records of any log that stayed with its member:
+ *   without a change (`usual`), during a `kill`, and while a new process starts to `join`.
  * - `joinMs`: until 1,000 members in 50 processes that join together each have a log.
  * - `savesPerSecond`: cursors that the cluster saves if the processes do not wait between calls.
  * - `saveCorePercent`: the load of all servers together by these members, in percent of one core.
