@@ -13,6 +13,8 @@ const words = /** @type {const} */ ([
   [/\bwhatever\b/i, 'say what it is, or "any"'],
   [/\banew\b/i, '"again"'],
   [/\b(for ever|as it were|therein|all the same|by then)\b/i, 'a plain sentence without it'],
+  [/\bso many\b/i, '"this many", "the number of", or the number itself'],
+  [/\bbeside\b/i, '"next to", "in addition to" or "during"'],
   [/\bunless told\b/i, '"default"'],
   [/\b(is|are|were) believed\b/i, '"trusted" or "accepted"'],
 ]);

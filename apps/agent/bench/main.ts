@@ -56,7 +56,7 @@ try {
   await rm(dir, { recursive: true, force: true });
 }
 
-/** One producer on one stream, with so many batches unanswered. */
+/** One producer on one stream, with `inFlight` batches unanswered. */
 async function measure(recordsPerBatch: number, inFlight: number) {
   const log = cluster.client(await cluster.leader(3), logV1.LogDefinition);
   const { producerId, epoch } = await log.openProducer({ name: '', log: '' });

@@ -80,7 +80,7 @@ export class Session {
   readonly client: ServiceClient<typeof logV1.LogDefinition>;
   readonly components: SessionComponents;
   readonly #channel: ApiChannel;
-  /** What all logs but the first share: appends and reads, and questions about leaders. */
+  /** What all logs but the first share: appends and reads, and lookups of leaders. */
   readonly #shared: { readonly calls: SharedCalls; readonly locator: LogLocator };
   readonly #forget: () => void;
   /** The session whose connections this one uses, if it has none of its own. */

@@ -5,29 +5,30 @@ import type { LogDirectory } from './directory.js';
 import { reclaim } from './reclaim.js';
 import type { Segment } from './segment.js';
 
-/** The room is at most this long, and a quarter of the file. */
-const roomBytesMax = 64 * 1024;
-/** There is room for this many groups as long as the present one, or none. */
+/** The padding is at most this long, and a quarter of the file. */
+const paddingBytesMax = 64 * 1024;
+/** Padding is written only if this many groups of the current size fit into it. */
 const groupsMin = 4;
 
-const zeros = Buffer.alloc(roomBytesMax);
+const zeros = Buffer.alloc(paddingBytesMax);
 
 /**
  * The file of the active segment, open for writing.
  *
- * While groups are short, it has **room** behind its last batch: zeros, which the next groups
+ * While groups are short, it has **padding** after its last batch: zeros, which the next groups
  * overwrite. A sync that does not make the file longer is faster, because the file system need not
- * store a new length. With long groups that would not outweigh writing every byte twice. The room
- * is cut off when the file is closed. After a kill the next start does it, as with a torn write.
+ * store a new length. With long groups that would not outweigh writing every byte twice. The
+ * padding is cut off when the file is closed. After a kill the next start does it, as with a torn
+ * write.
  */
 export class ActiveFile {
   readonly #directory: LogDirectory;
   readonly #segment: Segment;
   readonly #file: OpenFile;
-  #roomEnd = 0;
-  /** Set once the disk had no space for the room. */
-  #isRoomRefused = false;
-  /** Where to cut off what was written of it. */
+  #paddingEnd = 0;
+  /** Set once the disk had no space for the padding. */
+  #isPaddingRefused = false;
+  /** Where to cut off the part of the refused padding that was written. */
   #cutAt: number | undefined;
 
   constructor(directory: LogDirectory, segment: Segment, file: OpenFile) {
@@ -44,15 +45,15 @@ export class ActiveFile {
   write(batches: readonly Buffer[], bytes: number): void {
     const { bytes: position, file: name } = this.#segment;
     const end = position + bytes;
-    const room = Math.min(roomBytesMax, Math.floor(end / 4));
-    if (end > this.#roomEnd && bytes * groupsMin <= room && !this.#isRoomRefused) {
+    const padding = Math.min(paddingBytesMax, Math.floor(end / 4));
+    if (end > this.#paddingEnd && bytes * groupsMin <= padding && !this.#isPaddingRefused) {
       try {
-        this.#file.write([...batches, zeros.subarray(0, room)], position);
-        this.#roomEnd = end + room;
+        this.#file.write([...batches, zeros.subarray(0, padding)], position);
+        this.#paddingEnd = end + padding;
         return;
       } catch {
         // The disk may have space for the batches alone.
-        this.#isRoomRefused = true;
+        this.#isPaddingRefused = true;
         this.#cutAt = end;
       }
     }
@@ -76,14 +77,14 @@ export class ActiveFile {
 
   /** Cuts off everything behind the last batch. */
   async cut(): Promise<void> {
-    this.#roomEnd = 0;
+    this.#paddingEnd = 0;
     this.#cutAt = undefined;
     await this.#file.resize(this.#segment.bytes);
   }
 
   async close(): Promise<void> {
     // After a failed sync nothing may change any more.
-    const isCut = this.#roomEnd > this.#segment.bytes && this.#directory.fence.error === undefined;
+    const isCut = this.#paddingEnd > this.#segment.bytes && this.#directory.fence.error === undefined;
     if (isCut) await reclaim(() => this.cut());
     await this.#file.close();
   }

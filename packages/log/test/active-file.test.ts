@@ -54,7 +54,7 @@ it('needs space only for the batches when the disk is nearly full', async () => 
   const log = await world.open({ segmentBytes });
   await appendEach(log, ...words(1, 100));
   await log.rest();
-  // Other files need what the room would take.
+  // Other files need what the padding would take.
   world.disk.capacityBytes = world.disk.usedBytes + 2 * batchOf('b101').length;
   await appendEach(log, ...words(101, 102));
   expect(lengthIn(world)).toBe(dataIn(log));

@@ -7,8 +7,9 @@
  *     pnpm --filter @commitlog/membership bench [--rounds N] [--json]
  *
  * With --json the last line of standard output is `{ "ours": { "joinMs", "killNoticedP99Ms",
- * "leaveKnownMs", "beside" }, "swim": { "beside" } | null }`. The first three are the worst of all
- * rounds and observers, but for the 99th percentile. Exits 1 when something was not noticed at all.
+ * "leaveKnownMs", "compared" }, "swim": { "compared" } | null }`. The first three are the worst of
+ * all rounds and observers, but for the 99th percentile. Exits 1 when something was not noticed at
+ * all.
  */
 import { parseArgs } from 'node:util';
 import { integerFlag } from '../../../scripts/flags.mjs';
@@ -22,7 +23,7 @@ const overloadMs = 20_000;
 let nextPort = 21_000 + (process.pid % 400) * 20;
 
 /** Result of one library with one number of members. */
-interface Beside {
+interface Comparison {
   readonly members: number;
   /** Time from the first start until all members knew each other; null after a minute. */
   readonly joinMs: number | null;
@@ -34,8 +35,8 @@ interface Beside {
 
 const flags = readFlags();
 const five = await fiveMembers(flags.rounds);
-const ours = { ...five, beside: await besides('ours') };
-const swim = isSwimInstalled() ? { beside: await besides('swim') } : null;
+const ours = { ...five, compared: await comparisons('ours') };
+const swim = isSwimInstalled() ? { compared: await comparisons('swim') } : null;
 if (swim === null) {
   console.error(
     'swim-js is not installed (npm install --prefix packages/membership/compare/swim): measuring this package alone',
@@ -90,14 +91,14 @@ async function joinOne(cluster: BenchCluster, first: number): Promise<{ port: nu
   return { port, ms: Math.max(...must(known, 'a join'), ...knows.flatMap((each) => must(each, 'a join'))) };
 }
 
-async function besides(library: Library): Promise<Beside[]> {
-  return [await beside(library, 3), await beside(library, 30)];
+async function comparisons(library: Library): Promise<Comparison[]> {
+  return [await compare(library, 3), await compare(library, 30)];
 }
 
 /**
  * One member with its own process is overloaded, one is killed later. The others share processes.
  */
-async function beside(library: Library, members: number): Promise<Beside> {
+async function compare(library: Library, members: number): Promise<Comparison> {
   const cluster = new BenchCluster(library);
   try {
     showProgress(`${library}, ${members} members: join`);

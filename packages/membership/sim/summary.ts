@@ -48,7 +48,7 @@ export class MembershipSummary extends Summary<RunResult, FalsePositives> {
     this.#detectMs.push(...result.detectMs);
   }
 
-  override addBeside({ isLifeguardOn, count }: FalsePositives): void {
+  override addExtra({ isLifeguardOn, count }: FalsePositives): void {
     this.falsePositives[isLifeguardOn ? 'lifeguard' : 'plain'] += count;
   }
 

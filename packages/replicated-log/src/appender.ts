@@ -59,19 +59,19 @@ export interface AppenderComponents {
 
 /** Cost of a proposal in addition to its bytes. */
 const feeBytes = 64;
-/** While this many groups are in flight, small appends wait for each other. */
-const groupsInFlightMax = 4;
-/** A group of this size does not wait for more appends. */
-const groupBytesMin = 64 * 1024;
+/** While this many sets of proposals are in flight, small appends wait for each other. */
+const setsInFlightMax = 4;
+/** A set of this size does not wait for more appends. */
+const setBytesMin = 64 * 1024;
 
 /**
  * Appends at the leader, to all logs of a Raft group. Appends wait until its term has begun, and
- * are checked in order and proposed together. The ones that arrive meanwhile form the next group. A
- * group is checked only when the positions of the previous one are known, because a proposal that
+ * are checked in order and proposed together. The ones that arrive meanwhile form the next set. A
+ * set is checked only when the positions of the previous one are known, because a proposal that
  * Raft refuses must not leave a gap.
  *
- * Each group costs a message to every follower and a write on every disk. So a busy log collects
- * small appends until one of its groups is committed.
+ * Each set costs a message to every follower and a write on every disk. So a busy log collects
+ * small appends until one of its sets is committed.
  */
 export class Appender {
   readonly #with: AppenderComponents;
@@ -152,25 +152,25 @@ export class Appender {
   }
 
   #wake(): void {
-    if (this.#isRunning || !this.#isGroupReady) return;
+    if (this.#isRunning || !this.#isSetReady) return;
     this.#isRunning = true;
     void this.#run();
   }
 
-  get #isGroupReady(): boolean {
+  get #isSetReady(): boolean {
     if (this.#waiting.length === 0) return false;
-    // In a new term, appends wait until a quorum has confirmed it, and not for earlier groups.
-    if (this.#leadership === undefined || this.#leadership.groupsInFlight < groupsInFlightMax) return true;
-    // With full disks, the groups in flight may wait for hours. Raft refuses new records at once.
-    return this.#waitingBytes >= groupBytesMin || this.#with.group.status.isRefusingData;
+    // In a new term, appends wait until a quorum has confirmed it, and not for earlier sets.
+    if (this.#leadership === undefined || this.#leadership.setsInFlight < setsInFlightMax) return true;
+    // With full disks, the sets in flight may wait for hours. Raft refuses new records at once.
+    return this.#waitingBytes >= setBytesMin || this.#with.group.status.isRefusingData;
   }
 
   async #run(): Promise<void> {
     // Wait for the appends of the same turn.
     await nextMicrotask();
-    while (this.#isGroupReady) {
+    while (this.#isSetReady) {
       const leadership = await this.#begun();
-      if (leadership !== undefined) this.#proposeGroup(leadership);
+      if (leadership !== undefined) this.#proposeSet(leadership);
     }
     this.#isRunning = false;
   }
@@ -211,14 +211,14 @@ export class Appender {
     return group.isLeader ? group.status.term : undefined;
   }
 
-  /** Proposes everything that waits. Registrations of producers divide a group, and do not wait. */
-  #proposeGroup(leadership: Leadership): void {
+  /** Proposes everything that waits. Registrations of producers divide a set, and do not wait. */
+  #proposeSet(leadership: Leadership): void {
     let outcome: Promise<unknown> | undefined;
     while (this.#waiting.length > 0) outcome = this.#proposePart(leadership) ?? outcome;
     if (outcome === undefined) return;
-    leadership.groupsInFlight += 1;
+    leadership.setsInFlight += 1;
     const over = (): void => {
-      leadership.groupsInFlight -= 1;
+      leadership.setsInFlight -= 1;
       this.#wake();
     };
     outcome.then(over, over);

@@ -10,8 +10,8 @@ import { type CarriedState, LogState } from './log-state.js';
 import { VarintReader, varintBytesMax, writeVarint } from './varints.js';
 
 /**
- * The entries of a part are in this many bytes of the group's log. A reader of old records reads
- * all of them, and a log that is written regularly has a part for each such range.
+ * Maximum span of one part in the group's log, in bytes. A reader of old records reads the whole
+ * span, and a log that is written regularly has a part for each span.
  */
 const rangeBytesDefault = 1024 * 1024;
 /** Number of batches of a group whose entries are remembered. */

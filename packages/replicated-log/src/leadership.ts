@@ -21,8 +21,8 @@ export interface AppendedLog {
  */
 export class Leadership {
   readonly term: Term;
-  /** Number of groups of proposals that are not committed yet. */
-  groupsInFlight = 0;
+  /** Number of sets of proposals that are not committed yet. */
+  setsInFlight = 0;
   readonly #reigns: Map<AppendedLog, Reign> = new Map();
 
   constructor(term: Term) {

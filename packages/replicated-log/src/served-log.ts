@@ -51,8 +51,8 @@ export interface OpenProducerOptions {
 }
 
 /**
- * The result of an HTTP request. `end` is the offset after the last record of the log, and after
- * `appended` of the request.
+ * The result of an HTTP request. `end` is the offset after the last record of the log. For
+ * `appended`, it is the offset after the last record of the request.
  */
 export type RequestResult =
   | { readonly outcome: 'appended'; readonly end: number; readonly isClosed: boolean }

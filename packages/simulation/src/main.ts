@@ -26,7 +26,7 @@ import {
 } from './swarm/index.js';
 
 /** A simulation, as its main program needs it. */
-export interface Simulation<Result extends SeedResult, Beside extends object = never, Bug extends Mutant = Mutant> {
+export interface Simulation<Result extends SeedResult, Extra extends object = never, Bug extends Mutant = Mutant> {
   /** Name in `pnpm sim NAME`. */
   readonly name: string;
   readonly usage: string;
@@ -44,10 +44,10 @@ export interface Simulation<Result extends SeedResult, Beside extends object = n
    * to.
    */
   readonly workerOf: (mutant: Bug | undefined) => { readonly entry: URL; readonly sources: URL };
-  readonly newSummary: () => Summary<Result, Beside>;
+  readonly newSummary: () => Summary<Result, Extra>;
   /** A short summary of a run, such as `212 commits`. */
   readonly about: (result: Result) => string;
-  /** Additional jobs for the workers, before the seeds. They answer with a `Beside`. */
+  /** Additional jobs for the workers, before the seeds. They answer with an `Extra`. */
   readonly besides?: (seeds: readonly string[]) => readonly object[];
   /** Further modes besides `mutants`. Each returns whether all is well. */
   readonly modes?: Readonly<Record<string, (flags: Flags) => boolean>>;
@@ -62,8 +62,8 @@ export interface SimulationComponents extends FlagsComponents {
  * Runs what the command line asks for. With `--json` the last line of standard output is the
  * report. The process exits with 1 after a violation, and with 2 for a wrong flag.
  */
-export async function runSimulation<Result extends SeedResult, Beside extends object, Bug extends Mutant>(
-  simulation: Simulation<Result, Beside, Bug>,
+export async function runSimulation<Result extends SeedResult, Extra extends object, Bug extends Mutant>(
+  simulation: Simulation<Result, Extra, Bug>,
   components: SimulationComponents,
 ): Promise<void> {
   const flags = flagsOf(simulation, components);
@@ -77,8 +77,8 @@ export async function runSimulation<Result extends SeedResult, Beside extends ob
  */
 const youngGenerationMb = 192;
 
-class Main<Result extends SeedResult, Beside extends object, Bug extends Mutant> {
-  readonly #simulation: Simulation<Result, Beside, Bug>;
+class Main<Result extends SeedResult, Extra extends object, Bug extends Mutant> {
+  readonly #simulation: Simulation<Result, Extra, Bug>;
   readonly #flags: Flags;
   readonly #commitSeed: () => number;
   readonly #cores: number;
@@ -87,7 +87,7 @@ class Main<Result extends SeedResult, Beside extends object, Bug extends Mutant>
   #bundles = 0;
 
   constructor(
-    simulation: Simulation<Result, Beside, Bug>,
+    simulation: Simulation<Result, Extra, Bug>,
     { flags, commitSeed }: { readonly flags: Flags; readonly commitSeed: () => number },
   ) {
     this.#simulation = simulation;
@@ -162,16 +162,16 @@ class Main<Result extends SeedResult, Beside extends object, Bug extends Mutant>
     const summary = newSummary();
     const startedMs = performance.now();
     let done = 0;
-    const onReport = (report: SeedReport<Result> | Beside): boolean => {
+    const onReport = (report: SeedReport<Result> | Extra): boolean => {
       done += 1;
       if ('result' in report) {
         summary.add(report.result);
         if (!isGood(report.result)) console.error(this.#tell(report.result));
-      } else summary.addBeside(report);
+      } else summary.addExtra(report);
       if (process.stderr.isTTY) process.stderr.write(tellProgress(done, jobs.length, summary.violations));
       return true;
     };
-    await runSwarm<object, SeedReport<Result> | Beside>({ jobs, cores: this.#cores }, { startWorker, onReport });
+    await runSwarm<object, SeedReport<Result> | Extra>({ jobs, cores: this.#cores }, { startWorker, onReport });
     const report = summary.report({ wallSeconds: (performance.now() - startedMs) / 1000, cores: this.#cores });
     console.log(this.#flags.isJson ? JSON.stringify(report) : report);
     for (const complaint of summary.complaints) console.error(complaint);
@@ -213,8 +213,8 @@ function jobsOf(seeds: readonly string[]): SeedJob[] {
   return seeds.map((seed) => ({ seed, isTraced: false }));
 }
 
-function flagsOf<Result extends SeedResult, Beside extends object, Bug extends Mutant>(
-  { usage, mutants, modes = {}, isTraced, timelineOf }: Simulation<Result, Beside, Bug>,
+function flagsOf<Result extends SeedResult, Extra extends object, Bug extends Mutant>(
+  { usage, mutants, modes = {}, isTraced, timelineOf }: Simulation<Result, Extra, Bug>,
   components: FlagsComponents,
 ): Flags {
   const init = {

@@ -5,7 +5,7 @@ const isLong = ({ name }: RunnerTask): boolean => name.startsWith('Property-Base
 
 /**
  * Runs the long tests first, and one after the other. So each can end between two restarts of a
- * node. Beside each other, and with the streams of all other tests to open, they would take longer
+ * node. At the same time, and with the streams of all other tests to open, they would take longer
  * than that.
  */
 // oxlint-disable-next-line import/no-default-export -- vitest expects one

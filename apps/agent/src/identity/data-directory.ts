@@ -142,7 +142,7 @@ async function load(file: SideFile, names: readonly string[]): Promise<Identity 
   const content = await file.load();
   if (content === undefined) {
     if (!['IDENTITY', 'logs', 'system'].some((name) => names.includes(name))) return undefined;
-    const what = names.includes('IDENTITY') ? 'cannot be read' : 'is missing beside a log';
+    const what = names.includes('IDENTITY') ? 'cannot be read' : 'is missing next to a log';
     throw damaged(file, what);
   }
   try {

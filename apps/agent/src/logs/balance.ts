@@ -30,7 +30,7 @@ export interface LeaderChange {
 /** Nodes may differ by this part of the average, because each move copies a log. */
 const tolerance = 0.1;
 
-/** What each node has of something that the nodes should share equally. */
+/** The number of replicas, or of leaders, on each node. */
 class Shares {
   readonly #counts: Map<string, number>;
 

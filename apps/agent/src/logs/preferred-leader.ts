@@ -27,8 +27,8 @@ export interface LeaderReturnComponents {
 }
 
 /**
- * Time for which another replica leads at least, in ms. So the logs of a node that restarts do not
- * change their leaders again at once.
+ * Minimum time before the leadership returns to the preferred replica, in ms. So the logs of a node
+ * that restarts do not change their leaders again at once.
  */
 const leadsMsMin = 60_000;
 

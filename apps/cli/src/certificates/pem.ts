@@ -35,7 +35,7 @@ export async function requireKeyOf(
 ): Promise<void> {
   const text = await readText(paths.key, { bytesMax: fileBytesMax }, world);
   if (isKeyOf(certificate, text)) return;
-  const why = `${paths.key} is not the key of ${paths.certificate}: nothing was changed. Put the two beside each other, as NAME.crt and NAME.key`;
+  const why = `${paths.key} is not the key of ${paths.certificate}: nothing was changed. Put both into one directory, as NAME.crt and NAME.key`;
   throw new CommandError('wrong-file', why, { path: paths.key });
 }
 

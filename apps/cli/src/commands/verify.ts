@@ -71,7 +71,7 @@ function unreadableLog(error: unknown): Verification {
   return { isSound: false, findings, segments: 0, batches: 0, records: 0, bytes: 0 };
 }
 
-/** Files that an agent keeps beside its log, such as `IDENTITY`. */
+/** Files that an agent keeps next to its log, such as `IDENTITY`. */
 async function damagedFiles(dir: string, components: { readonly files: Files }): Promise<Finding[]> {
   // Loaded late: the agent's package takes longer to load than all others together.
   const { verifyDataDirectory } = await import('@commitlog/agent');

@@ -194,7 +194,7 @@ it('writes a subject with slashes into the chosen directory', async () => {
 describe('renew refuses a certificate without its private key', () => {
   it.each([
     ['whose key is elsewhere', 'moved.crt', /moved\.key cannot be read: it is not there/],
-    ['beside another key', 'b.crt', /b\.key is not the key of \S+b\.crt: nothing was changed/],
+    ['next to another key', 'b.crt', /b\.key is not the key of \S+b\.crt: nothing was changed/],
     ['from the register of the CA', 'ca/issued', /\.key cannot be read: it is not there/],
   ])('%s', async (_, named, message) => {
     const { dir, run } = await authority();

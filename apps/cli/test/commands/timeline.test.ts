@@ -23,7 +23,7 @@ async function traceOf(text: string): Promise<{ readonly dir: string; readonly t
   return { dir, trace };
 }
 
-it('writes a page with the trace beside the trace', async () => {
+it('writes a page with the trace next to the trace file', async () => {
   const { dir, trace } = await traceOf(line);
   const { status, out, err } = await typed(['timeline', trace]);
   expect({ status, err }).toEqual({ status: 0, err: '' });

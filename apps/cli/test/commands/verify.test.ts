@@ -127,7 +127,7 @@ describe('the data directory of an agent', () => {
       await flipByte(join(dir, file), 12);
     }
     await rm(join(dir, 'IDENTITY'));
-    expect((await typed(['log', 'verify', dir])).out).toMatch(/^damage {2}IDENTITY: is missing beside a log/m);
+    expect((await typed(['log', 'verify', dir])).out).toMatch(/^damage {2}IDENTITY: is missing next to a log/m);
   });
 
   it('checks every log, and says which one is damaged', async () => {

@@ -1,10 +1,10 @@
 import type { Clock, Timer } from '@commitlog/runtime';
 import type { CommitlogError } from '../errors.js';
-import type { Entry } from './pending.js';
+import type { PendingAppend } from './pending.js';
 
 /** Appends with the same timeout, oldest first. */
 export interface TimedAppends {
-  readonly entries: Iterable<Entry>;
+  readonly entries: Iterable<PendingAppend>;
   readonly timeoutMs: number;
   readonly errorOf: () => CommitlogError;
 }
@@ -13,7 +13,7 @@ export interface DeadlinesComponents {
   readonly clock: Clock;
   /** Returns all open appends. */
   readonly appends: () => readonly TimedAppends[];
-  readonly reject: (entry: Entry, error: CommitlogError) => void;
+  readonly reject: (entry: PendingAppend, error: CommitlogError) => void;
   /** Called after a check, with the error of the first append that was rejected, if any. */
   readonly checked: (error: CommitlogError | undefined) => void;
 }
@@ -68,7 +68,7 @@ export class Deadlines {
   }
 }
 
-function firstOpen(entries: Iterable<Entry>): Entry | undefined {
+function firstOpen(entries: Iterable<PendingAppend>): PendingAppend | undefined {
   for (const entry of entries) if (!entry.isOver) return entry;
   return undefined;
 }

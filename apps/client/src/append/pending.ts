@@ -13,7 +13,7 @@ import type { CommitlogError } from '../errors.js';
 import type { Appended } from '../record.js';
 
 /** One append and its caller. */
-export interface Entry {
+export interface PendingAppend {
   readonly resolve: (appended: Appended) => void;
   readonly reject: (error: CommitlogError) => void;
   /** Start time by the monotonic clock. */
@@ -45,7 +45,7 @@ function takeBuilder(): BatchBuilder {
  * batch has the same bytes each time it is sent.
  */
 export class PendingBatch {
-  readonly entries: Entry[] = [];
+  readonly entries: PendingAppend[] = [];
   /** Required offset of the record, for a conditional append. */
   readonly expectedOffset: number | undefined;
   /** Sequence of the first record, once sealed. */
@@ -88,7 +88,7 @@ export class PendingBatch {
    * @returns false if there is no room for the record
    * @throws BatchError if the record is invalid or too large for any batch
    */
-  add(record: RecordInput, entry: Entry): boolean {
+  add(record: RecordInput, entry: PendingAppend): boolean {
     if (!this.#builder!.add(record)) return false;
     this.entries.push(entry);
     entry.batch = this;

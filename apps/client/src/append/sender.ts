@@ -7,7 +7,7 @@ import { aborted, closed, isWorthWaiting, refused, tooLarge, tooLate, unencodabl
 import type { Appended } from '../record.js';
 import { Deadlines, type TimedAppends } from './deadlines.js';
 import { Openers } from './openers.js';
-import type { Entry, PendingBatch } from './pending.js';
+import type { PendingAppend, PendingBatch } from './pending.js';
 import type { BatchPosition, ProducerIdentity, SenderComponents, SenderSettings } from './sender-components.js';
 import { Signals } from './signals.js';
 import { Unsent } from './unsent.js';
@@ -137,7 +137,7 @@ export class Sender {
         return;
       }
       const sinceMs = this.#with.clock.monotonicMs();
-      const entry: Entry = { resolve, reject, sinceMs, unlink: undefined, isOver: false, batch: undefined };
+      const entry: PendingAppend = { resolve, reject, sinceMs, unlink: undefined, isOver: false, batch: undefined };
       this.#entriesOpen += 1;
       if (signal !== undefined) this.#signals.link(entry, signal);
       this.#unsent.add({ entry, record, expectedOffset });
@@ -287,14 +287,14 @@ export class Sender {
     return new CommitlogError('OVERLOADED', message, { outcome: 'not-applied', retryable: true });
   }
 
-  #aborted(signal: AbortSignal, entries: ReadonlySet<Entry>): void {
+  #aborted(signal: AbortSignal, entries: ReadonlySet<PendingAppend>): void {
     for (const entry of entries) {
       this.#rejectEntry(entry, aborted(signal, { outcome: entry.batch?.isSealed ? 'unknown' : 'not-applied' }));
     }
     this.#afterExpiring();
   }
 
-  #refuseInvalid(entry: Entry, cause: unknown): void {
+  #refuseInvalid(entry: PendingAppend, cause: unknown): void {
     this.#rejectEntry(entry, unencodable(cause));
     if (this.#settings.mode === 'stream') this.#fail(unencodable(cause));
   }
@@ -518,7 +518,7 @@ export class Sender {
     this.#unsent.release(batch);
   }
 
-  #rejectEntry(entry: Entry, error: CommitlogError): void {
+  #rejectEntry(entry: PendingAppend, error: CommitlogError): void {
     if (entry.isOver) return;
     entry.isOver = true;
     entry.unlink?.();

@@ -1,17 +1,17 @@
-import type { Entry } from './pending.js';
+import type { PendingAppend } from './pending.js';
 
 /** Tracks which appends each signal can cancel. A signal has one listener for all its appends. */
 export class Signals {
-  readonly #entries = new Map<AbortSignal, Set<Entry>>();
-  readonly #onAbort: (signal: AbortSignal, entries: ReadonlySet<Entry>) => void;
+  readonly #entries = new Map<AbortSignal, Set<PendingAppend>>();
+  readonly #onAbort: (signal: AbortSignal, entries: ReadonlySet<PendingAppend>) => void;
 
   /** @param onAbort called once per signal, with all its appends */
-  constructor(onAbort: (signal: AbortSignal, entries: ReadonlySet<Entry>) => void) {
+  constructor(onAbort: (signal: AbortSignal, entries: ReadonlySet<PendingAppend>) => void) {
     this.#onAbort = onAbort;
   }
 
   /** Tracks the append until its `unlink` is called. */
-  link(entry: Entry, signal: AbortSignal): void {
+  link(entry: PendingAppend, signal: AbortSignal): void {
     const entries = this.#entries.get(signal) ?? this.#listen(signal);
     entries.add(entry);
     entry.unlink = () => {
@@ -22,8 +22,8 @@ export class Signals {
     };
   }
 
-  #listen(signal: AbortSignal): Set<Entry> {
-    const entries = new Set<Entry>();
+  #listen(signal: AbortSignal): Set<PendingAppend> {
+    const entries = new Set<PendingAppend>();
     signal.addEventListener('abort', this.#aborted, { once: true });
     this.#entries.set(signal, entries);
     return entries;

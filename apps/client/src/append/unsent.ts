@@ -1,10 +1,10 @@
 import type { RecordInput } from '@commitlog/record';
-import { type Entry, PendingBatch } from './pending.js';
+import { type PendingAppend, PendingBatch } from './pending.js';
 import { Queue } from './queue.js';
 
 /** An append that is not in a batch yet. */
 export interface NewAppend {
-  readonly entry: Entry;
+  readonly entry: PendingAppend;
   readonly record: RecordInput;
   readonly expectedOffset: number | undefined;
 }
@@ -17,13 +17,13 @@ export interface NewAppend {
  */
 export class Unsent {
   readonly #bytesMax: number;
-  readonly #onInvalid: (entry: Entry, error: unknown) => void;
+  readonly #onInvalid: (entry: PendingAppend, error: unknown) => void;
   readonly #outside = new Queue<NewAppend>();
   #batches: PendingBatch[] = [];
   #bytes = 0;
 
   /** @param onInvalid called for a record that cannot be encoded */
-  constructor(bytesMax: number, onInvalid: (entry: Entry, error: unknown) => void) {
+  constructor(bytesMax: number, onInvalid: (entry: PendingAppend, error: unknown) => void) {
     this.#bytesMax = bytesMax;
     this.#onInvalid = onInvalid;
   }
@@ -48,7 +48,7 @@ export class Unsent {
   }
 
   /** The callers of appends that wait for space, oldest first. */
-  *outside(): Generator<Entry> {
+  *outside(): Generator<PendingAppend> {
     for (const { entry } of this.#outside) yield entry;
   }
 
@@ -106,7 +106,7 @@ export class Unsent {
   }
 
   /** Removes and returns everything. Release the batches. */
-  takeAll(): { readonly batches: readonly PendingBatch[]; readonly outside: readonly Entry[] } {
+  takeAll(): { readonly batches: readonly PendingBatch[]; readonly outside: readonly PendingAppend[] } {
     const outside = [...this.outside()];
     this.#outside.keep(() => false);
     return { batches: this.#batches.splice(0), outside };

@@ -26,7 +26,7 @@ interface Asked extends Wanted {
 }
 
 /** Logs that one server is asked about. */
-interface Question {
+interface Lookup {
   /** `undefined`: any server. */
   readonly server: string | undefined;
   readonly isForAppend: boolean;
@@ -35,22 +35,22 @@ interface Question {
 
 type Answers = ReadonlyMap<string, ClusterAnswer | ApiError>;
 
-/** Time in which logs join the next question, in ms. */
+/** Time in which logs join the next lookup, in ms. */
 const gatherMs = 5;
-/** Maximum number of logs in a question. */
+/** Maximum number of logs in a lookup. */
 const logsMax = 1000;
-/** Timeout of a question, in ms. */
+/** Timeout of a lookup, in ms. */
 const askMs = 1000;
 /** If a server takes longer, another one is asked, too: the first may be paused. In ms. */
 const patienceMs = 250;
-/** Delay before the second question about a log without a leader, in ms. It doubles each time. */
+/** Delay before the second lookup about a log without a leader, in ms. It doubles each time. */
 const firstPauseMs = 100;
 /** Time for which the servers are asked for the next leader, in ms. */
 const seekMs = 1000;
 
 /**
  * Finds the servers and the leaders of a client's logs. Logs that are looked for at about the same
- * time share a question, so that thousands of them need few calls.
+ * time share a lookup, so that thousands of them need few calls.
  */
 export class LogLocator {
   readonly #with: LogLocatorComponents;
@@ -62,7 +62,7 @@ export class LogLocator {
   }
 
   /**
-   * @param wanted called before each question
+   * @param wanted called before each lookup
    * @param minLeaderTerm ask again until there is a leader of this term or a later one, but for a
    * second at most
    * @throws ApiError if no server answers, or if this client cannot use the log
@@ -98,34 +98,34 @@ export class LogLocator {
   }
 
   #askAll(): void {
-    const questions = new Map<string, Question>();
+    const lookups = new Map<string, Lookup>();
     this.#turn += 1;
     for (const asked of this.#next.splice(0)) {
       const { isForAppend } = asked;
       const server = this.#serverFor(asked);
       const key = `${isForAppend} ${server}`;
-      let question = questions.get(key);
-      if (question === undefined || question.asked.length === logsMax) {
-        if (question !== undefined) void this.#answer(question);
-        question = { server, isForAppend, asked: [] };
-        questions.set(key, question);
+      let lookup = lookups.get(key);
+      if (lookup === undefined || lookup.asked.length === logsMax) {
+        if (lookup !== undefined) void this.#answer(lookup);
+        lookup = { server, isForAppend, asked: [] };
+        lookups.set(key, lookup);
       }
-      question.asked.push(asked);
+      lookup.asked.push(asked);
     }
-    for (const question of questions.values()) void this.#answer(question);
+    for (const lookup of lookups.values()) void this.#answer(lookup);
   }
 
   /** A server that stores the log, if there is a connection to one. Another one each time. */
   #serverFor({ servers }: Wanted): string | undefined {
     const { connected } = this.#with.cluster;
     const storing = servers.filter((address) => connected.has(address));
-    // Sorted, so that logs on the same servers share a question.
+    // Sorted, so that logs on the same servers share a lookup.
     const ready = (storing.length > 0 ? storing : [...connected]).sort();
     return ready[this.#turn % ready.length];
   }
 
   /** Never throws. */
-  async #answer({ server, isForAppend, asked }: Question): Promise<void> {
+  async #answer({ server, isForAppend, asked }: Lookup): Promise<void> {
     try {
       const answers = await this.#answersTo(new Set(asked.map(({ log }) => log)), server, isForAppend);
       for (const { log, resolve, reject } of asked) {

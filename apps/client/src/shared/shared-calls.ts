@@ -81,7 +81,7 @@ export class SharedCalls {
     request: logV1.OpenProducerRequest,
     { timeoutMs = openMsDefault, signal }: NonNullable<Parameters<LogClient['openProducer']>[1]> = {},
   ): Promise<logV1.OpenProducerResponse> {
-    // Before the first append, the servers choose the leader. The first of two questions may have
+    // Before the first append, the servers choose the leader. The first of two lookups may have
     // begun for a read.
     for (let asked = 0; servers.leader === undefined && asked < 2; asked += 1) await servers.refresh();
     const server = this.#appenderOf(servers);
@@ -152,7 +152,7 @@ export class SharedCalls {
     return ready.length > 0 ? ready : [...connected];
   }
 
-  /** Another one each time; empty for any server. */
+  /** Picks the servers in turn. An empty string means any server. */
   #next(addresses: readonly string[]): string {
     this.#turn = (this.#turn + 1) % Number.MAX_SAFE_INTEGER;
     return addresses[this.#turn % addresses.length] ?? '';

@@ -3,7 +3,7 @@ import { writeFile } from 'node:fs/promises';
 import type { Socket } from 'node:net';
 import { connect } from 'node:tls';
 import { lookalikeOf, respelledOf, serverAuth } from '../../test/forge.js';
-import { hasOpenssl, opensslBeside } from '../../test/pki/openssl.js';
+import { hasOpenssl, opensslAsync } from '../../test/pki/openssl.js';
 import { always, type Case } from '../case.js';
 import type { Ground } from '../ground.js';
 import { afterHandshake, type Ending, endingOf, shakeHands, tcp } from '../sockets.js';
@@ -109,7 +109,7 @@ export const handshakeCases: readonly Case[] = [
       const pem = `${ground.dir}/alice.pem`;
       await writeFile(pem, ground.alice.certificatePem + ground.alice.keyPem, { mode: 0o600 });
       const see = (...version: string[]): Promise<string> =>
-        opensslBeside([
+        opensslAsync([
           ...['s_client', '-connect', `127.0.0.1:${ground.port}`, '-CAfile', ground.files.authorities],
           ...['-verify_return_error', '-cert', pem, '-alpn', 'h2', ...version],
         ]);

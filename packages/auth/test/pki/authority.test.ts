@@ -537,17 +537,17 @@ describe('a CA', () => {
       for (const state of disk.crashStates({ random })) states.push(state.disk);
     };
     await saveIssued(await made.issue(node), paths, { files });
-    const found = { fits: 0, liesBeside: 0, isLost: 0 };
+    const found = { fits: 0, isInDraft: 0, isLost: 0 };
     for (const { files } of states) {
       const read = async (path: string) => `${await readSmallFile(files, { path, bytesMax: 10_000 })}`;
       const fits = async (path: string) =>
         new X509Certificate(await read(path)).checkPrivateKey(createPrivateKey(await read(paths.key)));
       if (await fits(paths.certificate)) found.fits += 1;
-      else if (await fits(`${paths.certificate}.new`)) found.liesBeside += 1;
+      else if (await fits(`${paths.certificate}.new`)) found.isInDraft += 1;
       else found.isLost += 1;
     }
     expect(found.fits).toBeGreaterThan(10);
-    expect(found.liesBeside).toBeGreaterThan(0);
+    expect(found.isInDraft).toBeGreaterThan(0);
     expect(found.isLost).toBe(0);
   });
 

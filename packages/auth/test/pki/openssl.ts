@@ -7,7 +7,7 @@ export function openssl(args: readonly string[], input = ''): { readonly isGood:
 }
 
 /** The same while this process goes on, for servers that run in it. @returns what openssl said */
-export function opensslBeside(args: readonly string[]): Promise<string> {
+export function opensslAsync(args: readonly string[]): Promise<string> {
   return new Promise((resolve) => {
     const child = execFile('openssl', args, { timeout: 20_000 }, (_, stdout, stderr) => resolve(`${stdout}${stderr}`));
     child.stdin?.on('error', () => {}).end();

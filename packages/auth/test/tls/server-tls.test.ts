@@ -13,7 +13,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { type Authority, type Issued, openAuthority, openServerTls, type ServerTls } from '../../src/index.js';
 import { pemOf } from '../../src/tls/pem.js';
 import { clientAuth, forgeAuthority, forgeBy, forgeList, lookalikeOf, respelledOf, serverAuth } from '../forge.js';
-import { hasOpenssl, opensslBeside } from '../pki/openssl.js';
+import { hasOpenssl, opensslAsync } from '../pki/openssl.js';
 import { Mutual } from './mutual.js';
 
 let mutual: Mutual;
@@ -124,7 +124,7 @@ describe.skipIf(!hasOpenssl)('openssl s_client', () => {
     const port = await mutual.serve(await mutual.tls());
     await writeFile(`${mutual.dir}/alice.pem`, alice.certificatePem + alice.keyPem);
     const see = (...version: string[]) =>
-      opensslBeside([
+      opensslAsync([
         ...['s_client', '-connect', `127.0.0.1:${port}`, '-CAfile', mutual.paths.authorities, '-verify_return_error'],
         ...['-cert', `${mutual.dir}/alice.pem`, '-alpn', 'h2', ...version],
       ]);

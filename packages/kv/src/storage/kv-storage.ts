@@ -150,7 +150,7 @@ export class KvStorage implements RaftStorage {
   }
 
   /**
-   * Writes a state to a file, beside the log's writes.
+   * Writes a state to a file, without delaying the log's writes.
    *
    * @param position the state contains everything up to here
    * @param blocks the encoded state

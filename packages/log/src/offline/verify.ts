@@ -180,7 +180,7 @@ class Verifier {
       for (const hole of holes) this.#hole(hole);
       if (end.position < size) {
         const what = isActive
-          ? 'are room for more, or were being written when the log stopped'
+          ? 'are padding, or were being written when the log stopped'
           : 'are behind the end of the segment';
         this.#note(
           name,

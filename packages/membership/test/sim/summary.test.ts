@@ -15,8 +15,8 @@ const run = {
 function summaryOf(plain: number, lifeguard: number, detectMs: readonly number[] = run.detectMs): MembershipSummary {
   const summary = new MembershipSummary();
   for (let seed = 0; seed < 20; seed++) summary.add({ ...run, detectMs });
-  summary.addBeside({ isLifeguardOn: false, count: plain });
-  summary.addBeside({ isLifeguardOn: true, count: lifeguard });
+  summary.addExtra({ isLifeguardOn: false, count: plain });
+  summary.addExtra({ isLifeguardOn: true, count: lifeguard });
   return summary;
 }
 

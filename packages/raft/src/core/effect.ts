@@ -70,7 +70,10 @@ export type Effect =
       readonly leader: MemberId | null;
       readonly configurationIndex: Index;
     }
-  /** Read entries from storage, and respond with `read-done` or `read-failed`. */
+  /**
+   * Load entries from storage, and respond with `read-done` or `read-failed`. A linearizable read
+   * is the input `read-index`.
+   */
   | {
       readonly kind: 'read';
       readonly read: number;

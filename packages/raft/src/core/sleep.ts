@@ -67,15 +67,14 @@ function isWork(raft: Raft, input: Input): boolean {
 }
 
 /**
- * The nodes of the members that slept, too, were heard all the time. Without this, the leader would
- * step down at its next tick.
+ * Counts sleeping followers as just heard from, because their nodes kept sending heartbeats.
+ * Otherwise the leader would step down at its next tick.
  */
 function wakeLeader(raft: Raft): void {
   for (const progress of raft.progress.values()) {
     if (!isInTouch(raft, progress)) continue;
     progress.heardAtMs = raft.nowMs;
-    // Otherwise its next answer would end a round as long as the sleep, and it would not count as
-    // caught up.
+    // Restart the round, so that the time asleep does not count as lag.
     progress.roundStartedAtMs = raft.nowMs;
   }
 }

@@ -31,7 +31,7 @@ export interface NeighbourEvents {
 interface Neighbour {
   start: number;
   round: number;
-  /** Whether its newest heartbeat was no answer. */
+  /** Whether its latest heartbeat was unsolicited. */
   isAsking: boolean;
   silentTicks: number;
   sentRound: number;

@@ -269,7 +269,7 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: 'holes-never-mended',
-    trap: 'what was fetched for a damaged segment stays beside it',
+    trap: 'what was fetched for a damaged segment stays next to it',
     patches: [
       {
         file: 'replicated-log/src/repairs.ts',

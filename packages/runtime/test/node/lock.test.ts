@@ -242,7 +242,7 @@ test('removes drafts of killed processes, and no other files', async () => {
 // A directory with more files than a function call accepts arguments could not be locked.
 test('locks a directory with 200,000 other files', async () => {
   const strangers = Array.from({ length: 200_000 }, (_, at) => `stranger-${at}`);
-  // Creating so many files takes ten seconds.
+  // Creating this many files takes ten seconds.
   const list = fs.readdir as (path: string) => Promise<string[]>;
   const listing = vi
     .spyOn(fs, 'readdir')

@@ -15,12 +15,12 @@ export interface Traced {
  * Handles jobs on one core: receives a seed and sends its result, with a trace if requested.
  *
  * @param run runs one seed; an exception ends the worker
- * @param beside handles other jobs, which have no `isTraced`
+ * @param extra handles other jobs, which have no `isTraced`
  */
-export function serveSeeds<Result extends SeedResult, BesideJob extends object = never>(
+export function serveSeeds<Result extends SeedResult, ExtraJob extends object = never>(
   port: Port,
   run: (seed: string, traced: Traced) => Result | Promise<Result>,
-  beside?: (job: BesideJob) => object,
+  extra?: (job: ExtraJob) => object,
 ): void {
   const answer = async ({ seed, isTraced }: SeedJob): Promise<SeedReport<Result>> => {
     const lines: string[] = [];
@@ -28,8 +28,8 @@ export function serveSeeds<Result extends SeedResult, BesideJob extends object =
     return { result, trace: isTraced ? lines.join('') : null };
   };
   port.on('message', (message) => {
-    const job = message as SeedJob | BesideJob;
+    const job = message as SeedJob | ExtraJob;
     if ('isTraced' in job) void answer(job).then((report) => port.postMessage(report));
-    else port.postMessage(beside!(job));
+    else port.postMessage(extra!(job));
   });
 }

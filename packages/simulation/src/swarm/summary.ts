@@ -10,7 +10,7 @@ export interface Took {
  * Combines the results of all seeds and decides whether they pass. A simulation adds its own
  * results.
  */
-export abstract class Summary<Result extends SeedResult, Beside = never> {
+export abstract class Summary<Result extends SeedResult, Extra = never> {
   seeds = 0;
   violations = 0;
   /** Number of runs without a violation that prove nothing. */
@@ -37,7 +37,7 @@ export abstract class Summary<Result extends SeedResult, Beside = never> {
   }
 
   /** Adds the result of another job. */
-  addBeside(_beside: Beside): void {}
+  addExtra(_extra: Extra): void {}
 
   /** Problems that only the sum of all seeds shows. */
   get complaints(): string[] {
