@@ -41,6 +41,11 @@ export class HttpConnection {
     const { hostname, port } = this.#url;
     const socket = connect({ host: hostname, port: Number(port), noDelay: true });
     await once(socket, 'connect');
+    // A late event of the former socket must not count for this one.
+    this.#socket
+      ?.removeAllListeners()
+      .on('error', () => {})
+      .destroy();
     this.#socket = socket;
     this.#failure = undefined;
     this.#keep(Buffer.alloc(0));
