@@ -1,10 +1,10 @@
-import { createHash } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ApiError, adminV1, fromStatus, logV1, type ServiceClient } from '@commitlog/api';
-import { batchBytesMaxLargest, batches, encodeBatch, records } from '@commitlog/record';
+import { encodeBatch } from '@commitlog/record';
 import type { NodeProcess, ProcessCluster } from './cluster.js';
 import type { HistoryEvent } from './history.js';
 import { connectSdk, type SdkLog, sdkOfThisTree } from './sdk.js';
+import { recordsIn, storedOn } from './stored-log.js';
 
 /** After this time without an answer, a client tries another node. */
 const answerMs = 1000;
@@ -14,8 +14,6 @@ const retryMs = 20;
  * busy the machine is.
  */
 const sdkPauseMs = 10;
-/** Timeout for reading the whole log from one node at the end. */
-const collectMsMax = 180_000;
 /** Longer than any fault lasts. */
 const sdkDeadlineMs = 120_000;
 
@@ -148,37 +146,8 @@ export class Load {
   /** Adds the final log of every node to the history: each record, and a digest of all batches. */
   async collect(): Promise<void> {
     for (const node of this.#cluster.running) {
-      // The channel may still wait before it connects to a node that was down.
-      await this.#cluster.channel(this.#cluster.addressOf(node)).connect(30 * answerMs);
-      const deadline = performance.now() + collectMsMax;
-      for (;;) {
-        try {
-          for (const event of await this.#stored(node)) this.history.push(event);
-          break;
-        } catch (error) {
-          // On a busy machine there may be another election.
-          if (!(error instanceof ApiError) || error.retry === 'no' || performance.now() > deadline) throw error;
-          await sleep(retryMs);
-        }
-      }
+      for (const event of await storedOn(this.#cluster, node, { log: '', from: this.#from })) this.history.push(event);
     }
-  }
-
-  /** Reads the whole log from one node. */
-  async #stored(node: NodeProcess): Promise<HistoryEvent[]> {
-    const client = this.#cluster.client(node, logV1.LogDefinition);
-    const from = { $case: 'offset' as const, value: BigInt(this.#from) };
-    const read = client.read({
-      ...{ log: '', from, follow: false, responseBytesMax: 0 },
-      consistency: logV1.Consistency.LINEARIZABLE,
-    });
-    const sha256 = createHash('sha256');
-    const events: HistoryEvent[] = [];
-    for await (const { batches: bytes } of read) {
-      sha256.update(bytes);
-      for (const [offset, value] of recordsIn(bytes)) events.push({ kind: 'stored', node: node.name, offset, value });
-    }
-    return [...events, { kind: 'digest', node: node.name, sha256: sha256.digest('hex') }];
   }
 
   #work(work: Promise<void>): void {
@@ -294,11 +263,4 @@ async function appended(log: LogClient, batch: Buffer): Promise<number> {
     if (result?.$case === 'error') throw fromStatus(result.value);
   }
   throw new ApiError('UNAVAILABLE', 'the stream ended without an answer');
-}
-
-function* recordsIn(bytes: Uint8Array): Generator<[offset: number, value: string]> {
-  const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  for (const batch of batches(buffer, { batchBytesMax: batchBytesMaxLargest })) {
-    for (const { offset, value } of records(batch)) yield [offset, value.toString().replace(/\.+$/, '')];
-  }
 }

@@ -1,24 +1,23 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { ProcessCluster } from './cluster.js';
 import { LoopDisks } from './disk.js';
+import type { HistoryEvent } from './history.js';
 import { isIsolated } from './isolation.js';
 import { judge } from './judge.js';
 import { Load } from './load.js';
+import { ManyLogsLoad } from './many-logs-load.js';
 import { Network } from './network.js';
-import type { Scenario, Stage } from './stage.js';
+import { installedProgram, type Scenario, type Stage, until } from './stage.js';
 import { TraceRecorder } from './trace-recorder.js';
+import { programOf, runnableRelease } from './upgrade/release.js';
 
-const nodeNames = ['n1', 'n2', 'n3'];
 const writers = 8;
 const recordsPerBatch = 10;
 /** Acknowledged before each cycle, and after each disturbance. */
 const recordsBetween = 100;
 const diskMebibytes = 96;
-/** The command that users install, bundled by `npm run prepare`. */
-const program = [fileURLToPath(new URL('../../../dist/lib/main.js', import.meta.url)), 'agent'];
 /** Small segments, so that each node has sealed ones. */
 const agentFlags = ['--segment-max-bytes', '1 MiB'];
 
@@ -79,6 +78,7 @@ export async function runScenario(scenario: Scenario, options: RunOptions): Prom
     await cluster.start(...cluster.nodes);
     await cluster.leader(3);
     const load = await Load.start(cluster, { writers, recordsPerBatch, isSdk: scenario.isSdk });
+    const manyLogs = scenario.logs === undefined ? undefined : await startManyLogs(cluster, scenario.logs);
     const recoveries: number[] = [];
     const disturb: Stage['disturb'] = async (change) => {
       const beganMs = performance.now();
@@ -90,7 +90,8 @@ export async function runScenario(scenario: Scenario, options: RunOptions): Prom
       const beganMs = performance.now();
       await change();
       await load.acknowledge(recordsBetween);
-      recoveries.push(load.longestAppendMs(beganMs));
+      await manyLogs?.acknowledgeAll();
+      recoveries.push(Math.max(load.longestAppendMs(beganMs), manyLogs?.longestAppendMs(beganMs) ?? 0));
     };
     const cycles = options.cycles ?? scenario.cycles;
     for (let cycle = 1; cycle <= cycles; cycle += 1) {
@@ -101,23 +102,21 @@ export async function runScenario(scenario: Scenario, options: RunOptions): Prom
         load,
         disturb,
         disturbAppends,
+        ...(manyLogs && { manyLogs }),
         ...(disks && { disks }),
         ...(network && { network }),
       });
     }
     const missingRecords = options.recordsMin - load.acknowledged;
     if (missingRecords > 0) await load.acknowledge(missingRecords, 600_000);
-    await load.stop();
+    await Promise.all([load.stop(), manyLogs?.stop()]);
     await load.collect();
-    const { acknowledged, lost, duplicated, passed, problems } = judge(load.history);
-    if (!passed || options.keep) {
-      isKept = true;
-      const history = join(dir, 'history.ndjson');
-      await writeFile(history, load.history.map((event) => `${JSON.stringify(event)}\n`).join(''));
-      console.log([history, ...problems].join('\n'));
-    }
-    if (!passed) console.log(await recorder.leave(name, join(dir, 'timeline.html')));
-    return { name, cycles, acknowledged, lost, duplicated, passed, recoveryMs: quantilesOf(recoveries) };
+    await manyLogs?.collect();
+    const histories = new Map([['default', load.history], ...(manyLogs?.histories ?? [])]);
+    const total = await judgeAll(histories, dir, options.keep);
+    isKept ||= !total.passed;
+    if (!total.passed) console.log(await recorder.leave(name, join(dir, 'timeline.html')));
+    return { name, cycles, ...total, recoveryMs: quantilesOf(recoveries) };
   } catch (error) {
     // The process is about to exit.
     if (isInterrupted) return await new Promise<never>(() => {});
@@ -132,8 +131,35 @@ export async function runScenario(scenario: Scenario, options: RunOptions): Prom
   }
 }
 
-/** Three nodes that do not run yet, on disks of their own if the scenario needs them. */
-async function createCluster({ needs }: Scenario, dir: string) {
+async function startManyLogs(cluster: ProcessCluster, count: number): Promise<ManyLogsLoad> {
+  await until('all nodes are members', async () => {
+    const gauges = await cluster.gauges(await cluster.leader());
+    return gauges.commitlog_raft_voters! + gauges.commitlog_raft_learners! === cluster.nodes.length;
+  });
+  return await ManyLogsLoad.start(cluster, count);
+}
+
+/** Judges each log. The histories of those that fail, or all with `keep`, are written to `dir`. */
+async function judgeAll(histories: ReadonlyMap<string, readonly HistoryEvent[]>, dir: string, keep: boolean) {
+  const total = { acknowledged: 0, lost: 0, duplicated: 0, passed: true };
+  for (const [log, history] of histories) {
+    const { acknowledged, lost, duplicated, passed, problems } = judge(history);
+    total.acknowledged += acknowledged;
+    total.lost += lost;
+    total.duplicated += duplicated;
+    total.passed &&= passed;
+    if (passed && !keep) continue;
+    const file = join(dir, log === 'default' ? 'history.ndjson' : `history-${log.replaceAll('/', '-')}.ndjson`);
+    await writeFile(file, history.map((event) => `${JSON.stringify(event)}\n`).join(''));
+    console.log([file, ...problems].join('\n'));
+  }
+  return total;
+}
+
+/** Nodes that do not run yet, on disks of their own if the scenario needs them. */
+async function createCluster({ needs, logs, release }: Scenario, dir: string) {
+  const nodeNames = logs === undefined ? ['n1', 'n2', 'n3'] : ['n1', 'n2', 'n3', 'n4', 'n5'];
+  const program = release === undefined ? installedProgram : programOf(await runnableRelease(release));
   const disks = needs === 'disks' ? await LoopDisks.make(join(dir, 'disks'), nodeNames, diskMebibytes) : undefined;
   if (disks !== undefined) cleanups.push(() => disks.remove());
   const network = isIsolated ? await Network.create(join(dir, 'network')) : undefined;

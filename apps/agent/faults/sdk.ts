@@ -1,8 +1,14 @@
 import type { ProcessCluster } from './cluster.js';
 
-/** The part of the SDK that these suites use. All releases have it. */
+/** The part of the SDK that these suites use. */
 interface Sdk {
-  connect(settings: object): Promise<SdkLog>;
+  connect(settings: object): Promise<SdkConnection>;
+}
+
+/** The first releases have only the calls of {@link SdkLog}. */
+export interface SdkConnection extends SdkLog {
+  readonly logs: { create(name: string, settings: object): Promise<unknown> };
+  log(name: string): SdkLog;
 }
 
 export interface SdkLog {
@@ -21,7 +27,7 @@ export const sdkOfThisTree: string = new URL('../../client/src/index.ts', import
  *
  * @param sdk URL of the SDK's main file, of any release
  */
-export async function connectSdk(sdk: string, cluster: ProcessCluster, settings: object = {}): Promise<SdkLog> {
+export async function connectSdk(sdk: string, cluster: ProcessCluster, settings: object = {}): Promise<SdkConnection> {
   const module = (await import(sdk)) as Sdk;
   return await module.connect({
     servers: cluster.nodes.map((node) => cluster.addressOf(node)),

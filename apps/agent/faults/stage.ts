@@ -1,20 +1,31 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
 import { adminV1 } from '@commitlog/api';
 import type { NodeProcess, ProcessCluster } from './cluster.js';
 import type { LoopDisks } from './disk.js';
 import type { Load } from './load.js';
+import type { ManyLogsLoad } from './many-logs-load.js';
 import type { Network } from './network.js';
 
-/** What a scenario works with: three running nodes under load. */
+/** The command that users install, bundled by `npm run prepare`. */
+export const installedProgram: readonly string[] = [
+  fileURLToPath(new URL('../../../dist/lib/main.js', import.meta.url)),
+  'agent',
+];
+
+/** What a scenario works with: running nodes under load. */
 export interface Stage {
   readonly cluster: ProcessCluster;
+  /** The clients of `default`. */
   readonly load: Load;
+  /** The clients of the other logs. Present if the scenario has `logs`. */
+  readonly manyLogs?: ManyLogsLoad;
   /**
    * Runs `change`, and measures the longest time without an acknowledged append from its start
    * until 100 more records are acknowledged. These times are the scenario's `recoveryMs`.
    */
   readonly disturb: (change: () => Promise<void>) => Promise<void>;
-  /** As `disturb`, but measures the longest time that a single append takes. */
+  /** As `disturb`, but measures the longest time that a single append to any log takes. */
   readonly disturbAppends: (change: () => Promise<void>) => Promise<void>;
   /** One disk for each node. Present if the scenario needs `disks`. */
   readonly disks?: LoopDisks;
@@ -31,6 +42,10 @@ export interface Scenario {
    * them the scenario is skipped.
    */
   readonly needs?: 'disks' | 'network';
+  /** Number of logs besides `default`. With them the cluster has five nodes instead of three. */
+  readonly logs?: number;
+  /** A released commit that the nodes run at first. Default: this source tree. */
+  readonly release?: string;
   /** The writers use the SDK, so `recoveryMs` is what an application notices. */
   readonly isSdk?: true;
   /** Disturbs the cluster once. All nodes must run again at the end. */

@@ -1,8 +1,8 @@
-import { connectSdk, type SdkLog, sdkOfThisTree } from '../../faults/sdk.js';
+import { connectSdk, type SdkConnection, type SdkLog, sdkOfThisTree } from '../../faults/sdk.js';
 import { measureClient, value } from './measure.js';
 import type { System } from './system.js';
 
-type Log = SdkLog & { producer(): Pick<SdkLog, 'append'> };
+type Log = SdkConnection & { producer(): Pick<SdkLog, 'append'> };
 
 const batchRecords = 1000;
 

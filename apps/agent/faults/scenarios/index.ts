@@ -1,6 +1,7 @@
 import type { Scenario } from '../stage.js';
 import { addAndRemove } from './add-and-remove.js';
 import { cutOffLeader } from './cut-off-leader.js';
+import { drainUnderLoad } from './drain-under-load.js';
 import { flipByteOfSegment } from './flip-byte.js';
 import { freezeDisk } from './freeze-disk.js';
 import { fullDisk } from './full-disk.js';
@@ -9,12 +10,14 @@ import { killAll } from './kill-all.js';
 import { killFollower } from './kill-follower.js';
 import { killLeader } from './kill-leader.js';
 import { longOutage } from './long-outage.js';
+import { manyLogsKill } from './many-logs-kill.js';
 import { oneWayPartition } from './one-way-partition.js';
 import { pauseLeader } from './pause-leader.js';
 import { powerCut } from './power-cut.js';
 import { leaderPowerLoss, totalPowerLoss } from './power-loss.js';
 import { restartLeader } from './restart-leader.js';
 import { rollingRestart } from './rolling-restart.js';
+import { rollingUpgrade } from './rolling-upgrade.js';
 import { rotateCertificates } from './rotate-certificates.js';
 import { wipeDisk } from './wipe-disk.js';
 
@@ -42,4 +45,7 @@ export const scenarios: readonly Scenario[] = [
   freezeDisk,
   rotateCertificates,
   addAndRemove,
+  manyLogsKill,
+  drainUnderLoad,
+  rollingUpgrade,
 ];

@@ -49,5 +49,8 @@ async function fullHashOf(commit: string): Promise<string> {
   }
 }
 
+/** The agent of a runnable release. */
+export const programOf = (release: string): readonly string[] => [join(release, 'apps/agent/dist/main.js')];
+
 /** Where this source tree is, which is built already. */
 export const currentRelease: string = dirname(join(root, 'package.json'));

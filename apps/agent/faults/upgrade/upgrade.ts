@@ -1,5 +1,4 @@
 import { readFile } from 'node:fs/promises';
-import { join } from 'node:path';
 import { ApiError, adminV1, logV1 } from '@commitlog/api';
 import { peerProtocol } from '@commitlog/api/peer';
 import { recordBytesMaxLargest } from '@commitlog/record';
@@ -7,7 +6,7 @@ import { type NodeProcess, ProcessCluster } from '../cluster.js';
 import { type Judgement, judge } from '../judge.js';
 import { Load } from '../load.js';
 import { isCaughtUp, until } from '../stage.js';
-import { currentRelease, runnableRelease } from './release.js';
+import { currentRelease, programOf, runnableRelease } from './release.js';
 import { SdkClient } from './sdk-client.js';
 import { requireProducersKnown, requireSound, requireWhole, type WrittenData, writeData } from './written-data.js';
 
@@ -19,8 +18,6 @@ export interface UpgradeResult extends Judgement {
   /** What happens to a node that goes back to the old release. */
   readonly wayBack: { readonly duringUpgrade: string; readonly afterUpgrade: string };
 }
-
-const programOf = (release: string): readonly string[] => [join(release, 'apps/agent/dist/main.js')];
 
 /**
  * Has a released commit found a cluster and write data, and upgrades that cluster one node at a
