@@ -29,6 +29,8 @@ export class RoutedAppends {
   readonly #nodes = new Map<string, string>();
   /** Resolves when all appends to a log that were passed on are answered, by the log's name. */
   readonly #passedOn = new Map<string, Promise<unknown>>();
+  /** Logs whose node in {@link #nodes} has refused an append, because it does not lead them. */
+  readonly #moved = new Set<string>();
   /** The last search for the node that appends to a log, by the log's name. */
   readonly #located = new Map<string, Promise<unknown>>();
 
@@ -82,8 +84,16 @@ export class RoutedAppends {
     }
   }
 
-  /** A node that has become the leader must not overtake the appends that it has passed on. */
+  /**
+   * Appends that take another way must not overtake those that were passed on: when this node has
+   * become the leader, or when the node that got them cannot reach the leader.
+   */
   async #appenderOf(log: string): Promise<Appender> {
+    if (this.#moved.has(log)) {
+      await this.#passedOn.get(log);
+      this.#moved.delete(log);
+      this.#nodes.delete(log);
+    }
     const appender = await this.#with.router.appenderOf(log, this.#context);
     if (appender.replica !== undefined) await this.#passedOn.get(log);
     return appender;
@@ -91,7 +101,12 @@ export class RoutedAppends {
 
   #passOn(request: logV1.AppendRequest, appender: Appender & { readonly node: string }): Promise<logV1.AppendResponse> {
     const { log } = request;
-    const response = this.#streamTo(log, appender).append(request);
+    const response = this.#streamTo(log, appender)
+      .append(request)
+      .then((answer) => {
+        if (isLeaderMissed(answer)) this.#moved.add(log);
+        return answer;
+      });
     const answered = Promise.allSettled([this.#passedOn.get(log), response]).then(() => {
       if (this.#passedOn.get(log) === answered) this.#passedOn.delete(log);
     });
@@ -122,6 +137,10 @@ export class RoutedAppends {
     const error = this.#with.router.translated(fromStatus(result.value));
     return { result: { $case: 'error', value: toStatus(error as ApiError) } };
   }
+}
+
+function isLeaderMissed({ result }: logV1.AppendResponse): boolean {
+  return result?.$case === 'error' && ['NOT_LEADER', 'NO_LEADER'].includes(fromStatus(result.value).code);
 }
 
 /** The values in a batch. A batch that cannot be read has none: the log refuses it. */

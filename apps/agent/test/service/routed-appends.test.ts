@@ -1,41 +1,33 @@
+import { EventEmitter, on } from 'node:events';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import type { CallContext, logV1 } from '@commitlog/api';
+import { ApiError, type CallContext, type logV1, toStatus } from '@commitlog/api';
 import { protocolNumbers } from '@commitlog/api/peer';
 import { expect, it } from 'vitest';
 import { RoutedAppends, type RoutedAppendsComponents } from '../../src/service/routed-appends.js';
 
-/** One stream of a client, on a node that passes appends on until it becomes the leader. */
+interface Numbered {
+  readonly number: bigint;
+  readonly action: { readonly value: logV1.AppendRequest };
+}
+
+/** One stream of a client on the node n1. The test decides when other nodes answer. */
 class Node {
   /** The values that the logs have stored, in order. */
   readonly stored: string[] = [];
-  isLeader = false;
+  leader = 'n2';
   readonly #appends: RoutedAppends;
-  /** Appends that are on their way to the former leader. */
-  readonly #delayed: { readonly number: bigint; readonly action: { readonly value: logV1.AppendRequest } }[] = [];
-  #onArrival: (error?: Error) => void = () => {};
+  /** The appends that are on their way to each node, and the stream of its responses. */
+  readonly #others = new Map<string, { readonly waiting: Numbered[]; readonly responses: EventEmitter }>();
 
   constructor() {
-    const arrival = new Promise<Error | undefined>((resolve) => {
-      this.#onArrival = resolve;
-    });
-    const [delayed, store] = [this.#delayed, (request: logV1.AppendRequest) => this.#store(request)];
-    const stream = {
-      unsentBytes: 0,
-      write: async (request: never) => void delayed.push(request),
-      async *[Symbol.asyncIterator]() {
-        const error = await arrival;
-        if (error !== undefined) throw error;
-        for (const { number, action } of delayed) yield { number, ...store(action.value) };
-        await new Promise(() => {});
-      },
-    };
     const components = {
       router: {
-        appenderOf: async () => (this.isLeader ? { replica: {}, log: {} } : { node: 'n2' }),
+        appenderOf: async () => (this.leader === 'n1' ? { replica: {}, log: {} } : { node: this.leader }),
         requireForwardable() {},
+        translated: (error: unknown) => error,
       },
-      forwarding: { open: () => ({ channel: { client: () => ({ appendMany: () => stream }) }, release() {} }) },
-      serviceOf: () => ({ answerAppend: async (request: logV1.AppendRequest) => store(request) }),
+      forwarding: { open: (node: string) => this.#callTo(node) },
+      serviceOf: () => ({ answerAppend: async (request: logV1.AppendRequest) => this.#store(request) }),
       uses: { use() {} },
       protocol: () => protocolNumbers.manyLogs,
     };
@@ -43,16 +35,41 @@ class Node {
     this.#appends = new RoutedAppends(context, components as unknown as RoutedAppendsComponents);
   }
 
-  /** Resolves when the node has done all that it can do without the former leader. */
+  /** Resolves when this node has done all that it can do without the others. */
   async send(log: string, value: string): Promise<void> {
     void this.#appends.append({ log, batch: Buffer.from(value) });
     await nextTurn();
   }
 
-  /** The delayed appends arrive, or their connection breaks. */
-  async endDelay(error?: Error): Promise<void> {
-    this.#onArrival(error);
+  /** Another node answers its oldest append. Without an error, the append is stored. */
+  async answer(node: string, error?: ApiError): Promise<void> {
+    const { waiting, responses } = this.#others.get(node)!;
+    const { number, action } = waiting.shift()!;
+    const response = error ? { result: { $case: 'error', value: toStatus(error) } } : this.#store(action.value);
+    responses.emit('response', { number, ...response });
     await nextTurn();
+  }
+
+  async disconnect(node: string): Promise<void> {
+    this.#others.get(node)!.responses.emit('error', new Error('connection reset'));
+    await nextTurn();
+  }
+
+  get connected(): readonly string[] {
+    return [...this.#others.keys()];
+  }
+
+  #callTo(node: string): object {
+    const [waiting, responses] = [[] as Numbered[], new EventEmitter()];
+    this.#others.set(node, { waiting, responses });
+    const stream = {
+      unsentBytes: 0,
+      write: async (request: Numbered) => void waiting.push(request),
+      async *[Symbol.asyncIterator]() {
+        for await (const [response] of on(responses, 'response')) yield response;
+      },
+    };
+    return { channel: { client: () => ({ appendMany: () => stream }) }, release() {} };
   }
 
   #store({ batch }: logV1.AppendRequest): logV1.AppendResponse {
@@ -64,20 +81,34 @@ class Node {
 it('keeps the order of appends when the node that passes them on becomes the leader', async () => {
   const node = new Node();
   await node.send('orders', 'first');
-  node.isLeader = true;
+  node.leader = 'n1';
   await node.send('orders', 'second');
   await node.send('orders', 'third');
-  await node.endDelay();
+  await node.answer('n2');
   expect(node.stored).toEqual(['first', 'second', 'third']);
 });
 
 it('does not hold up other logs, and continues when the connection to the former leader breaks', async () => {
   const node = new Node();
   await node.send('orders', 'lost');
-  node.isLeader = true;
+  node.leader = 'n1';
   await node.send('orders', 'waiting');
   await node.send('payments', 'other');
   expect(node.stored).toEqual(['other']);
-  await node.endDelay(new Error('connection reset'));
+  await node.disconnect('n2');
   expect(node.stored).toEqual(['other', 'waiting']);
+});
+
+it('goes to the new leader after a refusal, once the former one has answered everything', async () => {
+  const node = new Node();
+  await node.send('orders', 'refused');
+  node.leader = 'n3';
+  await node.send('orders', 'first');
+  await node.answer('n2', new ApiError('NOT_LEADER', 'n3 leads'));
+  await node.send('orders', 'second');
+  expect(node.connected).toEqual(['n2']);
+  await node.answer('n2');
+  expect(node.connected).toEqual(['n2', 'n3']);
+  await node.answer('n3');
+  expect(node.stored).toEqual(['first', 'second']);
 });
