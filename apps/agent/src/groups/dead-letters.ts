@@ -40,7 +40,7 @@ export async function appendDeadLetters(
       found.deadLettersOf === undefined
         ? 'is not a dead-letter log, but one that was created by a user'
         : `has the dead letters of an earlier log "${log}"`;
-    const message = `"${name}" ${content}: rename or delete it, or configure another log for dead letters`;
+    const message = `"${name}" ${content}: configure another log for dead letters, or delete this one. \`commitlog log undelete --as\` gives it another name`;
     throw new ApiError('FAILED_PRECONDITION', message, { metadata: { log: name } });
   }, name);
   // The call may have come through another node, which says nothing about its way to the log.

@@ -2,6 +2,7 @@ import {
   batchBytesMaxLargest,
   deadLetterHeaders,
   encodeBatch,
+  originalHeaders,
   type RecordHeader,
   type RecordInput,
   type RecordView,
@@ -108,7 +109,7 @@ export class Attempts {
     let origin = this.#headersOf(failed);
     const backoff = new Backoff(this.#with.world.random);
     while (await worker.opened()) {
-      const letter = { key, value, time, headers: [...view.headers, ...origin] };
+      const letter = { key, value, time, headers: [...originalHeaders(view.headers), ...origin] };
       try {
         if (deadLetterLog === undefined) await this.#append(worker, letter);
         else await this.#with.world.append(deadLetterLog, letter);

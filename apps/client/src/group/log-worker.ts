@@ -189,7 +189,8 @@ export class LogWorker implements LogWork {
       const { firstOffset, nextOffset } = this.#gaps.shift()!;
       this.#cursor = Math.max(this.#cursor, nextOffset);
       this.#skipped += nextOffset - firstOffset;
-      this.#with.onSkipped(nextOffset - firstOffset);
+      // The next owner reports them.
+      if (!this.#isLost) this.#with.onSkipped(nextOffset - firstOffset);
     }
   }
 
