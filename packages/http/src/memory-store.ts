@@ -86,7 +86,7 @@ export class MemoryStreamStore implements StreamStore {
     const refusal = judge(stream, append);
     if (refusal !== undefined) return refusal;
     const { values, close, producer, streamSequence } = append;
-    stream.values.push(...values);
+    for (const value of values) stream.values.push(value);
     if (producer !== undefined) stream.producers.set(producer.id, { ...producer });
     if (streamSequence !== undefined) stream.streamSequence = streamSequence;
     if (close === true) stream.isClosed = true;

@@ -14,6 +14,8 @@ type RequestHeaders = FastifyRequest['headers'];
 /** A GET request. */
 export interface ReadRequest {
   readonly from: number | 'end';
+  /** Whether the client wants the first record that is left. `from` is 0 then. */
+  readonly isFromStart: boolean;
   readonly live?: 'long-poll' | 'sse';
   /** The cursor of the previous live response. */
   readonly cursor?: number;
@@ -28,15 +30,16 @@ export function readRequest(query: Readonly<Record<string, unknown>>): ReadReque
   if (live !== undefined && offset === undefined) {
     throw new HttpError(400, 'a live read needs an offset: offset=-1 for the start, offset=now for new records only');
   }
+  const isFromStart = offset === undefined || offset === '-1';
   return {
-    from: startOf(offset),
+    from: isFromStart ? 0 : startOf(offset),
+    isFromStart,
     ...(live !== undefined && { live }),
     ...(typeof cursor === 'string' && /^\d{1,15}$/.test(cursor) && { cursor: Number(cursor) }),
   };
 }
 
 function startOf(offset: unknown): number | 'end' {
-  if (offset === undefined || offset === '-1') return 0;
   if (offset === 'now') return 'end';
   const parsed = typeof offset === 'string' ? parseOffset(offset) : undefined;
   if (parsed !== undefined) return parsed;

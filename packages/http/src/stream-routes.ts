@@ -153,6 +153,10 @@ export class StreamRoutes {
     const wanted = readRequest(request.query as Record<string, unknown>);
     const { readBytesMax: bytesMax } = this.#settings;
     let page = await this.#store.read(name, { from: wanted.from, bytesMax }, caller);
+    // A store reads from its first record for 0. This client would miss the records before it.
+    if (wanted.from === 0 && !wanted.isFromStart && page.next > page.values.length) {
+      throw new HttpError(410, 'the records at this offset were removed: read from offset=-1 for those that are left');
+    }
     if (wanted.live === 'sse') return this.#sendEvents(call, wanted, page);
     if (wanted.live === 'long-poll' && isEmptyEnd(page)) page = await this.#poll(call, page);
     // A long poll that begins at `now` returns what came after that.
