@@ -55,6 +55,8 @@ export interface AppenderComponents {
   readonly format: BatchFormat;
   /** Maximum size of the appends that wait or are in flight, in bytes. */
   readonly pendingBytesMax: number;
+  /** Returns the id of a new producer; 0 for the index of its registration. */
+  readonly newProducerId: () => number;
 }
 
 /** Cost of a proposal in addition to its bytes. */
@@ -269,7 +271,7 @@ export class Appender {
       if (wanted.kind === 'data') this.#with.format.release(wanted.batch);
       return undefined;
     }
-    const opening = wanted.kind === 'open' ? reign.opening(wanted.owner) : undefined;
+    const opening = wanted.kind === 'open' ? reign.opening(wanted.owner, this.#with.newProducerId) : undefined;
     const registration = opening?.registration;
     const batch = batchOf(wanted, registration, log.state);
     const item = new InFlight(batch, registration);

@@ -1,4 +1,5 @@
 import type { Index } from '@commitlog/raft';
+import type { Random } from '@commitlog/runtime';
 import { type ProducerBatch, ProducerWindow } from './producer-window.js';
 
 /**
@@ -149,6 +150,11 @@ export class ProducerTable {
     this.#producers.delete(id);
     if (this.#names.get(keyOf(producer)) === id) this.#names.delete(keyOf(producer));
   }
+}
+
+/** One of 2^52 ids, all of which are above every index. */
+export function randomProducerId(random: Random): number {
+  return 2 ** 52 + (random.uint32() % 2 ** 20) * 2 ** 32 + random.uint32();
 }
 
 /** Unique, because neither part contains a NUL. */

@@ -116,9 +116,10 @@ export class Reign {
   }
 
   /** The result of opening a producer after all proposals. */
-  opening(owner: ProducerOwner): Opening {
+  opening(owner: ProducerOwner, newId: () => number): Opening {
     const { lastOffset } = this.#producers.named(owner)?.batches ?? {};
-    return { registration: this.#producers.opening(owner), lastOffset };
+    const registration = this.#producers.opening(owner);
+    return { registration: { ...registration, id: registration.id || newId() }, lastOffset };
   }
 
   /** Adds a batch that will be proposed. The next one is judged as if it were in the log. */

@@ -22,6 +22,7 @@ import type { AppendedLog } from './leadership.js';
 import { LogAppender } from './log-appender.js';
 import { logMachine } from './log-machine.js';
 import { LogStorage, type LogStorageSettings } from './log-storage.js';
+import { randomProducerId } from './producer-table.js';
 import { Reader } from './reader.js';
 import { Retention, type RetentionSettings } from './retention.js';
 import { Scrub, type ScrubProblem, type ScrubProgress, type ScrubSettings } from './scrub.js';
@@ -53,6 +54,12 @@ export interface ReplicatedLogSettings extends Omit<LogStorageSettings, 'isSnaps
    * the default.
    */
   readonly appendBytesMax?: (metadata: string) => number;
+  /**
+   * The id of a new producer: the index of its registration, or a random number. Use `random` if
+   * another log may take the place of this one, such as a new log with the same name. Otherwise
+   * that log would take a producer of this one for one of its own. Default: `index`.
+   */
+  readonly producerIds?: 'index' | 'random';
   /** Raft's own settings. */
   readonly raft?: Omit<Partial<GroupInit>, 'self' | 'trailing' | 'snapshotEvery'>;
 }
@@ -114,7 +121,7 @@ export class ReplicatedLog extends ServedLog {
     storage: LogStorage,
     group: RaftGroup,
     settings: ReplicatedLogSettings,
-    { host, clock, onProblem = () => {} }: ReplicatedLogComponents,
+    { host, clock, random, onProblem = () => {} }: ReplicatedLogComponents,
   ) {
     const { log, state, format } = storage;
     const { pendingBytesMax = pendingBytesMaxDefault, retention = {}, scrub = { bytesPerSecond: 0 } } = settings;
@@ -127,7 +134,8 @@ export class ReplicatedLog extends ServedLog {
     };
     const committed = new Watermark(state.applied.index);
     const own = { state, bytesMax: () => appendBytesMax(state.metadata) };
-    const ofAll = new Appender({ group, format, pendingBytesMax });
+    const newProducerId = (): number => (settings.producerIds === 'random' ? randomProducerId(random) : 0);
+    const ofAll = new Appender({ group, format, pendingBytesMax, newProducerId });
     const appender = new LogAppender(ofAll, own);
     const reader = new Reader({ log, state, group, committed, reportDamage });
     super({ state, group, appender, reader, administration: new Administration({ log, state, group, appender }) });

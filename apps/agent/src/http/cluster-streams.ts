@@ -66,7 +66,7 @@ export class ClusterStreams implements StreamStore {
         const records = wanted.values.map((value) => ({ value }));
         // Of two requests that create the stream, only the first gets past this sequence.
         const request = { records, close: isClosed, streamSequence: '' };
-        const { outcome } = await this.#with.requests.append(name, request, context);
+        const { outcome } = await this.#with.requests.append(log, request, context);
         isCreated = outcome === 'appended';
         bounds = await this.#reader.bounds({ ...log, state: 'active' }, context);
       } else if (isMissing) await streams.show(log.id);
@@ -184,7 +184,7 @@ export class ClusterStreams implements StreamStore {
       // Clients of a stream often stay with one node, so it leads the log if it can.
       if (log.state === 'created') await this.#logs.catalog.activate(log.id, this.#with.self);
       const records = values.map((value) => ({ value }));
-      return await this.#with.requests.append(log.name, { records, close, producer, streamSequence }, context, leader);
+      return await this.#with.requests.append(log, { records, close, producer, streamSequence }, context, leader);
     } finally {
       release();
     }

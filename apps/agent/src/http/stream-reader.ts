@@ -2,6 +2,7 @@ import type { CallContext } from '@commitlog/api';
 import { StreamError } from '@commitlog/http';
 import { ReplicatedLogError, type ServedLog } from '@commitlog/replicated-log';
 import type { Clock } from '@commitlog/runtime';
+import { startOf } from '../logs/catalog-records.js';
 import type { CatalogLog } from '../logs/catalog-types.js';
 import type { LogBounds, LogRequests } from '../logs/log-requests.js';
 import type { LogRouter, Logs } from '../logs/log-router.js';
@@ -38,7 +39,8 @@ export class StreamReader {
     if (log.state === 'created') return emptyBounds(log);
     const replica = await this.#replicaOf(log);
     // It may be the deleted source of a fork.
-    if (replica === undefined) return await this.#with.requests.bounds(log.name, context, { hasForksOnly: true });
+    if (replica === undefined)
+      return await this.#with.requests.bounds(log.name, context, { logId: log.id, hasForksOnly: true });
     await this.#confirm(replica, context);
     return { startOffset: replica.firstOffset, endOffset: replica.endOffset, isClosed: replica.isClosed };
   }
@@ -53,7 +55,7 @@ export class StreamReader {
   /** Records that this node has. They never change, so no leader is asked. */
   async old(log: CatalogLog, request: SliceRequest, context: CallContext): Promise<Required<StreamSlice> | undefined> {
     const replica = await this.#replicaOf(log);
-    const isInherited = request.from < (log.stream?.fork?.offset ?? 0);
+    const isInherited = request.from < startOf(log);
     if (replica === undefined || isInherited || request.from >= replica.endOffset) return undefined;
     return await sliceOf(replica, request, context.signal);
   }
@@ -79,7 +81,7 @@ export class StreamReader {
     const add = (slice: StreamSlice): boolean => {
       const bytes = sizeOf(slice);
       if (slice.next === next || (values.length > 0 && bytes > leftBytes)) return false;
-      values.push(...slice.values);
+      for (const value of slice.values) values.push(value);
       next = slice.next;
       leftBytes -= bytes;
       return leftBytes > 0;
@@ -130,7 +132,7 @@ export class StreamReader {
     const entry = await this.#with.logs().streams.read(id);
     const { channel, settings, release } = this.#with.router.openReader(name, entry?.replicas ?? [], context);
     try {
-      yield* slicesFrom(channel, { ...request, log: name }, settings);
+      yield* slicesFrom(channel, { ...request, log: name, logId: id }, settings);
     } finally {
       release();
     }
@@ -164,7 +166,7 @@ export class StreamReader {
 }
 
 /** The bounds of a log without own records. */
-export function emptyBounds({ stream }: CatalogLog): LogBounds {
-  const offset = stream?.fork?.offset ?? 0;
+export function emptyBounds(log: CatalogLog): LogBounds {
+  const offset = startOf(log);
   return { startOffset: offset, endOffset: offset, isClosed: false };
 }

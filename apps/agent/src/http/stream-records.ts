@@ -22,6 +22,12 @@ export interface SliceRequest {
   readonly before?: number;
 }
 
+interface RemoteSliceRequest extends SliceRequest {
+  readonly log: string;
+  readonly logId: string;
+  readonly follow: boolean;
+}
+
 /** Reads once, without waiting. */
 export async function sliceOf(
   log: ServedLog,
@@ -39,7 +45,7 @@ export async function sliceOf(
       const slice = valuesOf(bytes, { ...request, from: next, bytesMax: leftBytes });
       const size = sizeOf(slice);
       if (values.length > 0 && size > leftBytes) break;
-      values.push(...slice.values);
+      for (const value of slice.values) values.push(value);
       next = slice.next;
       leftBytes -= size;
       if (next < nextOffset || leftBytes <= 0) break;
@@ -72,11 +78,11 @@ export async function* slicesOf(
 /** Reads from another node, which confirms the end of the log first. */
 export async function* slicesFrom(
   node: ApiChannel,
-  { log, from, bytesMax, before, follow }: SliceRequest & { readonly log: string; readonly follow: boolean },
+  { log, logId, from, bytesMax, before, follow }: RemoteSliceRequest,
   settings: CallSettings,
 ): AsyncGenerator<Required<StreamSlice>, void, undefined> {
   const request = {
-    ...{ log, follow, responseBytesMax: bytesMax, consistency: logV1.Consistency.LINEARIZABLE },
+    ...{ log, logId, follow, responseBytesMax: bytesMax, consistency: logV1.Consistency.LINEARIZABLE },
     from: from === 0 ? ({ $case: 'start', value: true } as const) : ({ $case: 'offset', value: BigInt(from) } as const),
   };
   let last: Required<StreamSlice> = { values: [], next: from, end: from, isClosed: false };
@@ -97,9 +103,9 @@ export async function* slicesFrom(
   yield last;
 }
 
-/** Size of the values in bytes. */
+/** Size of the values in bytes. An empty one counts as 1, so that their number has a limit. */
 export function sizeOf({ values }: StreamSlice): number {
-  return values.reduce((sum, { length }) => sum + length, 0);
+  return values.reduce((sum, { length }) => sum + Math.max(length, 1), 0);
 }
 
 function valuesOf(bytes: Buffer, { from, bytesMax, before = Number.POSITIVE_INFINITY }: SliceRequest): StreamSlice {
@@ -107,7 +113,7 @@ function valuesOf(bytes: Buffer, { from, bytesMax, before = Number.POSITIVE_INFI
   let next = from;
   let total = 0;
   for (const { value, offset } of recordsFrom(bytes, from)) {
-    total += value.length;
+    total += Math.max(value.length, 1);
     if (offset >= before || (values.length > 0 && total > bytesMax)) break;
     values.push(value);
     next = offset + 1;

@@ -166,3 +166,8 @@ export const ownCopy: Pick<ReadOptions, 'consistency'> = { consistency: 'seriali
 export function textOf(value: Uint8Array): string {
   return Buffer.from(value.buffer, value.byteOffset, value.byteLength).toString();
 }
+
+/** The offset of the first record that is appended to a log. Only a fork does not begin at 0. */
+export function startOf({ stream }: CatalogLog): number {
+  return stream?.fork?.offset ?? 0;
+}

@@ -15,7 +15,7 @@ import type { TaskLimit } from './task-limit.js';
 /** Settings that all logs of a node share. */
 export type SharedLogSettings = Omit<
   ReplicatedLogSettings,
-  'id' | 'node' | 'dir' | 'storageId' | 'founders' | 'firstOffset' | 'create' | 'retention'
+  'id' | 'node' | 'dir' | 'storageId' | 'founders' | 'firstOffset' | 'create' | 'retention' | 'producerIds'
 >;
 
 export interface HostedLogInit {
@@ -196,6 +196,8 @@ export class HostedLog {
         ...(isNew && founders && { founders: { voters: founders, learners: [] } }),
         ...(log.stream?.fork && { firstOffset: log.stream.fork.offset }),
         retention: retentionOf(log),
+        // Clients name a log, and a new one may get the name.
+        producerIds: 'random',
       },
       {
         ...this.#with,

@@ -15,8 +15,9 @@ import type { Forwarding } from '../peers/forwarding.js';
 import { RequestStream } from '../peers/request-stream.js';
 import { needsUpgrade, toApiError } from '../service/errors.js';
 import { untilAborted } from '../until-aborted.js';
+import { startOf } from './catalog-records.js';
 import { GatewayProducers, isGatewayProducer } from './gateway-producers.js';
-import type { Answers, LogRouter } from './log-router.js';
+import type { LogRouter, WantedLog } from './log-router.js';
 
 export interface LogRequestsComponents {
   readonly router: LogRouter;
@@ -36,6 +37,13 @@ export interface LogBounds {
   /** Offset after the last record. */
   readonly endOffset: number;
   readonly isClosed: boolean;
+}
+
+/** The log that a request is for. Another log with its name does not get the request. */
+export interface NamedLog {
+  readonly name: string;
+  /** Absent in requests that earlier releases pass on. */
+  readonly id: string | undefined;
 }
 
 /** The replica that leads a log, on this node. */
@@ -79,7 +87,7 @@ export class LogRequests {
    *   `INVALID_REQUEST`, and others when the deadline has passed. The request may have been
    *   appended unless `error.retry` is `yes` or `no`. The signal's reason
    */
-  async append(log: string, request: LogRequest, context: CallContext, leader?: LocalLeader): Promise<RequestResult> {
+  async append(log: NamedLog, request: LogRequest, context: CallContext, leader?: LocalLeader): Promise<RequestResult> {
     this.#requireUpgraded();
     const { producer, records = [] } = request;
     if (producer !== undefined)
@@ -87,19 +95,15 @@ export class LogRequests {
     // Closing a log twice has the effect of closing it once.
     if (records.length === 0) return await this.#append(log, request, context, leader);
     for (;;) {
-      const own = this.#producers.take(log);
+      const own = this.#producers.take(log.name);
       const result = await this.#append(log, { ...request, producer: own }, context, leader);
-      const answer = this.#answerOf(log, own, result);
+      const answer = this.#answerOf(log.name, own, result);
       if (answer !== undefined) return answer;
     }
   }
 
   /** The bounds of a log, as its leader confirms them after the call. */
-  async bounds(
-    log: string,
-    context: CallContext,
-    options: Pick<Answers<LogBounds>, 'hasForksOnly'> = {},
-  ): Promise<LogBounds> {
+  async bounds(log: string, context: CallContext, options: WantedLog = {}): Promise<LogBounds> {
     this.#requireUpgraded();
     return await this.#persist(context, async (limited) =>
       this.#with.router.read<LogBounds>(log, limited, {
@@ -109,8 +113,9 @@ export class LogRequests {
           const { firstOffset: startOffset, endOffset, isClosed } = replica;
           return { startOffset, endOffset, isClosed };
         },
-        there: (node, settings) => node.client(requestsV1.RequestServiceDefinition).getBounds({ log }, settings),
-        empty: () => ({ startOffset: 0, endOffset: 0, isClosed: false }),
+        there: (node, settings) =>
+          node.client(requestsV1.RequestServiceDefinition).getBounds({ log, logId: options.logId }, settings),
+        empty: (found) => ({ startOffset: startOf(found), endOffset: startOf(found), isClosed: false }),
       }),
     );
   }
@@ -120,14 +125,14 @@ export class LogRequests {
    *
    * @param batch owned by the log from now on
    */
-  async appendOnce(log: string, batch: Buffer, context: CallContext): Promise<RequestResult> {
+  async appendOnce({ name: log, id: logId }: NamedLog, batch: Buffer, context: CallContext): Promise<RequestResult> {
     const { router } = this.#with;
     // The replicas of a new log may take longer than the client waits. Nothing is appended before.
-    const { replica, node } = await untilAborted(router.appenderOf(log, context), context.signal);
+    const { replica, node } = await untilAborted(router.appenderOf(log, context, { logId }), context.signal);
     if (replica !== undefined) return await this.#appendHere(replica, batch, context);
     router.requireForwardable(context);
     const timesForwarded = context.timesForwarded + 1;
-    return await this.#streamTo(node).append({ log, batch, timesForwarded }, context.signal);
+    return await this.#streamTo(node).append({ log, logId, batch, timesForwarded }, context.signal);
   }
 
   /**
@@ -142,7 +147,12 @@ export class LogRequests {
     return { ...producer, owner: subjectOf(principal) };
   }
 
-  async #append(log: string, request: LogRequest, context: CallContext, leader?: LocalLeader): Promise<RequestResult> {
+  async #append(
+    log: NamedLog,
+    request: LogRequest,
+    context: CallContext,
+    leader?: LocalLeader,
+  ): Promise<RequestResult> {
     let local = leader;
     return await this.#persist(context, async (limited) => {
       // Encoded for each attempt, because a log changes the batch.
@@ -150,9 +160,9 @@ export class LogRequests {
       const first = local;
       local = undefined;
       if (first !== undefined) return await this.#appendHere(first.replica, batch, limited);
-      // Otherwise another log with the name would get the request.
+      // The caller appends again if the name is not confirmed.
       if (leader !== undefined && !(await leader.isNamed)) {
-        throw new ApiError('LOG_NOT_FOUND', `there is no log "${log}" any more`, { metadata: { log } });
+        throw new ApiError('LOG_NOT_FOUND', `there is no log "${log.name}" any more`, { metadata: { log: log.name } });
       }
       return await this.appendOnce(log, batch, limited);
     });

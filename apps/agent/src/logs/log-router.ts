@@ -60,15 +60,26 @@ export type Appender =
   | { readonly replica: ServedLog; readonly log: CatalogLog; readonly node?: undefined }
   | { readonly replica?: undefined; readonly node: string };
 
+/**
+ * Which log with a name is meant. This node's copy of the catalog may still have a deleted one
+ * under the name of a new one.
+ */
+export interface WantedLog {
+  /** Only the log with this id. Default: any. */
+  readonly logId?: string | undefined;
+  /** Whether the leader of the catalog confirms the name. Default: only if there is a doubt. */
+  readonly isCurrent?: boolean;
+  /** Whether a deleted log that forks still read is found. Default: only by other nodes. */
+  readonly hasForksOnly?: boolean;
+}
+
 /** How a request to a log is answered, depending on where the log is. */
-export interface Answers<T> {
+export interface Answers<T> extends WantedLog {
   readonly here: (replica: ServedLog, log: CatalogLog) => Promise<T>;
   /** The same call to another node. */
   readonly there: (node: ApiChannel, settings: CallSettings) => Promise<T>;
   /** Nothing was appended yet, and no node stores the log. */
-  readonly empty: () => Promise<T> | T;
-  /** Whether a deleted log that forks still read is found. Default: only by other nodes. */
-  readonly hasForksOnly?: boolean;
+  readonly empty: (log: CatalogLog) => Promise<T> | T;
 }
 
 /**
@@ -98,7 +109,7 @@ export class LogRouter {
   async locate(
     name: string,
     context: CallContext,
-    { hasForksOnly: isWanted = false }: Pick<Answers<unknown>, 'hasForksOnly'> = {},
+    { logId, isCurrent = false, hasForksOnly: isWanted = false }: WantedLog = {},
   ): Promise<LocatedLog> {
     const logs = this.#with.logs();
     if (logs === undefined) throw await missingLog(name, context);
@@ -106,10 +117,16 @@ export class LogRouter {
     return await withCatalog(async () => {
       // Another node may read the source of a fork here.
       const hasForksOnly = isWanted || context.timesForwarded > 0;
-      const known = await catalog.find(name, { hasForksOnly });
+      const known = isCurrent ? undefined : await catalog.find(name, { hasForksOnly });
+      const isMeant = ({ log }: CatalogEntry): boolean => logId === undefined || log.id === logId;
       // Only the current catalog can tell that a log does not exist, or that it is still empty.
-      const entry = known?.log.state === 'active' ? known : await catalog.find(name, { isCurrent: true, hasForksOnly });
+      const isEnough = known?.log.state === 'active' && isMeant(known);
+      const entry = isEnough ? known : await catalog.find(name, { isCurrent: true, hasForksOnly });
       if (entry === undefined) throw await missingLog(name, context, catalog);
+      if (!isMeant(entry)) {
+        const message = `the log "${name}" has the id "${entry.log.id}", expected "${logId}": it was created again`;
+        throw new ApiError('LOG_NOT_FOUND', message, { metadata: { log: name } });
+      }
       return await this.#located(entry, logs);
     });
   }
@@ -127,11 +144,11 @@ export class LogRouter {
    * Finds out who appends to a log. The first append chooses the nodes that store the log, and
    * waits for its leader.
    */
-  async appenderOf(name: string, context: CallContext): Promise<Appender> {
-    let found = await this.locate(name, context).catch(async (error: unknown) => {
+  async appenderOf(name: string, context: CallContext, wanted?: WantedLog): Promise<Appender> {
+    let found = await this.locate(name, context, wanted).catch(async (error: unknown) => {
       if (!isMissing(error) || !this.wouldCreate(name, context)) throw error;
       await withCatalog(() => this.#with.logs()!.catalog.create(name, {}), name);
-      return await this.locate(name, context);
+      return await this.locate(name, context, wanted);
     });
     if (found.log.state === 'created') {
       const logs = this.#with.logs()!;
@@ -147,7 +164,7 @@ export class LogRouter {
   async read<T>(name: string, context: CallContext, answers: Answers<T>): Promise<T> {
     const { here, there, empty } = answers;
     const { log, replica, nodes } = await this.locate(name, context, answers);
-    if (log.state === 'created') return await empty();
+    if (log.state === 'created') return await empty(log);
     if (replica !== undefined) return await here(replica, log);
     let failure = unstored(name);
     for (const node of this.#inTurn(nodes)) {
@@ -164,7 +181,7 @@ export class LogRouter {
   /** Answers a request that only the log's leader can answer. */
   async lead<T>(name: string, context: CallContext, { here, there, empty }: Answers<T>): Promise<T> {
     const found = await this.locate(name, context);
-    if (found.log.state === 'created') return await empty();
+    if (found.log.state === 'created') return await empty(found.log);
     const { replica, node } = this.#appender(found, context);
     return await (replica === undefined ? this.passOn(node, context, there) : here(replica, found.log));
   }

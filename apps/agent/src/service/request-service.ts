@@ -18,19 +18,19 @@ export function requestService(requests: LogRequests): Handlers<Definition> {
       }
       await Promise.all(pending);
     },
-    getBounds: ({ log }, context) => requests.bounds(log, context),
+    getBounds: ({ log, logId }, context) => requests.bounds(log, context, { logId }),
   };
 }
 
 /** Never rejects: an error is the response to one request, and the others continue. */
 async function answer(
-  { number, log, batch: bytes, timesForwarded }: requestsV1.AppendRequest,
+  { number, log, logId, batch: bytes, timesForwarded }: requestsV1.AppendRequest,
   context: CallContext,
   { requests, responses }: { readonly requests: LogRequests; readonly responses: Outgoing<requestsV1.AppendResponse> },
 ): Promise<void> {
   // Nothing else uses the memory of the message.
   const batch = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
-  const outcome = await requests.appendOnce(log, batch, { ...context, timesForwarded }).then(
+  const outcome = await requests.appendOnce({ name: log, id: logId }, batch, { ...context, timesForwarded }).then(
     (value) => ({ $case: 'result', value }) as const,
     (error: unknown) => ({ $case: 'error', value: toStatus(asApiError(error)) }) as const,
   );

@@ -17,8 +17,9 @@ import {
 } from '@commitlog/api';
 import { protocolNumbers } from '@commitlog/api/peer';
 import { subjectOf } from '@commitlog/auth';
+import { startOf } from '../logs/catalog-records.js';
 import type { CatalogLog } from '../logs/catalog-types.js';
-import { type Answers, isMissing } from '../logs/log-router.js';
+import { isMissing, type WantedLog } from '../logs/log-router.js';
 import { needsUpgrade } from './errors.js';
 import { requireContentType } from './json-records.js';
 import { inFlightMax, type LogService } from './log-service.js';
@@ -75,8 +76,8 @@ export class RoutedLogService implements Handlers<Definition> {
     return await this.#with.router.read(request.log, context, {
       here: (log) => this.#with.serviceOf(log).consume(request, context),
       there: (node, settings) => clientOf(node).consume(request, settings),
-      empty: () => {
-        throw offsetOutOfRange(requireOffset(request.offset), { start: 0, end: 0 });
+      empty: (log) => {
+        throw offsetOutOfRange(requireOffset(request.offset), { start: startOf(log), end: startOf(log) });
       },
     });
   }
@@ -90,8 +91,8 @@ export class RoutedLogService implements Handlers<Definition> {
     await this.#stream(request.log, context, responses, {
       here: (service, limited) => service.consumeStream(request, limited, responses),
       there: (client, settings) => client.consumeStream(request, settings),
-      empty: async () => {
-        requireStart(requireOffset(request.offset));
+      empty: async (log) => {
+        requireStart(requireOffset(request.offset), startOf(log));
         await this.#with.router.untilAppended(request.log, context);
         await this.consumeStream(request, context, responses);
       },
@@ -187,15 +188,10 @@ export class RoutedLogService implements Handlers<Definition> {
     if (isDefault(request.log)) return await this.#with.main.read(request, context, responses);
     await this.#stream(request.log, context, responses, {
       hasForksOnly: request.forkSource ?? false,
-      here: async (service, limited, { id, name }) => {
-        if (request.logId !== undefined && request.logId !== id) {
-          const message = `the log "${name}" has the id "${id}", expected "${request.logId}": it was created again`;
-          throw new ApiError('LOG_NOT_FOUND', message, { metadata: { log: name } });
-        }
-        await service.read(request, limited, responses);
-      },
+      logId: request.logId,
+      here: (service, limited) => service.read(request, limited, responses),
       there: (client, settings) => client.read(request, settings),
-      empty: () => this.#readEmpty(request, context, responses, isRepeated),
+      empty: (log) => this.#readEmpty(request, context, responses, { isRepeated, start: startOf(log) }),
     });
   }
 
@@ -203,7 +199,8 @@ export class RoutedLogService implements Handlers<Definition> {
     const refusal = this.#refusalOf(request, context);
     if (refusal !== undefined) throw refusal;
     if (isDefault(request.log)) return await this.#with.main.openProducer(request, context);
-    const { replica, node } = await this.#with.router.appenderOf(request.log, context);
+    // The id of the producer is valid in one log only. It must not be a deleted log with this name.
+    const { replica, node } = await this.#with.router.appenderOf(request.log, context, { isCurrent: true });
     if (replica !== undefined) return await this.#with.serviceOf(replica).openProducer(request, context);
     return await this.#with.router.passOn(node, context, (other, settings) =>
       clientOf(other).openProducer(request, settings),
@@ -226,20 +223,20 @@ export class RoutedLogService implements Handlers<Definition> {
     request: logV1.ReadRequest,
     context: CallContext,
     responses: Pick<Outgoing<logV1.ReadResponse>, 'write'>,
-    isRepeated: boolean,
+    { isRepeated, start }: { readonly isRepeated: boolean; readonly start: number },
   ): Promise<void> {
     const { router } = this.#with;
     const { from, follow, log } = request;
-    if (from?.$case === 'offset') requireStart(requireOffset(from.value));
-    await responses.write({ batches: Buffer.alloc(0), nextOffset: 0n, endOffset: 0n });
+    if (from?.$case === 'offset') requireStart(requireOffset(from.value), start);
+    await responses.write({ batches: Buffer.alloc(0), nextOffset: BigInt(start), endOffset: BigInt(start) });
     if (!follow) return;
     await router.untilAppended(log, context);
     if (isRepeated && (await router.locate(log, context)).replica === undefined) {
       throw new ApiError('UNAVAILABLE', `log "${log}" has its first record, on other nodes: read it there`);
     }
     // The end of an empty log is its start.
-    const start = from?.$case === 'timeMs' ? from : ({ $case: 'offset', value: 0n } as const);
-    await this.read({ ...request, from: start }, context, responses);
+    const first = from?.$case === 'timeMs' ? from : ({ $case: 'offset', value: BigInt(start) } as const);
+    await this.read({ ...request, from: first }, context, responses);
   }
 
   /** Answers a call with a stream of responses. Another node is tried only before the first one. */
@@ -247,18 +244,19 @@ export class RoutedLogService implements Handlers<Definition> {
     log: string,
     context: CallContext,
     responses: Pick<Outgoing<Response>, 'write'>,
-    answers: Pick<Answers<unknown>, 'hasForksOnly'> & {
+    answers: WantedLog & {
       /** The signal of this context also ends the call when the log is deleted or renamed. */
-      readonly here: (service: LogService, limited: CallContext, log: CatalogLog) => Promise<void>;
+      readonly here: (service: LogService, limited: CallContext) => Promise<void>;
       readonly there: (client: Client, settings: CallSettings) => Responses<Response>;
-      readonly empty: () => Promise<void>;
+      readonly empty: (log: CatalogLog) => Promise<void>;
     },
   ): Promise<void> {
     const interrupted = await this.#with.router.read(log, context, {
       hasForksOnly: answers.hasForksOnly ?? false,
+      logId: answers.logId,
       here: async (replica, found) => {
         const service = this.#with.serviceOf(replica);
-        await this.#with.router.whileNamed(found, context, (limited) => answers.here(service, limited, found));
+        await this.#with.router.whileNamed(found, context, (limited) => answers.here(service, limited));
         return undefined;
       },
       there: async (node: ApiChannel, settings) => {
@@ -274,8 +272,8 @@ export class RoutedLogService implements Handlers<Definition> {
           return { error };
         }
       },
-      empty: async () => {
-        await answers.empty();
+      empty: async (found) => {
+        await answers.empty(found);
         return undefined;
       },
     });
@@ -292,6 +290,6 @@ function isDefault(log: string): boolean {
 }
 
 /** @throws ApiError `OFFSET_OUT_OF_RANGE` if an empty log does not begin there */
-function requireStart(offset: number): void {
-  if (offset > 0) throw offsetOutOfRange(offset, { start: 0, end: 0 });
+function requireStart(offset: number, start: number): void {
+  if (offset !== start) throw offsetOutOfRange(offset, { start, end: start });
 }

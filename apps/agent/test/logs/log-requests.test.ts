@@ -12,6 +12,7 @@ const context = {
 const appended = { outcome: 'appended', end: 1, isClosed: false } as const;
 const unknown = new ReplicatedLogError('unknown', 'the leader is gone');
 
+const chat = { name: 'chat', id: 'id0' };
 const request = { records: [{ value: Buffer.from('hi') }] };
 
 /** @param replica leads the log */
@@ -34,7 +35,7 @@ async function append(...answers: readonly (RequestResult | Error)[]) {
     },
   } as unknown as ReplicatedLog;
   const result = await requestsTo(replica)
-    .append('chat', request, context)
+    .append(chat, request, context)
     .catch((error: { code: string }) => error.code);
   return { result, producers };
 }
@@ -62,7 +63,7 @@ it('answers at the deadline, although the replicas of a new log are not open yet
     ...{ router: { appenderOf: () => new Promise(() => {}) } as never, forwarding: {} as never, protocol: () => 4 },
     ...{ wakeup: new Wakeup({ clock }), clock, random },
   });
-  const late = requests.append('chat', { records: [{ value: Buffer.from('hi') }] }, { ...context, deadlineMs: 0 });
+  const late = requests.append(chat, { records: [{ value: Buffer.from('hi') }] }, { ...context, deadlineMs: 0 });
   await expect(late).rejects.toMatchObject({ code: 'DEADLINE_EXCEEDED' });
 });
 
@@ -70,7 +71,7 @@ it('repeats a request that a leader on this node did not answer only if the log 
   const gone = { appendRequest: () => Promise.reject(unknown) } as unknown as ReplicatedLog;
   const next = { appendRequest: async () => appended } as unknown as ReplicatedLog;
   const appendWhile = (isNamed: boolean): Promise<RequestResult> =>
-    requestsTo(next).append('chat', request, context, { replica: gone, isNamed: Promise.resolve(isNamed) });
+    requestsTo(next).append(chat, request, context, { replica: gone, isNamed: Promise.resolve(isNamed) });
   expect(await appendWhile(true)).toEqual(appended);
   await expect(appendWhile(false)).rejects.toMatchObject({ code: 'OUTCOME_UNKNOWN' });
 });

@@ -37,6 +37,21 @@ async function turns(count: number): Promise<void> {
   for (let turn = 0; turn < count; turn += 1) await Promise.resolve();
 }
 
+test('gives an undeleted log its whole time to live', async () => {
+  const system = await TestSystem.open('undeleted');
+  const { catalog } = system;
+  const { id } = await system.result(catalog.create('chat', {}, { ttlSeconds: 5 }));
+  placerOf(system).start();
+  await system.pass(3000);
+  await system.result(catalog.delete('chat'));
+  await system.pass(6000);
+  await system.result(catalog.undelete(id));
+  await system.pass(4000);
+  expect(await system.result(catalog.find('chat', { isCurrent: true }))).toBeDefined();
+  await system.pass(4000);
+  expect(await system.result(catalog.find('chat', { isCurrent: true }))).toBeUndefined();
+});
+
 test('replaces the replicas of a node that is gone, once', async () => {
   const system = await TestSystem.open('gone');
   await active(system, 'orders');

@@ -254,18 +254,19 @@ describe('a log on three of four nodes', () => {
   it('takes HTTP requests on every node, each once, and can be closed', async () => {
     const records = [{ value: Buffer.from('hello') }];
     const { endOffset } = await fronts[3]!.requests.bounds('orders', context);
+    const orders = { name: 'orders', id: 'id0' };
     const producer = { id: 'browser', epoch: 0, sequence: 0 };
     for (const [at, { requests }] of fronts.entries()) {
       const end = endOffset + at + 1;
-      const appended = await requests.append('orders', { records }, context);
+      const appended = await requests.append(orders, { records }, context);
       expect(appended).toEqual({ outcome: 'appended', end: at === 0 ? end : end + 1, isClosed: false });
-      const repeated = await requests.append('orders', { records, producer }, context);
+      const repeated = await requests.append(orders, { records, producer }, context);
       expect(repeated).toMatchObject({ outcome: at === 0 ? 'appended' : 'duplicate', end: end + 1 });
     }
     const closed = { outcome: 'appended', end: endOffset + 5, isClosed: true };
     for (const { requests, log } of fronts) {
-      expect(await requests.append('orders', { close: true }, context)).toEqual(closed);
-      expect(await requests.append('orders', { records }, context)).toEqual({ outcome: 'closed', end: endOffset + 5 });
+      expect(await requests.append(orders, { close: true }, context)).toEqual(closed);
+      expect(await requests.append(orders, { records }, context)).toEqual({ outcome: 'closed', end: endOffset + 5 });
       expect(await requests.bounds('orders', context)).toMatchObject({ endOffset: endOffset + 5, isClosed: true });
       await expect(log.produce({ record: recordOf('late'), log: 'orders' })).rejects.toMatchObject({
         code: 'LOG_CLOSED',

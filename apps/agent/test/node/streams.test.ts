@@ -1,4 +1,5 @@
-import { ApiChannel, ChannelCredentials, logsV1, logV1 } from '@commitlog/api';
+import { ApiChannel, ChannelCredentials, fromStatus, logsV1, logV1 } from '@commitlog/api';
+import { encodeBatch } from '@commitlog/record';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { BrowserPage, whyNoBrowser } from '../../faults/http/browser-page.js';
 import { createTestCluster, type TestCluster } from '../../src/node/test-cluster.js';
@@ -22,6 +23,38 @@ describe('three agents with HTTP clients', () => {
     const channel = new ApiChannel(init, { credentials: ChannelCredentials.createInsecure() });
     onTestFinished(() => channel.close());
     return channel;
+  };
+
+  /** Opens a producer through n2. Returns a function that appends its next record. */
+  const producerOf = async (log: string) => {
+    const client = channelTo('n2').client(logV1.LogDefinition);
+    const { producerId, epoch } = await client.openProducer({ log, name: '' });
+    let baseSequence = 0;
+    return async (value: string): Promise<void> => {
+      const producer = { producerId: Number(producerId), producerEpoch: epoch, baseSequence };
+      baseSequence += 1;
+      const stream = client.append();
+      await stream.write({ log, batch: encodeBatch([{ value: Buffer.from(value) }], producer) });
+      stream.end();
+      for await (const { result } of stream) if (result?.$case === 'error') throw fromStatus(result.value);
+    };
+  };
+  /** Creates a stream again. The copy of the catalog on n2 has the old one until n2 asks. */
+  const replaceUnnoticed = async (name: string): Promise<void> => {
+    const { catalog } = cluster.agents.get('n2')!.node.logs;
+    await put(urlOf('n2', name), json);
+    await post(urlOf('n2', name), '["old"]');
+    const old = await catalog.find(name, { isCurrent: true });
+    await fetch(urlOf('n1', name), { method: 'DELETE' });
+    await put(urlOf('n2', name), json);
+    await post(urlOf('n2', name), '["first"]');
+    const find = catalog.find.bind(catalog);
+    const stale = vi.spyOn(catalog, 'find').mockImplementation(async (asked, options) => {
+      if (asked === name && options?.isCurrent !== true) return old;
+      if (asked === name) stale.mockRestore();
+      return await find(asked, options);
+    });
+    onTestFinished(() => stale.mockRestore());
   };
 
   beforeAll(async () => {
@@ -55,6 +88,68 @@ describe('three agents with HTTP clients', () => {
     await put(urlOf('n3', 'chat/2'), json);
     expect((await post(url, '["new"]')).status).toBe(204);
     expect(await (await fetch(url)).json()).toEqual(['new']);
+  });
+
+  it('a POST reaches the new stream although its leader still knows the deleted one', async () => {
+    await replaceUnnoticed('again/1');
+    expect((await post(urlOf('n1', 'again/1'), '["second"]')).status).toBe(204);
+    expect(await (await fetch(urlOf('n3', 'again/1'))).json()).toEqual(['first', 'second']);
+  });
+
+  it('a new producer appends to the new log although its leader still knows the deleted one', async () => {
+    await replaceUnnoticed('again/2');
+    const append = await producerOf('again/2');
+    await append('"second"');
+    expect(await (await fetch(urlOf('n3', 'again/2'))).json()).toEqual(['first', 'second']);
+  });
+
+  it('a new log does not take a producer of the deleted one for one of its own', async () => {
+    await put(urlOf('n2', 'again/3'), json);
+    const appendOld = await producerOf('again/3');
+    await appendOld('"old 0"');
+    await fetch(urlOf('n2', 'again/3'), { method: 'DELETE' });
+    await put(urlOf('n2', 'again/3'), json);
+    const appendNew = await producerOf('again/3');
+    await appendNew('"new 0"');
+    // Otherwise the next record of the new producer would count as a repetition of this one.
+    await expect(appendOld('"old 1"')).rejects.toMatchObject({ code: 'UNKNOWN_PRODUCER' });
+    await appendNew('"new 1"');
+    expect(await (await fetch(urlOf('n3', 'again/3'))).json()).toEqual(['new 0', 'new 1']);
+  });
+
+  it('reads a fork of very many small records', async () => {
+    await put(urlOf('n1', 'tiny'), json);
+    const ones = JSON.stringify(Array.from({ length: 100_000 }, () => 1));
+    for (const body of [ones, ones]) expect((await post(urlOf('n1', 'tiny'), body)).status).toBe(204);
+    await put(urlOf('n1', 'tiny-fork'), { 'stream-forked-from': '/streams/tiny' });
+    expect(await (await fetch(urlOf('n1', 'tiny-fork'))).json()).toHaveLength(200_000);
+  });
+
+  it('a reader of the SDK that waits at the end of an empty fork gets its first record', async () => {
+    await put(urlOf('n1', 'trunk'), json, '[1, 2, 3]');
+    await put(urlOf('n1', 'branch'), forkOf('trunk', 2));
+    const request = { log: 'branch', consistency: 0, follow: true, responseBytesMax: 0 };
+    const read = channelTo('n2')
+      .client(logV1.LogDefinition)
+      .read({ ...request, from: { $case: 'end', value: true } });
+    const offsets: bigint[] = [];
+    for await (const { batches, nextOffset } of read) {
+      if (offsets.length === 0) await post(urlOf('n1', 'branch'), '[4]');
+      offsets.push(nextOffset);
+      if (batches.length > 0) break;
+    }
+    expect([offsets[0], offsets.at(-1)]).toEqual([2n, 3n]);
+  });
+
+  it('tells a reader at offset 0 that records were removed, and begins later for -1', async () => {
+    await put(urlOf('n1', 'trimmed'), json);
+    const offset = (await fetch(urlOf('n1', 'trimmed'))).headers.get('stream-next-offset');
+    for (const batch of ['[1]', '[2]']) await post(urlOf('n1', 'trimmed'), batch);
+    await channelTo('n1').client(logsV1.LogsDefinition).trimLog({ log: 'trimmed', beforeOffset: 1n });
+    await vi.waitFor(async () => {
+      expect(await (await fetch(`${urlOf('n1', 'trimmed')}?offset=-1`)).json()).toEqual([2]);
+    }, patience);
+    expect((await fetch(`${urlOf('n1', 'trimmed')}?offset=${offset}`)).status).toBe(410);
   });
 
   it('what the SDK appends is read over HTTP, and must be JSON in a JSON stream', async () => {

@@ -125,7 +125,7 @@ export class TransformProcessor<T, U> implements Processor {
     }
     if (this.#isOver) return false;
     this.#next ??= { records: [], bytes: 0, nextOffset };
-    this.#next.records.push(...records);
+    for (const record of records) this.#next.records.push(record);
     this.#next.bytes += bytes;
     this.#next.nextOffset = nextOffset;
     if (!this.#isWriting) void this.#write();

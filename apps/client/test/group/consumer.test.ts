@@ -86,7 +86,9 @@ test('reports skipped records with the cursor that has passed them', async () =>
 test('a dead letter names only the last group that has given up on it', async () => {
   const world = new ModelWorld();
   world.assign('retry');
-  world.add('retry', [{ value: Buffer.from('a'), headers: [{ key: 'commitlog-dead-group', value: Buffer.from('mail') }] }]);
+  world.add('retry', [
+    { value: Buffer.from('a'), headers: [{ key: 'commitlog-dead-group', value: Buffer.from('mail') }] },
+  ]);
   void world.consumer({ maxAttempts: 1 }).run(() => Promise.reject(new Error('no money')));
   await world.pass(1000);
   const groups = world.logs.get('retry.dead')![0]!.headers!.filter(({ key }) => key === 'commitlog-dead-group');

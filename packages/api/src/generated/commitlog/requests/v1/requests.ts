@@ -13,6 +13,11 @@ export interface AppendRequest {
   batch: Uint8Array;
   /** How often the request was passed on. */
   timesForwarded: number;
+  /**
+   * The id of the log. If another log has the name, the request fails with LOG_NOT_FOUND. Earlier
+   * releases neither send nor check it.
+   */
+  logId?: string | undefined;
 }
 
 export interface AppendResponse {
@@ -35,6 +40,8 @@ export interface Result {
 
 export interface GetBoundsRequest {
   log: string;
+  /** As in AppendRequest. */
+  logId?: string | undefined;
 }
 
 export interface GetBoundsResponse {
@@ -46,7 +53,7 @@ export interface GetBoundsResponse {
 }
 
 function createBaseAppendRequest(): AppendRequest {
-  return { number: 0, log: "", batch: new Uint8Array(0), timesForwarded: 0 };
+  return { number: 0, log: "", batch: new Uint8Array(0), timesForwarded: 0, logId: undefined };
 }
 
 export const AppendRequest: MessageFns<AppendRequest> = {
@@ -62,6 +69,9 @@ export const AppendRequest: MessageFns<AppendRequest> = {
     }
     if (message.timesForwarded !== 0) {
       writer.uint32(32).uint32(message.timesForwarded);
+    }
+    if (message.logId !== undefined) {
+      writer.uint32(42).string(message.logId);
     }
     return writer;
   },
@@ -111,6 +121,14 @@ export const AppendRequest: MessageFns<AppendRequest> = {
             message.timesForwarded = reader.uint32();
             continue;
           }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.logId = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -132,6 +150,7 @@ export const AppendRequest: MessageFns<AppendRequest> = {
     message.log = object.log ?? "";
     message.batch = object.batch ?? new Uint8Array(0);
     message.timesForwarded = object.timesForwarded ?? 0;
+    message.logId = object.logId ?? undefined;
     return message;
   },
 };
@@ -365,13 +384,16 @@ export const Result: MessageFns<Result> = {
 };
 
 function createBaseGetBoundsRequest(): GetBoundsRequest {
-  return { log: "" };
+  return { log: "", logId: undefined };
 }
 
 export const GetBoundsRequest: MessageFns<GetBoundsRequest> = {
   encode(message: GetBoundsRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.log !== "") {
       writer.uint32(10).string(message.log);
+    }
+    if (message.logId !== undefined) {
+      writer.uint32(18).string(message.logId);
     }
     return writer;
   },
@@ -397,6 +419,14 @@ export const GetBoundsRequest: MessageFns<GetBoundsRequest> = {
             message.log = reader.string();
             continue;
           }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.logId = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -415,6 +445,7 @@ export const GetBoundsRequest: MessageFns<GetBoundsRequest> = {
   fromPartial<I extends Exact<DeepPartial<GetBoundsRequest>, I>>(object: I): GetBoundsRequest {
     const message = createBaseGetBoundsRequest();
     message.log = object.log ?? "";
+    message.logId = object.logId ?? undefined;
     return message;
   },
 };
