@@ -1,3 +1,4 @@
+import type { MemberId } from './member.js';
 import type { ReadAnswer, ReadRequest } from './message.js';
 import type { WaitingRead } from './pending-read.js';
 import type { Raft } from './raft.js';
@@ -57,12 +58,19 @@ export function handleReadAnswer(raft: Raft, message: ReadAnswer): void {
 /** Asks the leader, if there is one and no request is pending. */
 function maybeAskLeader(raft: Raft): void {
   if (raft.leader === null || raft.isLeader) return;
-  if (raft.waitingReads.length === 0 || raft.askedReads.length > 0) return;
+  if (raft.waitingReads.length > 0 && raft.askedReads.length === 0) ask(raft, raft.leader);
+}
+
+/**
+ * Earlier requests stay valid, because their answers may only be slow. Otherwise no read would
+ * succeed while an answer takes longer than the time until the next request.
+ */
+function ask(raft: Raft, leader: MemberId): void {
   raft.readRequest += 1;
-  raft.askedReads.push({ request: raft.readRequest, reads: raft.waitingReads });
+  if (raft.waitingReads.length > 0) raft.askedReads.push({ request: raft.readRequest, reads: raft.waitingReads });
   raft.waitingReads = [];
   raft.readAskedAtMs = raft.nowMs;
-  raft.send({ kind: 'read-request', term: raft.term, request: raft.readRequest }, raft.leader);
+  raft.send({ kind: 'read-request', term: raft.term, request: raft.readRequest }, leader);
 }
 
 /** Refuses reads that waited too long, and repeats a lost request. */
@@ -79,9 +87,9 @@ export function tickReads(raft: Raft): void {
     .map((asked) => ({ request: asked.request, reads: asked.reads.filter(isOpen) }))
     .filter((asked) => asked.reads.length > 0);
   raft.readBatches = raft.readBatches.map((batch) => ({ ...batch, reads: batch.reads.filter(isOpen) }));
-  if (raft.nowMs - raft.readAskedAtMs >= 2 * raft.settings.heartbeatMs) {
-    raft.waitingReads = [...raft.askedReads.flatMap((asked) => asked.reads), ...raft.waitingReads];
-    raft.askedReads = [];
+  if (raft.askedReads.length > 0 && raft.nowMs - raft.readAskedAtMs >= 2 * raft.settings.heartbeatMs) {
+    if (raft.leader !== null && !raft.isLeader) ask(raft, raft.leader);
+    else raft.waitingReads = [...raft.askedReads.splice(0).flatMap((asked) => asked.reads), ...raft.waitingReads];
   }
   if (raft.isLeader) startWaitingReads(raft);
   else maybeAskLeader(raft);
