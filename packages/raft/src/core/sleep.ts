@@ -175,7 +175,8 @@ function isLeaderIdle(raft: Raft): boolean {
 }
 
 function isSleepy(raft: Raft, member: MemberId, progress: Progress): boolean {
-  const isWilling = isInTouch(raft, progress) && progress.permit !== 0;
+  // While the group sleeps, no answer would show that a member which was slow has caught up.
+  const isWilling = isInTouch(raft, progress) && progress.permit !== 0 && progress.isCaughtUp;
   return isWilling && progress.match === raft.lastIndex && raft.sleep.heardNodes!.has(nodeOf(member));
 }
 

@@ -77,3 +77,21 @@ describe('a follower', () => {
     expect(lab.take('pre-vote-granted')).toHaveLength(1);
   });
 });
+
+test('a leader does not sleep before it knows that a member which was slow has caught up', () => {
+  const lab = new Lab({ voters: 1, learners: [member(2)] });
+  const tick = (): void => {
+    lab.nowMs += 5;
+    lab.step({ kind: 'tick', heard: new Set(['n2']) });
+  };
+  const answer = (): void => {
+    for (const { round } of lab.take('heartbeat').slice(-1)) lab.receive('heartbeat-ack', 2, { round, permit: round });
+  };
+  while (lab.role !== 'leader') tick();
+  lab.receive('append-accepted', 2, { match: lab.status.lastIndex });
+  // The learner's process stalls for longer than the group needs to become idle.
+  while (lab.nowMs < 500) tick();
+  for (; lab.nowMs < 1000 && !lab.status.isAsleep; tick()) answer();
+  expect(lab.status.isAsleep).toBe(true);
+  expect(lab.status.members).toContainEqual(expect.objectContaining({ member: member(2), isCaughtUp: true }));
+});
