@@ -26,6 +26,8 @@ export interface GetOptions {
   readonly signal?: AbortSignal | undefined;
   /** As in {@link ReadOptions}. */
   readonly forkSource?: boolean;
+  /** As in {@link ReadOptions}. */
+  readonly logId?: string | undefined;
 }
 
 /**

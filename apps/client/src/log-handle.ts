@@ -89,11 +89,12 @@ export class LogHandle<T> implements Commitlog<T> {
     const { init } = this.#session;
     return consumersOf(this.#session).read({
       ...{ cursor, log: init.log, from: wireFrom(from), deadlineMs: init.deadlineMs, signal: options.signal },
-      read: (offset, logId) => this.#read({ ...options, from: { offset } }, logId),
+      read: (offset, logId) => this.#read({ ...options, from: { offset }, logId }),
     });
   }
 
-  #read(options: ReadOptions, logId?: string): Reading<T> {
+  #read(options: ReadOptions): Reading<T> {
+    const { logId } = options;
     const { from = 'start', follow = false, limit = Number.POSITIVE_INFINITY, consistency, atLeast, signal } = options;
     const isForkSource = options.forkSource === true;
     requireFrom(from);
@@ -134,7 +135,7 @@ export class LogHandle<T> implements Commitlog<T> {
     return reading;
   }
 
-  async get(at: number | Position, { signal, forkSource = false }: GetOptions = {}): Promise<LogRecord<T>> {
+  async get(at: number | Position, { signal, logId, forkSource = false }: GetOptions = {}): Promise<LogRecord<T>> {
     const offset = typeof at === 'number' ? at : at?.offset;
     requireOffset('offset', offset);
     // The server asks the leader if it does not have the offset.
@@ -143,6 +144,7 @@ export class LogHandle<T> implements Commitlog<T> {
       limit: 1,
       consistency: 'committed',
       forkSource,
+      logId,
       ...(signal && { signal }),
     } as const;
     for await (const record of this.read(options)) return record;

@@ -45,6 +45,8 @@ export interface ReadOptions {
    * `forkSources` finds such logs.
    */
   readonly forkSource?: boolean;
+  /** The read fails with `LOG_NOT_FOUND` unless the log has this id. Default: any. */
+  readonly logId?: string | undefined;
   /** Cancels the read with `ABORTED`. */
   readonly signal?: AbortSignal;
 }

@@ -39,6 +39,13 @@ export interface Update {
   readonly isClosed: boolean;
 }
 
+interface UpdateOptions {
+  /** The id of the log, so that no other log with its name is copied. Default: any. */
+  readonly logId?: string;
+  readonly signal: AbortSignal;
+  readonly onProgress: (recordsLeft: number) => void;
+}
+
 /** A deleted log is read as long as forks need its records. */
 const forkSource = true;
 
@@ -81,13 +88,10 @@ export class BackupLog {
    *
    * @throws BrokenOff unless the log continues this backup; CommandError `wrong-file`
    */
-  async update(
-    log: Commitlog,
-    { signal, onProgress }: { readonly signal: AbortSignal; readonly onProgress: (recordsLeft: number) => void },
-  ): Promise<Update> {
-    await this.#requireContinuedBy(log);
+  async update(log: Commitlog, { logId, signal, onProgress }: UpdateOptions): Promise<Update> {
+    await this.#requireContinuedBy(log, logId);
     const before = this.isEmpty ? undefined : this.nextOffset;
-    const reading = log.read({ from: before === undefined ? 'start' : { offset: before }, forkSource, signal });
+    const reading = log.read({ from: before === undefined ? 'start' : { offset: before }, logId, forkSource, signal });
     for await (const batch of reading.batches()) {
       await this.#add(batch);
       onProgress(reading.lag ?? 0);
@@ -99,11 +103,11 @@ export class BackupLog {
   }
 
   /** Checks that a log has the last record of this backup, and that none is missing in between. */
-  async #requireContinuedBy(log: Commitlog): Promise<void> {
+  async #requireContinuedBy(log: Commitlog, logId: string | undefined): Promise<void> {
     if (this.isEmpty) return;
     const offset = this.nextOffset - 1;
     const { bytes } = await this.#log.read({ from: { offset }, maxBytes: 1 });
-    const found = await log.get(offset, { forkSource }).catch((error: unknown) => this.#withoutLast(error));
+    const found = await log.get(offset, { logId, forkSource }).catch((error: unknown) => this.#withoutLast(error));
     if (found === undefined || (found.term === termOf(bytes) && found.timeMs === appendTimeOf(bytes))) return;
     throw this.#brokenOff('other-records', `the cluster has another record at offset ${offset}`);
   }

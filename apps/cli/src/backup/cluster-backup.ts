@@ -72,8 +72,22 @@ export async function updateBackup(
       if (old !== undefined) contents.push(old);
     }
   }
-  await writeContents(dir, { logs: contents, groups }, world);
+  const saved = failures.length === 0 ? groups : withEarlierCursors(groups, before?.groups ?? []);
+  await writeContents(dir, { logs: contents, groups: saved }, world);
   return { logs, groups: groups.length, failures };
+}
+
+/**
+ * A log that was not copied may have results or dead letters of a group. After a restore, the group
+ * must process their records again.
+ */
+function withEarlierCursors(groups: readonly BackedUpGroup[], earlier: readonly BackedUpGroup[]): BackedUpGroup[] {
+  const cursorsOf = new Map(earlier.map(({ name, cursors }) => [name, cursors]));
+  return groups.map((group) => {
+    const before = cursorsOf.get(group.name);
+    const cursors = Object.entries(group.cursors).map(([log, cursor]) => [log, Math.min(cursor, before?.[log] ?? 0)]);
+    return { ...group, cursors: Object.fromEntries(cursors) };
+  });
 }
 
 /** `default` first, because it shows whether the backup belongs to this cluster. */
@@ -129,7 +143,7 @@ async function updateLog(
       const backup = await BackupLog.open(directoryOf(dir, directory), world);
       try {
         const onLeft = (left: number): void => onProgress(name, left);
-        const { added, end, isClosed } = await backup.update(source, { signal, onProgress: onLeft });
+        const { added, end, isClosed } = await backup.update(source, { logId: id, signal, onProgress: onLeft });
         const nextOffset = backup.isEmpty ? end : backup.nextOffset;
         const firstOffset = backup.isEmpty ? end : backup.firstOffset;
         const term = Math.max(source.cluster.term, 1);

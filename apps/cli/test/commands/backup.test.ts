@@ -1,9 +1,9 @@
-import { cp, mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
+import { cp, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Agent, createAgent, createTestCluster, type TestCluster } from '@commitlog/agent';
 import { ApiChannel, ChannelCredentials, logV1 } from '@commitlog/api';
 import { type Commitlog, connect, text } from '@commitlog/client';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { lastLine, scratch, typed } from '../command-line.js';
 
 const silent = { debug() {}, info() {}, warn() {}, error() {} };
@@ -151,6 +151,49 @@ describe('a backup', () => {
     const again = await typed(['backup', 'backup', '--json'], { cwd: dir, environment: environmentOf(n1.address) });
     expect(again).toMatchObject({ status: 0, err: '' });
     expect(lastLine(again.out).logs).toContainEqual({ log: 'shops/eu', added: 0, firstOffset: 0, nextOffset: 3 });
+  });
+
+  it('keeps the earlier cursors if a log could not be copied, because it may lack results', async () => {
+    const { dir } = await scratch();
+    await using own = await createTestCluster({ nodes: 1 });
+    const backup = () => typed(['backup', 'backup'], { cwd: dir, environment: environmentOf(...own.addresses) });
+    const client = await open(...own.addresses);
+    const process = async (): Promise<void> => {
+      for (const log of ['orders', 'invoices']) await client.log(log).append('tea');
+      await client.groups.reset('billing', { to: 'end', logs: ['orders'] });
+    };
+    const { id: orders } = await client.logs.create('orders');
+    const { id: invoices } = await client.logs.create('invoices');
+    await process();
+    await backup();
+    await process();
+    // The log no longer continues its directory.
+    await rm(join(dir, 'backup/logs', invoices), { recursive: true });
+    await cp(join(dir, 'backup/logs', orders), join(dir, 'backup/logs', invoices), { recursive: true });
+    expect((await backup()).status).not.toBe(0);
+    const { groups } = JSON.parse(await readFile(join(dir, 'backup/BACKUP.json'), 'utf8'));
+    expect(groups).toMatchObject([{ name: 'billing', cursors: { [orders]: 1 } }]);
+  });
+
+  it('does not store a log that was created during the run as the one that had its name', async () => {
+    const { dir } = await scratch();
+    await using own = await createTestCluster({ nodes: 1 });
+    const client = await open(...own.addresses);
+    const fill = async (): Promise<void> => {
+      await client.logs.create('orders');
+      await client.log('orders').producer().append('tea');
+    };
+    await fill();
+    const { catalog } = own.agents.get('n1')!.node.logs;
+    const list = catalog.list.bind(catalog);
+    vi.spyOn(catalog, 'list').mockImplementationOnce(async (options) => {
+      const listed = await list(options);
+      await client.logs.delete('orders');
+      await fill();
+      return listed;
+    });
+    await typed(['backup', 'backup'], { cwd: dir, environment: environmentOf(...own.addresses) });
+    expect((await listsIn(join(dir, 'backup'))).logs.map(({ name }) => name)).toEqual(['default']);
   });
 
   it('brings back what HTTP clients see of streams, also from the directory of a node', async () => {
