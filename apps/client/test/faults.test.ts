@@ -8,7 +8,8 @@ let cluster: TestCluster;
 let log: Commitlog<string>;
 
 async function given(deadlineMs = timeLimit(20_000)): Promise<void> {
-  cluster = await createTestCluster({ nodes: 3 });
+  // On a busy machine, the messages and syncs of an election take longer, too.
+  cluster = await createTestCluster({ nodes: 3, settings: { 'raft.election-timeout': `${timeLimit(1000)} ms` } });
   log = await connect({ servers: cluster.addresses, insecure: true, codec: text(), deadlineMs });
 }
 
@@ -116,6 +117,24 @@ test('many logs keep each record once and in order while one server after the ot
   isOver = true;
   await Promise.all(appending);
   expect(await Promise.all(reading)).toEqual(counts.map((count) => Array.from({ length: count }, (_, at) => `${at}`)));
+});
+
+test('a read does not continue in a new log with the name of its own', async () => {
+  cluster = await createTestCluster({ nodes: 1 });
+  log = await connect({ servers: cluster.addresses, insecure: true, codec: text(), deadlineMs: timeLimit(20_000) });
+  const fill = async (...values: string[]): Promise<void> => {
+    await log.logs.create('orders');
+    for (const value of values) await log.log('orders').producer().append(value);
+  };
+  await fill('old 0');
+  const reading = log.log('orders').read({ follow: true })[Symbol.asyncIterator]();
+  expect((await reading.next()).value).toMatchObject({ value: 'old 0' });
+  await log.logs.delete('orders');
+  await fill('new 0', 'new 1');
+  // The stream breaks before the server has told the reader about the deletion.
+  await cluster.stopNode('n1');
+  await cluster.startNode('n1');
+  await expect(reading.next()).rejects.toMatchObject({ code: 'LOG_NOT_FOUND' });
 });
 
 test('finds all servers again after they restart, within the deadline (grpc-node 2785)', async () => {

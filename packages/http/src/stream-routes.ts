@@ -153,12 +153,10 @@ export class StreamRoutes {
     const wanted = readRequest(request.query as Record<string, unknown>);
     const { readBytesMax: bytesMax } = this.#settings;
     let page = await this.#store.read(name, { from: wanted.from, bytesMax }, caller);
-    // A store reads from its first record for 0. This client would miss the records before it.
-    if (wanted.from === 0 && !wanted.isFromStart && page.next > page.values.length) {
-      throw new HttpError(410, 'the records at this offset were removed: read from offset=-1 for those that are left');
-    }
+    requireNoGap(wanted, page);
     if (wanted.live === 'sse') return this.#sendEvents(call, wanted, page);
     if (wanted.live === 'long-poll' && isEmptyEnd(page)) page = await this.#poll(call, page);
+    requireNoGap(wanted, page);
     // A long poll that begins at `now` returns what came after that.
     const isNow = wanted.from === 'end' && wanted.live === undefined;
     const from = wanted.from === 'end' ? page.next - page.values.length : wanted.from;
@@ -250,4 +248,10 @@ function urlOf(request: FastifyRequest): string {
   const { 'x-forwarded-proto': forwarded } = request.headers;
   const protocol = forwarded === 'https' ? forwarded : request.protocol;
   return `${protocol}://${request.host}${request.url.split('?', 1)[0]}`;
+}
+
+/** For offset 0, a store begins with its first record. @throws HttpError 410 if that is later */
+function requireNoGap({ from, isFromStart }: ReadRequest, { next, values }: Page): void {
+  if (from !== 0 || isFromStart || next === values.length) return;
+  throw new HttpError(410, 'the records at this offset were removed: read from offset=-1 for those that are left');
 }

@@ -1,6 +1,7 @@
 import { ApiError, type CallContext, logV1, type Principal } from '@commitlog/api';
 import { appendTimeOf, baseOffsetOf } from '@commitlog/record';
 import type { Clock } from '@commitlog/runtime';
+import { startOf } from '../logs/catalog-records.js';
 import type { LogBounds, LogRequests } from '../logs/log-requests.js';
 import type { LogRouter } from '../logs/log-router.js';
 import { TaskLimit } from '../logs/task-limit.js';
@@ -124,7 +125,7 @@ export class RoutedPositions implements LogPositions {
           }
           throw nothing(name);
         },
-        empty: () => ({ bytes: Buffer.alloc(0), nextOffset: 0, endOffset: 0 }),
+        empty: (log) => ({ bytes: Buffer.alloc(0), nextOffset: startOf(log), endOffset: startOf(log) }),
       });
     } catch (error) {
       throw toApiError(error, () => undefined);

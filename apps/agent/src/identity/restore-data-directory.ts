@@ -111,7 +111,7 @@ export async function restoreDataDirectory(
     for await (const log of logs) {
       const restored = await restoreOther(log, ids, identity, directory, components);
       content.push(...restored.content);
-      ends.set(log.id, restored.end?.nextOffset ?? 0);
+      ends.set(log.id, restored.end?.nextOffset ?? log.stream?.fork?.offset ?? 0);
       if (restored.end !== undefined) others.set(log.name, endOf(restored.end));
     }
     // After the logs: a group reads logs that are newer from their start.

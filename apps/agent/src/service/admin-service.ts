@@ -21,6 +21,7 @@ import type { Removals } from '../cluster/removals.js';
 import { storageHintOf } from '../cluster/roster.js';
 import { setTargetVoters } from '../cluster/target-voters.js';
 import type { Wakeup } from '../cluster/wakeup.js';
+import { startOf } from '../logs/catalog-records.js';
 import type { LogRouter } from '../logs/log-router.js';
 import { examplesMax } from '../logs/logs-health.js';
 import type { NodeLogs } from '../logs/node-logs.js';
@@ -197,7 +198,10 @@ export class AdminService implements Handlers<Definition> {
     return await router.read(name, context, {
       here: (replica) => this.#infoOf(name, replica),
       there: (node, settings) => node.client(adminV1.AdminServiceDefinition).getLogInfo(request, settings),
-      empty: () => adminV1.GetLogInfoResponse.fromPartial({ log: name }),
+      empty: (found) => {
+        const offset = BigInt(startOf(found));
+        return adminV1.GetLogInfoResponse.fromPartial({ log: name, startOffset: offset, endOffset: offset });
+      },
     });
   }
 

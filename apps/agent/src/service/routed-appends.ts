@@ -90,13 +90,19 @@ export class RoutedAppends {
    */
   async #appenderOf(log: string): Promise<Appender> {
     if (this.#moved.has(log)) {
-      await this.#passedOn.get(log);
+      await this.#untilAnswered(log);
       this.#moved.delete(log);
       this.#nodes.delete(log);
     }
     const appender = await this.#with.router.appenderOf(log, this.#context);
-    if (appender.replica !== undefined) await this.#passedOn.get(log);
+    if (appender.replica !== undefined && this.#nodes.has(log)) await this.#untilAnswered(log);
     return appender;
+  }
+
+  async #untilAnswered(log: string): Promise<void> {
+    // The previous append is passed on just after its search has ended, so check again.
+    do await this.#passedOn.get(log);
+    while (this.#passedOn.has(log));
   }
 
   #passOn(request: logV1.AppendRequest, appender: Appender & { readonly node: string }): Promise<logV1.AppendResponse> {

@@ -28,6 +28,7 @@ import { RoutedAppends, type RoutedAppendsComponents } from './routed-appends.js
 
 type Definition = typeof logV1.LogDefinition;
 type Client = ServiceClient<Definition>;
+type ReadResponses = Pick<Outgoing<logV1.ReadResponse>, 'write'>;
 
 export interface RoutedLogServiceComponents extends RoutedAppendsComponents {
   /** Answers requests to `default`, which every node stores. */
@@ -182,16 +183,16 @@ export class RoutedLogService implements Handlers<Definition> {
   async read(
     request: logV1.ReadRequest,
     context: CallContext,
-    responses: Pick<Outgoing<logV1.ReadResponse>, 'write'>,
+    responses: ReadResponses,
     { isRepeated = false }: { readonly isRepeated?: boolean } = {},
   ): Promise<void> {
     if (isDefault(request.log)) return await this.#with.main.read(request, context, responses);
     await this.#stream(request.log, context, responses, {
       hasForksOnly: request.forkSource ?? false,
       logId: request.logId,
-      here: (service, limited) => service.read(request, limited, responses),
+      here: (service, limited, log) => service.read(request, limited, withLogId(responses, log)),
       there: (client, settings) => client.read(request, settings),
-      empty: (log) => this.#readEmpty(request, context, responses, { isRepeated, start: startOf(log) }),
+      empty: (log) => this.#readEmpty(request, context, responses, { isRepeated, found: log }),
     });
   }
 
@@ -222,13 +223,14 @@ export class RoutedLogService implements Handlers<Definition> {
   async #readEmpty(
     request: logV1.ReadRequest,
     context: CallContext,
-    responses: Pick<Outgoing<logV1.ReadResponse>, 'write'>,
-    { isRepeated, start }: { readonly isRepeated: boolean; readonly start: number },
+    responses: ReadResponses,
+    { isRepeated, found }: { readonly isRepeated: boolean; readonly found: CatalogLog },
   ): Promise<void> {
     const { router } = this.#with;
     const { from, follow, log } = request;
+    const [start, logId] = [startOf(found), found.id];
     if (from?.$case === 'offset') requireStart(requireOffset(from.value), start);
-    await responses.write({ batches: Buffer.alloc(0), nextOffset: BigInt(start), endOffset: BigInt(start) });
+    await responses.write({ batches: Buffer.alloc(0), nextOffset: BigInt(start), endOffset: BigInt(start), logId });
     if (!follow) return;
     await router.untilAppended(log, context);
     if (isRepeated && (await router.locate(log, context)).replica === undefined) {
@@ -236,7 +238,7 @@ export class RoutedLogService implements Handlers<Definition> {
     }
     // The end of an empty log is its start.
     const first = from?.$case === 'timeMs' ? from : ({ $case: 'offset', value: BigInt(start) } as const);
-    await this.read({ ...request, from: first }, context, responses);
+    await this.read({ ...request, logId, from: first }, context, responses);
   }
 
   /** Answers a call with a stream of responses. Another node is tried only before the first one. */
@@ -246,7 +248,7 @@ export class RoutedLogService implements Handlers<Definition> {
     responses: Pick<Outgoing<Response>, 'write'>,
     answers: WantedLog & {
       /** The signal of this context also ends the call when the log is deleted or renamed. */
-      readonly here: (service: LogService, limited: CallContext) => Promise<void>;
+      readonly here: (service: LogService, limited: CallContext, log: CatalogLog) => Promise<void>;
       readonly there: (client: Client, settings: CallSettings) => Responses<Response>;
       readonly empty: (log: CatalogLog) => Promise<void>;
     },
@@ -256,7 +258,7 @@ export class RoutedLogService implements Handlers<Definition> {
       logId: answers.logId,
       here: async (replica, found) => {
         const service = this.#with.serviceOf(replica);
-        await this.#with.router.whileNamed(found, context, (limited) => answers.here(service, limited));
+        await this.#with.router.whileNamed(found, context, (limited) => answers.here(service, limited, found));
         return undefined;
       },
       there: async (node: ApiChannel, settings) => {
@@ -279,6 +281,11 @@ export class RoutedLogService implements Handlers<Definition> {
     });
     if (interrupted !== undefined) throw interrupted.error;
   }
+}
+
+/** Tells the client which log it reads, so that it does not continue in another one. */
+function withLogId(responses: ReadResponses, { id: logId }: CatalogLog): ReadResponses {
+  return { write: (response) => responses.write({ ...response, logId }) };
 }
 
 function clientOf(node: ApiChannel): Client {

@@ -1,4 +1,5 @@
 import { adminV1, type CallContext, offsetOutOfRange } from '@commitlog/api';
+import { startOf } from '../logs/catalog-records.js';
 import type { LogRouter } from '../logs/log-router.js';
 import { toApiError } from './errors.js';
 
@@ -26,9 +27,10 @@ export async function trimLog(
       const request = { log, beforeOffset: BigInt(before) };
       return (await node.client(adminV1.AdminServiceDefinition).trimLog(request, settings)).startOffset;
     },
-    empty: () => {
-      if (before > 0) throw offsetOutOfRange(before, { start: 0, end: 0 });
-      return 0n;
+    empty: (found) => {
+      const start = startOf(found);
+      if (before > start) throw offsetOutOfRange(before, { start, end: start });
+      return BigInt(start);
     },
   });
 }

@@ -52,7 +52,7 @@ export const mutants: readonly Mutant[] = [
     patches: [
       {
         file: 'client/src/group/group-output.ts',
-        find: 'if (producer.lastOffset !== undefined && producer.lastOffset > before) return true;',
+        find: 'if (await this.#hasBatch(producer, before, nextOffset)) return true;',
         replace: '',
       },
     ],

@@ -70,13 +70,13 @@ export class GroupOutput {
     const source = sourceHeaderOf(logId, nextOffset, epoch);
     const last = records.at(-1)!;
     const batch = [...records.slice(0, -1), { ...last, headers: [...(last.headers ?? []), source] }];
+    const before = this.#lastOffset ?? -1;
     const isWritten = await this.#untilDone(async () => {
       if (this.#producer === undefined) {
-        const before = this.#lastOffset ?? -1;
         const producer = await this.#open();
         if (producer === undefined) return undefined;
         // The last attempt got no answer, and the batch is there.
-        if (producer.lastOffset !== undefined && producer.lastOffset > before) return true;
+        if (await this.#hasBatch(producer, before, nextOffset)) return true;
       }
       this.#lastOffset = await this.#producer!.append(batch);
       return true;
@@ -100,6 +100,17 @@ export class GroupOutput {
     if (!(await worker.owned())) return undefined;
     this.#lastOffset = producer.lastOffset;
     return producer;
+  }
+
+  /**
+   * Whether the producer's last record ends the results up to `nextOffset`. A higher offset than
+   * `before` does not prove it, because another log may have the name now.
+   */
+  async #hasBatch({ lastOffset }: GroupProducer, before: number, nextOffset: number): Promise<boolean> {
+    if (lastOffset === undefined || lastOffset === before) return false;
+    const last = await this.#recordAt(lastOffset);
+    if (last === undefined) return lastOffset > before;
+    return inputOffsetAfter(last.headers, this.#worker.assigned) === nextOffset;
   }
 
   /** Repeats a step until it succeeds, the log is lost, or the consumer must stop. */

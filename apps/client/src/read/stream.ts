@@ -75,6 +75,8 @@ export class BatchStream {
   readonly #init: BatchStreamInit;
   readonly #with: ReadComponents;
   readonly #backoff: Backoff;
+  /** Once a server has named the log, the read continues in no other one with its name. */
+  #logId: string | undefined;
   /** Time of the first attempt since the last response. */
   #silentSinceMs: number | undefined;
   #untilOffset = Number.POSITIVE_INFINITY;
@@ -88,6 +90,7 @@ export class BatchStream {
   constructor(init: BatchStreamInit, components: ReadComponents) {
     this.#init = init;
     this.#with = components;
+    this.#logId = init.logId;
     this.#backoff = new Backoff(components.random);
     const { from, follow, isLinearizable, confirmsEnd } = init;
     if (typeof from === 'object' && 'offset' in from) this.nextOffset = from.offset;
@@ -141,13 +144,13 @@ export class BatchStream {
   }
 
   #request(isFirst: boolean): logV1.ReadRequest {
-    const { log, logId, isForkSource = false, from, follow, limit, confirmsEnd } = this.#init;
+    const { log, isForkSource = false, from, follow, limit, confirmsEnd } = this.#init;
     // If the end is not confirmed, a resumed read must not end early on a server that is behind the
     // previous one.
     const isResumed = !isFirst && !follow && !confirmsEnd && this.nextOffset !== undefined;
     return {
       log,
-      logId,
+      logId: this.#logId,
       ...(isForkSource && { forkSource: true }),
       from: this.nextOffset === undefined ? wireFrom(from) : wireFrom({ offset: this.nextOffset }),
       consistency: this.#asksLeader || isResumed ? logV1.Consistency.LINEARIZABLE : logV1.Consistency.UNSPECIFIED,
@@ -171,6 +174,7 @@ export class BatchStream {
     const { batches: bytes } = response;
     const endOffset = requireOffset(response.endOffset);
     this.endOffset = Math.max(this.endOffset ?? 0, endOffset);
+    this.#logId ??= response.logId;
     if (response.isClosed) this.isLogClosed = true;
     const { from, limit } = this.#init;
     const notBefore = typeof from === 'object' && 'time' in from ? from.time : Number.NEGATIVE_INFINITY;

@@ -310,6 +310,22 @@ test.each(['lost', 'answer lost'] as const)(
   },
 );
 
+test('transform drops no result when another log has taken the place of its output', async () => {
+  const world = new ModelWorld();
+  world.assign('orders');
+  world.put('orders', 'a:0');
+  void world.consumer({ logs: 'orders' }).transform({ to: 'invoices', codec: text() }, ({ value }) => ({ value }));
+  await world.pass(500);
+  // An undeleted log, in which the producer has appended more records.
+  world.logs.delete('invoices');
+  world.put('invoices', 'older', 'old');
+  world.producers.set('invoices orders', { epoch: 1, lastOffset: 1 });
+  world.nextAppend = 'lost';
+  world.put('orders', 'a:1');
+  await world.pass(500);
+  expect(world.valuesOf('invoices')).toEqual(['older', 'old', 'a:1']);
+});
+
 test('a refused member stops with the reason', async () => {
   const world = new ModelWorld();
   world.trouble = new CommitlogError('PERMISSION_DENIED', 'no grant to join "billing"');

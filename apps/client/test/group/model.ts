@@ -41,7 +41,8 @@ export class ModelWorld implements GroupWorld {
   /** Number of reads that are open, and its maximum. */
   openReads = 0;
   openReadsMax = 0;
-  readonly #producers = new Map<string, ModelProducer>();
+  /** By the names of the output log and of the input log. */
+  readonly producers = new Map<string, ModelProducer>();
   readonly #waiting = new Set<() => void>();
 
   async sync({ members }: groupsV1.SyncRequest): Promise<groupsV1.SyncResponse> {
@@ -136,8 +137,8 @@ export class ModelWorld implements GroupWorld {
   async openProducer(log: string, { inputId }: ProducerOwner): Promise<GroupProducer> {
     if (this.trouble !== undefined) throw this.trouble;
     const name = `${log} ${inputId}`;
-    const producer = this.#producers.get(name) ?? { epoch: 0, lastOffset: undefined };
-    this.#producers.set(name, producer);
+    const producer = this.producers.get(name) ?? { epoch: 0, lastOffset: undefined };
+    this.producers.set(name, producer);
     producer.epoch += 1;
     const { epoch, lastOffset } = producer;
     return {

@@ -193,7 +193,11 @@ export interface ReadResponse {
    * The log was closed, and `next_offset` is its final end. A stream that follows the log stays
    * open.
    */
-  isClosed?: boolean | undefined;
+  isClosed?:
+    | boolean
+    | undefined;
+  /** Id of the log, for the request that continues this read. Absent for `default`. */
+  logId?: string | undefined;
 }
 
 export interface OpenProducerRequest {
@@ -1319,7 +1323,7 @@ export const ReadRequest: MessageFns<ReadRequest> = {
 };
 
 function createBaseReadResponse(): ReadResponse {
-  return { batches: new Uint8Array(0), nextOffset: 0n, endOffset: 0n, isClosed: undefined };
+  return { batches: new Uint8Array(0), nextOffset: 0n, endOffset: 0n, isClosed: undefined, logId: undefined };
 }
 
 export const ReadResponse: MessageFns<ReadResponse> = {
@@ -1341,6 +1345,9 @@ export const ReadResponse: MessageFns<ReadResponse> = {
     }
     if (message.isClosed !== undefined) {
       writer.uint32(104).bool(message.isClosed);
+    }
+    if (message.logId !== undefined) {
+      writer.uint32(114).string(message.logId);
     }
     return writer;
   },
@@ -1390,6 +1397,14 @@ export const ReadResponse: MessageFns<ReadResponse> = {
             message.isClosed = reader.bool();
             continue;
           }
+          case 14: {
+            if (tag !== 114) {
+              break;
+            }
+
+            message.logId = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1413,6 +1428,7 @@ export const ReadResponse: MessageFns<ReadResponse> = {
       : 0n;
     message.endOffset = (object.endOffset !== undefined && object.endOffset !== null) ? BigInt(object.endOffset) : 0n;
     message.isClosed = object.isClosed ?? undefined;
+    message.logId = object.logId ?? undefined;
     return message;
   },
 };
