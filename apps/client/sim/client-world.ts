@@ -87,6 +87,8 @@ export class ClientWorld implements GroupWorld {
     const name = `${group}/${inputId}`;
     const producer = await this.#call(appendMsMax, async () => this.#with.logs.get(log).openProducer(name));
     return {
+      // The output log is never replaced.
+      id: 1,
       lastOffset: producer.lastOffset,
       append: (records) =>
         this.#call(appendMsMax, async () => this.#with.logs.get(log).appendAs(name, producer, records)),

@@ -52,7 +52,7 @@ export const mutants: readonly Mutant[] = [
     patches: [
       {
         file: 'client/src/group/group-output.ts',
-        find: 'if (await this.#hasBatch(producer, before, nextOffset)) return true;',
+        find: 'if (attempt !== undefined && (await this.#hasBatch(producer, attempt))) return true;',
         replace: '',
       },
     ],

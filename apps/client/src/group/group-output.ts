@@ -18,6 +18,15 @@ export interface GroupOutputComponents {
   readonly fail: (error: CommitlogError) => void;
 }
 
+/** An append of a batch, whose outcome may be unknown. */
+interface Attempt {
+  readonly producerId: number;
+  /** Offset of the producer's last record before it; −1 if there was none. */
+  readonly before: number;
+  /** The next input offset to process after the batch. */
+  readonly nextOffset: number;
+}
+
 /**
  * Writes the results for one input log to an output log, each batch exactly once.
  *
@@ -70,14 +79,15 @@ export class GroupOutput {
     const source = sourceHeaderOf(logId, nextOffset, epoch);
     const last = records.at(-1)!;
     const batch = [...records.slice(0, -1), { ...last, headers: [...(last.headers ?? []), source] }];
-    const before = this.#lastOffset ?? -1;
+    let attempt: Attempt | undefined;
     const isWritten = await this.#untilDone(async () => {
       if (this.#producer === undefined) {
         const producer = await this.#open();
         if (producer === undefined) return undefined;
         // The last attempt got no answer, and the batch is there.
-        if (await this.#hasBatch(producer, before, nextOffset)) return true;
+        if (attempt !== undefined && (await this.#hasBatch(producer, attempt))) return true;
       }
+      attempt = { producerId: this.#producer!.id, before: this.#lastOffset ?? -1, nextOffset };
       this.#lastOffset = await this.#producer!.append(batch);
       return true;
     });
@@ -102,13 +112,11 @@ export class GroupOutput {
     return producer;
   }
 
-  /**
-   * Whether the producer's last record ends the results up to `nextOffset`. A higher offset than
-   * `before` does not prove it, because another log may have the name now.
-   */
-  async #hasBatch({ lastOffset }: GroupProducer, before: number, nextOffset: number): Promise<boolean> {
-    if (lastOffset === undefined || lastOffset === before) return false;
-    const last = await this.#recordAt(lastOffset);
+  /** Whether an attempt has appended its batch, according to the producer that was opened since. */
+  async #hasBatch({ id, lastOffset }: GroupProducer, { producerId, before, nextOffset }: Attempt): Promise<boolean> {
+    if (lastOffset === undefined) return false;
+    // With another id, another log may have the name now. Its offsets prove nothing.
+    const last = id === producerId ? undefined : await this.#recordAt(lastOffset);
     if (last === undefined) return lastOffset > before;
     return inputOffsetAfter(last.headers, this.#worker.assigned) === nextOffset;
   }

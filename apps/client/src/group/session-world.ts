@@ -73,6 +73,7 @@ export class SessionWorld implements GroupWorld {
       throw error;
     }
     return {
+      id: sender.identity?.producerId ?? 0,
       lastOffset: sender.identity?.lastOffset,
       async append(records) {
         // Appends of one turn are sent as one batch, if they fit.

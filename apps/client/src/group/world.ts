@@ -59,6 +59,8 @@ export interface BatchSource extends AsyncIterable<StoredBatch> {
 
 /** A producer that belongs to a group. It appends one batch at a time. */
 export interface GroupProducer {
+  /** Differs between logs. */
+  readonly id: number;
   /** Offset of the last record that any instance of this producer has appended. */
   readonly lastOffset: number | undefined;
   /**

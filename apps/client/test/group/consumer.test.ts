@@ -319,11 +319,27 @@ test('transform drops no result when another log has taken the place of its outp
   // An undeleted log, in which the producer has appended more records.
   world.logs.delete('invoices');
   world.put('invoices', 'older', 'old');
-  world.producers.set('invoices orders', { epoch: 1, lastOffset: 1 });
+  world.producers.set('invoices orders', { id: 2, epoch: 1, lastOffset: 1 });
   world.nextAppend = 'lost';
   world.put('orders', 'a:1');
   await world.pass(500);
   expect(world.valuesOf('invoices')).toEqual(['older', 'old', 'a:1']);
+});
+
+test('transform writes no result twice when its output was created again', async () => {
+  const world = new ModelWorld();
+  world.assign('orders');
+  world.put('orders', 'a:0');
+  // The first append to the new log gets no answer.
+  const on = { error: () => void (world.nextAppend = world.logs.has('invoices') ? undefined : 'answer lost') };
+  void world.consumer({ logs: 'orders', on }).transform({ to: 'invoices', codec: text() }, ({ value }) => ({ value }));
+  await world.pass(500);
+  world.logs.delete('invoices');
+  world.producers.set('invoices orders', { id: 2, epoch: 0, lastOffset: undefined });
+  world.nextAppend = 'lost';
+  world.put('orders', 'a:1');
+  await world.pass(500);
+  expect(world.valuesOf('invoices')).toEqual(['a:1']);
 });
 
 test('a refused member stops with the reason', async () => {

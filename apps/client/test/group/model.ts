@@ -11,6 +11,7 @@ import { CommitlogError, type ConsumerSettings, text } from '../../src/index.js'
 export const leaseMs = 3000;
 
 interface ModelProducer {
+  readonly id: number;
   epoch: number;
   lastOffset: number | undefined;
 }
@@ -137,11 +138,12 @@ export class ModelWorld implements GroupWorld {
   async openProducer(log: string, { inputId }: ProducerOwner): Promise<GroupProducer> {
     if (this.trouble !== undefined) throw this.trouble;
     const name = `${log} ${inputId}`;
-    const producer = this.producers.get(name) ?? { epoch: 0, lastOffset: undefined };
+    const producer = this.producers.get(name) ?? { id: 1, epoch: 0, lastOffset: undefined };
     this.producers.set(name, producer);
     producer.epoch += 1;
-    const { epoch, lastOffset } = producer;
+    const { id, epoch, lastOffset } = producer;
     return {
+      id,
       lastOffset,
       append: async (added) => {
         const failure = this.nextAppend;
