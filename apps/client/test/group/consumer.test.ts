@@ -331,7 +331,11 @@ test('transform writes no result twice when its output was created again', async
   world.assign('orders');
   world.put('orders', 'a:0');
   // The first append to the new log gets no answer.
-  const on = { error: () => void (world.nextAppend = world.logs.has('invoices') ? undefined : 'answer lost') };
+  const on = {
+    error: (): void => {
+      if (!world.logs.has('invoices')) world.nextAppend = 'answer lost';
+    },
+  };
   void world.consumer({ logs: 'orders', on }).transform({ to: 'invoices', codec: text() }, ({ value }) => ({ value }));
   await world.pass(500);
   world.logs.delete('invoices');
