@@ -4,8 +4,8 @@ import { logsV1, logV1 } from '@commitlog/api';
 import type { NodeProcess, ProcessCluster } from './cluster.js';
 import type { HistoryEvent } from './history.js';
 import { connectSdk, type SdkConnection, sdkOfThisTree } from './sdk.js';
-import { until } from './stage.js';
 import { storedOn } from './stored-log.js';
+import { until } from './until.js';
 
 /** Longer than any fault lasts. */
 const deadlineMs = 120_000;

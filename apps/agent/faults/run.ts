@@ -9,8 +9,9 @@ import { judge } from './judge.js';
 import { Load } from './load.js';
 import { ManyLogsLoad } from './many-logs-load.js';
 import { Network } from './network.js';
-import { installedProgram, type Scenario, type Stage, until } from './stage.js';
+import { installedProgram, type Scenario, type Stage } from './stage.js';
 import { TraceRecorder } from './trace-recorder.js';
+import { until } from './until.js';
 import { programOf, runnableRelease } from './upgrade/release.js';
 
 const writers = 8;

@@ -15,7 +15,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { integerFlag } from '../../../../scripts/flags.mjs';
 import { HttpNodes } from '../../faults/http/nodes.js';
-import { until } from '../../faults/stage.js';
+import { until } from '../../faults/until.js';
 import { HttpConnection } from './connection.js';
 
 const { values: flags } = parseArgs({

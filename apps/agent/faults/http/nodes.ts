@@ -1,7 +1,7 @@
 import { freePorts } from '@commitlog/runtime/node';
 import { engineOptions } from '../../src/node/engine.js';
 import { type NodeProcess, ProcessCluster } from '../cluster.js';
-import { until } from '../stage.js';
+import { until } from '../until.js';
 
 /** Three nodes in processes of their own, which serve plain HTTP without access control. */
 export class HttpNodes {

@@ -1,6 +1,6 @@
 import { DurableStream, IdempotentProducer, stream } from '@durable-streams/client';
 import { follow, repeatingFetch } from '../../examples/durable-streams.mjs';
-import { until } from '../stage.js';
+import { until } from '../until.js';
 import { BrowserPage, whyNoBrowser } from './browser-page.js';
 
 const producers = 4;

@@ -1,5 +1,6 @@
 import { adminV1 } from '@commitlog/api';
-import { isCaughtUp, type Scenario, until } from '../stage.js';
+import { isCaughtUp, type Scenario } from '../stage.js';
+import { until } from '../until.js';
 
 /** A fourth node replaces one that is removed, and is then removed itself. */
 export const addAndRemove: Scenario = {

@@ -1,5 +1,6 @@
 import { adminV1 } from '@commitlog/api';
-import { type Scenario, until } from '../stage.js';
+import type { Scenario } from '../stage.js';
+import { until } from '../until.js';
 
 /** The node that leads most logs gives all of its replicas away, and may then store logs again. */
 export const drainUnderLoad: Scenario = {

@@ -1,5 +1,6 @@
 import { flipByte, isRepaired } from '../damage.js';
-import { followerOf, isCaughtUp, type Scenario, until } from '../stage.js';
+import { followerOf, isCaughtUp, type Scenario } from '../stage.js';
+import { until } from '../until.js';
 
 /** Jepsen on NATS 2.12.1: a bit flips in a data batch. */
 export const flipByteOfSegment: Scenario = {

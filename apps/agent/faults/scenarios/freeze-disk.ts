@@ -1,4 +1,5 @@
-import { isCaughtUp, pause, type Scenario, until } from '../stage.js';
+import { isCaughtUp, pause, type Scenario } from '../stage.js';
+import { until } from '../until.js';
 
 /** hashicorp/raft 503: leadership must move when the leader's disk hangs. */
 export const freezeDisk: Scenario = {

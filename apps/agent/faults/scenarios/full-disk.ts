@@ -1,5 +1,6 @@
 import type { NodeProcess, ProcessCluster } from '../cluster.js';
-import { followerOf, isCaughtUp, type Scenario, type Stage, until } from '../stage.js';
+import { followerOf, isCaughtUp, type Scenario, type Stage } from '../stage.js';
+import { until } from '../until.js';
 
 /**
  * nats-server 5382, canonical/raft 320: a node restarts on a full disk. It must keep its data, and

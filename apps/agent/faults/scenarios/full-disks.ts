@@ -1,5 +1,6 @@
 import { adminV1 } from '@commitlog/api';
-import { isCaughtUp, type Scenario, until } from '../stage.js';
+import { isCaughtUp, type Scenario } from '../stage.js';
+import { until } from '../until.js';
 
 /** More than the node wants free before it accepts records, in sealed segments of 1 MiB. */
 const recordsToTrim = 40_000;

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isCaughtUp, type Scenario, until } from '../stage.js';
+import { isCaughtUp, type Scenario } from '../stage.js';
+import { until } from '../until.js';
 
 /** Long enough for TCP to repeat lost packets only every 30 s. */
 const outageMs = 60_000;

@@ -1,6 +1,7 @@
 import { adminV1 } from '@commitlog/api';
 import { peerProtocol } from '@commitlog/api/peer';
-import { installedProgram, type Scenario, until } from '../stage.js';
+import { installedProgram, type Scenario } from '../stage.js';
+import { until } from '../until.js';
 
 /**
  * A cluster with many logs is upgraded one node at a time. In later cycles all nodes are new, and

@@ -1,7 +1,8 @@
 import { rm } from 'node:fs/promises';
 import { adminV1 } from '@commitlog/api';
 import type { ProcessCluster } from '../cluster.js';
-import { membersOf, type Scenario, until } from '../stage.js';
+import { membersOf, type Scenario } from '../stage.js';
+import { until } from '../until.js';
 
 /**
  * Amnesia: a disk that has lost its votes must not vote until the other nodes have replaced its

@@ -4,7 +4,8 @@ import { verifyLog } from '@commitlog/log';
 import { encodeBatch } from '@commitlog/record';
 import { nodeFiles } from '@commitlog/runtime/node';
 import type { NodeProcess, ProcessCluster } from '../cluster.js';
-import { isCaughtUp, until } from '../stage.js';
+import { isCaughtUp } from '../stage.js';
+import { until } from '../until.js';
 
 const batches = 60;
 const batchBytes = 64 * 1024;

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { logV1 } from '@commitlog/api';
 import { expect, it, onTestFinished } from 'vitest';
 import { type NodeProcess, ProcessCluster } from '../../faults/cluster.js';
-import { until } from '../../faults/stage.js';
+import { until } from '../../faults/until.js';
 
 /**
  * Runs in each agent before its program. Once the FIFO exists, each sync of the log `default` opens
