@@ -1,13 +1,15 @@
 import { createTestCluster, type TestCluster } from '@commitlog/agent';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { timeLimit } from '../../../scripts/time-limit.js';
 import { type Commitlog, connect, type LogDescription, text } from '../src/index.js';
 
 let cluster: TestCluster;
 let client: Commitlog<string>;
 
 beforeAll(async () => {
-  cluster = await createTestCluster({ nodes: 3 });
-  client = await connect({ servers: cluster.addresses, insecure: true, codec: text(), deadlineMs: 60_000 });
+  // On a busy machine, three servers in this process need much longer for 150 new logs.
+  cluster = await createTestCluster({ nodes: 3, settings: { 'raft.election-timeout': `${timeLimit(1000)} ms` } });
+  client = await connect({ servers: cluster.addresses, insecure: true, codec: text(), deadlineMs: timeLimit(60_000) });
 });
 afterAll(async () => {
   await client.close();
