@@ -63,8 +63,8 @@ export const mutants: readonly Mutant[] = [
     patches: [
       {
         file: 'client/src/group/group-output.ts',
-        find: 'return id === logId && Number(epoch) >= resetEpoch ? Number(offset) : 0;',
-        replace: 'return id === logId && Number(epoch) >= resetEpoch && Number(offset) < 0 ? 1 : 0;',
+        find: 'return inputOffsetAfter(last?.headers ?? [], this.#worker.assigned);',
+        replace: 'return 0;',
       },
     ],
   },
