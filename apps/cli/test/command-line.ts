@@ -43,6 +43,8 @@ export interface TypedOptions {
   /** Whether a person types the input. */
   readonly isTerminal?: boolean;
   readonly interruption?: AbortSignal;
+  /** Receives standard error while the command runs. */
+  readonly onErr?: (text: string) => void;
   /** Starts fake agents. */
   readonly startAgent?: World['startAgent'];
 }
@@ -59,6 +61,7 @@ export async function typed(args: readonly string[], options: TypedOptions = {})
     input = [],
     isTerminal = false,
     interruption,
+    onErr = () => {},
     startAgent,
   } = options;
   const [out, err]: [Buffer[], Buffer[]] = [[], []];
@@ -79,7 +82,13 @@ export async function typed(args: readonly string[], options: TypedOptions = {})
     },
     openInput,
     out: outputInto(out),
-    err: outputInto(err),
+    err: {
+      ...outputInto(err),
+      write: (data) => {
+        err.push(Buffer.from(data));
+        onErr(err.at(-1)!.toString());
+      },
+    },
     machine: { system: 'a system', node: '20.20.0', cpu: 'a CPU', cores: 2, memoryBytes: 1e9 },
     commandName: 'commitlog',
     version: '1.2.3',

@@ -1,6 +1,6 @@
 import { createTestCluster, type TestCluster } from '@commitlog/agent';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { lastLine, type Result, typed } from '../command-line.js';
+import { lastLine, type Result, type TypedOptions, typed } from '../command-line.js';
 
 let cluster: TestCluster;
 let servers: string;
@@ -12,8 +12,8 @@ beforeAll(async () => {
 
 afterAll(() => cluster.stop());
 
-const run = (args: readonly string[], input: AsyncIterable<Uint8Array> | readonly Uint8Array[] = []): Promise<Result> =>
-  typed(args, { environment: { COMMITLOG_INSECURE: 'true', COMMITLOG_SERVERS: servers }, input });
+const run = (args: readonly string[], input: TypedOptions['input'] = [], options: TypedOptions = {}): Promise<Result> =>
+  typed(args, { environment: { COMMITLOG_INSECURE: 'true', COMMITLOG_SERVERS: servers }, input, ...options });
 
 async function values(): Promise<string[]> {
   const { out } = await run(['consume', '--linearizable', '--deadline', '60s']);
@@ -30,15 +30,22 @@ it('produce reports exactly what is in the log after the quorum was lost', async
   const lines = Array.from({ length: 30_000 }, (_, at) => `line ${at + 1} ${'.'.repeat(1000)}`);
   const chunks = lines.map((line) => Buffer.from(`${line}\n`));
   const stopped = await followers();
+  let stopping: Promise<unknown> | undefined;
   async function* input(): AsyncGenerator<Uint8Array> {
     yield Buffer.concat(chunks.slice(0, 10_000));
-    for (const node of stopped) await cluster.stopNode(node);
-    // Much longer than the deadline, so that produce also fails on a busy machine. Then it waits
-    // for the cluster, to learn what is in the log.
-    setTimeout(() => void Promise.all(stopped.map((node) => cluster.startNode(node))), 10_000);
+    stopping = Promise.all(stopped.map((node) => cluster.stopNode(node)));
+    await stopping;
     for (const chunk of chunks.slice(10_000)) yield chunk;
   }
-  const { status, out } = await run(['produce', '--json', '--deadline', '2s'], input());
+  let onErr = (_: string): void => {};
+  const waiting = new Promise<void>((resolve) => {
+    onErr = (text) => text.includes('Waiting for the acknowledgement') && resolve();
+  });
+  const produced = run(['produce', '--json', '--deadline', '2s'], input(), { onErr });
+  // After its deadline, produce waits for the cluster, to learn what is in the log.
+  await Promise.race([waiting, produced]);
+  if (stopping !== undefined) await stopping.then(() => Promise.all(stopped.map((node) => cluster.startNode(node))));
+  const { status, out } = await produced;
   expect(status).toBe(3);
   const { error } = lastLine(out) as { error: { appendedLines: number; possibleLines: number } };
   expect(error.possibleLines).toBe(error.appendedLines);
