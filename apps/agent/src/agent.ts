@@ -299,6 +299,7 @@ export class Agent {
       },
       timelinePage: (address) => timelinePage({ address, origins }),
       timelineAccess: { isRemote, origins, host: at.host },
+      gatewayUrl: () => this.httpUrl,
     });
     const answer = endpoints.answer.bind(endpoints);
     this.#admin = await serveHttp(at, answer);

@@ -37,9 +37,27 @@ export interface EndpointsComponents {
   readonly timelinePage: (address: string) => string;
   /** Who may see traces and their page. */
   readonly timelineAccess: BrowserAccessSettings;
+  /** The URL of the HTTP gateway; `undefined` while there is none. */
+  readonly gatewayUrl: () => string | undefined;
 }
 
 const text = 'text/plain; charset=utf-8';
+const html = 'text/html; charset=utf-8';
+
+const startPage = `<!doctype html>
+<html lang="en">
+<meta name="viewport" content="width=device-width">
+<meta name="color-scheme" content="light dark">
+<title>Commitlog node</title>
+<h1>Commitlog node</h1>
+<ul>
+<li><a href="/console">Console</a>: logs, records, consumer groups and nodes
+<li><a href="/timeline">Timeline</a> of Raft's events
+<li><a href="/metrics">Metrics</a>
+<li>Health: <a href="/readyz">ready</a>, <a href="/livez">alive</a>
+<li><a href="/buildz">Version</a>
+</ul>
+`;
 
 /** Serves health, metrics, build information and traces. No request changes anything. */
 export class Endpoints {
@@ -56,6 +74,10 @@ export class Endpoints {
     }
     const { metrics, notAlive, notReady, build } = this.#with;
     switch (path) {
+      case '/':
+        return { status: 200, type: html, body: startPage };
+      case '/console':
+        return toConsole(this.#with.gatewayUrl(), request);
       case '/livez':
         return healthOf(notAlive());
       // A node that lags behind stays ready: removing it would only add load to the others
@@ -70,7 +92,11 @@ export class Endpoints {
       case '/trace':
         return await this.#timeline(path, request);
       default:
-        return { status: 404, type: text, body: 'expected /livez, /readyz, /metrics, /buildz, /timeline or /trace\n' };
+        return {
+          status: 404,
+          type: text,
+          body: 'expected /livez, /readyz, /metrics, /buildz, /console, /timeline or /trace\n',
+        };
     }
   }
 
@@ -80,10 +106,9 @@ export class Endpoints {
     if (!access.isGranted) return { status: 403, type: text, body: `${access.reason}\n` };
     const headers = { 'cache-control': 'no-store', ...access.headers };
     if (path === '/timeline') {
-      const type = 'text/html; charset=utf-8';
       const address = `http://${asked.headers.host}${path}${asked.query ?? ''}`;
       const policy = pageHeaders({ address, origins: timelineAccess.origins });
-      return { status: 200, type, headers: { ...headers, ...policy }, body: timelinePage(address) };
+      return { status: 200, type: html, headers: { ...headers, ...policy }, body: timelinePage(address) };
     }
     const { refusal } = trace;
     if (refusal !== undefined) return { status: 503, type: text, headers, body: `${refusal}\n` };
@@ -94,6 +119,17 @@ export class Endpoints {
     }
     return { status: 200, type: 'text/event-stream', headers, body: (reader) => trace.open(reader, member) };
   }
+}
+
+/** A gateway that listens on all addresses is reached under the name that the browser has used. */
+function toConsole(gatewayUrl: string | undefined, { headers }: Asked): EndpointAnswer {
+  if (gatewayUrl === undefined) {
+    return { status: 404, type: text, body: 'this node serves no console: start it with --http-addr\n' };
+  }
+  const url = new URL('/console', gatewayUrl);
+  const asked = `http://${headers.host ?? ''}`;
+  if (['0.0.0.0', '[::]'].includes(url.hostname) && URL.canParse(asked)) url.hostname = new URL(asked).hostname;
+  return { status: 302, type: text, headers: { location: url.href, 'cache-control': 'no-store' }, body: '' };
 }
 
 function healthOf(problem: string | undefined): EndpointAnswer {

@@ -8,6 +8,7 @@ import type { ConsoleRequest } from '../../src/http/console/request.js';
 import { type ConsoleComponents, consoleRoutes } from '../../src/http/console/routes.js';
 import { createAgent } from '../../src/index.js';
 import type { CatalogEntry } from '../../src/logs/catalog-types.js';
+import { Endpoints, type EndpointsComponents } from '../../src/observability/endpoints.js';
 
 it('the console shows and changes the logs of a running server', async () => {
   const dir = await mkdtemp(join(tmpdir(), 'commitlog-console-'));
@@ -44,6 +45,7 @@ it('the console shows and changes the logs of a running server', async () => {
       nodes: [expect.objectContaining({ id: 'n1', role: 'voter', health: 'alive', isLeader: true, isDiskFull: false })],
       timeline: `http://${agent.adminAddress}/timeline`,
     });
+  expect((await fetch(`http://${agent.adminAddress}/console`)).url).toBe(`${agent.httpUrl}/console`);
   expect(await get('groups')).toEqual({ groups: [], next: '' });
   expect((await fetch(`${agent.httpUrl}/console/records?log=chat/42&offset=x`)).status).toBe(400);
 
@@ -138,4 +140,19 @@ it('shows a log without a quorum, as the node knows it', async () => {
     ...{ name: 'chat', start: 0, end: 2, risk: 'stopped' },
     settings: { replicas: 3, nodes: ['n1', 'n2'] },
   });
+});
+
+it('the admin address links to the console, under the name that the browser has used', async () => {
+  const ask = (path: string, gatewayUrl: string | undefined, host = 'node1.example:7655') => {
+    const components = { gatewayUrl: () => gatewayUrl } as EndpointsComponents;
+    return new Endpoints(components).answer({ method: 'GET', path, headers: { host }, remoteAddress: '10.0.0.9' });
+  };
+  const locationOf = async (gatewayUrl: string, host?: string) =>
+    (await ask('/console', gatewayUrl, host)).headers?.location;
+  expect((await ask('/', undefined)).body).toContain('<a href="/console">');
+  expect(await locationOf('https://10.0.0.1:7656')).toBe('https://10.0.0.1:7656/console');
+  expect(await locationOf('https://0.0.0.0:7656')).toBe('https://node1.example:7656/console');
+  expect(await locationOf('http://[::]:7656', '[::1]:7655')).toBe('http://[::1]:7656/console');
+  expect(await locationOf('http://0.0.0.0:7656', '<b> x')).toBe('http://0.0.0.0:7656/console');
+  expect(await ask('/console', undefined)).toMatchObject({ status: 404, body: expect.stringContaining('--http-addr') });
 });
