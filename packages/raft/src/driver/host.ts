@@ -1,5 +1,6 @@
 import type { Clock, Random, Timer } from '@commitlog/runtime';
 import { defaultSettings, type MemberId, type Message, nodeOf } from '../core/index.js';
+import { AwakeGroups } from './awake-groups.js';
 import { EarlyVotes } from './early-votes.js';
 import { RaftError } from './errors.js';
 import { RaftGroup } from './group.js';
@@ -23,7 +24,8 @@ export interface HostInit {
   readonly packetBytesMax?: number;
   /**
    * With `sleep`: a node whose heartbeats are missing for 1.5 times as long is gone. Default:
-   * 1,000 ms. Use the groups' `electionTimeoutMs`.
+   * 1,000 ms. Use the groups' `electionTimeoutMs`. If hundreds of groups are awake, each one sends
+   * only four heartbeats in this time.
    */
   readonly electionTimeoutMs?: number;
 }
@@ -87,8 +89,7 @@ export class RaftHost {
   #ticks = 0;
   #heartbeatDueTick = 0;
   readonly #groups: Map<string, Opened> = new Map();
-  /** The groups that need ticks: all that do not sleep. */
-  readonly #awake: Set<RaftGroup> = new Set();
+  readonly #awake: AwakeGroups;
   readonly #packets: Packets;
   readonly #early: EarlyVotes = new EarlyVotes();
   #isFlushing = false;
@@ -108,6 +109,7 @@ export class RaftHost {
     this.#clock = components.clock;
     this.#sleep = components.transport.sendHeartbeat === undefined ? undefined : components.sleep;
     this.#electionTimeoutMs = electionTimeoutMs;
+    this.#awake = new AwakeGroups(this.#sleep === undefined ? 0 : electionTimeoutMs / heartbeatsPerTimeout);
     this.#report = safeSink(components.onProblem);
   }
 
@@ -221,7 +223,7 @@ export class RaftHost {
     this.#timer = this.#clock.after(this.#tickMs, () => {
       if (!this.#isStarted) return;
       const heard = this.#tickNeighbours();
-      for (const group of this.#awake) if (!group.tick(heard)) this.#awake.delete(group);
+      this.#awake.tick(this.#clock.monotonicMs(), heard);
       // A listener for role changes may have stopped and restarted this host.
       if (this.#isStarted) this.#arm();
     });

@@ -84,7 +84,7 @@ export class DriverRig {
 
   newHost(node: string, isUnderstood: (() => boolean) | undefined = this.#isUnderstood): RaftHost {
     return new RaftHost(
-      { electionTimeoutMs: 300 },
+      { electionTimeoutMs: this.#init.electionTimeoutMs ?? 300 },
       {
         clock: this.clock,
         transport: this.network.transport(node),

@@ -94,3 +94,24 @@ test('no group sleeps until every node understands it', async () => {
   await rig.until('sleep', () => rig.groups.every((group) => group.status.isAsleep));
   await rig.stop();
 });
+
+test('hundreds of groups that are awake keep their leaders with fewer heartbeats', async () => {
+  const count = 400;
+  const rig = new DriverRig({ electionTimeoutMs: 1000 }, { isSleepUnderstood: () => false });
+  await rig.open();
+  const open = (id: number) => Promise.all(rig.hosts.map((host, at) => rig.openGroup(host, at, `many ${id}`)));
+  const groups = await Promise.all(Array.from({ length: count }, (_, id) => open(id)));
+  await rig.until('leaders', () => groups.every((members) => members.every(({ leader }) => leader !== null)));
+  const terms = (): number[] => groups.flat().map(({ status }) => status.term);
+  const before = terms();
+  let heartbeats = 0;
+  rig.network.onPacket = (packet) => {
+    heartbeats += packet.filter(({ message }) => message.kind === 'heartbeat').length;
+  };
+  await rig.pass(3000);
+  expect(terms()).toEqual(before);
+  const perFollowerAndSecond = heartbeats / (2 * count * 3);
+  expect(perFollowerAndSecond).toBeGreaterThan(3);
+  expect(perFollowerAndSecond).toBeLessThan(5);
+  await rig.stop();
+});
