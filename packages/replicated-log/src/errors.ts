@@ -157,7 +157,7 @@ export function outcomeError(outcome: Exclude<ProposalOutcome, { kind: 'committe
     case 'overloaded':
       return new ReplicatedLogError(
         'overloaded',
-        'too many appends wait for a quorum, so nothing was appended: try again later',
+        'too many appends wait for a quorum or for a slow follower, so nothing was appended: try again later',
       );
     case 'no-space':
       return new ReplicatedLogError(

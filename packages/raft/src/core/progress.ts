@@ -53,6 +53,10 @@ export class Progress {
   readonly inflight: Inflight;
   /** When this member last responded during this leadership. */
   heardAtMs: number;
+  /** When this member last acknowledged more entries. */
+  advancedAtMs: number = Number.NEGATIVE_INFINITY;
+  /** How much it has fallen behind while it was working (`lag.ts`). */
+  lagBytes = 0;
   /** The highest heartbeat round to which it has responded. */
   ackedRound = 0;
   /** The number with which this member may sleep, from its answer to the newest heartbeat. */

@@ -2,6 +2,7 @@ import { broadcastAppend } from './appends.js';
 import type { RefusalReason } from './effect.js';
 import { type Entry, entryFeeBytes } from './entry.js';
 import { isEssential } from './full-disk.js';
+import { isVoterLagging } from './lag.js';
 import type { Raft } from './raft.js';
 import { refuse } from './refusal.js';
 import { addUncommitted } from './replication.js';
@@ -33,7 +34,8 @@ function whyNot(raft: Raft, data: readonly Uint8Array[]): RefusalReason | null {
   if (!raft.isLeader) return 'not-leader';
   if (raft.transfer !== null) return 'transferring';
   const isFull = raft.isStorageRefusing || raft.isQuorumFull;
-  if (isFull && !data.every((each) => isEssential(raft, { type: 'data', data: each }))) return 'no-space';
+  if (isFull && !areEssential(raft, data)) return 'no-space';
+  if (isVoterLagging(raft) && !areEssential(raft, data)) return 'overloaded';
   let bytes = 0;
   for (const each of data) bytes += each.byteLength + entryFeeBytes;
   // If nothing is waiting, accept a proposal of any size. Otherwise the limit could refuse an entry
@@ -41,4 +43,8 @@ function whyNot(raft: Raft, data: readonly Uint8Array[]): RefusalReason | null {
   const isAlone = raft.uncommittedBytes === 0 && data.length === 1;
   const isOver = raft.uncommittedBytes + bytes > raft.settings.uncommittedBytesMax;
   return isOver && !isAlone ? 'overloaded' : null;
+}
+
+function areEssential(raft: Raft, data: readonly Uint8Array[]): boolean {
+  return data.every((each) => isEssential(raft, { type: 'data', data: each }));
 }

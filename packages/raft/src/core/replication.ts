@@ -2,6 +2,7 @@ import { maybeSendAppend, sendAppends } from './appends.js';
 import { quorumIndex } from './configuration.js';
 import { type Entry, entryBytes } from './entry.js';
 import { invariant } from './invariant.js';
+import { addLag, reduceLag } from './lag.js';
 import type { MemberId } from './member.js';
 import { maybeFinishChange } from './membership.js';
 import type { AppendAccepted, AppendRejected } from './message.js';
@@ -50,7 +51,9 @@ export function handleAppendAccepted(raft: Raft, message: AppendAccepted): void 
   const isProbeTaken =
     progress.state === 'probe' && message.match === progress.match && message.match >= progress.probeLast;
   if (!isNews && !isProbeTaken) return;
+  const sentBytes = progress.inflight.bytes;
   advance(raft, progress);
+  if (isNews) reduceLag(raft, progress, sentBytes - progress.inflight.bytes);
   progress.check();
   progress.maybeEndRound(raft.lastIndex, raft.nowMs, raft.settings.electionTimeoutMs);
   if (isNews) maybeCommit(raft);
@@ -108,6 +111,7 @@ export function addUncommitted(raft: Raft, entries: readonly Entry[]): void {
   for (const entry of entries) bytes += entryBytes(entry);
   raft.uncommitted.push({ last: raft.lastIndex, bytes });
   raft.uncommittedBytes += bytes;
+  addLag(raft, bytes);
 }
 
 /**

@@ -31,6 +31,11 @@ export interface CoreSettings {
    */
   readonly uncommittedBytesMax: number;
   /**
+   * Proposals are refused while a voter that still stores entries has fallen behind by more than
+   * this. A voter that is down or hangs delays nothing. Without this setting there is no limit.
+   */
+  readonly lagBytesMax?: number;
+  /**
    * Maximum size of entries in memory that are on disk and applied, but missing on a follower.
    * Entries that all members have are removed.
    */
@@ -52,6 +57,7 @@ export const defaultSettings: Omit<CoreSettings, 'self'> = {
   inflightCountMax: 64,
   inflightBytesMax: 8 * 1024 * 1024,
   uncommittedBytesMax: 64 * 1024 * 1024,
+  lagBytesMax: 256 * 1024 * 1024,
   cacheBytesMax: 16 * 1024 * 1024,
   snapshotChunkBytes: 256 * 1024,
   readTimeoutMs: 5000,
