@@ -1,9 +1,10 @@
 import type { Buffer } from 'node:buffer';
 import { checkBatch } from './check.js';
+import { plainOf } from './compression.js';
 import { BatchError } from './errors.js';
 import { type BatchType, batchTypes, fieldAt, readHeader, typeOf } from './header.js';
 import { readUint32 } from './integers.js';
-import type { BatchLimits } from './limits.js';
+import { type BatchLimits, batchBytesMaxOf } from './limits.js';
 import { RecordWalk } from './walk.js';
 
 export interface AdmitOptions extends BatchLimits {
@@ -16,7 +17,8 @@ const dataOnly: readonly BatchType[] = [batchTypes.data];
 /**
  * Checks a batch from a producer before the leader stamps it. Besides `checkBatch`, this checks
  * that the batch is unstamped and has an accepted type, and that every record can be read. No
- * server looks into the body again. Allocates nothing per record.
+ * server looks into the body again. Allocates nothing per record. The limit applies to the length of a
+ * compressed batch before and after decompression.
  *
  * @param batch exactly one batch; not changed
  * @throws BatchError what `checkBatch` throws, `length` when bytes follow, `stamped`, `type`,
@@ -30,7 +32,7 @@ export function admitBatch(batch: Buffer, options: AdmitOptions = {}): void {
   const type = typeOf(batch);
   const types = options.types ?? dataOnly;
   if (!types.includes(type)) throw unwanted(type, types);
-  if (type === batchTypes.data) walkRecords(batch);
+  if (type === batchTypes.data) walkRecords(plainOf(batch, batchBytesMaxOf(options)));
 }
 
 function walkRecords(batch: Buffer): void {

@@ -5,6 +5,7 @@ import {
   attributesOf,
   batchTypes,
   bodyCrcOf,
+  codecs,
   computeBodyCrc,
   computeHeaderCrc,
   countOf,
@@ -12,6 +13,7 @@ import {
   headerBytes,
   headerCrcOf,
   indexOf,
+  isCompressed,
   lengthOf,
   nextOffsetOf,
   producerIdOf,
@@ -20,7 +22,8 @@ import {
   typeOf,
 } from './header.js';
 import { type BatchLimits, batchBytesMaxOf } from './limits.js';
-import { baseTimeBytes, recordBytesMin } from './walk.js';
+import { lz4RatioMax } from './lz4.js';
+import { baseTimeBytes, plainLengthBytes, recordBytesMin } from './walk.js';
 
 /** The bits of `attributes` for the compression codec. */
 const codecMask = 0x0f;
@@ -76,7 +79,7 @@ export function checkFields(buffer: Buffer, at: number, batchBytesMax: number): 
   const length = lengthOf(buffer, at);
   if (length < headerBytes || length > batchBytesMax) throw wrongLength(at, length, batchBytesMax);
   const type = typeOf(buffer, at);
-  checkAttributes(buffer, at);
+  checkAttributes(buffer, at, type === batchTypes.data);
   checkCount(buffer, at, type === batchTypes.data, length);
   checkNumbers(buffer, at);
   return length;
@@ -89,9 +92,10 @@ export function requireWhole(buffer: Buffer, at: number, length: number): void {
   if (buffer.length - at < length) throw cutShort(at, length, buffer.length - at);
 }
 
-function checkAttributes(buffer: Buffer, at: number): void {
+function checkAttributes(buffer: Buffer, at: number, isData: boolean): void {
   const attributes = attributesOf(buffer, at);
-  if (attributes !== 0) throw unknownAttributes(at, attributes);
+  const codecMax = isData ? codecs.lz4 : codecs.none;
+  if (attributes > codecMax) throw unknownAttributes(at, attributes, codecMax);
 }
 
 function checkCount(buffer: Buffer, at: number, isData: boolean, length: number): void {
@@ -99,7 +103,9 @@ function checkCount(buffer: Buffer, at: number, isData: boolean, length: number)
   const min = isData ? 1 : 0;
   // Refuse a forged count here, so that the memory that a reader reserves by count is limited by
   // the bytes that are present.
-  const max = isData ? Math.max(0, Math.floor((length - headerBytes - baseTimeBytes) / recordBytesMin)) : 0;
+  const stored = length - headerBytes - baseTimeBytes;
+  const recordBytes = isCompressed(buffer, at) ? (stored - plainLengthBytes) * lz4RatioMax : stored;
+  const max = isData ? Math.max(0, Math.floor(recordBytes / recordBytesMin)) : 0;
   if (count < min || count > max) throw wrongCount(at, isData, length, { count, min, max });
 }
 
@@ -168,13 +174,13 @@ function cutShort(at: number, expected: number, found: number): BatchError {
   );
 }
 
-function unknownAttributes(at: number, attributes: number): BatchError {
+function unknownAttributes(at: number, attributes: number, codecMax: number): BatchError {
   const codec = attributes & codecMask;
   const values = { at: at + fieldAt.attributes, expected: 0 };
-  if (codec !== 0) {
+  if (codec > codecMax) {
     return new BatchError(
       'codec',
-      `compression codec ${codec} of the batch at byte ${at} is unknown to this version, which knows 0 (none): upgrade, or send without compression`,
+      `compression codec ${codec} of the batch at byte ${at} is unknown to this version, which knows 0 (none), and 1 (LZ4) for records: upgrade, or send without compression`,
       { ...values, found: codec },
     );
   }

@@ -55,6 +55,9 @@ export const batchTypes = {
 
 export type BatchType = (typeof batchTypes)[keyof typeof batchTypes];
 
+/** How the records of a batch are compressed: bits 0–3 of `attributes`. */
+export const codecs = { none: 0, lz4: 1 } as const;
+
 /** Types of batches without records. */
 export type ControlBatchType = Exclude<BatchType, typeof batchTypes.data>;
 
@@ -71,7 +74,7 @@ export interface BatchHeader {
   /** Number of records; 0 in control batches. */
   readonly count: number;
   readonly type: BatchType;
-  /** Bits 0–3: compression codec, 0 for none. Bits 4–7: flags, none of which is defined yet. */
+  /** Bits 0–3: compression codec, 0 for none, 1 for LZ4. Bits 4–7: flags, none of which is defined yet. */
   readonly attributes: number;
   readonly producerEpoch: number;
   /** 0 if the producer has no id. Then repeated batches are not detected. */
@@ -172,6 +175,10 @@ export function typeOf(buffer: Buffer, at = 0): BatchType {
 
 export function attributesOf(buffer: Buffer, at = 0): number {
   return buffer[at + fieldAt.attributes]!;
+}
+
+export function isCompressed(buffer: Buffer, at = 0): boolean {
+  return attributesOf(buffer, at) === codecs.lz4;
 }
 
 export function producerEpochOf(buffer: Buffer, at = 0): number {

@@ -16,6 +16,7 @@ export { type AdmitOptions, admitBatch } from './admit.js';
 export { type EncodeOptions, encodeBatch, encodeControlBatch } from './build.js';
 export { BatchBuilder, type BuilderLimits } from './builder.js';
 export { checkBatch, checkHeader } from './check.js';
+export { compressBatch, decompressBatch, plainLengthOf } from './compression.js';
 export { BatchError, type BatchErrorCode, type BatchErrorValues } from './errors.js';
 export {
   deadLetterHeaders,
@@ -39,6 +40,7 @@ export {
   headerBytes,
   headerCrcOf,
   indexOf,
+  isCompressed,
   lengthOf,
   nextOffsetOf,
   producerEpochOf,

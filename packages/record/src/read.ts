@@ -1,8 +1,9 @@
 import { Buffer } from 'node:buffer';
 import { inspect } from 'node:util';
 import { checkBatch, checkFields, requireWhole } from './check.js';
+import { plainOf } from './compression.js';
 import { BatchError } from './errors.js';
-import { appendTimeOf, batchTypes, headerBytes, requireHeader, termOf, typeOf } from './header.js';
+import { appendTimeOf, batchTypes, headerBytes, nextOffsetOf, requireHeader, termOf, typeOf } from './header.js';
 import { type BatchLimits, batchBytesMaxOf } from './limits.js';
 import type { RecordHeader, RecordInput } from './record.js';
 import { hasRequest, requestHeader } from './request.js';
@@ -86,15 +87,17 @@ function readHeaders(batch: Buffer, at: number, count: number): readonly RecordH
  */
 export function requestOf(batch: Buffer): string | undefined {
   if (!hasRequest(batch)) return undefined;
-  const walk = new RecordWalk(batch);
+  const plain = plainOf(batch);
+  const walk = new RecordWalk(plain);
   if (!walk.next() || walk.headerCount === 0) return undefined;
-  const [header] = readHeaders(batch, walk.headersAt, 1);
+  const [header] = readHeaders(plain, walk.headersAt, 1);
   return header!.key === requestHeader ? header!.value?.toString() : undefined;
 }
 
 /**
  * The records of a batch in order, without copying. A control batch has none. The result can be
- * iterated repeatedly.
+ * iterated repeatedly. A compressed batch is decompressed into new memory, of at most
+ * `batchBytesMaxLargest`.
  *
  * Use it for bytes that `checkBatch` has accepted: this function does not check checksums. It
  * checks the structure at every step, so unchecked bytes lead to a typed error at worst, never to a
@@ -110,7 +113,7 @@ export function records(batch: Buffer): Iterable<RecordView> {
   requireHeader(batch, 0);
   const length = checkFields(batch, 0, Number.POSITIVE_INFINITY);
   requireWhole(batch, 0, length);
-  return typeOf(batch) === batchTypes.data ? new Records(batch) : [];
+  return typeOf(batch) === batchTypes.data ? new Records(plainOf(batch)) : [];
 }
 
 /**
@@ -129,6 +132,8 @@ function notBuffer(found: unknown): BatchError {
  */
 export function* recordsFrom(bytes: Buffer, firstOffset: number): Generator<RecordView, void, undefined> {
   for (const batch of batches(bytes, { isChecked: true, batchBytesMax: Math.max(bytes.length, headerBytes) })) {
+    // So that it is not decompressed.
+    if (nextOffsetOf(batch) <= firstOffset) continue;
     for (const record of records(batch)) if (record.offset >= firstOffset) yield record;
   }
 }

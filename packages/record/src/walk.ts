@@ -7,6 +7,9 @@ import { VarintReader } from './varint.js';
 /** Size of the producer's base time, a 64-bit integer at the start of a data batch's body. */
 export const baseTimeBytes = 8;
 
+/** In a compressed batch, the length of the plain batch follows the base time. */
+export const plainLengthBytes = 4;
+
 /**
  * Size of an empty record without key or headers: length, time delta, key length, value length,
  * header count.

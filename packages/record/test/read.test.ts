@@ -57,8 +57,8 @@ describe('records', () => {
   });
 
   it('refuses a compressed batch', () => {
-    const forged = forgeHeader(goldenStamped, (copy) => copy.writeUInt8(1, fieldAt.attributes));
-    expectRefusal(() => records(forged), 'codec', { found: 1 });
+    const forged = forgeHeader(goldenStamped, (copy) => copy.writeUInt8(2, fieldAt.attributes));
+    expectRefusal(() => records(forged), 'codec', { found: 2 });
   });
 
   it('returns the records before an invalid one, then throws', () => {

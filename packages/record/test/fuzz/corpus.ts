@@ -1,5 +1,12 @@
 import { Buffer } from 'node:buffer';
-import { batchTypes, encodeBatch, encodeControlBatch, type RecordInput, stampBatch } from '../../src/index.js';
+import {
+  batchTypes,
+  compressBatch,
+  encodeBatch,
+  encodeControlBatch,
+  type RecordInput,
+  stampBatch,
+} from '../../src/index.js';
 import { goldenInput, goldenProducer } from '../golden.js';
 import type { Seeded } from './random.js';
 
@@ -8,6 +15,7 @@ const shapes: readonly ((random: Seeded) => Buffer)[] = [
   (random) => encodeBatch(someRecords(random, 1 + random.below(4))),
   (random) => encodeBatch(someRecords(random, 1 + random.below(40))),
   (random) => encodeBatch(Array.from({ length: 1 + random.below(80) }, () => ({ value: Buffer.alloc(0) }))),
+  (random) => compressBatch(encodeBatch(Array<RecordInput[]>(5).fill(someRecords(random, 4)).flat())),
   (random) => encodeControlBatch(random.pick([batchTypes.noop, batchTypes.configuration]), someBytes(random, 40)),
 ];
 

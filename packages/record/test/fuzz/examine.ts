@@ -9,9 +9,11 @@ import {
   batchTypes,
   checkBatch,
   countOf,
+  decompressBatch,
   encodeBatch,
   encodeControlBatch,
   headerBytes,
+  isCompressed,
   nextOffsetOf,
   type RecordView,
   readHeader,
@@ -38,12 +40,28 @@ const allTypes = Object.values(batchTypes);
  * @throws AssertionError, or any error that is not a BatchError
  */
 export function examine(bytes: Buffer): boolean {
+  if (bytes.length >= headerBytes && isCompressed(bytes)) return examineCompressed(bytes);
   const before = Buffer.from(bytes);
   const outcome = measured(bytes.length, () => readEveryWay(bytes));
   assert.ok(bytes.equals(before), 'reading changed the bytes');
   if (outcome.isAdmitted) checkReencoding(bytes);
   if (outcome.isChecked) checkRestamping(Buffer.from(bytes));
   return outcome.isChecked && outcome.isReadable;
+}
+
+/** A compressed batch is as valid as the batch that it yields. */
+function examineCompressed(bytes: Buffer): boolean {
+  const before = Buffer.from(bytes);
+  let plain: Buffer | undefined;
+  accepts(() => (plain = decompressBatch(bytes)));
+  const isReadable = accepts(() => [...records(bytes)]);
+  const isAdmitted = accepts(() => admitBatch(bytes));
+  assert.ok(bytes.equals(before), 'reading changed the bytes');
+  assert.ok((plain?.length ?? 0) <= 255 * bytes.length, 'more output than LZ4 can yield');
+  const isValid = plain !== undefined && examine(plain);
+  if (plain !== undefined) assert.equal(isReadable, isValid, 'the compressed and the plain batch differ');
+  assert.equal(isAdmitted, isValid && isAlone(bytes) && isUnstamped(bytes), 'admitBatch and the readers disagree');
+  return isValid;
 }
 
 interface Outcome {
