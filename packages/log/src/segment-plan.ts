@@ -1,5 +1,6 @@
 import type { Clock } from '@commitlog/runtime';
 import { segmentHeaderBytes } from './format/segment-header.js';
+import type { LogPosition } from './position.js';
 
 /** When a segment is sealed. */
 export interface SegmentLimits {
@@ -9,13 +10,30 @@ export interface SegmentLimits {
   readonly segmentMs: number | undefined;
 }
 
+/**
+ * A segment with this number of records is sealed, because its index has 32 bits for each offset.
+ * Only compressed batches have more records than bytes.
+ */
+const recordsMax = 2 ** 31;
+
+interface PlannedSegment {
+  readonly bytes: number;
+  readonly firstTime: number | undefined;
+  readonly base: Pick<LogPosition, 'nextOffset'>;
+  readonly end: Pick<LogPosition, 'nextOffset'>;
+}
+
 /** The active segment as it will be after all waiting batches are written. */
 export class SegmentPlan {
   #bytes: number;
   /** Append time of its first batch. */
   #firstTime: number | undefined;
+  #base: PlannedSegment['base'];
+  #end: PlannedSegment['end'];
 
-  constructor({ bytes, firstTime }: { readonly bytes: number; readonly firstTime: number | undefined }) {
+  constructor({ bytes, firstTime, base, end }: PlannedSegment) {
+    this.#base = base;
+    this.#end = { nextOffset: end.nextOffset };
     this.#bytes = bytes;
     this.#firstTime = firstTime;
   }
@@ -26,11 +44,13 @@ export class SegmentPlan {
    */
   isDue(bytes: number, { segmentBytes, segmentMs }: SegmentLimits, clock: Clock): boolean {
     if (this.#firstTime === undefined) return false;
-    const isFull = this.#bytes + bytes > segmentBytes;
+    const isFull = this.#bytes + bytes > segmentBytes || this.#end.nextOffset - this.#base.nextOffset >= recordsMax;
     return isFull || (segmentMs !== undefined && clock.wallMs() - this.#firstTime >= segmentMs);
   }
 
-  take(bytes: number, appendTime: number): void {
+  /** @param end the point after the batch */
+  take(bytes: number, { nextOffset, appendTime }: Pick<LogPosition, 'nextOffset' | 'appendTime'>): void {
+    this.#end = { nextOffset };
     this.#bytes += bytes;
     this.#firstTime ??= appendTime;
   }
@@ -38,9 +58,10 @@ export class SegmentPlan {
   roll(): void {
     this.#bytes = segmentHeaderBytes;
     this.#firstTime = undefined;
+    this.#base = this.#end;
   }
 
   copy(): SegmentPlan {
-    return new SegmentPlan({ bytes: this.#bytes, firstTime: this.#firstTime });
+    return new SegmentPlan({ bytes: this.#bytes, firstTime: this.#firstTime, base: this.#base, end: this.#end });
   }
 }

@@ -31,7 +31,7 @@ export class SparseIndex {
   readonly #base: LogPosition;
   #count = 0;
   // Index, offset and position are stored relative to the segment's start: a segment is below 4
-  // GiB, and each index or offset takes at least one byte of it.
+  // GiB, each index takes at least one byte of it, and `SegmentPlan` limits its records.
   #indexes = new Uint32Array(capacityMin);
   #offsets = new Uint32Array(capacityMin);
   #positions = new Uint32Array(capacityMin);

@@ -233,7 +233,7 @@ export class Writer {
     const { bytes, end } = append;
     this.#queue.push(append);
     this.#tail = end;
-    this.#plan.take(bytes, end.appendTime);
+    this.#plan.take(bytes, end);
     this.#pendingBytes += bytes;
   }
 
