@@ -24,6 +24,8 @@ export const protocolNumbers = {
   latestCursors: 7,
   /** Appends to many logs that a node passes on, with responses in any order. */
   manyLogs: 7,
+  /** Batches that are compressed with LZ4. */
+  compression: 8,
 } as const;
 
 /** The protocol numbers that this release knows, both included. */

@@ -1,6 +1,6 @@
 import type { LogPosition } from '@commitlog/log';
 import type { MemberId, ProposalOutcome, RaftGroup, Role, Term } from '@commitlog/raft';
-import { indexOf } from '@commitlog/record';
+import { indexOf, plainLengthOf } from '@commitlog/record';
 import type { BatchFormat } from './batch-format.js';
 import { encodeMetadata, encodeRegistration, encodeTrim } from './control-batches.js';
 import { closed, notLeader, outcomeError, ReplicatedLogError } from './errors.js';
@@ -347,7 +347,8 @@ function judgementOf({ log, wanted }: Waiting, reign: Reign): Judgement {
  * Refuses a new batch that is larger than the log accepts. A batch that is in the log already keeps
  * its result, even if the limit is lower now.
  */
-function bounded(log: AppendedLog, { length: actual }: Buffer, judgement: Judgement): Judgement {
+function bounded(log: AppendedLog, batch: Buffer, judgement: Judgement): Judgement {
+  const actual = plainLengthOf(batch);
   const expected = log.bytesMax();
   if (judgement.kind !== 'propose' || actual <= expected) return judgement;
   const message = `the batch has ${actual} bytes, and this log accepts at most ${expected}: nothing was appended`;

@@ -5,7 +5,9 @@ import {
   appendTimeOf,
   baseOffsetOf,
   batchBytesMaxLargest,
+  compressBatch,
   encodeBatch,
+  isCompressed,
   records,
   stampBatch,
   termOf,
@@ -74,7 +76,9 @@ export async function restoreLog(
         storage = await LogStorage.open(settings, components);
         await begin(storage, node, end);
       }
-      const batch = encodeBatch([...records(source)], { batchBytesMax: batchBytesMaxLargest });
+      const plain = encodeBatch([...records(source)], { batchBytesMax: batchBytesMaxLargest });
+      // Otherwise the log would grow, and retention by size would remove records.
+      const batch = isCompressed(source) ? compressBatch(plain) : plain;
       stampBatch(batch, { index: end!.index + 1, term, baseOffset, appendTime });
       end = positionAfter(batch);
       group.push(batch);

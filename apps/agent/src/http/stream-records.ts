@@ -115,7 +115,8 @@ function valuesOf(bytes: Buffer, { from, bytesMax, before = Number.POSITIVE_INFI
   for (const { value, offset } of recordsFrom(bytes, from)) {
     total += Math.max(value.length, 1);
     if (offset >= before || (values.length > 0 && total > bytesMax)) break;
-    values.push(value);
+    // A view would keep a whole decompressed batch in memory.
+    values.push(value.buffer === bytes.buffer ? value : Buffer.from(value));
     next = offset + 1;
   }
   return { values, next };

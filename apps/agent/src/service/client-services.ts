@@ -83,7 +83,11 @@ export function clientServices(
     return new LogService({
       logOf: () => of,
       leaderOf: (term, signal) => leaderOf(term, { log: of, clock, wakeup, signal }),
-      servers: () => ({ ...view.servers(), batchBytesMax: batchBytesMax() }),
+      servers: () => ({
+        ...view.servers(),
+        batchBytesMax: batchBytesMax(),
+        acceptsLz4: protocol() >= protocolNumbers.compression,
+      }),
       legacyClients,
     });
   };

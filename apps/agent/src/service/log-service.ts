@@ -17,6 +17,7 @@ import { batchBytesMaxDefault, batchBytesMaxLargest, encodeBatch, type RecordVie
 import { producerBatchesMax, type ReadFrom, type ServedLog } from '@commitlog/replicated-log';
 import { toApiError } from './errors.js';
 import { pipeline } from './pipeline.js';
+import { plainSlices } from './plain-batches.js';
 
 /** A server of the cluster, as `GetServers` returns it. */
 export interface ClusterServer extends LeaderHint {
@@ -32,6 +33,8 @@ export interface LogServiceComponents {
     readonly term: number;
     /** The largest batch that the cluster accepts, in bytes. Default 1 MiB. */
     readonly batchBytesMax?: number;
+    /** Whether all nodes store compressed batches. Default: false. */
+    readonly acceptsLz4?: boolean;
   };
   /** Resolves when this node knows a leader of this term or a later one, or after a second. */
   readonly leaderOf?: (term: number, signal: AbortSignal) => Promise<void>;
@@ -101,11 +104,12 @@ export class LogService implements Handlers<LogDefinition> {
       const term = requireInteger('min_leader_term', request.minLeaderTerm, 0);
       await this.#with.leaderOf?.(term, context.signal);
     }
-    const { servers, term, batchBytesMax = batchBytesMaxDefault } = this.#with.servers();
+    const { servers, term, batchBytesMax = batchBytesMaxDefault, acceptsLz4 } = this.#with.servers();
     return {
       servers: servers.map(({ id, address, isLeader }) => ({ id, rpcAddr: address, isLeader })),
       term: BigInt(term),
       batchBytesMax,
+      acceptsLz4,
     };
   }
 
@@ -136,12 +140,16 @@ export class LogService implements Handlers<LogDefinition> {
       maxBytes: Math.min(responseBytesMax === 0 ? batchBytesMaxDefault : responseBytesMax, batchBytesMaxDefault),
     };
     await this.#told(async () => {
-      for await (const { bytes, nextOffset, isClosed } of log.read(options)) {
-        const endOffset = Math.max(nextOffset, log.endOffset);
-        await responses.write({
-          ...{ batches: bytes, nextOffset: BigInt(nextOffset), endOffset: BigInt(endOffset) },
-          isClosed,
-        });
+      for await (const slice of log.read(options)) {
+        const parts = request.acceptsLz4 ? [slice] : plainSlices(slice, options.maxBytes);
+        for (const { bytes, nextOffset, isClosed } of parts) {
+          signal.throwIfAborted();
+          const endOffset = Math.max(nextOffset, log.endOffset);
+          await responses.write({
+            ...{ batches: bytes, nextOffset: BigInt(nextOffset), endOffset: BigInt(endOffset) },
+            isClosed,
+          });
+        }
       }
     });
   }

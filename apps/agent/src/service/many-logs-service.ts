@@ -58,9 +58,9 @@ export class ManyLogsService implements Handlers<typeof manyLogsV1.ManyLogsDefin
       throw new ApiError('INVALID_REQUEST', message, { metadata: { field: 'logs' } });
     }
     const located = await locations.locate(names, context, { isForAppend: forAppend });
-    const { servers, batchBytesMax = batchBytesMaxDefault } = await logs.getServers({}, context);
+    const { servers, batchBytesMax = batchBytesMaxDefault, acceptsLz4 } = await logs.getServers({}, context);
     return {
-      ...{ servers, batchBytesMax },
+      ...{ servers, batchBytesMax, acceptsLz4 },
       logs: located.map((location) =>
         location instanceof ApiError
           ? { serverIds: [], leaderId: '', term: 0n, error: toStatus(location) }

@@ -17,6 +17,7 @@ import {
 } from '@commitlog/api';
 import { protocolNumbers } from '@commitlog/api/peer';
 import { subjectOf } from '@commitlog/auth';
+import { isCompressed } from '@commitlog/record';
 import { startOf } from '../logs/catalog-records.js';
 import type { CatalogLog } from '../logs/catalog-types.js';
 import { isMissing, type WantedLog } from '../logs/log-router.js';
@@ -151,7 +152,7 @@ export class RoutedLogService implements Handlers<Definition> {
     const others = new RoutedAppends(context, this.#with);
     return {
       append: async (request) => {
-        const refusal = this.#refusalOf(request, context);
+        const refusal = this.#refusalOf(request, context) ?? this.#refusalOfBatch(request);
         if (refusal !== undefined) return { result: { $case: 'error', value: toStatus(refusal) } };
         return await (isDefault(request.log) ? main.answerAppend(request, context) : others.append(request));
       },
@@ -218,6 +219,13 @@ export class RoutedLogService implements Handlers<Definition> {
     if (context.mayUse(group, ['join'])) return undefined;
     const message = `"${subjectOf(context.principal)}" may not join the consumer group "${group}"`;
     return new ApiError('PERMISSION_DENIED', message, { metadata: { group } });
+  }
+
+  /** Another node may have told the client a moment ago that all know compression, so it retries. */
+  #refusalOfBatch({ batch }: logV1.AppendRequest): ApiError | undefined {
+    if (this.#with.protocol() >= protocolNumbers.compression) return undefined;
+    if (!isCompressed(Buffer.from(batch.buffer, batch.byteOffset, batch.length))) return undefined;
+    return new ApiError('UNAVAILABLE', needsUpgrade('compressed batches').message, { retryAfterMs: 100 });
   }
 
   async #readEmpty(

@@ -1,4 +1,5 @@
 import type { CallContext } from '@commitlog/api';
+import { compressBatch, encodeBatch } from '@commitlog/record';
 import { expect, it } from 'vitest';
 import { RoutedLogService } from '../../src/service/routed-log-service.js';
 
@@ -17,4 +18,15 @@ it.each([
     ...{ principal, mayUse: () => false },
   } as unknown as CallContext);
   await expect(opening).rejects.toMatchObject({ code, message: expect.stringContaining(message) });
+});
+
+it('refuses compressed batches until all nodes know them', async () => {
+  const batch = compressBatch(encodeBatch([{ value: Buffer.alloc(1000) }]));
+  const main = { answerAppend: () => ({ result: { $case: 'appended' } }) };
+  const resultUnder = async (protocol: number) => {
+    const service = new RoutedLogService({ protocol: () => protocol, main } as never);
+    return (await service.openAppends({} as CallContext).append({ log: '', batch })).result;
+  };
+  expect(await resultUnder(7)).toMatchObject({ value: { message: expect.stringContaining('need all nodes') } });
+  expect(await resultUnder(8)).toEqual({ $case: 'appended' });
 });

@@ -77,7 +77,11 @@ export interface GetServersResponse {
    */
   term: bigint;
   /** Maximum size of a record batch, in bytes. Absent: 1 MiB, the limit of the first release. */
-  batchBytesMax?: number | undefined;
+  batchBytesMax?:
+    | number
+    | undefined;
+  /** All nodes store batches that are compressed with LZ4. Absent: do not compress. */
+  acceptsLz4?: boolean | undefined;
 }
 
 export interface Server {
@@ -94,7 +98,7 @@ export interface AppendRequest {
   log: string;
   /**
    * One record batch, as described in docs/internals/record-batch.md. The leader's fields are zero.
-   * At most GetServersResponse.batch_bytes_max bytes.
+   * At most GetServersResponse.batch_bytes_max bytes, also when it is decompressed.
    */
   batch: Uint8Array;
   /**
@@ -172,7 +176,11 @@ export interface ReadRequest {
     | string
     | undefined;
   /** Read the log also if it was deleted, as long as forks need its records. */
-  forkSource?: boolean | undefined;
+  forkSource?:
+    | boolean
+    | undefined;
+  /** The client reads batches that are compressed with LZ4. Absent: the server decompresses them. */
+  acceptsLz4?: boolean | undefined;
 }
 
 export interface ReadResponse {
@@ -660,7 +668,7 @@ export const GetServersRequest: MessageFns<GetServersRequest> = {
 };
 
 function createBaseGetServersResponse(): GetServersResponse {
-  return { servers: [], term: 0n, batchBytesMax: undefined };
+  return { servers: [], term: 0n, batchBytesMax: undefined, acceptsLz4: undefined };
 }
 
 export const GetServersResponse: MessageFns<GetServersResponse> = {
@@ -676,6 +684,9 @@ export const GetServersResponse: MessageFns<GetServersResponse> = {
     }
     if (message.batchBytesMax !== undefined) {
       writer.uint32(88).uint32(message.batchBytesMax);
+    }
+    if (message.acceptsLz4 !== undefined) {
+      writer.uint32(96).bool(message.acceptsLz4);
     }
     return writer;
   },
@@ -717,6 +728,14 @@ export const GetServersResponse: MessageFns<GetServersResponse> = {
             message.batchBytesMax = reader.uint32();
             continue;
           }
+          case 12: {
+            if (tag !== 96) {
+              break;
+            }
+
+            message.acceptsLz4 = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -737,6 +756,7 @@ export const GetServersResponse: MessageFns<GetServersResponse> = {
     message.servers = object.servers?.map((e) => Server.fromPartial(e)) || [];
     message.term = (object.term !== undefined && object.term !== null) ? BigInt(object.term) : 0n;
     message.batchBytesMax = object.batchBytesMax ?? undefined;
+    message.acceptsLz4 = object.acceptsLz4 ?? undefined;
     return message;
   },
 };
@@ -1110,6 +1130,7 @@ function createBaseReadRequest(): ReadRequest {
     responseBytesMax: 0,
     logId: undefined,
     forkSource: undefined,
+    acceptsLz4: undefined,
   };
 }
 
@@ -1158,6 +1179,9 @@ export const ReadRequest: MessageFns<ReadRequest> = {
     }
     if (message.forkSource !== undefined) {
       writer.uint32(160).bool(message.forkSource);
+    }
+    if (message.acceptsLz4 !== undefined) {
+      writer.uint32(168).bool(message.acceptsLz4);
     }
     return writer;
   },
@@ -1263,6 +1287,14 @@ export const ReadRequest: MessageFns<ReadRequest> = {
             message.forkSource = reader.bool();
             continue;
           }
+          case 21: {
+            if (tag !== 168) {
+              break;
+            }
+
+            message.acceptsLz4 = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1318,6 +1350,7 @@ export const ReadRequest: MessageFns<ReadRequest> = {
     message.responseBytesMax = object.responseBytesMax ?? 0;
     message.logId = object.logId ?? undefined;
     message.forkSource = object.forkSource ?? undefined;
+    message.acceptsLz4 = object.acceptsLz4 ?? undefined;
     return message;
   },
 };

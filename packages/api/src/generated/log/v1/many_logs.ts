@@ -31,6 +31,8 @@ export interface LocateLogsResponse {
   servers: Server[];
   /** As in GetServersResponse. */
   batchBytesMax: number;
+  /** As in GetServersResponse. */
+  acceptsLz4?: boolean | undefined;
 }
 
 export interface LogLocation {
@@ -149,7 +151,7 @@ export const LocateLogsRequest: MessageFns<LocateLogsRequest> = {
 };
 
 function createBaseLocateLogsResponse(): LocateLogsResponse {
-  return { logs: [], servers: [], batchBytesMax: 0 };
+  return { logs: [], servers: [], batchBytesMax: 0, acceptsLz4: undefined };
 }
 
 export const LocateLogsResponse: MessageFns<LocateLogsResponse> = {
@@ -162,6 +164,9 @@ export const LocateLogsResponse: MessageFns<LocateLogsResponse> = {
     }
     if (message.batchBytesMax !== 0) {
       writer.uint32(96).uint32(message.batchBytesMax);
+    }
+    if (message.acceptsLz4 !== undefined) {
+      writer.uint32(104).bool(message.acceptsLz4);
     }
     return writer;
   },
@@ -203,6 +208,14 @@ export const LocateLogsResponse: MessageFns<LocateLogsResponse> = {
             message.batchBytesMax = reader.uint32();
             continue;
           }
+          case 13: {
+            if (tag !== 104) {
+              break;
+            }
+
+            message.acceptsLz4 = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -223,6 +236,7 @@ export const LocateLogsResponse: MessageFns<LocateLogsResponse> = {
     message.logs = object.logs?.map((e) => LogLocation.fromPartial(e)) || [];
     message.servers = object.servers?.map((e) => Server.fromPartial(e)) || [];
     message.batchBytesMax = object.batchBytesMax ?? 0;
+    message.acceptsLz4 = object.acceptsLz4 ?? undefined;
     return message;
   },
 };

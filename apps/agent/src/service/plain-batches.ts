@@ -1,0 +1,36 @@
+import {
+  batchBytesMaxLargest,
+  batches,
+  decompressBatch,
+  isCompressed,
+  nextOffsetOf,
+  plainLengthOf,
+} from '@commitlog/record';
+import type { DataSlice } from '@commitlog/replicated-log';
+
+const limits = { batchBytesMax: batchBytesMaxLargest };
+
+/**
+ * A slice without compression, for a client that knows none. It may grow 255 times, so it is
+ * returned in parts, each of them decompressed when it is needed.
+ *
+ * @param bytesMax maximum size of a part; a single batch may be larger
+ */
+export function* plainSlices(
+  slice: DataSlice,
+  bytesMax: number,
+): Generator<Omit<DataSlice, 'firstOffset'>, void, undefined> {
+  const all = [...batches(slice.bytes, { ...limits, isChecked: true })];
+  if (!all.some((batch) => isCompressed(batch))) return yield slice;
+  let part: Buffer[] = [];
+  let partBytes = 0;
+  for (const batch of all) {
+    if (part.length > 0 && partBytes + plainLengthOf(batch) > bytesMax) {
+      yield { bytes: Buffer.concat(part), nextOffset: nextOffsetOf(part.at(-1)!) };
+      [part, partBytes] = [[], 0];
+    }
+    part.push(decompressBatch(batch, limits));
+    partBytes += plainLengthOf(batch);
+  }
+  yield { ...slice, bytes: Buffer.concat(part) };
+}
