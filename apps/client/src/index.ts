@@ -52,5 +52,5 @@ export { connect } from './node/connect.js';
 export type { Producer, ProducerSettings } from './producer.js';
 export type { ReadFrom, Reading, ReadOptions } from './reading.js';
 export type { Appended, BatchPlace, HeadersInput, LogRecord, Position, RecordBatch, RecordOptions } from './record.js';
-export type { ConnectSettings, TlsSettings } from './settings.js';
+export type { Compression, ConnectSettings, TlsSettings } from './settings.js';
 export type { Token, TokenAction, TokenSettings } from './tokens.js';

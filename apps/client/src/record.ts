@@ -90,6 +90,8 @@ export interface RecordBatch<T> extends BatchPlace {
   readonly firstOffset: number;
   /** Offset after the last record. */
   readonly nextOffset: number;
+  /** Set by `Reading.batches` if the log stores the batch compressed. */
+  readonly isCompressed?: boolean;
 }
 
 /**

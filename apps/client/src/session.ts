@@ -21,6 +21,7 @@ import { CommitlogError } from './errors.js';
 import { closed, isPassing, toCommitlogError } from './failures.js';
 import type { LogReading } from './read/log-reading.js';
 import type { ReadObserver } from './read/stream.js';
+import type { Compression } from './settings.js';
 import { SharedCalls } from './shared/shared-calls.js';
 
 export interface SessionInit {
@@ -29,6 +30,8 @@ export interface SessionInit {
   readonly servers: readonly string[];
   readonly deadlineMs: number;
   readonly pendingBytesMax: number;
+  /** Default: `none`. */
+  readonly compression?: Compression;
 }
 
 /** Dependencies and observers of a session. */
@@ -275,10 +278,10 @@ export class Session {
   ): OpenSender {
     if (this.#isClosed) throw closed('the log', { outcome: 'not-applied' });
     const { clock, backgroundClock, random, defer, senderObserver } = this.components;
-    const { log, deadlineMs, pendingBytesMax } = this.init;
+    const { log, deadlineMs, pendingBytesMax, compression } = this.init;
     const producer = name ?? this.#drawName();
     const { client, directory } = this;
-    const init = { log, name: producer, deadlineMs, owner };
+    const init = { log, name: producer, deadlineMs, owner, compression };
     const findsLeader = this.#first !== undefined;
     const wire = new ProducerWire(init, { client, directory, clock, backgroundClock, findsLeader });
     const observer = senderObserver?.(log);

@@ -2,6 +2,9 @@ import type { Buffer } from 'node:buffer';
 import type { Codec } from './codec.js';
 import { CommitlogError } from './errors.js';
 
+/** How appended records are compressed. */
+export type Compression = 'none' | 'lz4';
+
 /** Settings of {@link connect}. */
 export interface ConnectSettings<T = Uint8Array> {
   /**
@@ -27,6 +30,11 @@ export interface ConnectSettings<T = Uint8Array> {
    * each producer. Default 16 MiB; at least 2 MiB.
    */
   readonly pendingBytesMax?: number;
+  /**
+   * With `lz4`, appended batches are compressed if that saves at least an eighth. They are sent and
+   * stored in that form. Readers need no setting. Default `none`.
+   */
+  readonly compression?: Compression;
   /**
    * Converts values to bytes and back. {@link Commitlog.withCodec} selects another one. Default:
    * values are bytes.

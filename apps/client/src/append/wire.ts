@@ -1,6 +1,8 @@
 import { ApiError, fromStatus, type logV1, type ServiceClient } from '@commitlog/api/client';
+import { compressBatch } from '@commitlog/record';
 import type { Clock, Timer } from '@commitlog/runtime';
 import type { Directory } from '../cluster/directory.js';
+import type { Compression } from '../settings.js';
 import type { Sender } from './sender.js';
 import type { BatchPosition, Wire } from './sender-components.js';
 
@@ -10,6 +12,8 @@ export interface ProducerWireInit {
   /** The producer's name. */
   readonly name: string;
   readonly deadlineMs: number;
+  /** Default: `none`. */
+  readonly compression?: Compression | undefined;
   /**
    * The consumer group to which the producer belongs, and the epoch in which this process has its
    * input log. Default: the producer belongs to the client's subject.
@@ -117,7 +121,7 @@ export class ProducerWire implements Wire {
     void stream.write({
       log: this.#init.log,
       group: this.#init.owner?.group,
-      batch,
+      batch: this.#init.compression === 'lz4' && this.#with.directory.acceptsLz4 ? compressBatch(batch) : batch,
       expectedOffset: expectedOffset === undefined ? undefined : BigInt(expectedOffset),
     });
   }

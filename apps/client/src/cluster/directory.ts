@@ -25,11 +25,13 @@ export interface ClusterAnswer {
    * The largest batch that the cluster accepts, in bytes. Default: the limit of the first release.
    */
   readonly batchBytesMax?: number | undefined;
+  /** Whether the cluster stores compressed batches. Default: false. */
+  readonly acceptsLz4?: boolean | undefined;
 }
 
-export function answerOf({ term, servers, batchBytesMax }: logV1.GetServersResponse): ClusterAnswer {
+export function answerOf({ term, servers, batchBytesMax, acceptsLz4 }: logV1.GetServersResponse): ClusterAnswer {
   return {
-    ...{ term: Number(term), batchBytesMax },
+    ...{ term: Number(term), batchBytesMax, acceptsLz4 },
     servers: servers.map(({ id, rpcAddr, isLeader }) => ({ id, address: rpcAddr, isLeader })),
   };
 }
@@ -69,6 +71,7 @@ export class Directory implements Cluster {
   #others: readonly string[] = [];
   #connected: ReadonlySet<string> = new Set();
   #batchBytesMax = batchBytesMaxDefault;
+  #acceptsLz4 = false;
   #refreshing: Promise<boolean> | undefined;
   #isSeeking = false;
   /** The last error of a server that was asked. */
@@ -102,6 +105,11 @@ export class Directory implements Cluster {
   /** The largest batch that the cluster accepts, in bytes. */
   get batchBytesMax(): number {
     return this.#batchBytesMax;
+  }
+
+  /** Whether the cluster stores compressed batches. */
+  get acceptsLz4(): boolean {
+    return this.#acceptsLz4;
   }
 
   /** Address of the leader, if known. */
@@ -247,10 +255,11 @@ export class Directory implements Cluster {
   }
 
   /** Applies a response that is newer than the known state, or completes it for the same term. */
-  believe({ term, servers, batchBytesMax = batchBytesMaxDefault }: ClusterAnswer): void {
+  believe({ term, servers, batchBytesMax = batchBytesMaxDefault, acceptsLz4 = false }: ClusterAnswer): void {
     const hasLeader = servers.some(({ isLeader }) => isLeader);
     if (servers.length === 0 || term < this.#term) return;
     this.#batchBytesMax = batchBytesMax;
+    this.#acceptsLz4 = acceptsLz4;
     if (term === this.#term && !hasLeader && this.leader !== undefined) return;
     this.#change(term, servers);
   }

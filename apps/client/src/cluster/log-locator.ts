@@ -183,7 +183,7 @@ export class LogLocator {
 }
 
 function locationOf(
-  { logs, servers, batchBytesMax }: manyLogsV1.LocateLogsResponse,
+  { logs, servers, batchBytesMax, acceptsLz4 }: manyLogsV1.LocateLogsResponse,
   at: number,
 ): ClusterAnswer | ApiError {
   const location = logs[at];
@@ -193,7 +193,7 @@ function locationOf(
   // Before the first append, every server answers.
   const storing = serverIds.length === 0 ? servers : servers.filter(({ id }) => serverIds.includes(id));
   return answerOf({
-    ...{ term, batchBytesMax },
+    ...{ term, batchBytesMax, acceptsLz4 },
     servers: storing.map((server) => ({ ...server, isLeader: server.id === leaderId })),
   });
 }

@@ -33,13 +33,18 @@ import { observeAppends, observeCluster, observeReads } from './observation.js';
  */
 export async function connect<T = Uint8Array>(settings: ConnectSettings<T>): Promise<Commitlog<T>> {
   const { log = 'default', deadlineMs = 10_000, pendingBytesMax = 16 * mebibyte, lazy = false } = settings;
+  const { compression = 'none' } = settings;
   const servers = serversOf(settings.servers);
   if (!isLogName(log)) throw invalid(`log: ${logNameProblem(log)}`);
   requireWithin('deadlineMs', deadlineMs, 1, 2 ** 31 - 1);
   requireWithin('pendingBytesMax', pendingBytesMax, 2 * mebibyte, 2 ** 40);
+  if (compression !== 'none' && compression !== 'lz4') {
+    const message = `compression: expected "none" or "lz4", got ${JSON.stringify(compression)}`;
+    throw new CommitlogError('INVALID_ARGUMENT', message);
+  }
   const { credentials, close } = await credentialsOf(settings);
   const session = new Session(
-    { log, servers, deadlineMs, pendingBytesMax },
+    { log, servers, deadlineMs, pendingBytesMax, compression },
     {
       credentials,
       clock: callerClock,

@@ -1,4 +1,4 @@
-import { type RecordView, records } from '@commitlog/record';
+import { isCompressed, type RecordView, records } from '@commitlog/record';
 import type { Codec } from '../codec.js';
 import { CommitlogError } from '../errors.js';
 import { aborted, closed } from '../failures.js';
@@ -94,7 +94,8 @@ export class LogReading<T> implements Reading<T> {
       const { firstOffset, term, timeMs } = batch;
       const nextOffset = firstOffset + decoded.length;
       this.#nextOffset = nextOffset;
-      if (decoded.length > 0) yield { records: decoded, firstOffset, nextOffset, term, timeMs };
+      const form = isCompressed(batch.bytes) && { isCompressed: true };
+      if (decoded.length > 0) yield { records: decoded, firstOffset, nextOffset, term, timeMs, ...form };
       // Return the records before the failure first.
       if (failure !== undefined) throw failure;
     }

@@ -155,6 +155,7 @@ export class BatchStream {
       from: this.nextOffset === undefined ? wireFrom(from) : wireFrom({ offset: this.nextOffset }),
       consistency: this.#asksLeader || isResumed ? logV1.Consistency.LINEARIZABLE : logV1.Consistency.UNSPECIFIED,
       follow,
+      acceptsLz4: true,
       responseBytesMax: limit === 1 ? 1 : responseBytes,
     };
   }
