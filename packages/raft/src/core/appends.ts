@@ -73,7 +73,10 @@ export function sendRead(raft: Raft, member: MemberId, read: number, entries: re
   if (progress === undefined || progress.reading !== read) return;
   progress.reading = 0;
   const first = entries[0];
-  const isWanted = first !== undefined && first.index === progress.next && !progress.isPaused;
+  // The storage is compacting these entries, and the member's next heartbeat response asks again.
+  // Another read now would be answered without I/O, again and again, and block the process.
+  if (first === undefined) return;
+  const isWanted = first.index === progress.next && !progress.isPaused;
   // The log may have been compacted during the read. Then the member gets a snapshot instead.
   if (isWanted && raft.terms.at(first.index - 1) !== undefined) {
     invariant(

@@ -92,6 +92,21 @@ test('a follower that needs entries from disk catches up although the log grows 
   expect(lab.status.members.find((each) => each.member === member(3))?.match).toBe(lab.status.lastIndex);
 });
 
+test('does not read again at once what the storage has just compacted', () => {
+  const lab = new Lab({ settings: { ...settings, cacheBytesMax: 1000 } }).becomeLeader([2]);
+  for (let count = 0; count < 100; count += 1) {
+    lab.propose();
+    lab.receive('append-accepted', 2, { match: lab.status.lastIndex });
+  }
+  lab.isReading = false;
+  const readIn = (effects: typeof lab.effects) => effects.find((effect) => effect.kind === 'read');
+  const { read } = readIn(lab.receive('append-accepted', 3, { match: 1 }))!;
+  // The storage needs no I/O for this answer. Reading again would keep its write from ending.
+  expect(readIn(lab.step({ kind: 'read-done', read, entries: [] }))).toBeUndefined();
+  lab.pass(10);
+  expect(readIn(lab.receive('heartbeat-ack', 3, { round: 1 }))).toBeDefined();
+});
+
 test('reads do not enlarge the window of a follower that acknowledges nothing', () => {
   const lab = new Lab({ settings: { ...settings, inflightCountMax: 2, appendEntriesMax: 1 } }).becomeLeader([2]);
   for (let count = 0; count < 50; count += 1) lab.propose();
