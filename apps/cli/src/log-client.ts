@@ -1,4 +1,4 @@
-import type { Commitlog, Logs } from '@commitlog/client';
+import type { Commitlog, Compression, ConnectSettings, Logs } from '@commitlog/client';
 import type { Command } from 'commander';
 import { type Connection, type ConnectionOptions, connectionOf, withConnection } from './connection.js';
 import type { Invocation } from './invocation.js';
@@ -7,6 +7,7 @@ import { requireGoing } from './pause.js';
 
 export interface LogClientOptions extends ConnectionOptions {
   readonly log: string;
+  readonly compression?: Compression;
 }
 
 /** Adds the flags of every command that appends or reads. */
@@ -20,7 +21,8 @@ export function withLog(
   invocation: Invocation,
   run: (log: Commitlog, signal: AbortSignal) => Promise<void>,
 ): Promise<void> {
-  return withConnectedLog({ connection: connectionOf(options, invocation), log: options.log }, invocation, run);
+  const { log, compression = 'none' } = options;
+  return withConnectedLog({ connection: connectionOf(options, invocation), log, compression }, invocation, run);
 }
 
 /** Runs an operation on the logs of a cluster. */
@@ -50,9 +52,8 @@ export function withClient(
 export async function withConnectedLog(
   {
     connection,
-    log: name,
-    lazy = false,
-  }: { readonly connection: Connection; readonly log: string; readonly lazy?: boolean },
+    ...settings
+  }: { readonly connection: Connection } & Pick<ConnectSettings, 'log' | 'lazy' | 'compression'>,
   { world }: Invocation,
   run: (log: Commitlog, signal: AbortSignal) => Promise<void>,
 ): Promise<void> {
@@ -61,7 +62,7 @@ export async function withConnectedLog(
   // Loaded on demand: most commands never need it.
   const { connect } = await import('@commitlog/client');
   try {
-    const log = await connect({ servers, deadlineMs, lazy, log: name, ...(tls ? { tls } : { insecure: true }) });
+    const log = await connect({ servers, deadlineMs, ...settings, ...(tls ? { tls } : { insecure: true }) });
     try {
       await run(log, signal);
     } finally {

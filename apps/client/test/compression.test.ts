@@ -31,7 +31,14 @@ function grpcClient(server: number) {
 
 /** The batches of each response. */
 async function responsesOf(server: number, log: string, acceptsLz4?: boolean): Promise<Buffer[][]> {
-  const request = { log, acceptsLz4, consistency: logV1.Consistency.LINEARIZABLE, follow: false, responseBytesMax: 0 };
+  const request = {
+    log,
+    acceptsLz4,
+    from: undefined,
+    consistency: logV1.Consistency.LINEARIZABLE,
+    follow: false,
+    responseBytesMax: 0,
+  };
   const responses: Buffer[][] = [];
   for await (const response of grpcClient(server).read(request))
     responses.push([...batches(Buffer.from(response.batches))]);

@@ -4,6 +4,7 @@ import {
   appendTimeOf,
   batchBytesMaxLargest,
   batches,
+  compressBatch,
   countOf,
   encodeBatch,
   nextOffsetOf,
@@ -127,12 +128,13 @@ export class BackupLog {
   }
 
   /** Adds the next records of the log. */
-  async #add({ records, firstOffset, term, timeMs }: RecordBatch<Uint8Array>): Promise<void> {
+  async #add({ records, firstOffset, term, timeMs, isCompressed }: RecordBatch<Uint8Array>): Promise<void> {
     if (this.isEmpty && this.#group.length === 0 && firstOffset !== this.nextOffset) {
       await this.#log.reset({ index: 1, term, nextOffset: firstOffset, appendTime: Math.max(timeMs, 0) });
     }
     const inputs = records.map(({ value, key, headers, producerTimeMs: time }) => ({ value, key, headers, time }));
-    const batch = encodeBatch(inputs, { batchBytesMax: batchBytesMaxLargest });
+    const plain = encodeBatch(inputs, { batchBytesMax: batchBytesMaxLargest });
+    const batch = isCompressed ? compressBatch(plain) : plain;
     const index = this.#log.tail.index + this.#group.length + 1;
     stampBatch(batch, { index, term, baseOffset: firstOffset, appendTime: timeMs });
     this.#group.push(batch);

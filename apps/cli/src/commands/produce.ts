@@ -51,6 +51,11 @@ export function produceCommand(parent: Command, invocation: Invocation): void {
     .option('--key <text>', 'key of every record')
     .option('--header <name=value>', 'header of every record; may be repeated', listOf(header))
     .option('--name <name>', 'producer name; an earlier producer with the same name is stopped')
+    .addOption(
+      new Option('--compression <codec>', 'lz4: send and store the records compressed, where that saves space')
+        .choices(['none', 'lz4'])
+        .default('none'),
+    )
     .addHelpText(
       'after',
       `

@@ -103,6 +103,21 @@ describe('a backup', () => {
     expect(refused).toMatchObject({ status: 2, err: expect.stringContaining('has another record at offset') });
   });
 
+  it('keeps records compressed, so that retention by size keeps them after a restore', async () => {
+    const { dir } = await scratch();
+    const own = await createTestCluster({ nodes: 1 });
+    onTestFinished(() => own.stop());
+    const environment = environmentOf(...own.addresses);
+    const input = [Buffer.from(`${'tea '.repeat(250)}\n`.repeat(2000))];
+    expect(await typed(['produce', '--compression', 'lz4'], { environment, input })).toMatchObject({ status: 0 });
+    expect(await typed(['backup', 'backup'], { environment, cwd: dir })).toMatchObject({ status: 0 });
+    expect(await typed(['restore', 'backup', 'n1', '--node-id', 'n1'], { cwd: dir })).toMatchObject({ status: 0 });
+    const restored = await started('n1', join(dir, 'n1'));
+    const log = await open(restored.address);
+    expect(await contentOf(log)).toEqual(await contentOf(await open(...own.addresses)));
+    for await (const batch of log.read({ from: 'start' }).batches()) expect(batch.isCompressed).toBe(true);
+  });
+
   it('has all logs with their settings, and continues from the restored cluster', async () => {
     const { dir } = await scratch();
     const environment = environmentOf(...cluster.addresses);

@@ -41,7 +41,6 @@ it('full disks refuse appends at once, the status says so, and a trim brings app
   // The deadline is longer than this test may take: an answer does not wait for it.
   const produce = (line: string) => typed(['produce', '--deadline', '1h'], { environment, input: [Buffer.from(line)] });
 
-  // Random text, because batches are compressed.
   const text = () => randomBytes(450_000).toString('base64');
   for (let count = 0; count < 8; count += 1) expect(await produce(text())).toMatchObject({ status: 0 });
   limitDisks(4_000_000);
