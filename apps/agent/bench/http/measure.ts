@@ -34,6 +34,8 @@ const binary = { 'content-type': 'application/octet-stream' };
 const clients = 64;
 /** Number of times that each client creates a stream and appends to it, with all others. */
 const roundsTogether = 5;
+/** A number instead of a time, because a cluster has at most 20,000 streams. */
+const createsPerRound = 5000;
 const sseReaders = 100;
 const sseEveryMs = 50;
 /** A POST of the stream to read, and their number: 32 MB together. */
@@ -52,11 +54,11 @@ export async function measureServer(bases: readonly URL[], measuredMs: number): 
   });
   const append = (name: string): HttpRequest => ({ method: 'POST', path: pathOf(name), headers: binary, body: record });
   try {
-    let created = 0;
-    const creates = await run(connections, measuredMs, () => {
-      created += 1;
-      return create(`new-${created}`);
-    });
+    const createAll = (prefix: string): Promise<number> =>
+      rateOf(connections, createsPerRound, (at) => create(`${prefix}-${at}`));
+    // A new process spends half of its first seconds on compiling.
+    for (const prefix of ['cold', 'warm']) await createAll(prefix);
+    const createsPerSecond = await createAll('new');
     const firsts = createHistogram();
     for (let at = 0; at < clients; at += 1) {
       await connections[at]!.send(create(`own-${at}`));
@@ -65,7 +67,7 @@ export async function measureServer(bases: readonly URL[], measuredMs: number): 
       recordMs(firsts, performance.now() - startMs);
     }
     return {
-      createsPerSecond: creates.perSecond,
+      createsPerSecond,
       firstAppend: latenciesOf(firsts),
       firstAppends64: await measureTogether(connections, (name) => [create(name), append(name)]),
       one: await run(connections.slice(0, 1), measuredMs, () => append('own-0')),
@@ -98,6 +100,23 @@ async function measureTogether(
     );
   }
   return latenciesOf(latencies);
+}
+
+/** Sends a number of requests, one at a time on each connection. @returns requests per second */
+async function rateOf(
+  connections: readonly HttpConnection[],
+  count: number,
+  request: (at: number) => HttpRequest,
+): Promise<number> {
+  // All connections take from the same iterator.
+  const rest = Array.from({ length: count }).keys();
+  const beganMs = performance.now();
+  await Promise.all(
+    connections.map(async (connection) => {
+      for (const at of rest) await connection.send(request(at));
+    }),
+  );
+  return Math.round((count * 1000) / (performance.now() - beganMs));
 }
 
 /** Sends requests on all connections, one at a time on each. */
