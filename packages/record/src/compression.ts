@@ -51,7 +51,8 @@ export function compressBatch(batch: Buffer): Buffer {
 }
 
 /**
- * Returns the batch that was compressed, for a reader that knows no compression. It keeps its stamp.
+ * Returns the batch that was compressed, for a reader that knows no compression. It keeps its
+ * stamp.
  *
  * @returns a new batch; `batch` itself if it is not compressed
  * @throws BatchError what `checkBatch` throws; `length` if the result would exceed the limit;

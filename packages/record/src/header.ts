@@ -74,7 +74,7 @@ export interface BatchHeader {
   /** Number of records; 0 in control batches. */
   readonly count: number;
   readonly type: BatchType;
-  /** Bits 0–3: compression codec, 0 for none, 1 for LZ4. Bits 4–7: flags, none of which is defined yet. */
+  /** Bits 0–3: compression, 0 for none, 1 for LZ4. Bits 4–7: flags, of which there are none. */
   readonly attributes: number;
   readonly producerEpoch: number;
   /** 0 if the producer has no id. Then repeated batches are not detected. */

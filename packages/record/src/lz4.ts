@@ -23,7 +23,7 @@ const lengthContinues = 15;
 const loopBytesMax = 32;
 
 const hashBits = 12;
-/** The last position of four bytes, by their hash. Compression is synchronous, so one serves all. */
+/** The last position of four bytes, by their hash. One table serves all calls. */
 const positions = new Int32Array(2 ** hashBits);
 
 /**

@@ -221,7 +221,7 @@ export class RoutedLogService implements Handlers<Definition> {
     return new ApiError('PERMISSION_DENIED', message, { metadata: { group } });
   }
 
-  /** Another node may have told the client a moment ago that all know compression, so it retries. */
+  /** The client may retry: another node may know already that all nodes are new. */
   #refusalOfBatch({ batch }: logV1.AppendRequest): ApiError | undefined {
     if (this.#with.protocol() >= protocolNumbers.compression) return undefined;
     if (!isCompressed(Buffer.from(batch.buffer, batch.byteOffset, batch.length))) return undefined;
