@@ -124,29 +124,23 @@ export class Appender {
     if (this.#pendingBytes > 0 && this.#pendingBytes + bytes + feeBytes > pendingBytesMax)
       throw overloaded(pendingBytesMax);
     if (wanted.kind === 'data') format.admitData(wanted.batch, wanted.isRequest);
-    return await new Promise((resolve, reject) => {
-      const waiting = { log, wanted, bytes: bytes + feeBytes, resolve, reject, isProposed: false, isOver: false };
-      this.#enqueue(waiting, signal);
-    });
+    let abort = (): void => {};
+    try {
+      return await new Promise((resolve, reject) => {
+        const waiting = { log, wanted, bytes: bytes + feeBytes, resolve, reject, isProposed: false, isOver: false };
+        abort = () => {
+          waiting.isOver = true;
+          reject(waiting.isProposed ? aborted(signal) : signal?.reason);
+        };
+        signal?.addEventListener('abort', abort, { once: true });
+        this.#enqueue(waiting);
+      });
+    } finally {
+      signal?.removeEventListener('abort', abort);
+    }
   }
 
-  #enqueue(given: Waiting, signal: AbortSignal | undefined): void {
-    const abort = (): void => {
-      waiting.isOver = true;
-      given.reject(waiting.isProposed ? aborted(signal) : signal?.reason);
-    };
-    const waiting: Waiting = {
-      ...given,
-      resolve: (appended) => {
-        signal?.removeEventListener('abort', abort);
-        given.resolve(appended);
-      },
-      reject: (error) => {
-        signal?.removeEventListener('abort', abort);
-        given.reject(error);
-      },
-    };
-    signal?.addEventListener('abort', abort, { once: true });
+  #enqueue(waiting: Waiting): void {
     this.#waiting.push(waiting);
     this.#waitingBytes += waiting.bytes;
     this.#pendingBytes += waiting.bytes;
@@ -278,13 +272,12 @@ export class Appender {
     reign.add(item, batch);
     this.#settle(
       waiting,
-      item.outcome.then((result) => ({
-        ...result,
-        isDuplicate: false,
-        ...(opening && {
-          opening: { ...opening, registration: { ...registration!, id: registration!.id || item.index } },
-        }),
-      })),
+      item.outcome.then(({ baseOffset, term, appendTime }) => {
+        const appended = { baseOffset, term, appendTime, isDuplicate: false };
+        if (opening === undefined) return appended;
+        const registered = { ...registration!, id: registration!.id || item.index };
+        return { ...appended, opening: { ...opening, registration: registered } };
+      }),
     );
     return { log, reign, item, batch };
   }

@@ -214,7 +214,11 @@ export class ClusterStreams implements StreamStore {
 
   #contextOf({ subject, signal }: Caller, timeoutMs: number = requestMsMax): CallContext {
     return {
-      ...{ method: 'http', principal: { kind: 'client', subject }, peer: '', signal, timesForwarded: 0 },
+      method: 'http',
+      principal: { kind: 'client', subject },
+      peer: '',
+      signal,
+      timesForwarded: 0,
       deadlineMs: this.#with.clock.wallMs() + timeoutMs,
       // Which other logs an error may name. The gateway has checked the permission for this one.
       mayUse: () => false,

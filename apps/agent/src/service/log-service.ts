@@ -146,7 +146,9 @@ export class LogService implements Handlers<LogDefinition> {
           signal.throwIfAborted();
           const endOffset = Math.max(nextOffset, log.endOffset);
           await responses.write({
-            ...{ batches: bytes, nextOffset: BigInt(nextOffset), endOffset: BigInt(endOffset) },
+            batches: bytes,
+            nextOffset: BigInt(nextOffset),
+            endOffset: BigInt(endOffset),
             isClosed,
           });
         }

@@ -7,6 +7,8 @@ import type { Trace } from './trace.js';
 
 const nothing: readonly never[] = [];
 
+type Write = { -readonly [Field in keyof PersistEffect as Exclude<Field, 'kind' | 'write'>]: PersistEffect[Field] };
+
 /** Collects the effects of one step, so that they need at most one write. */
 export class Outbox {
   entries: Entry[] = [];
@@ -45,7 +47,7 @@ export class Outbox {
    * Returns the write of this step, or null if there is nothing to write and no message waits for a
    * write.
    */
-  takeWrite(hardState: HardState): Omit<PersistEffect, 'kind' | 'write'> | null {
+  takeWrite(hardState: HardState): Write | null {
     const isNeeded =
       this.isHardStateDirty ||
       this.entries.length > 0 ||
@@ -54,14 +56,10 @@ export class Outbox {
       this.truncateFrom !== undefined ||
       this.install !== undefined;
     if (!isNeeded) return null;
-    const write = {
-      ...(this.isHardStateDirty ? { hardState } : {}),
-      ...(this.install !== undefined ? { install: this.install } : {}),
-      ...(this.truncateFrom !== undefined ? { truncateFrom: this.truncateFrom } : {}),
-      entries: this.entries,
-      repairs: this.repairs,
-      thenSend: this.#thenSend,
-    };
+    const write: Write = { entries: this.entries, repairs: this.repairs, thenSend: this.#thenSend };
+    if (this.isHardStateDirty) write.hardState = hardState;
+    if (this.install !== undefined) write.install = this.install;
+    if (this.truncateFrom !== undefined) write.truncateFrom = this.truncateFrom;
     this.entries = [];
     this.repairs = [];
     this.#thenSend = [];

@@ -69,7 +69,10 @@ export class Writes {
 
   add(write: Omit<PendingWrite, 'write'>): WriteNumber {
     this.#last += 1;
-    this.#pending.push({ ...write, write: this.#last });
+    // Without a spread: in Node.js 20, each copy with a further field has a hidden class of its
+    // own.
+    const { issuedAtMs, first, covers, hasHardState, isInstall, needsSpace, repairs } = write;
+    this.#pending.push({ write: this.#last, issuedAtMs, first, covers, hasHardState, isInstall, needsSpace, repairs });
     return this.#last;
   }
 
