@@ -37,7 +37,7 @@ it('produce reports exactly what is in the log after the quorum was lost', async
     await stopping;
     for (const chunk of chunks.slice(10_000)) yield chunk;
   }
-  let onErr = (_: string): void => {};
+  let onErr: (text: string) => void = () => {};
   const waiting = new Promise<void>((resolve) => {
     onErr = (text) => text.includes('Waiting for the acknowledgement') && resolve();
   });
