@@ -107,7 +107,7 @@ export class StreamReader {
     request: SliceRequest,
     context: CallContext,
   ): AsyncGenerator<Required<StreamSlice>, void, undefined> {
-    if (log.state === 'created') await this.#with.router.untilAppended(log.name, context);
+    if (log.state === 'created') await this.#with.router.untilAppended(log, context);
     const replica = await this.#replicaOf({ ...log, state: 'active' });
     if (replica !== undefined) yield* slicesOf(replica, request, context.signal);
     else yield* this.#fromOthers(log, { ...request, follow: true }, context);

@@ -231,11 +231,12 @@ export class LogRouter {
   }
 
   /** Waits until something is appended to an empty log. @throws the signal's reason */
-  async untilAppended(name: string, { signal }: CallContext): Promise<void> {
+  async untilAppended(empty: CatalogLog, { signal }: CallContext): Promise<void> {
     const { logs } = this.#with;
+    const hasForksOnly = isForksOnly(empty);
     for (;;) {
       // This node's copy of the catalog is enough: thousands of readers must not load the leader.
-      const log = await withCatalog(async () => (await logs()?.catalog.find(name))?.log);
+      const log = await withCatalog(async () => (await logs()?.catalog.find(empty.name, { hasForksOnly }))?.log);
       if (log?.state !== 'created') return;
       signal.throwIfAborted();
       await logs()?.changes.next(log.id, emptyCheckMs, signal);

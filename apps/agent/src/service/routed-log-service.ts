@@ -95,7 +95,7 @@ export class RoutedLogService implements Handlers<Definition> {
       there: (client, settings) => client.consumeStream(request, settings),
       empty: async (log) => {
         requireStart(requireOffset(request.offset), startOf(log));
-        await this.#with.router.untilAppended(request.log, context);
+        await this.#with.router.untilAppended(log, context);
         await this.consumeStream(request, context, responses);
       },
     });
@@ -166,6 +166,8 @@ export class RoutedLogService implements Handlers<Definition> {
    * @throws ApiError if it is refused
    */
   async appendBatch(request: logV1.AppendRequest, context: CallContext): Promise<logV1.Appended> {
+    const refusal = this.#refusalOfBatch(request);
+    if (refusal !== undefined) throw refusal;
     const appends = new RoutedAppends(context, this.#with);
     try {
       const { result } = await appends.append(request);
@@ -240,7 +242,7 @@ export class RoutedLogService implements Handlers<Definition> {
     if (from?.$case === 'offset') requireStart(requireOffset(from.value), start);
     await responses.write({ batches: Buffer.alloc(0), nextOffset: BigInt(start), endOffset: BigInt(start), logId });
     if (!follow) return;
-    await router.untilAppended(log, context);
+    await router.untilAppended(found, context);
     if (isRepeated && (await router.locate(log, context)).replica === undefined) {
       throw new ApiError('UNAVAILABLE', `log "${log}" has its first record, on other nodes: read it there`);
     }

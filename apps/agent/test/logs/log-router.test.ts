@@ -2,6 +2,7 @@ import type { CallContext } from '@commitlog/api';
 import { SimulatedClock } from '@commitlog/simulation';
 import { expect, it } from 'vitest';
 import { Wakeup } from '../../src/cluster/wakeup.js';
+import type { CatalogLog } from '../../src/logs/catalog-types.js';
 import { LogChanges } from '../../src/logs/log-changes.js';
 import { LogRouter } from '../../src/logs/log-router.js';
 import { MemoryCatalog } from './memory-catalog.js';
@@ -55,7 +56,7 @@ it('readers that wait for the first record look into the catalog only when their
     return find(name);
   };
   const { router, changes, pass } = routerOf(catalog);
-  const appended = router.untilAppended('orders', context);
+  const appended = router.untilAppended({ name: 'orders' } as CatalogLog, context);
   await pass(1000);
   changes.ring('another log');
   await pass(1000);
@@ -63,5 +64,5 @@ it('readers that wait for the first record look into the catalog only when their
   changes.ring(id);
   await appended;
   // This node's copy is enough, so the leader of the catalog is not asked.
-  expect(asked).toEqual([undefined, undefined]);
+  expect(asked).toEqual([{ hasForksOnly: false }, { hasForksOnly: false }]);
 });

@@ -1,6 +1,7 @@
-import type { CallContext } from '@commitlog/api';
+import type { CallContext, logV1 } from '@commitlog/api';
 import { compressBatch, encodeBatch } from '@commitlog/record';
 import { expect, it } from 'vitest';
+import { LogRouter } from '../../src/logs/log-router.js';
 import { RoutedLogService } from '../../src/service/routed-log-service.js';
 
 it.each([
@@ -29,4 +30,23 @@ it('refuses compressed batches until all nodes know them', async () => {
   };
   expect(await resultUnder(7)).toMatchObject({ value: { message: expect.stringContaining('need all nodes') } });
   expect(await resultUnder(8)).toEqual({ $case: 'appended' });
+});
+
+it('refuses compressed dead letters until all nodes know them', async () => {
+  const batch = compressBatch(encodeBatch([{ value: Buffer.alloc(1000) }]));
+  const service = new RoutedLogService({ protocol: () => 7 } as never);
+  await expect(service.appendBatch({ log: 'orders.dead', batch }, {} as CallContext)).rejects.toThrow('need all nodes');
+});
+
+it('a read that follows the empty, deleted source of a fork waits', async () => {
+  const log = { id: 'id', name: 'chat', state: 'created', stream: { forksOnlyMs: 1 } };
+  const find = async (_name: string, options: { hasForksOnly?: boolean } = {}) =>
+    options.hasForksOnly ? { log, replicas: [] } : undefined;
+  const left = new AbortController();
+  const logs = () => ({ catalog: { find }, changes: { next: async () => left.abort(new Error('waited')) } });
+  const service = new RoutedLogService({ router: new LogRouter({ logs } as never) } as never);
+  const writes = [async () => {}, () => Promise.reject(new Error('repeated'))];
+  const request = { log: 'chat', forkSource: true, follow: true } as logV1.ReadRequest;
+  const context = { signal: left.signal, timesForwarded: 0 } as CallContext;
+  await expect(service.read(request, context, { write: () => writes.shift()!() })).rejects.toThrow('waited');
 });
