@@ -1,6 +1,6 @@
 /**
  * Measures a store of three members in this process, on this disk, with every write synced on a
- * quorum.
+ * quorum. It runs the built packages, because the loader of the sources makes closures slower.
  *
  *     pnpm --filter @commitlog/kv bench [--seconds N] [--json]
  *
@@ -18,10 +18,10 @@
 import { mkdtemp, open, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { parseArgs } from 'node:util';
+import { KvStore } from '@commitlog/kv';
 import { MemoryNetwork, memberId, RaftHost } from '@commitlog/raft';
 import { nodeClock as clock, nodeFiles as files, nodeRandom as random } from '@commitlog/runtime/node';
 import { integerFlag } from '../../../scripts/flags.mjs';
-import { KvStore } from '../src/index.js';
 
 const nodes = ['a', 'b', 'c'];
 const value = Buffer.alloc(256, 'x');
