@@ -28,12 +28,12 @@ export class SegmentPlan {
   #bytes: number;
   /** Append time of its first batch. */
   #firstTime: number | undefined;
-  #base: PlannedSegment['base'];
-  #end: PlannedSegment['end'];
+  #baseOffset: number;
+  #nextOffset: number;
 
   constructor({ bytes, firstTime, base, end }: PlannedSegment) {
-    this.#base = base;
-    this.#end = { nextOffset: end.nextOffset };
+    this.#baseOffset = base.nextOffset;
+    this.#nextOffset = end.nextOffset;
     this.#bytes = bytes;
     this.#firstTime = firstTime;
   }
@@ -44,13 +44,13 @@ export class SegmentPlan {
    */
   isDue(bytes: number, { segmentBytes, segmentMs }: SegmentLimits, clock: Clock): boolean {
     if (this.#firstTime === undefined) return false;
-    const isFull = this.#bytes + bytes > segmentBytes || this.#end.nextOffset - this.#base.nextOffset >= recordsMax;
+    const isFull = this.#bytes + bytes > segmentBytes || this.#nextOffset - this.#baseOffset >= recordsMax;
     return isFull || (segmentMs !== undefined && clock.wallMs() - this.#firstTime >= segmentMs);
   }
 
   /** @param end the point after the batch */
   take(bytes: number, { nextOffset, appendTime }: Pick<LogPosition, 'nextOffset' | 'appendTime'>): void {
-    this.#end = { nextOffset };
+    this.#nextOffset = nextOffset;
     this.#bytes += bytes;
     this.#firstTime ??= appendTime;
   }
@@ -58,10 +58,11 @@ export class SegmentPlan {
   roll(): void {
     this.#bytes = segmentHeaderBytes;
     this.#firstTime = undefined;
-    this.#base = this.#end;
+    this.#baseOffset = this.#nextOffset;
   }
 
   copy(): SegmentPlan {
-    return new SegmentPlan({ bytes: this.#bytes, firstTime: this.#firstTime, base: this.#base, end: this.#end });
+    const [base, end] = [{ nextOffset: this.#baseOffset }, { nextOffset: this.#nextOffset }];
+    return new SegmentPlan({ bytes: this.#bytes, firstTime: this.#firstTime, base, end });
   }
 }

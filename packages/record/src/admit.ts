@@ -17,7 +17,7 @@ const dataOnly: readonly BatchType[] = [batchTypes.data];
 /**
  * Checks a batch from a producer before the leader stamps it. Besides `checkBatch`, this checks
  * that the batch is unstamped and has an accepted type, and that every record can be read. No
- * server looks into the body again. Allocates nothing per record. The limit applies to the length
+ * server checks the records again. Allocates nothing per record. The limit applies to the length
  * of a compressed batch before and after decompression.
  *
  * @param batch exactly one batch; not changed

@@ -27,11 +27,11 @@ const blockAt = recordsAt + plainLengthBytes;
 
 /** Shorter batches gain too little. */
 const compressedBytesMin = 256;
-/** A batch is compressed if that leaves at most this part of it. */
+/** Maximum size of a compressed batch, as a fraction of its plain size. */
 const partMax = 7 / 8;
 
 /**
- * Compresses the records of a data batch with LZ4. All readers of this package read the result.
+ * Compresses the records of a data batch with LZ4. `records` reads the result like any batch.
  *
  * @param batch exactly one batch, as it was encoded; not changed
  * @returns a new batch; `batch` itself if that would save less than an eighth, or if it is shorter
@@ -51,8 +51,7 @@ export function compressBatch(batch: Buffer): Buffer {
 }
 
 /**
- * Returns the batch that was compressed, for a reader that knows no compression. It keeps its
- * stamp.
+ * Decompresses a batch, and computes new checksums. The other header fields stay.
  *
  * @returns a new batch; `batch` itself if it is not compressed
  * @throws BatchError what `checkBatch` throws; `length` if the result would exceed the limit;

@@ -177,6 +177,7 @@ export function attributesOf(buffer: Buffer, at = 0): number {
   return buffer[at + fieldAt.attributes]!;
 }
 
+/** Whether the records of the batch are compressed. */
 export function isCompressed(buffer: Buffer, at = 0): boolean {
   return attributesOf(buffer, at) === codecs.lz4;
 }

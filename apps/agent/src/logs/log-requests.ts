@@ -89,14 +89,14 @@ export class LogRequests {
    */
   async append(log: NamedLog, request: LogRequest, context: CallContext, leader?: LocalLeader): Promise<RequestResult> {
     this.#requireUpgraded();
-    const { producer, records = [], close, streamSequence } = request;
+    const { producer, records = [] } = request;
     if (producer !== undefined)
       return await this.#append(log, { ...request, producer: this.#owned(producer, context) }, context, leader);
     // Closing a log twice has the effect of closing it once.
     if (records.length === 0) return await this.#append(log, request, context, leader);
     for (;;) {
       const own = this.#producers.take(log.name);
-      const result = await this.#append(log, { records, close, streamSequence, producer: own }, context, leader);
+      const result = await this.#append(log, { ...request, producer: own }, context, leader);
       const answer = this.#answerOf(log.name, own, result);
       if (answer !== undefined) return answer;
     }

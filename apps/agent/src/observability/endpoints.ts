@@ -1,4 +1,5 @@
 import { connectSources, type LivePageAddress } from '@commitlog/timeline';
+import { isWildcard } from '../configuration/kinds.js';
 import { type Asked, type BrowserAccessSettings, browserAccess } from './browser-access.js';
 import type { Metrics } from './metrics.js';
 import type { StreamReader, TracedMember, TraceStreams } from './trace-streams.js';
@@ -128,7 +129,8 @@ function toConsole(gatewayUrl: string | undefined, { headers }: Asked): Endpoint
   }
   const url = new URL('/console', gatewayUrl);
   const asked = `http://${headers.host ?? ''}`;
-  if (['0.0.0.0', '[::]'].includes(url.hostname) && URL.canParse(asked)) url.hostname = new URL(asked).hostname;
+  const host = url.hostname.replace(/^\[|\]$/g, '');
+  if (isWildcard({ host }) && URL.canParse(asked)) url.hostname = new URL(asked).hostname;
   return { status: 302, type: text, headers: { location: url.href, 'cache-control': 'no-store' }, body: '' };
 }
 

@@ -68,9 +68,7 @@ function encodeMessage({ group, message }: Envelope): raftV1.Message {
 
 function encodeFields(message: Message): object {
   if (message.kind !== 'append' && message.kind !== 'fetched') return message;
-  const entries = message.entries.map(encodeEntry);
-  if (message.kind === 'fetched') return { commit: message.commit, entries };
-  return { prevIndex: message.prevIndex, prevTerm: message.prevTerm, commit: message.commit, entries };
+  return { ...message, entries: message.entries.map(encodeEntry) };
 }
 
 function encodeEntry({ index, term, type, data }: Entry): raftV1.Entry {

@@ -17,7 +17,7 @@ import { batchBytesMaxDefault, batchBytesMaxLargest, encodeBatch, type RecordVie
 import { producerBatchesMax, type ReadFrom, type ServedLog } from '@commitlog/replicated-log';
 import { toApiError } from './errors.js';
 import { pipeline } from './pipeline.js';
-import { plainSlices } from './plain-batches.js';
+import { plainSlices } from './plain-slices.js';
 
 /** A server of the cluster, as `GetServers` returns it. */
 export interface ClusterServer extends LeaderHint {

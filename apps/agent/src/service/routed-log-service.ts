@@ -223,7 +223,10 @@ export class RoutedLogService implements Handlers<Definition> {
     return new ApiError('PERMISSION_DENIED', message, { metadata: { group } });
   }
 
-  /** The client may retry: another node may know already that all nodes are new. */
+  /**
+   * Refuses a compressed batch until all nodes can store it. The error is retryable, because the
+   * client may have learned of the upgrade from another node a moment earlier than this one.
+   */
   #refusalOfBatch({ batch }: logV1.AppendRequest): ApiError | undefined {
     if (this.#with.protocol() >= protocolNumbers.compression) return undefined;
     if (!isCompressed(Buffer.from(batch.buffer, batch.byteOffset, batch.length))) return undefined;

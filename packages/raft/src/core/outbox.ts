@@ -7,6 +7,7 @@ import type { Trace } from './trace.js';
 
 const nothing: readonly never[] = [];
 
+/** The content of a `persist` effect, while it is being put together. */
 type Write = { -readonly [Field in keyof PersistEffect as Exclude<Field, 'kind' | 'write'>]: PersistEffect[Field] };
 
 /** Collects the effects of one step, so that they need at most one write. */

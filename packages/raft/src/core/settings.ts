@@ -32,7 +32,8 @@ export interface CoreSettings {
   readonly uncommittedBytesMax: number;
   /**
    * Proposals are refused while a voter that still stores entries has fallen behind by more than
-   * this. A voter that is down or hangs delays nothing. Without this setting there is no limit.
+   * this. A voter that is down or hangs delays nothing. Default: 256 MiB, from
+   * `defaultSettings`. A core that is created without this setting has no limit.
    */
   readonly lagBytesMax?: number;
   /**

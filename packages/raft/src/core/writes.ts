@@ -69,10 +69,8 @@ export class Writes {
 
   add(write: Omit<PendingWrite, 'write'>): WriteNumber {
     this.#last += 1;
-    // Without a spread: in Node.js 20, each copy with a further field has a hidden class of its
-    // own.
-    const { issuedAtMs, first, covers, hasHardState, isInstall, needsSpace, repairs } = write;
-    this.#pending.push({ write: this.#last, issuedAtMs, first, covers, hasHardState, isInstall, needsSpace, repairs });
+    // In Node.js 20, an object literal that begins with a spread is ten times slower.
+    this.#pending.push({ write: this.#last, ...write });
     return this.#last;
   }
 

@@ -144,12 +144,10 @@ export class RaftGroup {
 
   /** Loads the state from disk, and restores the state machine. */
   static async load(id: string, init: GroupInit, links: GroupLinks, components: GroupComponents): Promise<RaftGroup> {
-    const { self, snapshotEvery: _every, trailing: _trailing, ...settings } = init;
+    const { snapshotEvery: _every, trailing: _trailing, ...settings } = init;
     const stored = await components.storage.load();
     const { random, format } = components;
-    // `self` comes first, so that the settings of all groups have the same hidden class in Node.js
-    // 20.
-    const core = new RaftCore({ self, ...defaultSettings, ...settings }, stored, { random, format });
+    const core = new RaftCore({ ...defaultSettings, ...settings }, stored, { random, format });
     const group = new RaftGroup(id, init, core, links, components);
     await group.#applier.start(stored.snapshot, stored.start.index);
     group.#space.start();

@@ -11,8 +11,8 @@ import type { DataSlice } from '@commitlog/replicated-log';
 const limits = { batchBytesMax: batchBytesMaxLargest };
 
 /**
- * A slice without compression, for a client that knows none. It may grow 255 times, so it is
- * returned in parts, each of them decompressed when it is needed.
+ * Decompresses a slice for a client that cannot read compressed batches. The result may be 255
+ * times as large, so it is returned in parts, which are decompressed one at a time.
  *
  * @param bytesMax maximum size of a part; a single batch may be larger
  */
