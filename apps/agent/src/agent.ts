@@ -36,7 +36,7 @@ import { TraceStreams } from './observability/trace-streams.js';
 import { identify } from './peers/identify.js';
 import { KeyringFile } from './peers/keyring-file.js';
 import { type NodeSecurity, openSecurity } from './security/node-security.js';
-import { openedLater } from './service/opened-later.js';
+import { notOpen, openedLater } from './service/opened-later.js';
 
 /** A listening server. */
 export interface HttpListener {
@@ -324,6 +324,7 @@ export class Agent {
     serve(groupsV1.GroupsDefinition, (node) => node.groupsService);
     serve(adminV1.AdminServiceDefinition, (node) => node.adminService);
     serve(raftV1.RaftServiceDefinition, (node) => node.raftService);
+    server.serveFrames((frames, principal) => this.#node?.raftFrames(frames, principal) ?? Promise.reject(notOpen()));
     serve(systemV1.SystemServiceDefinition, (node) => node.systemService);
     serve(requestsV1.RequestServiceDefinition, (node) => node.requestService);
     const membership = openedLater(membershipV1.MembershipServiceDefinition, () => this.#node?.membershipService);

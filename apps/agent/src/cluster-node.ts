@@ -10,6 +10,7 @@ import {
 } from '@commitlog/api';
 import {
   checkHandshake,
+  type FramesHandler,
   type membershipV1,
   type peerV1,
   protocolNumbers,
@@ -123,6 +124,7 @@ export class ClusterNode implements ClientServices {
   /** For clients outside the nodes' network. */
   readonly external: ClientServices;
   readonly raftService: Handlers<typeof raftV1.RaftServiceDefinition>;
+  readonly raftFrames: FramesHandler;
   readonly membershipService: Handlers<typeof membershipV1.MembershipServiceDefinition>;
   readonly systemService: Handlers<typeof systemV1.SystemServiceDefinition>;
   readonly requestService: Handlers<typeof requestsV1.RequestServiceDefinition>;
@@ -217,6 +219,7 @@ export class ClusterNode implements ClientServices {
     });
     this.external = clientServices((node) => roster.externalAddressOf(node), ofServices);
     this.raftService = transport.handlers;
+    this.raftFrames = (frames, principal) => transport.serveFrames(frames, principal);
     this.systemService = system.service;
     this.requestService = requestService(services.requests);
     this.membershipService = membershipService({
@@ -265,6 +268,7 @@ export class ClusterNode implements ClientServices {
       {
         addressOf: (node) => roster.addressOf(node),
         credentials: peers.ofAnyNode,
+        isFramed: () => protocol() >= protocolNumbers.frames,
         clock,
         onBroken: (node, lane, error) => logger.debug({ node, lane, error }, 'a stream to a peer has failed'),
       },

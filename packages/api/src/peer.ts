@@ -1,6 +1,7 @@
 /**
  * What nodes say to each other: the services for Raft, gossip, the cluster's key-value store and
- * HTTP requests to logs, the handshake that begins each connection, and protocol numbers.
+ * HTTP requests to logs, framed connections, the handshake that begins each connection, and
+ * protocol numbers.
  *
  * @packageDocumentation
  */
@@ -10,5 +11,8 @@ export * as raftV1 from './generated/commitlog/raft/v1/raft.js';
 export * as requestsV1 from './generated/commitlog/requests/v1/requests.js';
 export * as systemV1 from './generated/commitlog/system/v1/system.js';
 export { type Forwarded, forwardedHeaders } from './grpc/forwarded.js';
+export type { Frames, FramesInit } from './grpc/frames.js';
+export { type ConnectFramesInit, connectFrames } from './grpc/frames-client.js';
+export type { FramesHandler } from './grpc/frames-server.js';
 export { checkHandshake, type HandshakeSides } from './handshake.js';
 export { peerProtocol, protocolNumbers } from './protocol-numbers.js';

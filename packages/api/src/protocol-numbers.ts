@@ -26,6 +26,8 @@ export const protocolNumbers = {
   manyLogs: 7,
   /** Batches that are compressed with LZ4. */
   compression: 8,
+  /** Raft's messages on framed connections. */
+  frames: 9,
 } as const;
 
 /** The protocol numbers that this release knows, both included. */

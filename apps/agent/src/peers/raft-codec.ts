@@ -1,6 +1,6 @@
 import { ApiError } from '@commitlog/api';
 import { raftV1 } from '@commitlog/api/peer';
-import { type Entry, type EntryType, type Envelope, type MemberId, type Message, nodeOf } from '@commitlog/raft';
+import { type Entry, type EntryType, type Envelope, type Message, nodeOf } from '@commitlog/raft';
 
 const { EntryType: WireEntryType } = raftV1;
 
@@ -78,13 +78,20 @@ function encodeEntry({ index, term, type, data }: Entry): raftV1.Entry {
 function decodeMessage({ group, id, from, to, term, body }: raftV1.Message, sender: string): Envelope {
   const kind = body && kindOf.get(body.$case);
   if (body === undefined || kind === undefined) throw malformed('expected a body of a kind that this release knows');
+  const message = { kind, id, from, to, term, ...decodeFields(body) } as Message;
+  requireSender(message, sender);
+  return { group, message };
+}
+
+/**
+ * @throws ApiError `INVALID_REQUEST` unless the message names two members; `PERMISSION_DENIED` if it
+ * is in the name of another node than `sender`
+ */
+export function requireSender({ from, to }: Message, sender: string): void {
   requireMember(from);
   requireMember(to);
-  if (nodeOf(from) !== sender) {
-    throw new ApiError('PERMISSION_DENIED', `node "${sender}" has sent a message as "${from}": expected its own name`);
-  }
-  const message = { kind, id, from, to, term, ...decodeFields(body) } as Message;
-  return { group, message };
+  if (nodeOf(from) === sender) return;
+  throw new ApiError('PERMISSION_DENIED', `node "${sender}" has sent a message as "${from}": expected its own name`);
 }
 
 function decodeFields({ $case, value }: WireBody): object {
@@ -110,12 +117,12 @@ function decodeEntry({ index, term, type, data }: raftV1.Entry): Entry {
 }
 
 /** @throws ApiError if the text is not of the form `node id@storage id` */
-function requireMember(text: string): asserts text is MemberId {
+function requireMember(text: string): void {
   const at = text.lastIndexOf('@');
   if (at < 1 || at === text.length - 1)
     throw malformed(`expected a member as "node id@storage id", got "${text.slice(0, 100)}"`);
 }
 
 function malformed(expected: string): ApiError {
-  return new ApiError('INVALID_REQUEST', `expected that ${expected}`, { metadata: { field: 'packet' } });
+  return new ApiError('INVALID_REQUEST', expected, { metadata: { field: 'packet' } });
 }

@@ -1,12 +1,9 @@
-import { ApiChannel, type ChannelCredentials, type Duplex } from '@commitlog/api';
-import { checkHandshake, type peerV1, raftV1 } from '@commitlog/api/peer';
+import type { ChannelCredentials } from '@commitlog/api';
+import { checkHandshake, type peerV1 } from '@commitlog/api/peer';
 import { type Envelope, isSnapshotPart, type Lane, type NodeHeartbeat } from '@commitlog/raft';
 import { batchBytesMaxLargest } from '@commitlog/record';
 import type { Clock } from '@commitlog/runtime';
-import { encodePacket } from './raft-codec.js';
-
-/** Minimum delay after a lost or refused connection before the next attempt, in ms. */
-export const redialAfterMs = 100;
+import { FramedStream, GrpcStream, type RaftStream, redialAfterMs } from './raft-stream.js';
 
 /**
  * Maximum number of bytes that wait for a peer. Further packets are dropped; Raft sends them again.
@@ -18,19 +15,6 @@ const unsentBytesMax: { readonly [L in Lane]: number } = { control: 2 ** 20, bul
 /** Up to this size, packets of one turn of the event loop share a message. */
 const joinedBytesMax = 2 ** 18;
 
-/**
- * Keeps the connections of the two lanes apart. By default, grpc-js shares connections to the same
- * address.
- */
-const ownConnection = {
-  'grpc.use_local_subchannel_pool': 1,
-  'grpc.initial_reconnect_backoff_ms': redialAfterMs,
-  // An election may wait for a node that has just started.
-  'grpc.max_reconnect_backoff_ms': 300,
-};
-
-type Requests = Duplex<raftV1.ControlRequest, raftV1.ControlResponse>;
-
 /** The peer and the lane of a link. */
 export interface LinkInit {
   /** The node at the other end. */
@@ -40,6 +24,8 @@ export interface LinkInit {
   readonly address: string;
   /** This node's handshake, sent at the start of a stream. */
   readonly self: peerV1.Handshake;
+  /** Whether the link uses a framed connection instead of gRPC. */
+  readonly isFramed: boolean;
 }
 
 export interface LinkComponents {
@@ -65,28 +51,29 @@ interface Waiting {
  */
 export class RaftLink {
   readonly address: string;
+  readonly isFramed: boolean;
   readonly #init: LinkInit;
   readonly #components: LinkComponents;
-  readonly #channel: ApiChannel;
+  readonly #stream: RaftStream;
   /** Packets that wait for the end of the turn, or for the peer's handshake. */
   #waiting: Waiting[] = [];
   #waitingBytes = 0;
   #isFlushing = false;
-  #stream: Requests | undefined;
-  #isReady = false;
+  #state: 'down' | 'connecting' | 'ready' = 'down';
   #redialAt = Number.NEGATIVE_INFINITY;
   #isClosed = false;
 
   constructor(init: LinkInit, components: LinkComponents) {
     this.address = init.address;
+    this.isFramed = init.isFramed;
     this.#init = init;
     this.#components = components;
-    this.#channel = new ApiChannel({ target: init.address, options: ownConnection }, components);
+    this.#stream = init.isFramed ? new FramedStream(init, components) : new GrpcStream(init, components);
   }
 
   /** Whether there is neither a connection nor an attempt to open one. */
   get isDown(): boolean {
-    return this.#stream === undefined;
+    return this.#state === 'down';
   }
 
   /**
@@ -96,8 +83,8 @@ export class RaftLink {
    */
   send(packet: readonly Envelope[]): void {
     if (this.#isClosed) return;
-    if (this.#stream === undefined && !this.#dial()) return;
-    const unsentBytes = this.#waitingBytes + this.#stream!.unsentBytes;
+    if (this.isDown && !this.#dial()) return;
+    const unsentBytes = this.#waitingBytes + this.#stream.unsentBytes;
     const bytes = bytesOf(packet);
     // A packet of any size is accepted if no other is waiting.
     if (unsentBytes > 0 && unsentBytes + bytes > unsentBytesMax[this.#init.lane]) return;
@@ -107,33 +94,29 @@ export class RaftLink {
       last.bytes += bytes;
     } else this.#waiting.push({ envelopes: [...packet], bytes });
     this.#waitingBytes += bytes;
-    if (this.#isReady) this.#flushSoon();
+    if (this.#state === 'ready') this.#flushSoon();
   }
 
   /** Sends a heartbeat of this node. Only on the lane `control`. Drops it without a connection. */
-  sendHeartbeat({ left, ...numbers }: NodeHeartbeat): void {
+  sendHeartbeat(heartbeat: NodeHeartbeat): void {
     this.connect();
-    if (!this.#isReady || this.#stream!.unsentBytes > unsentBytesMax.control) return;
-    this.#write(this.#stream!, { $case: 'heartbeat', value: { ...numbers, left: [...left] } });
+    if (this.#state !== 'ready' || this.#stream.unsentBytes > unsentBytesMax.control) return;
+    this.#stream.sendHeartbeat(heartbeat);
   }
 
   /** Connects now, unless there is a connection, or the last one failed a moment ago. */
   connect(): void {
-    if (!this.#isClosed && this.#stream === undefined) this.#dial();
+    if (!this.#isClosed && this.isDown) this.#dial();
   }
 
   close(): void {
     this.#isClosed = true;
-    this.#stream?.cancel();
-    this.#channel.close();
+    this.#stream.close();
   }
 
   #dial(): boolean {
     if (this.#components.clock.monotonicMs() < this.#redialAt) return false;
-    const client = this.#channel.client(raftV1.RaftServiceDefinition);
-    const stream: Requests = this.#init.lane === 'control' ? client.control() : client.bulk();
-    this.#stream = stream;
-    void this.#run(stream);
+    void this.#run();
     return true;
   }
 
@@ -141,22 +124,22 @@ export class RaftLink {
    * Sends the handshake, then the waiting packets once the peer has answered. Returns when the
    * stream has ended.
    */
-  async #run(stream: Requests): Promise<void> {
+  async #run(): Promise<void> {
     const { self, node } = this.#init;
     let ended: (() => void) | undefined;
+    this.#state = 'connecting';
     try {
-      void stream.write({ content: { $case: 'handshake', value: { ...self, toNodeId: node } } });
-      for await (const { handshake } of stream) {
+      await this.#stream.run({ ...self, toNodeId: node }, (handshake) => {
         // Refuse to talk to any node but the expected one.
         checkHandshake(handshake, { self, principal: { kind: 'node', cluster: '', nodeId: node } });
-        this.#isReady = true;
+        this.#state = 'ready';
         ended ??= this.#components.onOpen();
         this.#flush();
-      }
+      });
     } catch (error) {
       if (!this.#isClosed) this.#components.onBroken(error);
     } finally {
-      [this.#stream, this.#isReady, this.#waiting, this.#waitingBytes] = [undefined, false, [], 0];
+      [this.#state, this.#waiting, this.#waitingBytes] = ['down', [], 0];
       this.#redialAt = this.#components.clock.monotonicMs() + redialAfterMs;
       ended?.();
     }
@@ -168,22 +151,14 @@ export class RaftLink {
     this.#components.clock.after(0, () => {
       this.#isFlushing = false;
       // Another stream may have to wait for its handshake.
-      if (this.#isReady) this.#flush();
+      if (this.#state === 'ready') this.#flush();
     });
   }
 
   #flush(): void {
     const waiting = this.#waiting;
     [this.#waiting, this.#waitingBytes] = [[], 0];
-    for (const { envelopes } of waiting) {
-      this.#write(this.#stream!, { $case: 'packet', value: encodePacket(envelopes) });
-    }
-  }
-
-  #write(stream: Requests, content: raftV1.ControlRequest['content']): void {
-    stream.write({ content }).catch(() => {
-      // The stream has ended. Its reader gets the error, and Raft sends lost messages again.
-    });
+    for (const { envelopes } of waiting) this.#stream.sendPacket(envelopes);
   }
 }
 

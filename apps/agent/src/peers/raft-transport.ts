@@ -1,9 +1,18 @@
-import { ApiError, type CallContext, type ChannelCredentials, type Handlers, type Outgoing } from '@commitlog/api';
-import { checkHandshake, type peerV1, type raftV1 } from '@commitlog/api/peer';
+import {
+  ApiError,
+  type CallContext,
+  type ChannelCredentials,
+  type Handlers,
+  type Outgoing,
+  type Principal,
+} from '@commitlog/api';
+import { checkHandshake, type Frames, type peerV1, type raftV1 } from '@commitlog/api/peer';
 import type { Envelope, Lane, NodeHeartbeat, RaftTransport } from '@commitlog/raft';
 import type { Clock } from '@commitlog/runtime';
+import { decodeFrame } from './frame-codec.js';
 import { decodePacket } from './raft-codec.js';
-import { RaftLink, redialAfterMs } from './raft-link.js';
+import { RaftLink } from './raft-link.js';
+import { frameOfHandshake, handshakeIn, redialAfterMs } from './raft-stream.js';
 
 export interface GrpcTransportInit {
   /** This node's handshake. */
@@ -18,6 +27,11 @@ export interface GrpcTransportComponents {
   readonly addressOf: (node: string) => string | undefined;
   /** Credentials for other nodes: mutual TLS, except on loopback. */
   readonly credentials: ChannelCredentials;
+  /**
+   * Whether all nodes accept framed connections, which are faster than gRPC. Called for every
+   * packet. Default: false.
+   */
+  readonly isFramed?: () => boolean;
   readonly clock: Clock;
   /** Called when a stream to a peer cannot be opened, or fails. Raft continues without it. */
   readonly onBroken: (node: string, lane: Lane, error: unknown) => void;
@@ -26,10 +40,18 @@ export interface GrpcTransportComponents {
 type Requests = AsyncIterable<raftV1.ControlRequest>;
 type Responses = Outgoing<raftV1.ControlResponse>;
 
+/** A peer whose handshake was accepted. */
+interface Greeted {
+  readonly node: string;
+  readonly answer: peerV1.Handshake;
+  /** Call this when its stream has ended. */
+  readonly ended: () => void;
+}
+
 /**
- * Transports Raft's packets over gRPC. This node opens two connections to each peer, one per lane,
- * and only sends on them. It receives on the connections that the peers open, which `handlers`
- * serves.
+ * Transports Raft's packets over gRPC or framed connections. This node opens two connections to
+ * each peer, one per lane, and only sends on them. It receives on the connections that the peers
+ * open, which `handlers` and `serveFrames` serve.
  */
 export class GrpcTransport implements RaftTransport {
   readonly #self: peerV1.Handshake;
@@ -56,6 +78,25 @@ export class GrpcTransport implements RaftTransport {
     control: (requests, context, responses) => this.#serve(requests, context, responses),
     bulk: (requests, context, responses) => this.#serve(requests, context, responses),
   };
+
+  /** Serves a framed connection that a peer has opened. */
+  async serveFrames(frames: Frames, principal: Principal): Promise<void> {
+    let peer: Greeted | undefined;
+    try {
+      await frames.receive((frame) => {
+        if (peer === undefined) {
+          peer = this.#greet(handshakeIn(frame), principal);
+          frames.send(frameOfHandshake(peer.answer));
+          return;
+        }
+        const content = decodeFrame(frame, peer.node);
+        if (Array.isArray(content)) this.#receive?.(content);
+        else this.#heard?.(peer.node, content);
+      });
+    } finally {
+      peer?.ended();
+    }
+  }
 
   send(node: string, lane: Lane, packet: readonly Envelope[]): void {
     if (this.#isClosed) return;
@@ -98,10 +139,11 @@ export class GrpcTransport implements RaftTransport {
   #linkTo(node: string, lane: Lane, address: string): RaftLink {
     const name = `${lane} ${node}`;
     const known = this.#links.get(name);
-    if (known?.address === address) return known;
+    const isFramed = this.#components.isFramed?.() ?? false;
+    if (known?.address === address && known.isFramed === isFramed) return known;
     known?.close();
     const { credentials, clock, onBroken } = this.#components;
-    const init = { node, lane, address, self: this.#self };
+    const init = { node, lane, address, self: this.#self, isFramed };
     const link = new RaftLink(init, {
       ...{ credentials, clock },
       onOpen: () => this.#opened(node),
@@ -157,23 +199,26 @@ export class GrpcTransport implements RaftTransport {
     };
   }
 
+  /** @throws ApiError as `checkHandshake` does */
+  #greet(handshake: peerV1.Handshake | undefined, principal: Principal): Greeted {
+    checkHandshake(handshake, { self: this.#self, principal });
+    const node = handshake!.nodeId;
+    // The node has just started, or its network is back.
+    if (!this.#streams.has(node)) this.#reconnect(node);
+    return { node, answer: { ...this.#self, toNodeId: node }, ended: this.#opened(node) };
+  }
+
   async #serve(requests: Requests, { principal }: CallContext, responses: Responses): Promise<void> {
-    let sender: string | undefined;
-    let ended: (() => void) | undefined;
+    let peer: Greeted | undefined;
     try {
       for await (const { content } of requests) {
-        if (sender === undefined) {
-          const handshake = content?.$case === 'handshake' ? content.value : undefined;
-          checkHandshake(handshake, { self: this.#self, principal });
-          sender = handshake!.nodeId;
-          // The node has just started, or its network is back.
-          if (!this.#streams.has(sender)) this.#reconnect(sender);
-          ended = this.#opened(sender);
-          await responses.write({ handshake: { ...this.#self, toNodeId: sender } });
+        if (peer === undefined) {
+          peer = this.#greet(content?.$case === 'handshake' ? content.value : undefined, principal);
+          await responses.write({ handshake: peer.answer });
         } else if (content?.$case === 'packet') {
-          this.#receive?.(decodePacket(content.value, sender));
+          this.#receive?.(decodePacket(content.value, peer.node));
         } else if (content?.$case === 'heartbeat') {
-          this.#heard?.(sender, content.value);
+          this.#heard?.(peer.node, content.value);
         } else {
           throw new ApiError('INVALID_REQUEST', 'expected a packet or a heartbeat after the handshake', {
             metadata: { field: 'content' },
@@ -181,7 +226,7 @@ export class GrpcTransport implements RaftTransport {
         }
       }
     } finally {
-      ended?.();
+      peer?.ended();
     }
   }
 }

@@ -17,8 +17,13 @@ export function openedLater<S extends ServiceDefinition>(
     (...call: unknown[]): unknown => {
       const handlers = handlersOf();
       if (handlers !== undefined) return (handlers[method] as AnyHandler).apply(handlers, call);
-      throw new ApiError('UNAVAILABLE', 'this node does not belong to a cluster yet: use another node, or try again');
+      throw notOpen();
     },
   ]);
   return Object.fromEntries(entries) as Handlers<S>;
+}
+
+/** The error for callers of a server whose node is not open yet. */
+export function notOpen(): ApiError {
+  return new ApiError('UNAVAILABLE', 'this node does not belong to a cluster yet: use another node, or try again');
 }

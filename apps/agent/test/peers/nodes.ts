@@ -18,10 +18,17 @@ export function heartbeat(from: string, to: string, id: number, group = 'g'): En
 
 const markers = 'markers';
 
+interface NodeOptions {
+  readonly isFramed: boolean;
+  readonly self?: peerV1.Handshake;
+}
+
 /** A node: a server, its transport, and the errors of its streams. */
 export class Node implements RaftTransport {
   readonly name: string;
   readonly transport: GrpcTransport;
+  /** Whether it opens framed connections. It accepts both kinds. */
+  isFramed: boolean;
   readonly broken: { readonly node: string; readonly lane: Lane; readonly error: unknown }[] = [];
   /** Errors that the server could not explain. */
   readonly defects: unknown[] = [];
@@ -33,13 +40,19 @@ export class Node implements RaftTransport {
   #listener: ((packet: readonly Envelope[]) => void) | null = null;
   readonly #awaited = new Map<number, () => void>();
 
-  private constructor(name: string, addresses: Map<string, string>, self: peerV1.Handshake) {
+  private constructor(
+    name: string,
+    addresses: Map<string, string>,
+    { self = handshakeOf(name), isFramed }: NodeOptions,
+  ) {
     this.name = name;
+    this.isFramed = isFramed;
     this.transport = new GrpcTransport(
       { self },
       {
         addressOf: (node) => addresses.get(node),
         credentials: ChannelCredentials.createInsecure(),
+        isFramed: () => this.isFramed,
         clock: nodeClock,
         onBroken: (node, lane, error) => this.broken.push({ node, lane, error }),
       },
@@ -62,10 +75,11 @@ export class Node implements RaftTransport {
       },
     );
     this.#server.serve(raftV1.RaftServiceDefinition, this.transport.handlers);
+    this.#server.serveFrames((frames, principal) => this.transport.serveFrames(frames, principal));
   }
 
-  static async start(name: string, addresses: Map<string, string>, self = handshakeOf(name)): Promise<Node> {
-    const node = new Node(name, addresses, self);
+  static async start(name: string, addresses: Map<string, string>, options: NodeOptions): Promise<Node> {
+    const node = new Node(name, addresses, options);
     await node.#server.start();
     addresses.set(name, node.address);
     return node;
@@ -73,6 +87,10 @@ export class Node implements RaftTransport {
 
   get address(): string {
     return `127.0.0.1:${this.#server.port}`;
+  }
+
+  get grpcCalls(): number {
+    return this.#server.openCalls;
   }
 
   send(node: string, lane: Lane, packet: readonly Envelope[]): void {

@@ -1,18 +1,25 @@
 import { type ApiError, ApiServer, ServerCredentials } from '@commitlog/api';
 import { raftV1 } from '@commitlog/api/peer';
-import { type Envelope, type Lane, memberId } from '@commitlog/raft';
+import { type Envelope, memberId } from '@commitlog/raft';
 import { transportConformance } from '@commitlog/raft/conformance';
 import { describe, expect, it, onTestFinished, test, vi } from 'vitest';
+import { decodeFrame } from '../../src/peers/frame-codec.js';
+import { frameOfHandshake } from '../../src/peers/raft-stream.js';
 import { handshakeOf, heartbeat, Node, relayTo } from './nodes.js';
 
 /** Timeout for conditions on real sockets. */
 const patience = { timeout: 120_000 };
 
-describe('GrpcTransport', () => {
+const kinds = [
+  { kind: 'gRPC', isFramed: false },
+  { kind: 'frames', isFramed: true },
+];
+
+describe.each(kinds)('the transport over $kind', ({ isFramed }) => {
   let nodes: Node[] = [];
   const suite = transportConformance({
     pair: async () => {
-      const [a, b] = await pair();
+      const [a, b] = await pair(isFramed);
       nodes = [a, b];
       return { a, b, close: async () => void (await Promise.all([a.stop(), b.stop()])) };
     },
@@ -24,12 +31,12 @@ describe('GrpcTransport', () => {
   test.each(suite)('$name', ({ run }) => run());
 });
 
-describe('a link to a peer', () => {
+describe.each(kinds)('a link to a peer over $kind', ({ isFramed }) => {
   it('delivers packets again after the peer has restarted at another address', async () => {
-    const { addresses, a, b } = await started();
+    const { addresses, a, b } = await started(isFramed);
     await a.flush(b);
     await b.stop();
-    const again = await Node.start('b', addresses);
+    const again = await Node.start('b', addresses, { isFramed });
     onTestFinished(() => again.stop());
     const got = heardBy(again);
     await vi.waitFor(() => {
@@ -39,7 +46,7 @@ describe('a link to a peer', () => {
   });
 
   it('sends the packets of one turn together, in their order', async () => {
-    const { a, b } = await started();
+    const { a, b } = await started(isFramed);
     await a.flush(b);
     const got: number[][] = [];
     b.listen((packet) => got.push(packet.map(({ message }) => message.id)));
@@ -51,7 +58,7 @@ describe('a link to a peer', () => {
   });
 
   it('delivers the heartbeats of a node', async () => {
-    const { a, b } = await started();
+    const { a, b } = await started(isFramed);
     const sent = { start: 2 ** 52, round: 1, heardStart: 0, heardRound: 7, left: ['orders é'], isAnswer: true };
     await vi.waitFor(() => {
       a.transport.sendHeartbeat('b', sent);
@@ -60,7 +67,7 @@ describe('a link to a peer', () => {
   });
 
   it('reports a peer once all connections from and to it have closed', async () => {
-    const { a, b } = await started();
+    const { a, b } = await started(isFramed);
     await Promise.all([a.flush(b), b.flush(a)]);
     b.transport.close();
     await a.flush(b);
@@ -70,7 +77,7 @@ describe('a link to a peer', () => {
   });
 
   it('connects again, and reports no peer, when all connections are reset', async () => {
-    const { addresses, a, b } = await started();
+    const { addresses, a, b } = await started(isFramed);
     const relays = await Promise.all([a, b].map(relayTo));
     onTestFinished(async () => void (await Promise.all(relays.map((relay) => relay.stop()))));
     for (const [at, { name }] of [a, b].entries()) addresses.set(name, relays[at]!.address);
@@ -86,7 +93,7 @@ describe('a link to a peer', () => {
   });
 
   it('sends nothing to another node at its address, and reports why', async () => {
-    const { addresses, a, b } = await started();
+    const { addresses, a, b } = await started(isFramed);
     addresses.set('c', b.address);
     const got = heardBy(b);
     a.send('c', 'control', [heartbeat('a', 'c', 1)]);
@@ -98,8 +105,8 @@ describe('a link to a peer', () => {
   });
 
   it('refuses a node of another cluster', async () => {
-    const { addresses, b } = await started();
-    const stranger = await Node.start('s', addresses, handshakeOf('s', 'c2'));
+    const { addresses, b } = await started(isFramed);
+    const stranger = await Node.start('s', addresses, { isFramed, self: handshakeOf('s', 'c2') });
     onTestFinished(() => stranger.stop());
     const got = heardBy(b);
     stranger.send('b', 'bulk', [heartbeat('s', 'b', 1)]);
@@ -108,7 +115,7 @@ describe('a link to a peer', () => {
   });
 
   it("ends the stream of a node that sends in another node's name, and drops its messages", async () => {
-    const { a, b } = await started();
+    const { a, b } = await started(isFramed);
     const got = heardBy(b);
     a.send('b', 'control', [heartbeat('c', 'b', 1)]);
     await vi.waitFor(() => expect(a.broken).toMatchObject([{ error: { code: 'PERMISSION_DENIED' } }]), patience);
@@ -117,19 +124,19 @@ describe('a link to a peer', () => {
   });
 
   it('connects each lane once in advance, however often it is asked to', async () => {
-    const { addresses, a } = await started();
+    const { addresses, a } = await started(isFramed);
     const peer = await slowPeer();
     peer.answer();
     addresses.set('d', peer.address);
     for (let times = 0; times < 10; times += 1) a.transport.connect('d');
-    await vi.waitFor(() => expect(peer.greeted.toSorted()).toEqual(['bulk', 'control']), patience);
+    await vi.waitFor(() => expect(peer.greeted).toBe(2), patience);
     a.send('d', 'bulk', [append('a', 'd', 1, new Uint8Array(1))]);
     await vi.waitFor(() => expect(peer.lastId).toBe(1), patience);
-    expect(peer.greeted).toHaveLength(2);
+    expect(peer.greeted).toBe(2);
   });
 
   it('limits the waiting packets for a slow peer, and drops the rest', async () => {
-    const { addresses, a } = await started();
+    const { addresses, a } = await started(isFramed);
     const slow = await slowPeer();
     addresses.set('d', slow.address);
     const data = new Uint8Array(2 ** 20);
@@ -142,14 +149,24 @@ describe('a link to a peer', () => {
   });
 });
 
-async function pair(): Promise<[Node, Node]> {
+it('changes from gRPC to frames without reporting a peer as lost', async () => {
+  const { a, b } = await started(false);
+  await Promise.all([a.flush(b), b.flush(a)]);
+  a.isFramed = true;
+  b.isFramed = true;
+  await Promise.all([a.flush(b), b.flush(a)]);
+  await vi.waitFor(() => expect(a.grpcCalls + b.grpcCalls).toBe(0), patience);
+  expect([...a.lost, ...b.lost]).toEqual([]);
+});
+
+async function pair(isFramed: boolean): Promise<[Node, Node]> {
   const addresses = new Map<string, string>();
-  return [await Node.start('a', addresses), await Node.start('b', addresses)];
+  return [await Node.start('a', addresses, { isFramed }), await Node.start('b', addresses, { isFramed })];
 }
 
-async function started(): Promise<{ addresses: Map<string, string>; a: Node; b: Node }> {
+async function started(isFramed: boolean): Promise<{ addresses: Map<string, string>; a: Node; b: Node }> {
   const addresses = new Map<string, string>();
-  const [a, b] = [await Node.start('a', addresses), await Node.start('b', addresses)];
+  const [a, b] = [await Node.start('a', addresses, { isFramed }), await Node.start('b', addresses, { isFramed })];
   onTestFinished(async () => void (await Promise.all([a.stop(), b.stop()])));
   return { addresses, a, b };
 }
@@ -168,7 +185,7 @@ function append(from: string, to: string, id: number, data: Uint8Array): Envelop
 
 /** Node `d`, which responds to a handshake when the test allows it, and then counts packets. */
 async function slowPeer() {
-  const seen = { packets: 0, lastId: 0, greeted: [] as Lane[] };
+  const seen = { packets: 0, lastId: 0, greeted: 0 };
   let answer = (): void => {};
   const told = new Promise<void>((resolve) => {
     answer = resolve;
@@ -179,12 +196,12 @@ async function slowPeer() {
   );
   server.serve(raftV1.RaftServiceDefinition, {
     control: async (requests) => {
-      for await (const { content } of requests) if (content?.$case === 'handshake') seen.greeted.push('control');
+      for await (const { content } of requests) if (content?.$case === 'handshake') seen.greeted += 1;
     },
     bulk: async (requests, _context, responses) => {
       for await (const { content } of requests) {
         if (content?.$case === 'handshake') {
-          seen.greeted.push('bulk');
+          seen.greeted += 1;
           await told;
           await responses.write({ handshake: { ...handshakeOf('d'), toNodeId: 'a' } });
         } else if (content?.$case === 'packet') {
@@ -193,6 +210,19 @@ async function slowPeer() {
         }
       }
     },
+  });
+  server.serveFrames(async (frames) => {
+    let isGreeted = false;
+    await frames.receive((frame) => {
+      if (isGreeted) {
+        seen.packets += 1;
+        seen.lastId = (decodeFrame(frame, 'a') as Envelope[])[0]!.message.id;
+        return;
+      }
+      isGreeted = true;
+      seen.greeted += 1;
+      void told.then(() => frames.send(frameOfHandshake({ ...handshakeOf('d'), toNodeId: 'a' })));
+    });
   });
   await server.start();
   onTestFinished(() => server.stop(0));

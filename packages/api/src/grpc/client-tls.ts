@@ -1,6 +1,7 @@
-import { isIP } from 'node:net';
+import { isIP, type Socket } from 'node:net';
 import {
   checkServerIdentity,
+  connect,
   createSecureContext,
   type DetailedPeerCertificate,
   type SecureContext,
@@ -87,6 +88,30 @@ export class ClientTls extends ChannelCredentials {
       if (socket.destroyed) continue;
       if (this.#problemOf(host, certificate) !== undefined) socket.destroy();
     }
+  }
+
+  /**
+   * Makes the TLS handshake for another protocol than gRPC, with the same checks.
+   *
+   * @internal
+   * @throws Error if the handshake fails, or the socket closes
+   */
+  secure(socket: Socket, { host, protocol }: { readonly host: string; readonly protocol: string }): Promise<TLSSocket> {
+    return new Promise((resolve, reject) => {
+      const secure = connect({
+        ...{ socket, host, secureContext: this.#context, ALPNProtocols: [protocol] },
+        // RFC 6066 section 3 forbids an IP address.
+        servername: isIP(host) === 0 ? host : '',
+        checkServerIdentity: (_host, shown) => {
+          const certificate = shown as DetailedPeerCertificate;
+          this.#watch(secure, { host, certificate });
+          return this.#problemOf(host, certificate);
+        },
+      });
+      secure.once('secureConnect', () => resolve(secure));
+      secure.on('error', reject);
+      secure.once('close', () => reject(new Error('the connection has closed during the TLS handshake')));
+    });
   }
 
   /** Stops the timers. */

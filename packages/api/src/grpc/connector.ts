@@ -5,7 +5,7 @@ import { dial } from './dial.js';
 import { explained, tlsRequired, usesTls } from './tls-handshake-error.js';
 
 /** Time limit for the TLS and HTTP/2 handshakes. Both take under 1 s, even on a busy machine. */
-const handshakeMsMax = 5000;
+export const handshakeMsMax = 5000;
 
 /** How often a connection is checked within `silentMsMax`. */
 const checksPerSilence = 4;

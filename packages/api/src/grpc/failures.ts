@@ -49,12 +49,15 @@ export class Failures {
   }
 
   /** Converts an exception of a handler. Also reports refusals to the auditor. */
-  trailerOfHandler({ method, peer, principal }: CallContext, thrown: unknown): ErrorTrailer {
+  errorOfHandler(
+    { method, peer, principal }: Pick<CallContext, 'method' | 'peer' | 'principal'>,
+    thrown: unknown,
+  ): ApiError {
     const error = this.errorOf(method, thrown);
     if (error.code === 'PERMISSION_DENIED' && this.#security !== 'insecure') {
       this.#security.onRefused?.({ method, peer, principal, why: error.message });
     }
-    return this.trailerOf(method, error);
+    return error;
   }
 
   #internal(method: string, error: unknown): ApiError {

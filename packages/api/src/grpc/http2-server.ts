@@ -2,6 +2,7 @@ import type { Http2Server, IncomingHttpHeaders, ServerHttp2Session, ServerOption
 import type { PeerCertificate, TLSSocket } from 'node:tls';
 import { type ServerOptions as GrpcServerOptions, Server, type ServerCredentials } from '@grpc/grpc-js';
 import type { Connections } from './connections.js';
+import type { FramesServer } from './frames-server.js';
 import { type Limits, serverOptions, timerMsMax } from './limits.js';
 
 /**
@@ -14,17 +15,20 @@ interface Internals {
   createHttp2Server(credentials: ServerCredentials): Http2Server;
 }
 
-/**
- * @param connections tracks the server's connections
- * @param onError receives errors of the listening socket, such as a lack of file descriptors, and
- * exceptions of listeners
- */
-export function createGrpcServer(
-  limits: Limits,
-  interceptors: NonNullable<GrpcServerOptions['interceptors']>,
-  connections: Connections,
-  onError: (error: Error) => void,
-): Server {
+export interface GrpcServerComponents {
+  readonly interceptors: NonNullable<GrpcServerOptions['interceptors']>;
+  /** Tracks the server's connections. */
+  readonly connections: Connections;
+  readonly frames: FramesServer | undefined;
+  /**
+   * Receives errors of the listening socket, such as a lack of file descriptors, and exceptions of
+   * listeners.
+   */
+  readonly onError: (error: Error) => void;
+}
+
+export function createGrpcServer(limits: Limits, components: GrpcServerComponents): Server {
+  const { interceptors, connections, frames, onError } = components;
   const server = new Server({ ...serverOptions(limits), interceptors });
   const internals = server as unknown as Internals;
   internals.commonServerOptions = {
@@ -40,6 +44,7 @@ export function createGrpcServer(
     // Without a listener, an error of the socket would end the process.
     http2Server.on('error', onError);
     contain(http2Server, onError);
+    frames?.attach(http2Server);
     http2Server.on('secureConnection', rememberCertificate);
     connections.watch(http2Server);
     // Runs before the listener of grpc-js, which reads the header.

@@ -6,6 +6,7 @@ import { lingerMs } from './base-call.js';
 import { Calls, stopping } from './calls.js';
 import { Connections } from './connections.js';
 import { type Defect, Failures, withSafeAuditor } from './failures.js';
+import { type FramesHandler, FramesServer } from './frames-server.js';
 import { grpcHandlers, grpcService, type HandlerHost, type Handlers, type Serve } from './handlers.js';
 import { Health } from './health.js';
 import { createGrpcServer } from './http2-server.js';
@@ -59,10 +60,12 @@ export class ApiServer {
   readonly #calls: Calls;
   readonly #connections: Connections;
   readonly #failures: Failures;
+  readonly #security: Security;
   readonly #workload: Workload;
   readonly #limits: Limits;
   readonly #served: Parameters<Server['addService']>[] = [];
   #server: Server | undefined;
+  #frames: FramesServer | undefined;
   readonly #services: string[] = [];
   #health: Health | undefined;
   #isServing = true;
@@ -95,6 +98,7 @@ export class ApiServer {
     }
     const limits = limitsOf(init.limits);
     this.#limits = limits;
+    this.#security = security;
     this.#failures = new Failures(security, onDefect);
     this.#workload = new Workload(limits);
     this.#connections = new Connections(
@@ -129,11 +133,24 @@ export class ApiServer {
     return this;
   }
 
+  /**
+   * Accepts framed connections of other nodes, on the same port. Call this before {@link start}.
+   * With TLS, the credentials must accept the ALPN protocol `commitlog-frames/1`.
+   *
+   * @throws TypeError if the server has started
+   */
+  serveFrames(handler: FramesHandler): this {
+    if (this.#started !== undefined) throw new TypeError('framed connections come too late: the server has started');
+    this.#frames = new FramesServer(this.#limits, { handler, security: this.#security, failures: this.#failures });
+    return this;
+  }
+
   /** A service as grpc-js expects it. */
   #forGrpc<S extends ServiceDefinition>(service: S, handlers: Handlers<S>): Parameters<Server['addService']> {
     const host: HandlerHost = {
       handle: (call, handler) => this.#calls.handle(call, handler),
-      explain: (context, thrown) => this.#failures.trailerOfHandler(context, thrown),
+      explain: (context, thrown) =>
+        this.#failures.trailerOf(context.method, this.#failures.errorOfHandler(context, thrown)),
     };
     return [grpcService(service), grpcHandlers(service, handlers, host)];
   }
@@ -174,9 +191,14 @@ export class ApiServer {
     let isListening = false;
     // The error of the socket has the cause; that of grpc-js does not.
     let socketError: Error | undefined;
-    const server = createGrpcServer(this.#limits, [this.#calls.interceptor], this.#connections, (error) => {
-      if (isListening) this.#failures.report({ error });
-      else socketError = error;
+    const server = createGrpcServer(this.#limits, {
+      interceptors: [this.#calls.interceptor],
+      connections: this.#connections,
+      frames: this.#frames,
+      onError: (error) => {
+        if (isListening) this.#failures.report({ error });
+        else socketError = error;
+      },
     });
     for (const served of this.#served) server.addService(...served);
     const health = this.#addSystemServices(server);
@@ -218,6 +240,7 @@ export class ApiServer {
     const server = this.#server;
     const closed = new Promise<void>((resolve) => (server ? server.tryShutdown(() => resolve()) : resolve()));
     this.#calls.endAll(stopping(), 'streams');
+    this.#frames?.stop();
     this.#connections.drain();
     await within(graceMs, Promise.all([closed, this.#workload.settled()]));
     this.#calls.endAll(stopping(), 'all');

@@ -88,7 +88,7 @@ it('the settings that a channel sends raise its windows', async () => {
 
 describe('reports without ending the process:', () => {
   const make = (told: Error[]): Http2Server => {
-    const server = createGrpcServer(limitsDefault, [], new Connections(limitsDefault), (error) => told.push(error));
+    const server = grpcServer(limitsDefault, (error) => told.push(error));
     const internals = server as unknown as { createHttp2Server(credentials: ServerCredentials): Http2Server };
     return internals.createHttp2Server(ServerCredentials.createInsecure());
   };
@@ -125,7 +125,7 @@ describe('reports without ending the process:', () => {
 });
 
 it('grpc-js keeps no list of connections without channelz, so ours counts them', async () => {
-  const server = createGrpcServer(limitsDefault, [], new Connections(limitsDefault), () => {});
+  const server = grpcServer(limitsDefault);
   closeAfterTest(() => server.forceShutdown());
   const { sessions } = server as unknown as { sessions: ReadonlyMap<object, object> };
   const port = await new Promise<number>((resolve) => {
@@ -137,12 +137,7 @@ it('grpc-js keeps no list of connections without channelz, so ours counts them',
 });
 
 it('a server sets the session memory and keepalive', async () => {
-  const server = createGrpcServer(
-    { ...limitsDefault, sessionMemoryMb: 3 },
-    [],
-    new Connections(limitsDefault),
-    () => {},
-  );
+  const server = grpcServer({ ...limitsDefault, sessionMemoryMb: 3 });
   const internals = server as unknown as Record<string, unknown>;
   expect(internals.commonServerOptions).toMatchObject({ maxSessionMemory: 3 });
   expect(internals).toMatchObject({ keepaliveTimeMs: 30_000, keepaliveTimeoutMs: 10_000 });
@@ -298,6 +293,15 @@ it('buffers little for a slow reader, and does not affect others', async () => {
   stream.cancel();
   await drain({ [Symbol.asyncIterator]: () => reader }).catch(() => {});
 });
+
+function grpcServer(limits: typeof limitsDefault, onError: (error: Error) => void = () => {}) {
+  return createGrpcServer(limits, {
+    interceptors: [],
+    connections: new Connections(limits),
+    frames: undefined,
+    onError,
+  });
+}
 
 function socketTo(target: string): Socket {
   const [host, port] = target.split(':');

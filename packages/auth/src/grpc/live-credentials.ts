@@ -14,6 +14,9 @@ export interface Connection {
   onClose(listener: () => void): void;
 }
 
+/** gRPC, and the framed connections between nodes of `@commitlog/api`. */
+const knownProtocols = ['h2', 'commitlog-frames/1'];
+
 /**
  * Credentials for a gRPC server that can replace its certificates, and that report each connection.
  *
@@ -45,9 +48,10 @@ export class LiveCredentials extends ServerCredentials {
         // Clients that use TLS without HTTP/2 get an error, and as much time to disconnect.
         unknownProtocolTimeout: handshakeTimeoutMs,
         ALPNCallback(this: unknown, { protocols }: { protocols: string[] }) {
-          if (!protocols.includes('h2') || !(this instanceof TLSSocket)) return undefined;
+          const protocol = knownProtocols.find((known) => protocols.includes(known));
+          if (protocol === undefined || !(this instanceof TLSSocket)) return undefined;
           judge(this, onConnection);
-          return 'h2';
+          return protocol;
         },
       },
       contextOf(first),

@@ -1,0 +1,76 @@
+import { ApiError } from '@commitlog/api';
+import { type Entry, type EntryType, type Envelope, isSnapshotPart, type NodeHeartbeat } from '@commitlog/raft';
+import { requireSender } from './raft-codec.js';
+
+/*
+ * A frame is a u32 length, little-endian; JSON of that length; and the bytes of the entries and
+ * snapshot parts in their order, for which the JSON has only the lengths. The JSON is a list of
+ * envelopes, or a heartbeat of the node.
+ */
+
+type FramedEntry = readonly [index: number, term: number, type: EntryType, bytes: number];
+
+const lengthBytes = 4;
+
+/** Returns the parts of a frame. It does not copy the data. */
+export function frameOfPacket(packet: readonly Envelope[]): Uint8Array[] {
+  const data: Uint8Array[] = [];
+  const lengthOf = (bytes: Uint8Array): number => data[data.push(bytes) - 1]!.length;
+  const framed = packet.map((envelope) => {
+    const { group, message } = envelope;
+    if (isSnapshotPart(message)) return { group, message: { ...message, data: lengthOf(message.data) } };
+    if (message.kind !== 'append' && message.kind !== 'fetched') return envelope;
+    const entries = message.entries.map((each): FramedEntry => [each.index, each.term, each.type, lengthOf(each.data)]);
+    return { group, message: { ...message, entries } };
+  });
+  return [headOf(framed), ...data];
+}
+
+export function frameOfHeartbeat(heartbeat: NodeHeartbeat): Uint8Array[] {
+  return [headOf(heartbeat)];
+}
+
+/**
+ * Decodes a frame. Its data are views of the received bytes. This checks only the form of the
+ * frame, and that `sender` speaks for itself. Raft checks the content.
+ *
+ * @throws ApiError `MALFORMED_MESSAGE`; as `requireSender` does
+ */
+export function decodeFrame(frame: Buffer, sender: string): Envelope[] | NodeHeartbeat {
+  try {
+    let at = lengthBytes + frame.readUInt32LE();
+    const content = JSON.parse(frame.toString('utf8', lengthBytes, at)) as Envelope[] | NodeHeartbeat;
+    const take = (bytes: number): Buffer => {
+      if (!(Number.isSafeInteger(bytes) && bytes >= 0)) throw new Error(`expected a length, got ${bytes}`);
+      at += bytes;
+      return frame.subarray(at - bytes, at);
+    };
+    if (Array.isArray(content)) for (const envelope of content) complete(envelope, sender, take);
+    if (at !== frame.length) throw new Error(`it has ${frame.length} bytes, and describes ${at}`);
+    return content;
+  } catch (cause) {
+    if (cause instanceof ApiError) throw cause;
+    throw new ApiError('MALFORMED_MESSAGE', `cannot decode a frame: ${(cause as Error).message}`, { cause });
+  }
+}
+
+/** Replaces the lengths in a decoded message by the data. */
+function complete({ message }: Envelope, sender: string, take: (bytes: number) => Buffer): void {
+  requireSender(message, sender);
+  const framed = message as { data?: unknown; entries?: unknown };
+  if (isSnapshotPart(message)) framed.data = take(framed.data as number);
+  if (message.kind !== 'append' && message.kind !== 'fetched') return;
+  const entries = framed.entries as readonly FramedEntry[];
+  framed.entries = entries.map(
+    (each): Entry => ({ index: each[0], term: each[1], type: each[2], data: take(each[3]) }),
+  );
+}
+
+function headOf(content: unknown): Buffer {
+  const json = JSON.stringify(content);
+  const bytes = Buffer.byteLength(json);
+  const head = Buffer.allocUnsafe(lengthBytes + bytes);
+  head.writeUInt32LE(bytes);
+  head.write(json, lengthBytes);
+  return head;
+}

@@ -1,0 +1,180 @@
+import type { Socket } from 'node:net';
+import { ApiError } from '../errors.js';
+import { decodeStatus, encodeStatus, fromStatus, toStatus } from '../status.js';
+
+/** The name of framed connections in a TLS handshake (ALPN, RFC 7301). */
+export const framesProtocol = 'commitlog-frames/1';
+
+/**
+ * A connection between two nodes that carries frames instead of gRPC calls. A frame costs one write
+ * and no copy, while a gRPC message passes through HTTP/2 and several streams.
+ */
+export interface Frames {
+  /** Sends the parts as one frame. They must not change afterwards. Does nothing after the end. */
+  send(parts: readonly Uint8Array[]): void;
+  /** Bytes that were not passed to the network yet. The caller limits them. */
+  readonly unsentBytes: number;
+  /**
+   * Receives frames until the connection ends. Call this once.
+   *
+   * @param onFrame owns the bytes
+   * @throws ApiError the error that the other side has sent; `UNAVAILABLE` if the connection has
+   *   closed or is silent; `MESSAGE_TOO_LARGE`. Errors of `onFrame`
+   */
+  receive(onFrame: (frame: Buffer) => void): Promise<never>;
+  /** Closes the connection. With an error, the other side receives that first. */
+  close(error?: ApiError): void;
+}
+
+export interface FramesInit {
+  /** Maximum size of a received frame, in bytes. */
+  readonly frameBytesMax: number;
+  /** The connection is closed when it has received nothing for this time, in ms. Default: 5,000. */
+  readonly silentMsMax?: number | undefined;
+}
+
+/** A frame begins with a u32, big-endian: its length, plus this if it contains an error. */
+const errorFlag = 2 ** 31;
+const headerBytes = 4;
+/** How often a connection is checked within `silentMsMax`. */
+const checksPerSilence = 4;
+/** After this number of checks without a sent frame, an empty one shows that this side is alive. */
+const idleChecksMax = 2;
+/** Time for an error to reach the other side, in ms. */
+const lingerMs = 500;
+
+/** Frames on a socket, with or without TLS. */
+export class SocketFrames implements Frames {
+  readonly #socket: Socket;
+  readonly #frameBytesMax: number;
+  readonly #ended: Promise<never>;
+  readonly #timer: NodeJS.Timeout;
+  #end!: (error: unknown) => void;
+  #isOver = false;
+  /** The header or the frame that is arriving in several chunks. */
+  #partial: Buffer | undefined;
+  #filled = 0;
+  /** The header of the next frame, once it has arrived. */
+  #header: number | undefined;
+  #silentChecks = 0;
+  #idleChecks = 0;
+
+  constructor(socket: Socket, { frameBytesMax, silentMsMax = 5000 }: FramesInit) {
+    this.#socket = socket;
+    this.#frameBytesMax = frameBytesMax;
+    // Data that arrived while this process was blocked is read before `setImmediate` calls back.
+    this.#timer = setInterval(() => setImmediate(() => this.#check()), silentMsMax / checksPerSilence).unref();
+    this.#ended = new Promise((_, reject) => {
+      this.#end = (error) => {
+        this.#isOver = true;
+        clearInterval(this.#timer);
+        reject(error);
+      };
+    });
+    // Avoid an unhandled rejection when no caller awaits this promise.
+    this.#ended.catch(() => {});
+    socket.setNoDelay(true);
+    socket.on('error', (cause) => this.#end(new ApiError('UNAVAILABLE', 'the connection has failed', { cause })));
+    socket.once('close', () => this.#end(new ApiError('UNAVAILABLE', 'the connection has closed')));
+    // Node's HTTP/2 server would keep the socket half open.
+    socket.once('end', () => socket.destroy());
+  }
+
+  get unsentBytes(): number {
+    return this.#socket.writableLength;
+  }
+
+  send(parts: readonly Uint8Array[]): void {
+    if (!this.#isOver) this.#write(parts, 0);
+  }
+
+  receive(onFrame: (frame: Buffer) => void): Promise<never> {
+    this.#socket.on('data', (chunk: Buffer) => {
+      this.#silentChecks = 0;
+      try {
+        this.#take(chunk, onFrame);
+      } catch (error) {
+        this.#end(error);
+      }
+    });
+    this.#socket.resume();
+    return this.#ended;
+  }
+
+  close(error?: ApiError): void {
+    const socket = this.#socket;
+    this.#end(new ApiError('UNAVAILABLE', 'the connection was closed'));
+    if (error === undefined || !socket.writable) {
+      socket.destroy();
+      return;
+    }
+    this.#write([encodeStatus(toStatus(error))], errorFlag);
+    // Unread data would turn the end into a reset, which may overtake the error.
+    socket.resume().end();
+    setTimeout(() => socket.destroy(), lingerMs).unref();
+  }
+
+  #write(parts: readonly Uint8Array[], flag: number): void {
+    this.#idleChecks = 0;
+    let bytes = 0;
+    for (const part of parts) bytes += part.length;
+    const header = Buffer.allocUnsafe(headerBytes);
+    header.writeUInt32BE(bytes + flag);
+    // To hand each small part to the socket takes longer than to copy it.
+    if (bytes < 4096 * parts.length) {
+      this.#socket.write(Buffer.concat([header, ...parts], headerBytes + bytes));
+      return;
+    }
+    this.#socket.cork();
+    this.#socket.write(header);
+    for (const part of parts) this.#socket.write(part);
+    this.#socket.uncork();
+  }
+
+  /** Divides the received bytes into headers and frames. */
+  #take(chunk: Buffer, onFrame: (frame: Buffer) => void): void {
+    for (let at = 0; at < chunk.length && !this.#isOver; ) {
+      const wanted = this.#header === undefined ? headerBytes : this.#header % errorFlag;
+      let whole = chunk.subarray(at, at + wanted - this.#filled);
+      at += whole.length;
+      if (whole.length < wanted) {
+        this.#partial ??= Buffer.allocUnsafe(wanted);
+        this.#partial.set(whole, this.#filled);
+        this.#filled += whole.length;
+        if (this.#filled < wanted) return;
+        whole = this.#partial;
+        this.#partial = undefined;
+        this.#filled = 0;
+      }
+      const header = this.#header;
+      this.#header = header === undefined ? this.#checked(whole.readUInt32BE()) : undefined;
+      if (header === undefined) continue;
+      if (header > errorFlag) throw errorIn(whole);
+      onFrame(whole);
+    }
+  }
+
+  /** @returns `undefined` for an empty frame */
+  #checked(header: number): number | undefined {
+    const [bytes, limit] = [header % errorFlag, this.#frameBytesMax];
+    if (bytes <= limit) return bytes === 0 ? undefined : header;
+    throw new ApiError('MESSAGE_TOO_LARGE', `expected a frame of at most ${limit} bytes, got ${bytes}`, {
+      metadata: { limit },
+    });
+  }
+
+  #check(): void {
+    if (this.#isOver) return;
+    this.#silentChecks += 1;
+    this.#idleChecks += 1;
+    if (this.#silentChecks > checksPerSilence) {
+      this.#end(new ApiError('UNAVAILABLE', 'the other side of the connection is silent'));
+      this.#socket.destroy();
+    } else if (this.#idleChecks >= idleChecksMax) this.#write([], 0);
+  }
+}
+
+function errorIn(frame: Buffer): ApiError {
+  const status = decodeStatus(frame);
+  return status === undefined ? new ApiError('MALFORMED_MESSAGE', 'cannot decode an error') : fromStatus(status);
+}
