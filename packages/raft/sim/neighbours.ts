@@ -20,12 +20,15 @@ export type SendHeartbeat = (from: string, to: string, heartbeat: NodeHeartbeat)
 
 /** The heartbeats of one process, with which its group may sleep. Does the work of the host. */
 export class NodeHeartbeats {
+  /** Whether the process has many other groups that are awake. */
+  readonly isCrowded: boolean;
   readonly #node: HeartbeatNode;
   readonly #send: SendHeartbeat;
   readonly #neighbours: Neighbours;
   #ticks = 0;
 
   constructor(node: HeartbeatNode, components: { readonly random: SeededRandom; readonly send: SendHeartbeat }) {
+    this.isCrowded = components.random.fork('crowded').chance(0.4);
     this.#node = node;
     this.#send = components.send;
     this.#neighbours = new Neighbours(
@@ -79,6 +82,7 @@ export class NodeHeartbeats {
 
   #changed(other: string): void {
     const { core } = this.#node;
+    core?.hear(this.#neighbours.heard);
     if (core?.isAsleep === true && core.isLeader && this.#otherNodes.has(other)) this.#node.command({ kind: 'wake' });
   }
 }

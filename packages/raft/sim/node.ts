@@ -265,7 +265,7 @@ export class SimNode {
     // A paused process's timer fires once when it resumes, not once for every missed tick.
     if (!this.isPaused) {
       const heard = this.#heartbeats?.tick();
-      if (this.core?.isAsleep === false) this.#step({ kind: 'tick', heard });
+      if (this.core?.isAsleep === false) this.#step({ kind: 'tick', heard, isCrowded: this.#heartbeats?.isCrowded });
     }
     this.#components.events.after(this.init.tickMs, () => this.#tick(life));
   }

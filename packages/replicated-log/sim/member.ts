@@ -36,7 +36,8 @@ export class Member extends SimulatedMember<ReplicatedLog, Plan> {
     const { plan } = this.world;
     const random = components.random.fork('host');
     const host = new RaftHost(
-      { electionTimeoutMs },
+      // Every second host counts as crowded as soon as its group is awake.
+      { electionTimeoutMs, ...(random.fork('crowded').chance(0.5) && { awakeMax: 0 }) },
       { clock: components.clock, transport, ...(plan.hasRests && { sleep: { random } }) },
     );
     const nodes = ['a', 'b', 'c', 'd', 'e'].slice(0, plan.members);

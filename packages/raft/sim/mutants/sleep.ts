@@ -45,7 +45,7 @@ export const sleep: readonly Mutant[] = [
     patches: [
       {
         file: 'core/sleep.ts',
-        find: 'return !raft.sleep.heardNodes!.has(nodeOf(member)) && raft.nowMs - heardAtMs >= raft.settings.electionTimeoutMs;',
+        find: 'return !isHeard(raft, member) && raft.nowMs - heardAtMs >= raft.settings.electionTimeoutMs;',
         replace: 'return raft.sleep.heardNodes !== undefined || heardAtMs < 0 || member === raft.self;',
       },
     ],

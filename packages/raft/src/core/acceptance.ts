@@ -3,6 +3,7 @@ import { isEssential, isRoomFor, restartOffers } from './full-disk.js';
 import type { MemberId } from './member.js';
 import type { Append } from './message.js';
 import type { Raft } from './raft.js';
+import { nextPermit } from './sleep.js';
 
 /** §5.3, the receiver's part. */
 export function handleAppend(raft: Raft, message: Append): void {
@@ -66,7 +67,8 @@ export function accept(raft: Raft, leader: MemberId, upTo: Index): void {
   const stored = Math.max(raft.writes.durableIndex, raft.outbox.install?.index ?? 0);
   const writable = raft.isLogUnwritten ? stored : raft.lastIndex;
   const match = Math.min(upTo, raft.holes.first - 1, writable);
-  raft.sendDurable({ kind: 'append-accepted', term: raft.term, match }, leader);
+  const permit = nextPermit(raft, leader, true);
+  raft.sendDurable({ kind: 'append-accepted', term: raft.term, match, ...(permit > 0 && { permit }) }, leader);
 }
 
 /**

@@ -206,6 +206,14 @@ export class RaftCore {
   }
 
   /**
+   * Reports that other nodes are heard than at the last tick. Call this also while the member
+   * sleeps: it may wake and sleep again before its next tick.
+   */
+  hear(heard: ReadonlySet<string>): void {
+    if (this.#raft.sleep.heardNodes !== undefined) this.#raft.sleep.heardNodes = heard;
+  }
+
+  /**
    * Returns the entries from `first` to at most `last` from memory, or an empty list if the first
    * is no longer there.
    */
@@ -319,6 +327,7 @@ function apply(raft: Raft, input: Input): void {
   switch (input.kind) {
     case 'tick':
       raft.sleep.heardNodes = input.heard;
+      raft.sleep.isCrowded = input.isCrowded === true;
       if (!raft.sleep.isAsleep) tick(raft);
       return;
     case 'wake':

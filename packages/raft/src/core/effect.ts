@@ -137,6 +137,8 @@ export type Input =
        * node that carries out `wake-others`.
        */
       readonly heard?: ReadonlySet<string> | undefined;
+      /** Many groups of this node are awake, so a leader sleeps as soon as it has no work. */
+      readonly isCrowded?: boolean | undefined;
     }
   /**
    * The node of another member is back, has restarted, has become silent, or no longer takes part

@@ -7,12 +7,12 @@ import type { Progress } from './progress.js';
 import type { Raft } from './raft.js';
 import { becomeFollower } from './roles.js';
 import { answerReads } from './rounds.js';
-import { nextPermit, noteAnswer } from './sleep.js';
+import { isFollowerIdle, nextPermit, noteAnswer } from './sleep.js';
 import { maybeResendChunk } from './snapshot-source.js';
 
 export function handleHeartbeat(raft: Raft, message: Heartbeat): void {
   raft.commitTo(Math.min(message.commit, raft.lastIndex), 'heartbeat');
-  const permit = nextPermit(raft, message.from);
+  const permit = nextPermit(raft, message.from, isFollowerIdle(raft));
   const { term } = raft;
   const { round } = message;
   raft.send({ kind: 'heartbeat-ack', term, round, ...(permit > 0 && { permit }) }, message.from);

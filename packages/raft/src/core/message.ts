@@ -64,6 +64,8 @@ export interface Append extends Header {
 export interface AppendAccepted extends Header {
   readonly kind: 'append-accepted';
   readonly match: Index;
+  /** As in {@link HeartbeatAck}, so that the group can sleep without another heartbeat. */
+  readonly permit?: number | undefined;
 }
 /**
  * The logs differ at `rejected`. They can agree at `hintIndex` at the latest, where this member has

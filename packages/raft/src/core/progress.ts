@@ -59,7 +59,7 @@ export class Progress {
   lagBytes = 0;
   /** The highest heartbeat round to which it has responded. */
   ackedRound = 0;
-  /** The number with which this member may sleep, from its answer to the newest heartbeat. */
+  /** The number with which this member may sleep, from its newest answer. Used once. */
   permit = 0;
   /** The highest commit index that was sent to it. */
   commitSent: Index = 0;

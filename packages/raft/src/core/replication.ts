@@ -45,6 +45,7 @@ export function handleAppendAccepted(raft: Raft, message: AppendAccepted): void 
     () => `${message.from} acknowledged ${message.match}, which was never sent`,
   );
   progress.heardAtMs = raft.nowMs;
+  progress.permit = message.permit ?? 0;
   const isNews = progress.maybeUpdate(message.match);
   // Do not send a full window to a member that has the entries before a probe but did not accept
   // the probe (no space). Each response would trigger the next window, without end.

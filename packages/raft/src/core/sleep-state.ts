@@ -5,6 +5,8 @@ export class SleepState {
   isAsleep = false;
   /** The nodes that are heard at present. Missing if the group must not sleep. */
   heardNodes: ReadonlySet<string> | undefined;
+  /** Whether many groups of this node are awake. */
+  isCrowded = false;
   /** When there was work last. */
   busyAtMs = 0;
   /** The number that lets this follower sleep, or 0. */

@@ -10,9 +10,9 @@ import type { Raft } from './raft.js';
  * Instead, they trust the heartbeats of the leader's node. These rules keep a follower from
  * sleeping while it has no leader, and a leader from sleeping while a member needs it:
  *
- * 1. A follower sleeps only if its log equals the leader's. It says so in its answer to a
- *    heartbeat, with a number that is valid until something else happens. The leader's `sleep`
- *    repeats this number. So a late `sleep` has no effect, also after a restart.
+ * 1. A follower sleeps only if its log equals the leader's. Its answers to heartbeats and appends
+ *    have a number that is valid until its next answer. The leader's `sleep` repeats this number.
+ *    So a late `sleep` has no effect, also after a restart.
  * 2. The follower gets `peer-lost` when the leader's node is silent, has restarted, or says that it
  *    no longer leads the group.
  * 3. A leader remembers who may sleep. When it no longer leads them, the effect `wake-others` asks
@@ -27,7 +27,8 @@ import type { Raft } from './raft.js';
 
 /**
  * Number of election timeouts without work before a group sleeps. After one, its followers offer to
- * lead (`full-disk.ts`), which would wake it again.
+ * lead (`full-disk.ts`), which would wake it again. On a crowded node a group sleeps at once: with
+ * an append every second, it would otherwise send heartbeats all the time.
  */
 const idleTimeouts = 2;
 
@@ -117,16 +118,24 @@ export function wakeAll(raft: Raft): void {
   if (members.delete(raft.self)) for (const member of members) sendWake(raft, member);
 }
 
-/** Returns the number with which the leader may let this follower sleep, or 0 if it has work. */
-export function nextPermit(raft: Raft, leader: MemberId): number {
+/**
+ * Returns the number with which the leader may let this follower sleep, or 0.
+ *
+ * @param isWilling whether this follower has no other work than the leader knows of
+ */
+export function nextPermit(raft: Raft, leader: MemberId, isWilling: boolean): number {
   raft.sleep.permit = 0;
-  if (raft.sleep.heardNodes?.has(nodeOf(leader)) !== true || !isFollowerIdle(raft)) return 0;
+  if (!isWilling || !isHeard(raft, leader)) return 0;
   raft.sleep.lastPermit += 1;
   raft.sleep.permit = raft.sleep.lastPermit;
   return raft.sleep.permit;
 }
 
-function isFollowerIdle(raft: Raft): boolean {
+function isHeard(raft: Raft, member: MemberId): boolean {
+  return raft.sleep.heardNodes?.has(nodeOf(member)) === true;
+}
+
+export function isFollowerIdle(raft: Raft): boolean {
   const isSettled = raft.commitIndex === raft.lastIndex && raft.writes.count === 0 && raft.staging === null;
   const isAsked = raft.waitingReads.length > 0 || raft.askedReads.length > 0 || raft.reads.size > 0;
   return isSettled && !isAsked && raft.holes.size === 0 && !raft.isStorageRefusing;
@@ -136,7 +145,8 @@ export function handleSleep(raft: Raft, message: Sleep): void {
   if (raft.sleep.isAsleep) return;
   const isMeant = raft.sleep.permit !== 0 && message.permit === raft.sleep.permit;
   raft.sleep.permit = 0;
-  if (isMeant && message.index === raft.lastIndex && isFollowerIdle(raft)) fallAsleep(raft);
+  if (isMeant && message.index === raft.lastIndex && isFollowerIdle(raft) && isHeard(raft, message.from))
+    fallAsleep(raft);
   else sendWake(raft, message.from);
 }
 
@@ -158,9 +168,10 @@ export function maybeSleep(raft: Raft): boolean {
   }
   const isThere = (voter: MemberId): boolean => voter === raft.self || sleepy.some(([member]) => member === voter);
   if (!hasQuorum(raft.configuration, isThere)) return false;
-  for (const [member, { permit }] of sleepy) {
+  for (const [member, progress] of sleepy) {
     raft.sleep.sleepers.add(member);
-    raft.send({ kind: 'sleep', term: raft.term, permit, index: raft.lastIndex }, member);
+    raft.send({ kind: 'sleep', term: raft.term, permit: progress.permit, index: raft.lastIndex }, member);
+    progress.permit = 0;
   }
   raft.sleep.sleptRound = raft.round;
   fallAsleep(raft);
@@ -168,7 +179,8 @@ export function maybeSleep(raft: Raft): boolean {
 }
 
 function isLeaderIdle(raft: Raft): boolean {
-  if (raft.nowMs - raft.sleep.busyAtMs < idleTimeouts * raft.settings.electionTimeoutMs) return false;
+  const { isCrowded, busyAtMs } = raft.sleep;
+  if (!isCrowded && raft.nowMs - busyAtMs < idleTimeouts * raft.settings.electionTimeoutMs) return false;
   const isSettled = raft.commitIndex === raft.lastIndex && raft.writes.count === 0 && raft.reads.size === 0;
   const isAsked = raft.waitingReads.length > 0 || raft.waitingRequests.length > 0 || raft.readBatches.length > 0;
   return isSettled && !isAsked && raft.transfer === null && !raft.isStorageRefusing && !raft.isQuorumFull;
@@ -177,12 +189,12 @@ function isLeaderIdle(raft: Raft): boolean {
 function isSleepy(raft: Raft, member: MemberId, progress: Progress): boolean {
   // While the group sleeps, no answer would show that a member which was slow has caught up.
   const isWilling = isInTouch(raft, progress) && progress.permit !== 0 && progress.isCaughtUp;
-  return isWilling && progress.match === raft.lastIndex && raft.sleep.heardNodes!.has(nodeOf(member));
+  return isWilling && progress.match === raft.lastIndex && isHeard(raft, member);
 }
 
 /** A member whose node is down does not keep the group awake. `wake` reports that it is back. */
 function isAway(raft: Raft, member: MemberId, { heardAtMs }: Progress): boolean {
-  return !raft.sleep.heardNodes!.has(nodeOf(member)) && raft.nowMs - heardAtMs >= raft.settings.electionTimeoutMs;
+  return !isHeard(raft, member) && raft.nowMs - heardAtMs >= raft.settings.electionTimeoutMs;
 }
 
 function fallAsleep(raft: Raft): void {

@@ -1,26 +1,29 @@
 import type { RaftGroup } from './group.js';
 
-/** Up to this number of groups, each one gets every tick. */
-const tickedMin = 64;
+export interface AwakeGroupsInit {
+  /** Up to this number of groups, each one gets every tick. With more, the node is crowded. */
+  readonly awakeMax: number;
+  /** Time after which each group gets the next tick; with 0, all get every one. */
+  readonly roundMs: number;
+}
+
+/** Number of rounds for which a node stays crowded. Meanwhile few groups are awake at a time. */
+const crowdedRounds = 40;
 
 /**
- * The groups that need ticks: all that do not sleep. If there are many, they take turns. A leader
- * sends its heartbeats with a tick, and those of hundreds of groups would leave no time for
- * appends.
+ * The groups that need ticks: all that do not sleep. If there are many, they take turns, and sleep
+ * early. A leader sends its heartbeats with a tick, and those of hundreds of groups would leave no
+ * time for appends.
  */
 export class AwakeGroups {
-  readonly #roundMs: number;
+  readonly #init: AwakeGroupsInit;
   /** Each with the time of its last tick. The one that has waited longest is first. */
   readonly #groups: Map<RaftGroup, number> = new Map();
   #tickedAtMs = Number.NEGATIVE_INFINITY;
+  #crowdedUntilMs = Number.NEGATIVE_INFINITY;
 
-  /** @param roundMs time after which each group gets the next tick; with 0, all get every one */
-  constructor(roundMs: number) {
-    this.#roundMs = roundMs;
-  }
-
-  get size(): number {
-    return this.#groups.size;
+  constructor(init: AwakeGroupsInit) {
+    this.#init = init;
   }
 
   has(group: RaftGroup): boolean {
@@ -37,15 +40,17 @@ export class AwakeGroups {
 
   /** @param heard as for `RaftGroup.tick` */
   tick(nowMs: number, heard: ReadonlySet<string> | undefined): void {
+    const { awakeMax, roundMs } = this.#init;
     this.#tickedAtMs = nowMs;
+    if (this.#groups.size > awakeMax) this.#crowdedUntilMs = nowMs + crowdedRounds * roundMs;
     const due: RaftGroup[] = [];
     for (const [group, tickedAtMs] of this.#groups) {
-      if (due.length >= tickedMin && nowMs - tickedAtMs < this.#roundMs) break;
+      if (due.length >= awakeMax && nowMs - tickedAtMs < roundMs) break;
       due.push(group);
     }
     for (const group of due) {
       this.#groups.delete(group);
-      if (group.tick(heard)) this.add(group);
+      if (group.tick(heard, nowMs < this.#crowdedUntilMs)) this.add(group);
     }
   }
 }

@@ -43,6 +43,8 @@ export interface GroupLinks {
   readonly wakeOthers: (members: readonly MemberId[]) => void;
   /** The group has slept, and needs ticks again. */
   readonly woken: () => void;
+  /** The group has other members. */
+  readonly configured: () => void;
 }
 
 /**
@@ -113,13 +115,13 @@ export class RaftGroup {
         failed: (error) => this.#fail(error),
       },
     });
-    const ofSpace = { ...components, isIdle: () => core.isAsleep };
+    const ofSpace = { ...components, isAsleep: () => core.isAsleep };
     this.#space = new Space(ofSpace, {
-      checked: (hasSpace) => {
+      checked: (hasSpace, isIdle) => {
         const { isStorageRefusing } = core.status;
         if (hasSpace === isStorageRefusing) this.#step({ kind: hasSpace ? 'storage-ready' : 'storage-full' });
         const { onIdle } = components;
-        if (core.isAsleep && onIdle) this.#call('onIdle', onIdle);
+        if (isIdle && core.isAsleep && onIdle) this.#call('onIdle', onIdle);
       },
       failed: (error) => this.#fail(error),
     });
@@ -326,10 +328,11 @@ export class RaftGroup {
    * Called by the host when time has passed.
    *
    * @param heard the nodes that are heard at present; missing if the group must not sleep
+   * @param isCrowded whether the group should sleep as soon as it has no work
    * @returns whether the group needs more ticks. If not, `woken` reports when it does
    */
-  tick(heard?: ReadonlySet<string>): boolean {
-    if (!this.#core.isAsleep) this.#step({ kind: 'tick', heard });
+  tick(heard?: ReadonlySet<string>, isCrowded?: boolean): boolean {
+    if (!this.#core.isAsleep) this.#step({ kind: 'tick', heard, isCrowded });
     this.#reads.tick(this.#components.clock.monotonicMs());
     return !this.#core.isAsleep || this.#reads.isApplyAwaited;
   }
@@ -340,8 +343,13 @@ export class RaftGroup {
     if (leader !== null && nodeOf(leader) === node) this.#step({ kind: 'peer-lost', member: leader });
   }
 
-  /** Called by the host when a node is back, has restarted, is silent, or has left this group. */
-  peerChanged(node: string): void {
+  /**
+   * Called by the host when a node is back, has restarted, is silent, or has left this group.
+   *
+   * @param heard the nodes that are heard now, if they have changed
+   */
+  peerChanged(node: string, heard?: ReadonlySet<string>): void {
+    if (heard !== undefined) this.#core.hear(heard);
     const { isAsleep, isLeader } = this.#core;
     if (isAsleep && isLeader && this.otherNodes.has(node)) this.#step({ kind: 'wake' });
   }
@@ -460,6 +468,9 @@ export class RaftGroup {
         break;
       case 'wake-others':
         this.#links.wakeOthers(effect.members);
+        break;
+      case 'configuration':
+        this.#links.configured();
         break;
       case 'transfer-ended':
         this.#transfers.ended(effect.to, effect.isDone);

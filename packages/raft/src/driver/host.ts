@@ -24,10 +24,14 @@ export interface HostInit {
   readonly packetBytesMax?: number;
   /**
    * With `sleep`: a node whose heartbeats are missing for 1.5 times as long is gone. Default:
-   * 1,000 ms. Use the groups' `electionTimeoutMs`. If hundreds of groups are awake, each one sends
-   * only four heartbeats in this time.
+   * 1,000 ms. Use the groups' `electionTimeoutMs`.
    */
   readonly electionTimeoutMs?: number;
+  /**
+   * With `sleep`: if more groups are awake, each one sleeps as soon as it has no work, and may send
+   * only four heartbeats per election timeout. Default: 64.
+   */
+  readonly awakeMax?: number;
 }
 
 /** Lets groups sleep while they have no work. All nodes of the groups need this. */
@@ -99,17 +103,21 @@ export class RaftHost {
   /** @throws RangeError if a setting is not a number above 0 */
   constructor(init: HostInit, components: HostComponents) {
     const { tickMs = 50, packetBytesMax = 2 * 1024 * 1024 } = init;
-    const { electionTimeoutMs = defaultSettings.electionTimeoutMs } = init;
+    const { electionTimeoutMs = defaultSettings.electionTimeoutMs, awakeMax = 64 } = init;
     for (const [name, value] of Object.entries({ tickMs, packetBytesMax, electionTimeoutMs })) {
       if (!(Number.isFinite(value) && value > 0)) throw new RangeError(`${name} must be above 0, got ${value}`);
     }
+    if (!(awakeMax >= 0)) throw new RangeError(`awakeMax must be at least 0, got ${awakeMax}`);
     this.#tickMs = tickMs;
     this.#packets = new Packets(packetBytesMax);
     this.#transport = components.transport;
     this.#clock = components.clock;
     this.#sleep = components.transport.sendHeartbeat === undefined ? undefined : components.sleep;
     this.#electionTimeoutMs = electionTimeoutMs;
-    this.#awake = new AwakeGroups(this.#sleep === undefined ? 0 : electionTimeoutMs / heartbeatsPerTimeout);
+    this.#awake = new AwakeGroups({
+      awakeMax,
+      roundMs: this.#sleep === undefined ? 0 : electionTimeoutMs / heartbeatsPerTimeout,
+    });
     this.#report = safeSink(components.onProblem);
   }
 
@@ -167,6 +175,9 @@ export class RaftHost {
     const links = {
       send: (message: Message) => this.#send(id, message),
       wakeOthers: (members: readonly MemberId[]) => this.#wakeOthers(id, members),
+      configured: () => {
+        this.#isSearchNeeded = true;
+      },
       woken: () => {
         if (opened.group !== null) this.#awake.add(opened.group);
       },
@@ -190,6 +201,7 @@ export class RaftHost {
     }
     opened.group = group;
     this.#awake.add(group);
+    this.#isSearchNeeded = true;
     const early = this.#early.take(id, this.#clock.monotonicMs());
     if (early !== undefined && this.#isStarted) group.receive(early);
     return group;
@@ -237,7 +249,7 @@ export class RaftHost {
         events: {
           lost: (node) => this.#lost(node),
           changed: (node) => {
-            for (const { group } of this.#groups.values()) group?.peerChanged(node);
+            for (const { group } of this.#groups.values()) group?.peerChanged(node, this.#neighbours?.heard);
           },
           left: (node, id) => {
             const group = this.#groups.get(id)?.group;
@@ -262,8 +274,6 @@ export class RaftHost {
     if (isSearchDue && !this.#isUnderstood) this.#isUnderstood = this.#sleep?.isUnderstood?.() ?? true;
     if (!this.#isUnderstood) return undefined;
     neighbours.tick();
-    // The members of a group that sleeps do not change.
-    if (this.#awake.size > 0) this.#isSearchNeeded = true;
     if (isSearchDue && this.#isSearchNeeded) {
       this.#nodes = this.#findNodes();
       this.#isSearchNeeded = false;

@@ -81,7 +81,10 @@ const fields: { readonly [Kind in Message['kind']]: readonly (readonly [string, 
     ['commit', isCount],
     ['entries', isEntries],
   ],
-  'append-accepted': [['match', isCount]],
+  'append-accepted': [
+    ['match', isCount],
+    ['permit', isMaybeCount],
+  ],
   'append-rejected': [
     ['rejected', isCount],
     ['hintIndex', isCount],

@@ -1,23 +1,28 @@
 import type { Clock, Timer } from '@commitlog/runtime';
 import type { RaftStorage } from './storage.js';
 
-const intervalMs = 1000;
+const awakeMs = 1000;
+/** A member that sleeps for this time is idle. Some wake for an append every few seconds. */
+const asleepMs = 3000;
 /**
  * For a member without work, which needs no space: with thousands of them, the checks would take
  * much time.
  */
-const idleIntervalMs = 300_000;
+const idleMs = 300_000;
 
 export interface SpaceComponents {
   readonly storage: Pick<RaftStorage, 'hasSpace'>;
   readonly clock: Clock;
-  /** Whether the member has no work. Then checks are rare. */
-  readonly isIdle: () => boolean;
+  readonly isAsleep: () => boolean;
 }
 
 export interface SpaceEvents {
-  /** Called after every check. */
-  readonly checked: (hasSpace: boolean) => void;
+  /**
+   * Called after every check.
+   *
+   * @param isIdle the member has slept since the check before
+   */
+  readonly checked: (hasSpace: boolean, isIdle: boolean) => void;
   readonly failed: (error: unknown) => void;
 }
 
@@ -29,8 +34,8 @@ export class Space {
   readonly #with: SpaceComponents;
   readonly #events: SpaceEvents;
   #timer: Timer | null = null;
-  /** Whether the timer is set to the long interval. */
-  #isRare = false;
+  /** Whether the member has slept since the timer was set. */
+  #hasSlept = false;
   #isEnded = false;
 
   constructor(components: SpaceComponents, events: SpaceEvents) {
@@ -39,16 +44,14 @@ export class Space {
   }
 
   start(): void {
-    if (this.#isEnded) return;
-    this.#isRare = this.#with.isIdle();
-    this.#timer = this.#with.clock.after(this.#isRare ? idleIntervalMs : intervalMs, () => void this.#check());
+    this.#arm(false);
   }
 
   /** The member has work again, so the next check is due soon. */
   hurry(): void {
-    if (!this.#isRare) return;
+    if (!this.#hasSlept) return;
     this.#timer?.cancel();
-    this.start();
+    this.#arm(false);
   }
 
   end(): void {
@@ -56,12 +59,20 @@ export class Space {
     this.#timer?.cancel();
   }
 
+  #arm(isIdle: boolean): void {
+    if (this.#isEnded) return;
+    this.#hasSlept = this.#with.isAsleep();
+    const delayMs = this.#hasSlept ? (isIdle ? idleMs : asleepMs) : awakeMs;
+    this.#timer = this.#with.clock.after(delayMs, () => void this.#check());
+  }
+
   async #check(): Promise<void> {
-    this.#isRare = false;
+    const isIdle = this.#hasSlept;
+    this.#hasSlept = false;
     try {
       const hasSpace = await this.#with.storage.hasSpace();
-      if (!this.#isEnded) this.#events.checked(hasSpace);
-      this.start();
+      if (!this.#isEnded) this.#events.checked(hasSpace, isIdle);
+      this.#arm(isIdle);
     } catch (error) {
       this.#events.failed(error);
     }

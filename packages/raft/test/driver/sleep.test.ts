@@ -95,6 +95,32 @@ test('no group sleeps until every node understands it', async () => {
   await rig.stop();
 });
 
+test('hundreds of groups with an append each second send no heartbeats', async () => {
+  const rig = new DriverRig({ electionTimeoutMs: 1000 }, { isSleepUnderstood: () => true });
+  await rig.open();
+  const open = (id: number) => Promise.all(rig.hosts.map((host, at) => rig.openGroup(host, at, `many ${id}`)));
+  const groups = await Promise.all(Array.from({ length: 200 }, (_, id) => open(id)));
+  await rig.until('sleep', () => groups.flat().every(({ status }) => status.isAsleep));
+  const leaders = groups.flat().filter(({ isLeader }) => isLeader);
+  const kinds = new Set<string>();
+  rig.network.onPacket = (packet) => {
+    for (const { group, message } of packet) if (group !== 'g') kinds.add(message.kind);
+  };
+  let idleCalls = 0;
+  rig.onIdle = () => {
+    idleCalls += 1;
+  };
+  for (let second = 0; second < 5; second += 1) {
+    const outcomes = leaders.map((leader) => leader.propose(text(`${second}`)));
+    await rig.pass(1000);
+    for (const outcome of outcomes) expect(await outcome).toMatchObject({ kind: 'committed' });
+  }
+  expect([...kinds].sort()).toEqual(['append', 'append-accepted', 'commit-notice', 'sleep']);
+  expect(groups.filter((members) => new Set(members.map((each) => each.appliedIndex)).size > 1)).toEqual([]);
+  expect(idleCalls, 'only the members of the group without appends are idle').toBeLessThanOrEqual(3);
+  await rig.stop();
+});
+
 test('hundreds of groups that are awake keep their leaders with fewer heartbeats', async () => {
   const count = 400;
   const rig = new DriverRig({ electionTimeoutMs: 1000 }, { isSleepUnderstood: () => false });
