@@ -19,7 +19,6 @@ export class LogProducer<T> implements Producer<T> {
   readonly name: string | undefined;
   readonly #with: LogProducerComponents<T>;
   #last: Promise<Appended | undefined> = Promise.resolve(undefined);
-  #failure: CommitlogError | undefined;
   #ready: Promise<void> | undefined;
   #writable: WritableStream<T> | undefined;
   #closing: Promise<void> | undefined;
@@ -91,18 +90,16 @@ export class LogProducer<T> implements Producer<T> {
 
   #append(value: T, options: RecordOptions | undefined): Promise<Appended> {
     const { sender, codec, clock } = this.#with;
-    let appended: Promise<Appended>;
     try {
-      appended = sender.append(recordOf(encodeValue(codec, value), options, clock.wallMs()));
+      return sender.append(recordOf(encodeValue(codec, value), options, clock.wallMs()));
     } catch (error) {
-      appended = Promise.reject(error);
       sender.failed(error as CommitlogError);
+      return rejected(error);
     }
-    appended.catch((error: CommitlogError) => {
-      // Later errors only repeat the first one.
-      if (error.code !== 'CLOSED') this.#failure ??= error.code === 'PRODUCER_FAILED' ? first(error) : error;
-    });
-    return appended;
+  }
+
+  get #failure(): CommitlogError | undefined {
+    return this.#with.sender.failure;
   }
 
   async #whenReady(): Promise<void> {
@@ -132,11 +129,6 @@ export class LogProducer<T> implements Producer<T> {
     this.#with.sender.abandon(new CommitlogError('ABORTED', 'the producer was aborted', { cause: reason }));
     this.#with.onOver();
   }
-}
-
-/** The original failure behind `PRODUCER_FAILED`. */
-function first(error: CommitlogError): CommitlogError {
-  return error.cause instanceof CommitlogError ? error.cause : error;
 }
 
 function ignore(): void {}

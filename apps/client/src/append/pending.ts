@@ -14,6 +14,8 @@ import type { Appended } from '../record.js';
 
 /** One append and its caller. */
 export interface PendingAppend {
+  /** The caller's promise. */
+  readonly promise: Promise<Appended>;
   readonly resolve: (appended: Appended) => void;
   readonly reject: (error: CommitlogError) => void;
   /** Start time by the monotonic clock. */
@@ -24,6 +26,16 @@ export interface PendingAppend {
   isOver: boolean;
   /** The batch of the record, once there is room for it. */
   batch: PendingBatch | undefined;
+}
+
+export function pendingAppend(sinceMs: number): PendingAppend {
+  let resolve!: PendingAppend['resolve'];
+  let reject!: PendingAppend['reject'];
+  const promise = new Promise<Appended>((resolved, rejected) => {
+    resolve = resolved;
+    reject = rejected;
+  });
+  return { promise, resolve, reject, sinceMs, unlink: undefined, isOver: false, batch: undefined };
 }
 
 /** Builders for reuse. Each keeps a buffer of up to 1 MiB. */

@@ -3,11 +3,11 @@ import type { RecordInput } from '@commitlog/record';
 import type { Timer } from '@commitlog/runtime';
 import { Backoff } from '../backoff.js';
 import { CommitlogError } from '../errors.js';
-import { aborted, closed, isWorthWaiting, refused, tooLarge, tooLate, unencodable } from '../failures.js';
+import { aborted, closed, isWorthWaiting, refused, rejected, tooLarge, tooLate, unencodable } from '../failures.js';
 import type { Appended } from '../record.js';
 import { Deadlines, type TimedAppends } from './deadlines.js';
 import { Openers } from './openers.js';
-import type { PendingAppend, PendingBatch } from './pending.js';
+import { type PendingAppend, type PendingBatch, pendingAppend } from './pending.js';
 import type { BatchPosition, ProducerIdentity, SenderComponents, SenderSettings } from './sender-components.js';
 import { Signals } from './signals.js';
 import { Unsent } from './unsent.js';
@@ -80,6 +80,7 @@ export class Sender {
   /** Whether the stream has sent any response. An earlier error concerns the stream itself. */
   #hasAnswered = false;
   #end: CommitlogError | undefined;
+  #failure: CommitlogError | undefined;
   #watchers: (() => void)[] = [];
   readonly #openers: Openers;
 
@@ -125,28 +126,28 @@ export class Sender {
     return this.#end;
   }
 
+  /** Why the first append has failed. Appends that were refused after `close` do not count. */
+  get failure(): CommitlogError | undefined {
+    return this.#failure;
+  }
+
   /**
    * Appends a record after all earlier ones. Do not change the bytes of the value until the promise
    * settles.
    */
   append(record: RecordInput, expectedOffset?: number, signal?: AbortSignal): Promise<Appended> {
-    const appended = new Promise<Appended>((resolve, reject) => {
-      const refusal = this.#refusalOf(signal);
-      if (refusal !== undefined) {
-        reject(refusal);
-        return;
-      }
-      const sinceMs = this.#with.clock.monotonicMs();
-      const entry: PendingAppend = { resolve, reject, sinceMs, unlink: undefined, isOver: false, batch: undefined };
-      this.#entriesOpen += 1;
-      if (signal !== undefined) this.#signals.link(entry, signal);
-      this.#unsent.add({ entry, record, expectedOffset });
-      this.#schedulePump();
-      this.#deadlines.watch();
-    });
-    // Avoid an unhandled rejection when the caller does not await this promise.
-    appended.catch(ignore);
-    return appended;
+    const refusal = this.#refusalOf(signal);
+    if (refusal !== undefined) {
+      this.#remember(refusal);
+      return rejected(refusal);
+    }
+    const entry = pendingAppend(this.#with.clock.monotonicMs());
+    this.#entriesOpen += 1;
+    if (signal !== undefined) this.#signals.link(entry, signal);
+    this.#unsent.add({ entry, record, expectedOffset });
+    this.#schedulePump();
+    this.#deadlines.watch();
+    return entry.promise;
   }
 
   /**
@@ -190,6 +191,7 @@ export class Sender {
 
   /** A record could not be encoded. In `stream` mode, no later record may be appended. */
   failed(error: CommitlogError): void {
+    this.#remember(error);
     this.#fail(error);
     this.#afterSettling();
   }
@@ -523,7 +525,17 @@ export class Sender {
     entry.isOver = true;
     entry.unlink?.();
     this.#entriesOpen -= 1;
+    this.#remember(error);
+    // Avoid an unhandled rejection when the caller does not await this promise. Only now, because a
+    // handler costs as much as the promise.
+    entry.promise.catch(ignore);
     entry.reject(error);
+  }
+
+  #remember(error: CommitlogError): void {
+    if (error.code === 'CLOSED') return;
+    const isRepeated = error.code === 'PRODUCER_FAILED' && error.cause instanceof CommitlogError;
+    this.#failure ??= isRepeated ? (error.cause as CommitlogError) : error;
   }
 
   /** All open appends. Sent ones have more time, to learn their outcome. */
