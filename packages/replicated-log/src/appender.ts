@@ -1,6 +1,7 @@
 import type { LogPosition } from '@commitlog/log';
 import type { MemberId, ProposalOutcome, RaftGroup, Role, Term } from '@commitlog/raft';
 import { indexOf, plainLengthOf } from '@commitlog/record';
+import type { AppendTurns } from './append-turns.js';
 import type { BatchFormat } from './batch-format.js';
 import { encodeMetadata, encodeRegistration, encodeTrim } from './control-batches.js';
 import { closed, notLeader, outcomeError, ReplicatedLogError } from './errors.js';
@@ -57,6 +58,7 @@ export interface AppenderComponents {
   readonly pendingBytesMax: number;
   /** Returns the id of a new producer; 0 for the index of its registration. */
   readonly newProducerId: () => number;
+  readonly turns?: AppendTurns | undefined;
 }
 
 /** Cost of a proposal in addition to its bytes. */
@@ -162,10 +164,11 @@ export class Appender {
   }
 
   async #run(): Promise<void> {
-    // Wait for the appends of the same turn.
-    await nextMicrotask();
     while (this.#isSetReady) {
-      const leadership = await this.#begun();
+      // Also without turns: the appends of the same turn of the event loop join this set.
+      await this.#with.turns?.take();
+      // The appends may have been refused meanwhile.
+      const leadership = this.#waiting.length > 0 ? await this.#begun() : undefined;
       if (leadership !== undefined) this.#proposeSet(leadership);
     }
     this.#isRunning = false;
@@ -383,8 +386,4 @@ function aborted(signal: AbortSignal | undefined): ReplicatedLogError {
   const message =
     'aborted after it was proposed, so it may be in the log or not. Append it again, with the same producer and sequence';
   return new ReplicatedLogError('unknown', message, { cause: signal?.reason });
-}
-
-function nextMicrotask(): Promise<void> {
-  return Promise.resolve();
 }

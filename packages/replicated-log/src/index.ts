@@ -16,6 +16,7 @@
  * @packageDocumentation
  */
 export type { LogDescription } from './administration.js';
+export { AppendTurns } from './append-turns.js';
 export { BatchFormat, type BatchFormatComponents } from './batch-format.js';
 export type { CarriedLog } from './carried-log.js';
 export type {
@@ -35,7 +36,7 @@ export { producersMaxDefault } from './producer-table.js';
 export { batchesMax as producerBatchesMax } from './producer-window.js';
 export type { ReadFrom, ReadOptions } from './reader.js';
 export { ReplicatedLog, type ReplicatedLogComponents, type ReplicatedLogSettings } from './replicated-log.js';
-export { Reserve } from './reserve.js';
+export { Reserve, type ReserveOptions } from './reserve.js';
 export { type RestoreSettings, restoreLog } from './restored-log.js';
 export type { RetentionSettings } from './retention.js';
 export type { ScrubProblem, ScrubProgress, ScrubSettings } from './scrub.js';

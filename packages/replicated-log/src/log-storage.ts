@@ -76,6 +76,11 @@ export interface LogStorageSettings extends Omit<LogSettings, 'checkpoint'> {
 export interface LogStorageComponents {
   readonly files: Files;
   readonly clock: Clock;
+  /**
+   * Space for a full disk that this log shares with others on the same disk. Default: the log has
+   * its own, in its directory.
+   */
+  readonly reserve?: Reserve | undefined;
 }
 
 /**
@@ -119,8 +124,7 @@ export class LogStorage implements RaftStorage {
   readonly #repairs: Repairs;
   readonly #reserve: Reserve;
   readonly #staged: StagedSnapshot;
-  readonly #dir: string;
-  readonly #files: Files;
+  readonly #clock: Clock;
   readonly #roomBytes: number;
   readonly #isSnapshotDerivable: boolean;
   readonly #carriesLogs: boolean;
@@ -132,14 +136,12 @@ export class LogStorage implements RaftStorage {
     format: BatchFormat,
     { state, carried }: { readonly state: LogState; readonly carried: CarriedLogs },
     {
-      dir,
-      files,
+      clock,
       roomBytes,
       isSnapshotDerivable,
       carriesLogs,
     }: {
-      readonly dir: string;
-      readonly files: Files;
+      readonly clock: Clock;
       readonly roomBytes: number;
       readonly isSnapshotDerivable: boolean;
       readonly carriesLogs: boolean;
@@ -156,8 +158,7 @@ export class LogStorage implements RaftStorage {
     this.format = format;
     this.state = state;
     this.carried = carried;
-    this.#dir = dir;
-    this.#files = files;
+    this.#clock = clock;
     this.#roomBytes = roomBytes;
     this.#isSnapshotDerivable = isSnapshotDerivable;
     this.#carriesLogs = carriesLogs;
@@ -176,18 +177,23 @@ export class LogStorage implements RaftStorage {
    *   rebuilt under a new storage id
    * @throws TypeError if the founders are not a valid group
    */
-  static async open(settings: LogStorageSettings, { files, clock }: LogStorageComponents): Promise<LogStorage> {
+  static async open(settings: LogStorageSettings, components: LogStorageComponents): Promise<LogStorage> {
+    const { files, clock, reserve: shared } = components;
     const { dir, founders, firstOffset = 0, producersMax, isSnapshotDerivable = true, ...others } = settings;
     const { carriesLogs = false, carriedRangeBytes, ...ofLog } = others;
     const { batchBytesMax = batchBytesMaxDefault, segmentBytes = roomBytesMax } = settings;
     const roomBytes = Math.min(segmentBytes, roomBytesMax);
     const first = founders === undefined ? undefined : foundingBatch(founders);
-    const reserve = new Reserve(dir, files);
+    const own = new Reserve(dir, files);
+    const reserve = shared ?? own;
     const carried = new CarriedLogs({ producersMax, rangeBytes: carriedRangeBytes });
     const state = new LogState(producersMax, carried);
     const logSettings = { groupBytesMax, ...ofLog, dir: `${dir}/log`, checkpoint: () => state.encode() };
-    const log = await reserve.spend(() => openLog(logSettings, { files, clock }));
+    const open = (): Promise<Log> => own.spend(() => openLog(logSettings, { files, clock }));
+    // The log may still have its own reserve, from a time when it shared none.
+    const log = await (shared?.spend(open) ?? open());
     try {
+      if (shared !== undefined) await own.remove();
       const snapshot = await SnapshotFile.open(dir, files);
       const configurations = await Configurations.open(dir, files, log);
       const { newest } = snapshot;
@@ -201,7 +207,7 @@ export class LogStorage implements RaftStorage {
         log,
         format,
         { state, carried },
-        { dir, files, roomBytes, isSnapshotDerivable, carriesLogs },
+        { clock, roomBytes, isSnapshotDerivable, carriesLogs },
         {
           configurations,
           snapshot,
@@ -326,7 +332,7 @@ export class LogStorage implements RaftStorage {
   }
 
   async hasSpace(): Promise<boolean> {
-    const freeBytes = (await this.#files.freeBytes?.(this.#dir)) ?? Number.POSITIVE_INFINITY;
+    const freeBytes = await this.#reserve.freeBytes(this.#clock.monotonicMs());
     if (freeBytes < this.#roomBytes) this.#isFull = true;
     // Free space may be unavailable because of a quota, so only a write shows that there is space
     // again.

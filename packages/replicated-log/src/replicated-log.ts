@@ -11,8 +11,9 @@ import {
   type TraceSink,
 } from '@commitlog/raft';
 import { batchBytesMaxDefault } from '@commitlog/record';
-import type { Clock, Files, Random } from '@commitlog/runtime';
+import type { Random } from '@commitlog/runtime';
 import { Administration } from './administration.js';
+import type { AppendTurns } from './append-turns.js';
 import { Appender } from './appender.js';
 import { carriedOverheadBytes, requireCarriedId } from './carried-batch.js';
 import { CarriedLog, type CarriedLogComponents } from './carried-log.js';
@@ -21,7 +22,7 @@ import { closed, failed, ReplicatedLogError } from './errors.js';
 import type { AppendedLog } from './leadership.js';
 import { LogAppender } from './log-appender.js';
 import { logMachine } from './log-machine.js';
-import { LogStorage, type LogStorageSettings } from './log-storage.js';
+import { LogStorage, type LogStorageComponents, type LogStorageSettings } from './log-storage.js';
 import { randomProducerId } from './producer-table.js';
 import { Reader } from './reader.js';
 import { Retention, type RetentionSettings } from './retention.js';
@@ -64,12 +65,12 @@ export interface ReplicatedLogSettings extends Omit<LogStorageSettings, 'isSnaps
   readonly raft?: Omit<Partial<GroupInit>, 'self' | 'trailing' | 'snapshotEvery'>;
 }
 
-export interface ReplicatedLogComponents {
+export interface ReplicatedLogComponents extends LogStorageComponents {
   /** Carries the group's messages and drives its timers. */
   readonly host: RaftHost;
-  readonly files: Files;
-  readonly clock: Clock;
   readonly random: Random;
+  /** Pass the same one to all logs of a node that has hundreds. */
+  readonly turns?: AppendTurns;
   /** Called when the role, term or leader changed. */
   readonly onRole?: (role: Role, term: Term, leader: MemberId | null, cause: string) => void;
   /**
@@ -121,7 +122,7 @@ export class ReplicatedLog extends ServedLog {
     storage: LogStorage,
     group: RaftGroup,
     settings: ReplicatedLogSettings,
-    { host, clock, random, onProblem = () => {} }: ReplicatedLogComponents,
+    { host, clock, random, turns, onProblem = () => {} }: ReplicatedLogComponents,
   ) {
     const { log, state, format } = storage;
     const { pendingBytesMax = pendingBytesMaxDefault, retention = {}, scrub = { bytesPerSecond: 0 } } = settings;
@@ -135,7 +136,7 @@ export class ReplicatedLog extends ServedLog {
     const committed = new Watermark(state.applied.index);
     const own = { state, bytesMax: () => appendBytesMax(state.metadata) };
     const newProducerId = (): number => (settings.producerIds === 'random' ? randomProducerId(random) : 0);
-    const ofAll = new Appender({ group, format, pendingBytesMax, newProducerId });
+    const ofAll = new Appender({ group, format, pendingBytesMax, newProducerId, turns });
     const appender = new LogAppender(ofAll, own);
     const reader = new Reader({ log, state, group, committed, reportDamage });
     super({ state, group, appender, reader, administration: new Administration({ log, state, group, appender }) });

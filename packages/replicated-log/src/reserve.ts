@@ -6,20 +6,27 @@ import { isNoSpace, removeIfThere, writeNew } from './side-file.js';
  * Sufficient for several new segments, manifests of some thousand segments, and thousands of small
  * entries.
  */
-const reserveBytes = 256 * 1024;
+const bytesDefault = 256 * 1024;
 /**
  * Size of the pieces in which the reserve is released. Other programs may take space that is not
  * used at once.
  */
 const pieceBytes = 32 * 1024;
-/** What the files contain. Shared, because a node creates thousands of them. */
-const content = Buffer.alloc(reserveBytes, 0xff);
+
+export interface ReserveOptions {
+  /** Name of the file. Default: `RESERVE`. */
+  readonly name?: string;
+  /** Size of the reserve. Default: 256 KiB, which is enough for one log. */
+  readonly bytes?: number;
+  /** How long the file system's answer about its free space is used again, in ms. Default: 0. */
+  readonly freeBytesMs?: number;
+}
 
 /**
  * Allocates disk space in advance, in a file named `RESERVE`. It is released for operations that
  * must succeed on a full disk: truncating a log needs a new segment and manifest, a new leader
  * appends its first entry, a trim appends an entry before it frees space, and a restart takes a
- * lock. Each directory whose owner must start on a full disk has its own reserve.
+ * lock. Logs on the same disk may share a reserve.
  *
  * Removing the file frees no space if a copy shares its blocks, as `cp` creates on XFS and Btrfs.
  * So each process rewrites the file when it starts, and {@link hasRoom} also asks the file system.
@@ -27,14 +34,25 @@ const content = Buffer.alloc(reserveBytes, 0xff);
 export class Reserve {
   readonly #files: Files;
   readonly #path: string;
+  readonly #directory: string;
+  readonly #bytes: number;
+  readonly #freeBytesMs: number;
+  #free: { readonly untilMs: number; readonly bytes: Promise<number> | undefined } | undefined;
   #isWhole = false;
   #isRewritten = false;
   /** Runs one operation at a time. */
   #turn: Promise<unknown> = Promise.resolve();
 
-  constructor(directory: string, files: Files) {
+  constructor(
+    directory: string,
+    files: Files,
+    { name = 'RESERVE', bytes = bytesDefault, freeBytesMs = 0 }: ReserveOptions = {},
+  ) {
     this.#files = files;
-    this.#path = `${directory}/RESERVE`;
+    this.#path = `${directory}/${name}`;
+    this.#directory = directory;
+    this.#bytes = bytes;
+    this.#freeBytesMs = freeBytesMs;
   }
 
   /** Whether no part of the reserve is missing. */
@@ -59,8 +77,14 @@ export class Reserve {
    * @param leftBytes part of the reserve to keep for more urgent operations
    * @throws errors of `run`
    */
-  spend<T>(run: () => Promise<T>, leftBytes = 0): Promise<T> {
-    return this.#inTurn(async () => {
+  async spend<T>(run: () => Promise<T>, leftBytes = 0): Promise<T> {
+    // While there is space, the logs that share a reserve do not wait for each other.
+    try {
+      return await run();
+    } catch (error) {
+      if (!isNoSpace(error)) throw error;
+    }
+    return await this.#inTurn(async () => {
       for (;;) {
         try {
           return await run();
@@ -69,6 +93,23 @@ export class Reserve {
         }
       }
     });
+  }
+
+  /**
+   * The free space of the disk in addition to the reserve; `Infinity` if it is unknown.
+   *
+   * @param nowMs time of a monotonic clock
+   */
+  async freeBytes(nowMs: number): Promise<number> {
+    if (this.#free === undefined || nowMs >= this.#free.untilMs) {
+      this.#free = { untilMs: nowMs + this.#freeBytesMs, bytes: this.#files.freeBytes?.(this.#directory) };
+    }
+    return (await this.#free.bytes) ?? Number.POSITIVE_INFINITY;
+  }
+
+  /** Removes the file, because another reserve has taken its place. */
+  async remove(): Promise<void> {
+    await removeIfThere(this.#files, this.#path);
   }
 
   /**
@@ -103,16 +144,16 @@ export class Reserve {
 
   async #allocate(file: OpenFile): Promise<boolean> {
     const size = await file.size();
-    const from = this.#isRewritten ? Math.min(size, reserveBytes) : 0;
+    const from = this.#isRewritten ? Math.min(size, this.#bytes) : 0;
     try {
-      file.write([content.subarray(from)], from);
+      file.write([Buffer.alloc(this.#bytes - from, 0xff)], from);
       await file.sync();
     } catch (error) {
       if (!isNoSpace(error)) throw error;
-      await file.resize(Math.min(size, reserveBytes));
+      await file.resize(Math.min(size, this.#bytes));
       return false;
     }
-    if (size > reserveBytes) await file.resize(reserveBytes);
+    if (size > this.#bytes) await file.resize(this.#bytes);
     this.#isRewritten = true;
     return true;
   }

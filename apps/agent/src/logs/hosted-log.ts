@@ -1,6 +1,12 @@
 import { LogError, type RetentionPolicy } from '@commitlog/log';
 import { type Problem, RaftError, type RaftHost } from '@commitlog/raft';
-import { ReplicatedLog, type ReplicatedLogSettings, type ScrubProblem } from '@commitlog/replicated-log';
+import {
+  type AppendTurns,
+  ReplicatedLog,
+  type ReplicatedLogSettings,
+  type Reserve,
+  type ScrubProblem,
+} from '@commitlog/replicated-log';
 import type { Clock, Files, Random, Timer } from '@commitlog/runtime';
 import type { Logger } from '../observability/logger.js';
 import { memberOf } from './catalog-records.js';
@@ -30,6 +36,9 @@ export interface HostedLogInit {
 export interface HostedLogComponents {
   readonly host: RaftHost;
   readonly files: Files;
+  /** Space for a full disk, which all replicas of this node share. */
+  readonly reserve: Reserve;
+  readonly turns: AppendTurns;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;

@@ -1,6 +1,6 @@
 import { setMaxListeners } from 'node:events';
 import { KvError } from '@commitlog/kv';
-import type { ReplicatedLog } from '@commitlog/replicated-log';
+import { AppendTurns, type ReplicatedLog, Reserve } from '@commitlog/replicated-log';
 import { abortedAfter, handOver, handOverMsMax } from '../cluster/hand-over.js';
 import { Wakeup } from '../cluster/wakeup.js';
 import type { SystemStore } from '../system/system-store.js';
@@ -13,7 +13,7 @@ import { ReplicaRegister } from './replica-register.js';
 import { TaskLimit } from './task-limit.js';
 
 export interface ReplicasComponents
-  extends Omit<HostedLogComponents, 'register' | 'currentEntry' | 'limit' | 'newLimit'> {
+  extends Omit<HostedLogComponents, 'reserve' | 'turns' | 'register' | 'currentEntry' | 'limit' | 'newLimit'> {
   readonly store: SystemStore;
   readonly catalog: Pick<Catalog, 'entries' | 'watch'>;
   /** Told about each change of a log in the catalog. */
@@ -29,6 +29,11 @@ const openingMax = 8;
  * are created at the same time share transactions.
  */
 const creatingMax = 64;
+/**
+ * Enough for the elections, trims and starts of thousands of logs on a full disk. Each replica with
+ * work asks for the free space once a second.
+ */
+const sharedReserve = { name: 'RESERVE-OTHERS', bytes: 2 * 1024 * 1024, freeBytesMs: 100 };
 const watchAgainMs = 1000;
 /** Number of logs that are confirmed at the same time. */
 const confirmingMax = 64;
@@ -54,6 +59,9 @@ export class Replicas {
     this.#with = { ...components, store: until(this.#closed.signal, components.store) };
     this.#ofLogs = {
       ...components,
+      // In the directory of `default`, which every node has on the disk of its replicas.
+      reserve: new Reserve(`${init.dir}/${components.defaultLog.id}`, components.files, sharedReserve),
+      turns: new AppendTurns(components),
       register: new ReplicaRegister(this.#with),
       currentEntry: (id) => this.#read(id, true),
       limit: new TaskLimit(openingMax),

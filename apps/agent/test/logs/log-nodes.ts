@@ -72,7 +72,7 @@ export class LogNodes {
         defaultLog: { id: defaultEntry.log.id, log: undefined as never },
       },
     );
-    await disk.files.makeDirectory('/data/logs');
+    await disk.files.makeDirectory('/data/logs/default');
     replicas.start();
     this.running.set(name, { host, replicas });
     this.setState(name, 'up');
@@ -199,8 +199,8 @@ export class LogNodes {
   }
 
   /** The names of the replicas' directories on a node's disk. */
-  replicasOn(name: string): Promise<readonly string[]> {
-    return this.disks.get(name)!.files.list('/data/logs');
+  async replicasOn(name: string): Promise<readonly string[]> {
+    return (await this.disks.get(name)!.files.list('/data/logs')).filter((each) => each !== 'default');
   }
 
   async entryOf(log: CatalogLog): Promise<CatalogEntry> {
