@@ -36,7 +36,7 @@ export function defaultLogSettings(
   const { maxBytes, maxAgeMs } = defaultRetention(configuration);
   const founding = foundingState(configuration, identity);
   return {
-    ...sharedLogSettings(configuration, identity),
+    ...commonSettings(configuration, identity),
     id: 'default',
     node: nodeId,
     dir,
@@ -57,8 +57,13 @@ export function defaultRetention(configuration: Configuration): LogSettings['ret
   return { ...(maxBytes !== undefined && { maxBytes }), ...(maxAgeMs !== undefined && { maxAgeMs }) };
 }
 
-/** The settings that all logs of a node have in common. */
-export function sharedLogSettings(configuration: Configuration, { clusterId }: Identity): SharedLogSettings {
+/** The settings of all logs besides `default`, whose learners are no moves but permanent members. */
+export function sharedLogSettings(configuration: Configuration, identity: Identity): SharedLogSettings {
+  const common = commonSettings(configuration, identity);
+  return { ...common, raft: { ...common.raft, copyBytesPerSecond: configuration['move.rate'] } };
+}
+
+function commonSettings(configuration: Configuration, { clusterId }: Identity): SharedLogSettings {
   return {
     cluster: clusterId,
     batchBytesMax: batchBytesMaxLargest,

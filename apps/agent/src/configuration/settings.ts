@@ -64,6 +64,7 @@ interface Settings {
   readonly 'segment.max-age': Defaulted<number>;
   readonly 'retention.max-bytes': Setting<number>;
   readonly 'retention.max-age': Setting<number>;
+  readonly 'move.rate': Defaulted<number>;
   readonly 'scrub.rate': Defaulted<number>;
   readonly 'scrub.every': Defaulted<number>;
   readonly 'timeline.remote': Defaulted<boolean>;
@@ -202,6 +203,11 @@ export const settings: Settings = {
   'retention.max-age': {
     kind: duration(1000, 36_600 * day),
     what: 'age after which records of the log "default" are deleted; unlimited if not set',
+  },
+  'move.rate': {
+    kind: bytes(2 ** 10, 2 ** 40),
+    what: 'bytes per second that a new replica of a log copies, in addition to new records; not for "default"',
+    default: '32 MiB',
   },
   'scrub.rate': {
     kind: bytes(0, 2 ** 40),

@@ -1,4 +1,4 @@
-import type { CatalogEntry, CatalogReplica } from './catalog-types.js';
+import type { CatalogEntry, CatalogLog, CatalogReplica } from './catalog-types.js';
 import type { CopyLimit } from './copy-limit.js';
 import {
   countInZone,
@@ -11,7 +11,7 @@ import {
 } from './placement.js';
 import { preferredLeader } from './preferred-leader.js';
 
-/** A replica moves to a node that has fewer. */
+/** A replica moves to a node that has less load. */
 export interface Move {
   /** The log's id. */
   readonly log: string;
@@ -30,7 +30,7 @@ export interface LeaderChange {
 /** Nodes may differ by this part of the average, because each move copies a log. */
 const tolerance = 0.1;
 
-/** The number of replicas, or of leaders, on each node. */
+/** The load of the replicas, or of the leaders, on each node. */
 class Shares {
   readonly #counts: Map<string, number>;
 
@@ -40,23 +40,26 @@ class Shares {
     this.#counts = new Map(up.map(([node]) => [node, 0]));
   }
 
-  add(node: string): void {
+  add(node: string, { load = 1 }: CatalogLog): void {
     const count = this.#counts.get(node);
-    if (count !== undefined) this.#counts.set(node, count + 1);
+    if (count !== undefined) this.#counts.set(node, count + load);
   }
 
-  /** Whether some node has too many. */
+  /** Whether some node has too much. */
   get isUneven(): boolean {
     const counts = [...this.#counts.values()];
     return counts.length > 1 && Math.max(...counts) - Math.min(...counts) > this.#differenceMax;
   }
 
-  /** Gives a part of a node's share to the one that has least, if their difference is worth it. */
-  move(from: string, candidates: readonly string[]): string | undefined {
+  /**
+   * Gives a log to the node that has least, if their difference is worth it and becomes smaller.
+   * Otherwise a large log would move back and forth.
+   */
+  move({ load = 1 }: CatalogLog, from: string, candidates: readonly string[]): string | undefined {
     const [to] = [...candidates].sort((one, other) => this.#of(one) - this.#of(other));
-    if (to === undefined || this.#of(from) - this.#of(to) <= this.#differenceMax) return undefined;
-    this.#counts.set(from, this.#of(from) - 1);
-    this.#counts.set(to, this.#of(to) + 1);
+    if (to === undefined || this.#of(from) - this.#of(to) <= Math.max(load, this.#differenceMax)) return undefined;
+    this.#counts.set(from, this.#of(from) - load);
+    this.#counts.set(to, this.#of(to) + load);
     return to;
   }
 
@@ -71,7 +74,7 @@ class Shares {
 }
 
 /**
- * Chooses replicas that move, so that all nodes have about as many. A new node gets its share in
+ * Chooses replicas that move, so that all nodes have about the same load. A new node gets its share in
  * this way. The replica that should lead a log stays, and no zone gets more replicas of a log than
  * the old one had.
  *
@@ -83,7 +86,7 @@ export function balancingMoves(
   zones: Zones = new Map(),
 ): readonly Move[] {
   const shares = new Shares(limit.nodes);
-  for (const { replicas } of entries) for (const { node, state } of replicas) if (state === 'wanted') shares.add(node);
+  for (const entry of entries) for (const { node } of wantedOf(entry)) shares.add(node, entry.log);
   if (!shares.isUneven) return [];
   const moves: Move[] = [];
   for (const entry of entries) {
@@ -97,7 +100,7 @@ export function balancingMoves(
       const others = nodesOf(wanted.filter((other) => other !== replica));
       const inZone = (node: string): number => countInZone(node, others, zones);
       const candidates = free.filter((node) => inZone(node) <= inZone(replica.node));
-      const to = shares.move(replica.node, candidates);
+      const to = shares.move(log, replica.node, candidates);
       if (to === undefined) continue;
       moves.push({ log: log.id, from: replica.node, to });
       limit.add(to);
@@ -111,15 +114,15 @@ export function balancingMoves(
 export function changeOf({ from, to }: Move, entry: CatalogEntry, nodes: Nodes): PlacementChange | undefined {
   const leaving = wantedOf(entry).filter(({ node }) => node === from);
   if (leaving.length !== 1 || !isSound(entry, nodes) || nodesOf(entry.replicas).includes(to)) return undefined;
-  return { added: [to], leaving, why: `node "${to}" has fewer than "${from}"` };
+  return { added: [to], leaving, why: `node "${to}" has less load than "${from}"` };
 }
 
-/** Chooses other leaders, so that all nodes lead about as many logs. */
+/** Chooses other leaders, so that all nodes lead about the same load. */
 export function leaderChanges(entries: readonly CatalogEntry[], nodes: Nodes): readonly LeaderChange[] {
   const shares = new Shares(nodes);
   for (const entry of entries) {
     const leader = entry.log.state === 'active' ? preferredLeader(entry) : undefined;
-    if (leader !== undefined) shares.add(leader.node);
+    if (leader !== undefined) shares.add(leader.node, entry.log);
   }
   if (!shares.isUneven) return [];
   const changes: LeaderChange[] = [];
@@ -127,7 +130,7 @@ export function leaderChanges(entries: readonly CatalogEntry[], nodes: Nodes): r
     const { log } = entry;
     const wanted = wantedOf(entry);
     if (log.state !== 'active' || wanted.length === 1 || !isSound(entry, nodes)) continue;
-    const to = shares.move(preferredLeader(entry)!.node, nodesOf(wanted));
+    const to = shares.move(log, preferredLeader(entry)!.node, nodesOf(wanted));
     if (to !== undefined) changes.push({ log: log.id, leader: wanted.find(({ node }) => node === to)!.id });
   }
   return changes;

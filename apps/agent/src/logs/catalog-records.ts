@@ -55,6 +55,7 @@ const logRecord = z.looseObject({
   deletedMs: z.number().exactOptional(),
   founders: z.array(z.custom<MemberId>((value) => typeof value === 'string')).exactOptional(),
   leader: z.string().exactOptional(),
+  load: z.number().exactOptional(),
   stream: z
     .looseObject({
       contentType: z.string(),

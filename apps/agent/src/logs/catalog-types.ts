@@ -62,6 +62,8 @@ export interface CatalogLog {
   readonly founders?: readonly MemberId[];
   /** The id of the replica that should lead. Absent, or if it has left: the first founder. */
   readonly leader?: string;
+  /** What a replica costs its node, roughly, in logs without records or appends. Absent: 1. */
+  readonly load?: number;
   /** Absent for logs that the SDK or an administrator has created. */
   readonly stream?: LogStream;
   /**

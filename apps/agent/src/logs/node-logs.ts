@@ -11,6 +11,7 @@ import type { Catalog, CatalogEntry, LogSettings } from './catalog-types.js';
 import { type DrainProgress, drainProgress } from './drain-progress.js';
 import type { HostedLogInit } from './hosted-log.js';
 import { LogChanges } from './log-changes.js';
+import { LogLoads } from './log-loads.js';
 import { healthOf, type LogRisk, type LogsHealth, onlyCopiesOn, riskOf } from './logs-health.js';
 import { NodeRecords } from './node-records.js';
 import { NodeStates } from './node-states.js';
@@ -55,6 +56,7 @@ export class NodeLogs {
   readonly nodeRecords: NodeRecords;
   readonly #nodes: () => Nodes;
   readonly #placer: Placer;
+  readonly #loads: LogLoads;
   readonly #logger: Logger;
   readonly #clock: Clock;
   readonly #isRemoved: () => boolean;
@@ -101,6 +103,7 @@ export class NodeLogs {
       ...{ ...components, store, catalog, changes: this.changes },
       defaultLog: { id: defaultId, log },
     });
+    this.#loads = new LogLoads({ store, clock, logger, replicas: () => this.replicas.open() });
     this.#placer = new Placer(
       { everyMs: placeEveryMs, keepDeletedMs: dayMs, balanceAfterMs },
       {
@@ -115,6 +118,7 @@ export class NodeLogs {
   start(): void {
     this.replicas.start();
     this.#placer.start();
+    this.#loads.start();
     this.#checkRegularly();
   }
 
@@ -154,6 +158,7 @@ export class NodeLogs {
     this.#closed.abort(new Error('this node stops'));
     this.#timer?.cancel();
     this.#placer.stop();
+    this.#loads.stop();
     await this.replicas.close();
   }
 

@@ -10,7 +10,7 @@ import type { Catalog, CatalogEntry, CatalogReplica } from './catalog-types.js';
 import { CopyLimit } from './copy-limit.js';
 import { Expiry } from './expiry.js';
 import { founding } from './founding.js';
-import { type Nodes, nextChange, type PlacementChange, type Zones } from './placement.js';
+import { isAtRest, type Nodes, nextChange, type PlacementChange, type Zones } from './placement.js';
 import { type Plan, transact } from './transact.js';
 
 export interface PlacerInit {
@@ -47,6 +47,8 @@ export interface PlacerComponents {
 
 /** Maximum number of logs that one check changes, so that it does not take long. */
 const changesMax = 20;
+/** Number of checks that skip the balancing after it has found nothing to do. */
+const balancedChecks = 10;
 
 /** What a change of a log has done. */
 interface Outcome {
@@ -68,7 +70,7 @@ export class Placer {
   /** All logs, while this node leads. */
   readonly #entries: Map<string, CatalogEntry> = new Map();
   #watching: AbortController | undefined;
-  #leadsSinceMs = 0;
+  #balanceDueMs = 0;
   #timer: Timer | undefined;
 
   constructor(init: PlacerInit, components: PlacerComponents) {
@@ -111,20 +113,24 @@ export class Placer {
       const added = await this.#settle(entry, (stored) => this.#plan(stored, limit.nodes));
       for (const node of added) limit.add(node);
     }
-    const leadsMs = clock.monotonicMs() - this.#leadsSinceMs;
-    const isDue = changes === 0 && leadsMs >= this.#init.balanceAfterMs;
+    const isDue = changes === 0 && clock.monotonicMs() >= this.#balanceDueMs;
     if (isDue && this.#isUpgraded) await this.#balance(limit);
   }
 
   /** Evens out what the nodes store and lead. */
   async #balance(limit: CopyLimit): Promise<void> {
     const entries = [...this.#entries.values()];
-    for (const move of balancingMoves(entries, limit, this.#zones)) {
+    const moves = balancingMoves(entries, limit, this.#zones);
+    const leaders = leaderChanges(entries, limit.nodes).slice(0, changesMax);
+    // With a few large logs the nodes may stay uneven, and each search looks at all logs.
+    const isOver = moves.length + leaders.length === 0 && entries.every(({ replicas }) => isAtRest(replicas));
+    if (isOver) this.#balanceDueMs = this.#with.clock.monotonicMs() + balancedChecks * this.#init.everyMs;
+    for (const move of moves) {
       await this.#settle(this.#entries.get(move.log), (stored) =>
         this.#replace(stored, changeOf(move, entryOf(stored), limit.nodes)),
       );
     }
-    for (const change of leaderChanges(entries, limit.nodes).slice(0, changesMax)) {
+    for (const change of leaders) {
       await this.#settle(this.#entries.get(change.log), (stored) => lead(stored, change));
     }
   }
@@ -143,7 +149,7 @@ export class Placer {
     if (this.#watching !== undefined) return;
     const watching = new AbortController();
     this.#watching = watching;
-    this.#leadsSinceMs = this.#with.clock.monotonicMs();
+    this.#balanceDueMs = this.#with.clock.monotonicMs() + this.#init.balanceAfterMs;
     this.#with.uses.restart();
     void this.#follow(watching.signal).catch((error: unknown) => {
       if (watching.signal.aborted) return;

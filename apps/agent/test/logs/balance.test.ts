@@ -69,6 +69,14 @@ it('balances logs whose former replicas are on a node that does not return', () 
   expect(leaderChanges(entries, known).map(({ leader }) => leader)).toEqual(['b', 'c']);
 });
 
+it('gives a node with a heavy log fewer others, and does not move that log back and forth', () => {
+  const [heavy, ...light] = logs('a', ...'aaaabbbb');
+  let entries = [{ ...heavy!, log: { ...heavy!.log, load: 20 } }, ...light] as readonly CatalogEntry[];
+  for (let round = 0; round < 3; round += 1) entries = moved(entries, nodes('ab'));
+  expect(entries.map(({ replicas }) => replicas[0]!.node).join('')).toBe('abbbbbbbb');
+  expect(balancingMoves(entries, new CopyLimit([], nodes('ab')))).toEqual([]);
+});
+
 it('spreads the leaders over the nodes', () => {
   const entries = logs('abc', 'abc', 'abc', 'abc', 'abc', 'abc');
   const changes = leaderChanges(entries, nodes('abc'));

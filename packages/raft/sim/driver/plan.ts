@@ -45,6 +45,7 @@ export function drawPlan(seed: string): Plan {
       snapshotEvery: pick(random, [0, 20, 40]),
       trailing: pick(random, [0, 3, 10]),
       cacheBytesMax: pick(random, [1, 500, 100_000]),
+      copyBytesPerSecond: pick(random.fork('copies'), [2000, 1e9]),
       snapshotChunkBytes: pick(random, [64, 1000, 100_000]),
       inflightCountMax: pick(random, [2, 64]),
       uncommittedBytesMax: pick(random, [300, 1_000_000]),

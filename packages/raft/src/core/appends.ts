@@ -1,3 +1,4 @@
+import { mayCopy } from './copy-rate.js';
 import { type Entry, entryBytes } from './entry.js';
 import { invariant } from './invariant.js';
 import type { MemberId } from './member.js';
@@ -40,6 +41,7 @@ export function maybeSendAppend(raft: Raft, member: MemberId, isEmptyWanted: boo
   const { appendBytesMax } = raft.settings;
   const entriesMax = entriesMaxFor(raft, progress);
   if (progress.next < raft.tail.first) {
+    if (!mayCopy(raft, member, progress)) return false;
     // The log grows during the read, and more entries leave the memory. If the read ended where the
     // memory begins, a member would stay just behind it under constant load. A probe need not catch
     // up, and one up to the log's end could take an older rejection for its own.
@@ -83,7 +85,9 @@ export function sendRead(raft: Raft, member: MemberId, read: number, entries: re
       entries.every((entry, at) => entry.index === first.index + at && raft.terms.at(entry.index) === entry.term),
       'storage returns the entries that were written',
     );
-    sendAppend(raft, member, progress, fitting(raft, entries, entriesMaxFor(raft, progress)));
+    const sent = fitting(raft, entries, entriesMaxFor(raft, progress));
+    sendAppend(raft, member, progress, sent);
+    progress.copyBytes -= bytesOf(sent);
   }
   sendAppends(raft, member);
 }

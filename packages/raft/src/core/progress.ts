@@ -57,6 +57,9 @@ export class Progress {
   advancedAtMs: number = Number.NEGATIVE_INFINITY;
   /** How much it has fallen behind while it was working (`lag.ts`). */
   lagBytes = 0;
+  /** How much a learner may receive from the disk, and when that was computed (`copy-rate.ts`). */
+  copyBytes = 0;
+  copyCheckedAtMs: number = Number.NEGATIVE_INFINITY;
   /** The highest heartbeat round to which it has responded. */
   ackedRound = 0;
   /** The number with which this member may sleep, from its newest answer. Used once. */

@@ -1,5 +1,6 @@
 import { maybeSendAppend, sendAppends } from './appends.js';
 import { quorumIndex } from './configuration.js';
+import { addGrowth } from './copy-rate.js';
 import { type Entry, entryBytes } from './entry.js';
 import { invariant } from './invariant.js';
 import { addLag, reduceLag } from './lag.js';
@@ -113,6 +114,7 @@ export function addUncommitted(raft: Raft, entries: readonly Entry[]): void {
   raft.uncommitted.push({ last: raft.lastIndex, bytes });
   raft.uncommittedBytes += bytes;
   addLag(raft, bytes);
+  addGrowth(raft, bytes);
 }
 
 /**

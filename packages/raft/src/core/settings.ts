@@ -37,6 +37,11 @@ export interface CoreSettings {
    */
   readonly lagBytesMax?: number;
   /**
+   * Maximum rate at which a learner receives old entries, in addition to the rate at which the log
+   * grows. Default: no limit.
+   */
+  readonly copyBytesPerSecond?: number;
+  /**
    * Maximum size of entries in memory that are on disk and applied, but missing on a follower.
    * Entries that all members have are removed.
    */

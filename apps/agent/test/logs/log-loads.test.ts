@@ -1,0 +1,30 @@
+import { expect, it } from 'vitest';
+import { LogLoads } from '../../src/logs/log-loads.js';
+import type { Logger } from '../../src/observability/logger.js';
+import { TestSystem } from './test-system.js';
+
+it('notes the load of a log when it has doubled or halved', async () => {
+  const system = await TestSystem.open('loads');
+  const { catalog, clock, store } = system;
+  let log = await system.result(catalog.create('orders', {}));
+  const replica = { member: { isLeader: true }, endOffset: 0, bytes: 0, describe: () => replica };
+  const logger = { debug: (fields: unknown) => expect.unreachable(JSON.stringify(fields)) } as unknown as Logger;
+  const loads = new LogLoads({ store, clock, logger, replicas: () => [[log, replica]] });
+  loads.start();
+  const loadAfter = async (recordsPerSecond: number, gibibytes: number): Promise<number | undefined> => {
+    replica.endOffset += 300 * recordsPerSecond;
+    replica.bytes = gibibytes * 2 ** 30;
+    clock.advance(299_900);
+    await system.pass(200);
+    ({ log } = (await system.result(catalog.find('orders')))!);
+    return log.load;
+  };
+  expect(await loadAfter(0, 0)).toBeUndefined();
+  expect(await loadAfter(500, 0.2)).toBeUndefined();
+  expect(await loadAfter(5000, 2)).toBe(8);
+  expect(await loadAfter(9000, 3)).toBe(8);
+  expect(await loadAfter(0, 3)).toBe(4);
+  replica.member.isLeader = false;
+  expect(await loadAfter(0, 100)).toBe(4);
+  loads.stop();
+});
