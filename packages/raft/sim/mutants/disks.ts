@@ -30,7 +30,7 @@ export const disks: readonly Mutant[] = [
     patches: [
       {
         file: 'core/acceptance.ts',
-        find: "raft.sendDurable({ kind: 'append-accepted', term: raft.term, match }, leader);",
+        find: "raft.sendDurable({ kind: 'append-accepted', term: raft.term, match, ...(permit > 0 && { permit }) }, leader);",
         replace: "raft.send({ kind: 'append-accepted', term: raft.term, match } as never, leader);",
       },
     ],

@@ -177,8 +177,8 @@ export const driver: readonly Mutant[] = [
     patches: [
       {
         file: 'driver/space.ts',
-        find: 'this.#events.checked(hasSpace);\n      this.start();',
-        replace: 'this.#events.checked(hasSpace);',
+        find: 'this.#events.checked(hasSpace, isIdle);\n      this.#arm(isIdle);',
+        replace: 'this.#events.checked(hasSpace, isIdle);',
       },
     ],
   },
