@@ -100,6 +100,8 @@ export class ClientTls extends ChannelCredentials {
     return new Promise((resolve, reject) => {
       const secure = connect({
         ...{ socket, host, secureContext: this.#context, ALPNProtocols: [protocol] },
+        // Also with NODE_TLS_REJECT_UNAUTHORIZED=0.
+        rejectUnauthorized: true,
         // RFC 6066 section 3 forbids an IP address.
         servername: isIP(host) === 0 ? host : '',
         checkServerIdentity: (_host, shown) => {

@@ -103,6 +103,7 @@ export class SocketFrames implements Frames {
 
   close(error?: ApiError): void {
     const socket = this.#socket;
+    if (socket.writableEnded) return;
     this.#end(new ApiError('UNAVAILABLE', 'the connection was closed'));
     if (error === undefined || !socket.writable) {
       socket.destroy();

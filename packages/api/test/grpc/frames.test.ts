@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { ChannelCredentials, ServerCredentials } from '@grpc/grpc-js';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { ApiError, ApiServer, ClientTls, type ClientTlsInit, logV1, type Refusal } from '../../src/index.js';
 import { type ConnectFramesInit, connectFrames, type Frames, type FramesHandler } from '../../src/peer.js';
 import { type Identity, TestCa } from '../certificates.js';
@@ -178,6 +178,13 @@ describe('framed connections with TLS', () => {
     expect(await ended).toMatchObject({ code: 'PERMISSION_DENIED' });
     expect(received).toEqual([]);
     expect(refusals).toMatchObject([{ principal: { subject: 'alice' } }]);
+  });
+
+  it('refuse a server of another CA, also if Node.js is told to accept all', async () => {
+    const [ours, theirs] = [await secured(), await secured()];
+    vi.stubEnv('NODE_TLS_REJECT_UNAUTHORIZED', '0');
+    closeAfterTest(() => void vi.unstubAllEnvs());
+    await expect(open(theirs.target, await ours.as(ours.node))).rejects.toThrow(/certificate/);
   });
 
   it('check the server at the handshake, and while they are open', async () => {
