@@ -27,7 +27,7 @@ import { LogState } from './log-state.js';
 import { Repairs } from './repairs.js';
 import { Reserve } from './reserve.js';
 import { newestState, stateAtStart } from './saved-state.js';
-import { isNoSpace } from './side-file.js';
+import { isNoSpace, removeIfThere } from './side-file.js';
 import { type Snapshot, SnapshotFile } from './snapshot-file.js';
 import { StagedSnapshot } from './staged-snapshot.js';
 import { mayContain, termRuns } from './term-runs.js';
@@ -184,16 +184,15 @@ export class LogStorage implements RaftStorage {
     const { batchBytesMax = batchBytesMaxDefault, segmentBytes = roomBytesMax } = settings;
     const roomBytes = Math.min(segmentBytes, roomBytesMax);
     const first = founders === undefined ? undefined : foundingBatch(founders);
-    const own = new Reserve(dir, files);
-    const reserve = shared ?? own;
+    const { reserve, isNew } = await reserveOf(dir, files, shared);
     const carried = new CarriedLogs({ producersMax, rangeBytes: carriedRangeBytes });
     const state = new LogState(producersMax, carried);
     const logSettings = { groupBytesMax, ...ofLog, dir: `${dir}/log`, checkpoint: () => state.encode() };
-    const open = (): Promise<Log> => own.spend(() => openLog(logSettings, { files, clock }));
-    // The log may still have its own reserve, from a time when it shared none.
-    const log = await (shared?.spend(open) ?? open());
+    const open = (): Promise<Log> => openLog(logSettings, { files, clock });
+    // New logs must not use up the reserve of others.
+    const log = await (isNew ? open() : reserve.spend(open));
     try {
-      if (shared !== undefined) await own.remove();
+      if (reserve === shared) await removeIfThere(files, `${dir}/RESERVE`);
       const snapshot = await SnapshotFile.open(dir, files);
       const configurations = await Configurations.open(dir, files, log);
       const { newest } = snapshot;
@@ -332,11 +331,12 @@ export class LogStorage implements RaftStorage {
   }
 
   async hasSpace(): Promise<boolean> {
-    const freeBytes = await this.#reserve.freeBytes(this.#clock.monotonicMs());
+    const nowMs = this.#clock.monotonicMs();
+    const freeBytes = await this.#reserve.freeBytes(nowMs);
     if (freeBytes < this.#roomBytes) this.#isFull = true;
     // Free space may be unavailable because of a quota, so only a write shows that there is space
     // again.
-    else if (this.#isFull) this.#isFull = !(await this.#reserve.hasRoom(this.#roomBytes));
+    else if (this.#isFull) this.#isFull = !(await this.#reserve.hasRoom(this.#roomBytes, nowMs));
     return !this.#isFull;
   }
 
@@ -508,6 +508,22 @@ export class LogStorage implements RaftStorage {
     }
     return [...found].sort((one, other) => one - other);
   }
+}
+
+/**
+ * Chooses the reserve of a log. One that has its own from an earlier time keeps it as long as the
+ * disk has no space for the shared one.
+ */
+async function reserveOf(
+  dir: string,
+  files: Files,
+  shared: Reserve | undefined,
+): Promise<{ readonly reserve: Reserve; readonly isNew: boolean }> {
+  if (shared === undefined) return { reserve: new Reserve(dir, files), isNew: false };
+  // Opening the log reports other errors than a missing directory.
+  const names = await files.list(dir).catch((): string[] => []);
+  const isShared = !names.includes('RESERVE') || (await shared.fill());
+  return { reserve: isShared ? shared : new Reserve(dir, files), isNew: !names.includes('log') };
 }
 
 /** Whether an operation only appends entries, so that it can share a write with others. */

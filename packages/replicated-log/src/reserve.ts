@@ -6,7 +6,7 @@ import { isNoSpace, removeIfThere, writeNew } from './side-file.js';
  * Sufficient for several new segments, manifests of some thousand segments, and thousands of small
  * entries.
  */
-const bytesDefault = 256 * 1024;
+const bytesMin = 256 * 1024;
 /**
  * Size of the pieces in which the reserve is released. Other programs may take space that is not
  * used at once.
@@ -16,10 +16,10 @@ const pieceBytes = 32 * 1024;
 export interface ReserveOptions {
   /** Name of the file. Default: `RESERVE`. */
   readonly name?: string;
-  /** Size of the reserve. Default: 256 KiB, which is enough for one log. */
+  /** Size of the reserve if the disk has plenty of space. Default and minimum: 256 KiB. */
   readonly bytes?: number;
-  /** How long the file system's answer about its free space is used again, in ms. Default: 0. */
-  readonly freeBytesMs?: number;
+  /** How long an answer about the free space is used again, in ms. Default: 0. */
+  readonly answerMs?: number;
 }
 
 /**
@@ -36,8 +36,8 @@ export class Reserve {
   readonly #path: string;
   readonly #directory: string;
   readonly #bytes: number;
-  readonly #freeBytesMs: number;
-  #free: { readonly untilMs: number; readonly bytes: Promise<number> | undefined } | undefined;
+  readonly #answerMs: number;
+  readonly #answers: Map<'free' | 'room', { readonly untilMs: number; readonly answer: Promise<unknown> }> = new Map();
   #isWhole = false;
   #isRewritten = false;
   /** Runs one operation at a time. */
@@ -46,16 +46,16 @@ export class Reserve {
   constructor(
     directory: string,
     files: Files,
-    { name = 'RESERVE', bytes = bytesDefault, freeBytesMs = 0 }: ReserveOptions = {},
+    { name = 'RESERVE', bytes = bytesMin, answerMs = 0 }: ReserveOptions = {},
   ) {
     this.#files = files;
     this.#path = `${directory}/${name}`;
     this.#directory = directory;
-    this.#bytes = bytes;
-    this.#freeBytesMs = freeBytesMs;
+    this.#bytes = Math.max(bytes, bytesMin);
+    this.#answerMs = answerMs;
   }
 
-  /** Whether no part of the reserve is missing. */
+  /** Whether the reserve has at least its minimum size. */
   get isWhole(): boolean {
     return this.#isWhole;
   }
@@ -100,53 +100,70 @@ export class Reserve {
    *
    * @param nowMs time of a monotonic clock
    */
-  async freeBytes(nowMs: number): Promise<number> {
-    if (this.#free === undefined || nowMs >= this.#free.untilMs) {
-      this.#free = { untilMs: nowMs + this.#freeBytesMs, bytes: this.#files.freeBytes?.(this.#directory) };
-    }
-    return (await this.#free.bytes) ?? Number.POSITIVE_INFINITY;
-  }
-
-  /** Removes the file, because another reserve has taken its place. */
-  async remove(): Promise<void> {
-    await removeIfThere(this.#files, this.#path);
+  freeBytes(nowMs: number): Promise<number> {
+    return this.#recent('free', nowMs, () => this.#freeBytes());
   }
 
   /**
    * Returns whether a file of this size fits in addition to the reserve. It writes one, because
    * quotas are invisible until a write fails.
+   *
+   * @param nowMs time of a monotonic clock; with it, a recent answer is used again
    */
-  hasRoom(bytes: number): Promise<boolean> {
-    return this.#inTurn(async () => {
-      if (!(await this.#fill())) return false;
-      try {
-        await writeNew(this.#files, this.#probe, [Buffer.alloc(bytes, 0xff)]);
-        return true;
-      } catch (error) {
-        if (isNoSpace(error)) return false;
-        throw error;
-      } finally {
-        await removeIfThere(this.#files, this.#probe);
-      }
-    });
+  hasRoom(bytes: number, nowMs?: number): Promise<boolean> {
+    const probe = (): Promise<boolean> => this.#inTurn(() => this.#hasRoom(bytes));
+    return nowMs === undefined ? probe() : this.#recent('room', nowMs, probe);
+  }
+
+  /** Hundreds of logs that share the reserve ask the same each second. */
+  #recent<T>(question: 'free' | 'room', nowMs: number, ask: () => Promise<T>): Promise<T> {
+    const known = this.#answers.get(question);
+    if (known !== undefined && nowMs < known.untilMs) return known.answer as Promise<T>;
+    const answer = ask();
+    this.#answers.set(question, { untilMs: nowMs + this.#answerMs, answer });
+    return answer;
+  }
+
+  async #freeBytes(): Promise<number> {
+    return (await this.#files.freeBytes?.(this.#directory)) ?? Number.POSITIVE_INFINITY;
+  }
+
+  async #hasRoom(bytes: number): Promise<boolean> {
+    if (!(await this.#fill())) return false;
+    try {
+      await writeNew(this.#files, this.#probe, [Buffer.alloc(bytes, 0xff)]);
+      return true;
+    } catch (error) {
+      if (isNoSpace(error)) return false;
+      throw error;
+    } finally {
+      await removeIfThere(this.#files, this.#probe);
+    }
   }
 
   async #fill(): Promise<boolean> {
     if (this.#isWhole) return true;
     await removeIfThere(this.#files, this.#probe);
     try {
-      this.#isWhole = await this.#withFile((file) => this.#allocate(file));
+      // A large reserve must not take the last space of a disk.
+      const isAmple = this.#bytes > bytesMin && (await this.#freeBytes()) > 4 * this.#bytes;
+      this.#isWhole = await this.#withFile(
+        async (file) =>
+          (isAmple && (await this.#allocate(file, this.#bytes))) || (await this.#allocate(file, bytesMin)),
+      );
     } catch (error) {
       if (!isNoSpace(error)) throw error;
     }
     return this.#isWhole;
   }
 
-  async #allocate(file: OpenFile): Promise<boolean> {
+  /** Makes the file at least this large. */
+  async #allocate(file: OpenFile, wanted: number): Promise<boolean> {
     const size = await file.size();
+    const end = Math.min(Math.max(size, wanted), this.#bytes);
     const from = this.#isRewritten ? Math.min(size, this.#bytes) : 0;
     try {
-      file.write([Buffer.alloc(this.#bytes - from, 0xff)], from);
+      file.write([Buffer.alloc(end - from, 0xff)], from);
       await file.sync();
     } catch (error) {
       if (!isNoSpace(error)) throw error;

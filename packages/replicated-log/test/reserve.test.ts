@@ -31,14 +31,53 @@ test('lets the logs that share it work at the same time, and gives each space on
   expect(reserve.isWhole).toBe(false);
 });
 
-test('takes the place of the reserve that a log had, also on a full disk', async () => {
+/** A disk, and a way to open and close a log on it. */
+function withLogs() {
   const disk = new SimulatedDisk();
-  const components = { files: disk.files, clock: new SimulatedClock() };
-  const settings = { dir: '/data/one', create: true };
-  await (await LogStorage.open(settings, components)).close();
+  const open = async (name: string, reserve?: Reserve): Promise<void> => {
+    const components = { files: disk.files, clock: new SimulatedClock(), reserve };
+    await (await LogStorage.open({ dir: `/data/${name}`, create: true }, components)).close();
+  };
+  const reserves = (): string[] =>
+    disk
+      .paths()
+      .filter((path) => path.endsWith('RESERVE'))
+      .map((path) => `${path} ${disk.bytesOf(path).length / 1024}`);
+  return { disk, open, reserves, shared: () => new Reserve('/data', disk.files, { bytes: 2 ** 21 }) };
+}
+
+test("takes the place of a log's own reserve, but only when the disk has space for it", async () => {
+  const { disk, open, reserves, shared } = withLogs();
+  await open('one');
+  disk.capacityBytes = disk.usedBytes + 100_000;
+  await open('one', shared());
+  expect(reserves()).toContain('/data/one/RESERVE 256');
+  disk.capacityBytes += 2 ** 20;
+  await open('one', shared());
+  expect(reserves()).toEqual(['/data/RESERVE 256']);
+  disk.capacityBytes += 2 ** 24;
+  await open('one', shared());
+  expect(reserves()).toEqual(['/data/RESERVE 2048']);
+});
+
+test('gives space on a full disk to logs that exist, and none to new ones', async () => {
+  const { disk, open, reserves, shared } = withLogs();
+  const reserve = shared();
+  await open('one', reserve);
   disk.capacityBytes = disk.usedBytes;
-  const reserve = new Reserve('/data', disk.files, { bytes: 100_000 });
-  await (await LogStorage.open(settings, { ...components, reserve })).close();
-  expect(disk.paths().filter((path) => path.endsWith('RESERVE'))).toEqual(['/data/RESERVE']);
-  expect(reserve.isWhole).toBe(true);
+  await expect(open('two', reserve)).rejects.toMatchObject({ code: 'no-space' });
+  expect(reserves()).toEqual(['/data/RESERVE 2048']);
+  await open('one', reserve);
+});
+
+test('writes one probe for the logs that ask for space at about the same time', async () => {
+  const disk = new SimulatedDisk();
+  await disk.files.makeDirectory('/data');
+  const reserve = new Reserve('/data', disk.files, { answerMs: 250 });
+  let probes = 0;
+  disk.onOperation = ({ method, path }) => {
+    if (method === 'write' && path.endsWith('.probe')) probes += 1;
+  };
+  for (const nowMs of [0, 100, 249, 250]) expect(await reserve.hasRoom(1000, nowMs)).toBe(true);
+  expect(probes).toBe(2);
 });

@@ -33,7 +33,7 @@ const creatingMax = 64;
  * Enough for the elections, trims and starts of thousands of logs on a full disk. Each replica with
  * work asks for the free space once a second.
  */
-const sharedReserve = { name: 'RESERVE-OTHERS', bytes: 2 * 1024 * 1024, freeBytesMs: 100 };
+const sharedReserve = { name: 'RESERVE-OTHERS', bytes: 2 * 1024 * 1024, answerMs: 250 };
 const watchAgainMs = 1000;
 /** Number of logs that are confirmed at the same time. */
 const confirmingMax = 64;
