@@ -6,13 +6,14 @@ import type { SyncedFile } from './synced-file.js';
 /** Maximum delay until SYNCED is durable. */
 const saveAfterMs = 1000;
 
-/** Updates SYNCED: before each group that is written, and on disk one second after the last one. */
+/** Updates SYNCED: with each group that is written, and on disk one second after the last one. */
 export class SyncedMarker {
   readonly #segments: SegmentSet;
   readonly #synced: SyncedFile;
   readonly #fence: Fence;
   readonly #clock: Clock;
   #timer: Timer | undefined;
+  #hasFailed = false;
 
   constructor(parts: {
     readonly segments: SegmentSet;
@@ -26,12 +27,27 @@ export class SyncedMarker {
     this.#clock = parts.clock;
   }
 
-  /** Stores in SYNCED what is durable now, before more is written after it. */
+  /** Whether the mark must be written before the next group, which is refused if that fails. */
+  get isBehind(): boolean {
+    return this.#hasFailed || this.#synced.latest.segmentId !== this.#segments.active.id;
+  }
+
+  /** Writes the mark while a group is being synced, so that the group need not wait for it. */
+  writeMeanwhile(): void {
+    try {
+      this.write();
+    } catch {
+      this.#hasFailed = true;
+    }
+  }
+
+  /** Stores in SYNCED what is durable now. */
   write(): void {
     const { id: segmentId, bytes: position, end } = this.#segments.active;
     if (this.#synced.latest.segmentId !== segmentId || this.#synced.latest.position !== position) {
       this.#synced.write({ segmentId, position, end });
     }
+    this.#hasFailed = false;
   }
 
   async save(): Promise<void> {

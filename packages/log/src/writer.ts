@@ -360,11 +360,13 @@ export class Writer {
       if (!this.#mark.isOpen) await this.#mark.wake();
       if (!this.#segments.isOpen) await this.#segments.wake();
       const { activeFile } = this.#segments;
-      this.#mark.write();
+      if (this.#mark.isBehind) this.#mark.write();
       const batches = group.map(({ batch }) => batch);
       const bytes = group.reduce((sum, batch) => sum + batch.bytes, 0);
       activeFile.write(batches, bytes);
-      await activeFile.sync();
+      const synced = activeFile.sync();
+      this.#mark.writeMeanwhile();
+      await synced;
       return undefined;
     } catch (error) {
       return { error };

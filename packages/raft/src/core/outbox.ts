@@ -7,8 +7,8 @@ import type { Trace } from './trace.js';
 
 const nothing: readonly never[] = [];
 
-/** The content of a `persist` effect, while it is being put together. */
-type Write = { -readonly [Field in keyof PersistEffect as Exclude<Field, 'kind' | 'write'>]: PersistEffect[Field] };
+/** A `persist` effect, while it is being put together. It has no number yet. */
+type Write = { -readonly [Field in keyof PersistEffect]: PersistEffect[Field] };
 
 /** Collects the effects of one step, so that they need at most one write. */
 export class Outbox {
@@ -57,7 +57,13 @@ export class Outbox {
       this.truncateFrom !== undefined ||
       this.install !== undefined;
     if (!isNeeded) return null;
-    const write: Write = { entries: this.entries, repairs: this.repairs, thenSend: this.#thenSend };
+    const write: Write = {
+      kind: 'persist',
+      write: 0,
+      entries: this.entries,
+      repairs: this.repairs,
+      thenSend: this.#thenSend,
+    };
     if (this.isHardStateDirty) write.hardState = hardState;
     if (this.install !== undefined) write.install = this.install;
     if (this.truncateFrom !== undefined) write.truncateFrom = this.truncateFrom;

@@ -349,7 +349,8 @@ export class Raft {
         repairs: write.repairs.map((entry) => entry.index),
       });
       if (this.outbox.isVoteForSelf) this.voteWrite = number;
-      this.outbox.add({ kind: 'persist', write: number, ...write });
+      write.write = number;
+      this.outbox.add(write);
       // This effect comes before `commit`, which may refer to entries that the snapshot contains.
       if (write.install !== undefined)
         this.outbox.addFirst({ kind: 'restore', snapshot: write.install, write: number });

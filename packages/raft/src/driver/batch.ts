@@ -53,7 +53,7 @@ export class Batch {
     this.propose();
     const earlierRefusal = this.#refusal;
     const made = data.map((each) => this.#made(each));
-    this.#propose(made.flatMap(({ proposal }) => proposal ?? []));
+    this.#propose(made.map(({ proposal }) => proposal).filter((proposal) => proposal !== undefined));
     // The caller knows which proposals were refused, so later ones of this turn may succeed.
     this.#refusal = earlierRefusal;
     return made.map(({ proposal, outcome }) => ({ index: proposal?.index ?? null, outcome }));

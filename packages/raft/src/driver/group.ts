@@ -431,15 +431,10 @@ export class RaftGroup {
   }
 
   #addWrite(effect: Effect): void {
-    if (effect.kind === 'persist') {
-      const { write, thenSend, ...operation } = effect;
-      this.#lastWrite = write;
-      this.#writer.add(operation, write, thenSend);
-    } else if (effect.kind === 'stage-chunk') {
-      const { write, ...operation } = effect;
-      this.#lastWrite = write;
-      this.#writer.add(operation, write, []);
-    }
+    if (effect.kind !== 'persist' && effect.kind !== 'stage-chunk') return;
+    this.#lastWrite = effect.write;
+    // The effect has all fields of the operation.
+    this.#writer.add(effect, effect.write, effect.kind === 'persist' ? effect.thenSend : []);
   }
 
   #carryOut(effect: Effect): void {
