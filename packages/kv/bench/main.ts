@@ -155,7 +155,9 @@ async function notifications(store: KvStore): Promise<number> {
 async function snapshotPause(): Promise<number> {
   const stores = await cluster('snapshot', { snapshotEveryBytes: 1.4 * snapshotBytes });
   const leader = leaderOf(stores);
-  const [putsEach, rounds] = [1000, Math.ceil(snapshotBytes / value.length / 1000)];
+  // Transactions of 1,000 puts would delay other puts by up to 45 ms without any snapshot.
+  const putsEach = 200;
+  const rounds = Math.ceil(snapshotBytes / value.length / putsEach);
   const grow = async (round: number): Promise<void> => {
     const key = (at: number): string => `${round % rounds} ${at}`;
     const operations = Array.from({ length: putsEach }, (_, at) => ({ kind: 'put' as const, key: key(at), value }));

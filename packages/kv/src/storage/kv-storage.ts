@@ -53,6 +53,8 @@ export class KvStorage implements RaftStorage {
   #writtenBytes = 0;
   /** The removal of old files, which no write waits for. */
   #removal: Promise<void> = Promise.resolve();
+  /** The last write of the log. Never rejects. */
+  #logWrite: Promise<void> = Promise.resolve();
   #isClosed = false;
 
   private constructor(log: LogStorage, states: StateFiles, room: Room, clock: Clock) {
@@ -209,7 +211,9 @@ export class KvStorage implements RaftStorage {
       }
     }
     try {
-      await this.#log.write(passed);
+      const writing = this.#log.write(passed);
+      this.#logWrite = writing.catch(() => {});
+      await writing;
       if (full !== undefined) throw new NoSpaceError(passed.length, { cause: full });
     } catch (error) {
       const done = error instanceof NoSpaceError ? error.done : 0;
@@ -236,15 +240,18 @@ export class KvStorage implements RaftStorage {
 
   /**
    * Frequent syncs of little data delay the log's syncs less than one sync of everything. Between
-   * them, the log has the disk for as long as a sync took.
+   * them, the log has the disk for as long as a sync took, and until its present write has ended:
+   * one that begins a segment has several syncs, each of which a slice would delay.
    */
   async #sync(file: OpenFile): Promise<number> {
     const startedMs = this.#clock.monotonicMs();
     await file.sync();
+    const tookMs = this.#clock.monotonicMs() - startedMs;
+    await this.#logWrite;
     if (this.#isClosed) {
       throw new RaftError('ERR_RAFT_STOPPED', 'the store was closed before its snapshot was written');
     }
-    return this.#clock.monotonicMs() - startedMs;
+    return tookMs;
   }
 
   /** If it fails, the next snapshot or start removes the files. */
