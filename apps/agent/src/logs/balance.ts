@@ -74,9 +74,9 @@ class Shares {
 }
 
 /**
- * Chooses replicas that move, so that all nodes have about the same load. A new node gets its share in
- * this way. The replica that should lead a log stays, and no zone gets more replicas of a log than
- * the old one had.
+ * Chooses replicas that move, so that all nodes have about the same load. A new node gets its share
+ * in this way. The replica that should lead a log stays, and no zone gets more replicas of a log
+ * than the old one had.
  *
  * @param limit counts the moves
  */
