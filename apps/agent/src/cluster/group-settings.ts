@@ -57,7 +57,7 @@ export function defaultRetention(configuration: Configuration): LogSettings['ret
   return { ...(maxBytes !== undefined && { maxBytes }), ...(maxAgeMs !== undefined && { maxAgeMs }) };
 }
 
-/** The settings of all logs besides `default`, whose learners are no moves but permanent members. */
+/** The settings of the other logs. The learners of `default` are permanent, and have no limit. */
 export function sharedLogSettings(configuration: Configuration, identity: Identity): SharedLogSettings {
   const common = commonSettings(configuration, identity);
   return { ...common, raft: { ...common.raft, copyBytesPerSecond: configuration['move.rate'] } };

@@ -58,7 +58,9 @@ export class RaftLink {
   /** Packets that wait for the end of the turn, or for the peer's handshake. */
   #waiting: Waiting[] = [];
   #waitingBytes = 0;
-  #isFlushing = false;
+  /** Number of packets in this turn of the event loop, and in the last one that had any. */
+  #inTurn = 0;
+  #inLastTurn = 0;
   #state: 'down' | 'connecting' | 'ready' = 'down';
   #redialAt = Number.NEGATIVE_INFINITY;
   #isClosed = false;
@@ -78,8 +80,8 @@ export class RaftLink {
 
   /**
    * Sends a packet at the end of this turn of the event loop, because a message costs more than its
-   * content: with many active groups, the packets of a turn share one. Drops the packet if there is
-   * no connection, or if too much is waiting.
+   * content: with many active groups, the packets of a turn share one. While packets come one at a
+   * time, it is sent at once. Drops the packet if there is no connection, or if too much is waiting.
    */
   send(packet: readonly Envelope[]): void {
     if (this.#isClosed) return;
@@ -146,10 +148,11 @@ export class RaftLink {
   }
 
   #flushSoon(): void {
-    if (this.#isFlushing) return;
-    this.#isFlushing = true;
+    this.#inTurn += 1;
+    if (this.#inTurn > 1) return;
+    if (this.#inLastTurn <= 1) this.#flush();
     this.#components.clock.after(0, () => {
-      this.#isFlushing = false;
+      [this.#inLastTurn, this.#inTurn] = [this.#inTurn, 0];
       // Another stream may have to wait for its handshake.
       if (this.#state === 'ready') this.#flush();
     });

@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises';
 import { type ApiError, ApiServer, ServerCredentials } from '@commitlog/api';
 import { raftV1 } from '@commitlog/api/peer';
 import { type Envelope, memberId } from '@commitlog/raft';
@@ -45,16 +46,20 @@ describe.each(kinds)('a link to a peer over $kind', ({ isFramed }) => {
     }, patience);
   });
 
-  it('sends the packets of one turn together, in their order', async () => {
+  it('sends a single packet at once, and those of busy turns together', async () => {
     const { a, b } = await started(isFramed);
     await a.flush(b);
     const got: number[][] = [];
     b.listen((packet) => got.push(packet.map(({ message }) => message.id)));
-    for (const id of [1, 2, 3]) a.send('b', 'bulk', [heartbeat('a', 'b', id)]);
+    for (const turn of [
+      [1, 2, 3],
+      [4, 5],
+    ]) {
+      await setImmediate();
+      for (const id of turn) a.send('b', 'bulk', [heartbeat('a', 'b', id)]);
+    }
     await a.flush(b);
-    a.send('b', 'bulk', [heartbeat('a', 'b', 4)]);
-    await a.flush(b);
-    expect(got).toEqual([[1, 2, 3], [4]]);
+    expect(got).toEqual([[1], [2, 3], [4, 5]]);
   });
 
   it('delivers the heartbeats of a node', async () => {
