@@ -1,6 +1,6 @@
 /**
- * What a slow disk does to a cluster under full load: three agents over mutual TLS. Each sync of one
- * follower takes ten times as long as its disk needs.
+ * What a slow disk does to a cluster under full load: three agents over mutual TLS. Each sync of
+ * one follower takes ten times as long as its disk needs.
  *
  *     pnpm bench:slow-follower [--minutes N] [--json]
  *

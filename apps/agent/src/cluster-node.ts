@@ -197,6 +197,7 @@ export class ClusterNode implements ClientServices {
     this.#uses = uses;
     const ofServices = {
       ...{ ...routing, log, random, tokens, uses, groups: this.#groups },
+      logOf: async (id: string) => (await logs.streams.read(id))?.log,
       protocol: () => self.protocolMin,
       batchBytesMax: () => batchBytesMaxUnder(log.metadata, founding),
       legacyClients: configuration['legacy-clients'],

@@ -42,7 +42,7 @@ export interface ReadOptions {
   readonly atLeast?: Position;
   /**
    * Read the log also if it was deleted, as long as forks need its records. `logs.list` with
-   * `forkSources` finds such logs.
+   * `forkSources` finds such logs. Of a fork, this reads only its own records.
    */
   readonly forkSource?: boolean;
   /** The read fails with `LOG_NOT_FOUND` unless the log has this id. Default: any. */

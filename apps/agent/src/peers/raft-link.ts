@@ -81,7 +81,8 @@ export class RaftLink {
   /**
    * Sends a packet at the end of this turn of the event loop, because a message costs more than its
    * content: with many active groups, the packets of a turn share one. While packets come one at a
-   * time, it is sent at once. Drops the packet if there is no connection, or if too much is waiting.
+   * time, it is sent at once. Drops the packet if there is no connection, or if too much is
+   * waiting.
    */
   send(packet: readonly Envelope[]): void {
     if (this.#isClosed) return;

@@ -18,7 +18,7 @@ import { GroupsService } from './groups-service.js';
 import { LogService } from './log-service.js';
 import { LogsService } from './logs-service.js';
 import { ManyLogsService } from './many-logs-service.js';
-import { RoutedLogService } from './routed-log-service.js';
+import { RoutedLogService, type RoutedLogServiceComponents } from './routed-log-service.js';
 
 /** Services for clients. They name the addresses that these clients can reach. */
 export interface ClientServices {
@@ -54,6 +54,8 @@ export interface RoutingComponents {
 export interface ClientServicesComponents extends RoutingComponents {
   /** The log `default`. */
   readonly log: ServedLog;
+  /** Finds the source of a fork. */
+  readonly logOf: RoutedLogServiceComponents['logOf'];
   readonly groups: GroupCoordinator;
   readonly tokens: Pick<Tokens, 'create'>;
   readonly random: Random;
@@ -75,7 +77,7 @@ export function clientServices(
   components: ClientServicesComponents,
 ): LocalServices {
   const { self, log, logs, groups, tokens, forwarding, gossip, wakeup, clock, random } = components;
-  const { uses, protocol, batchBytesMax, legacyClients, admin } = components;
+  const { logOf, uses, protocol, batchBytesMax, legacyClients, admin } = components;
   const viewOf = (of: ServedLog): ClusterView =>
     new ClusterView({ log: of, roster: { addressOf }, gossip: () => gossip.members() });
   const newService = (of: ServedLog): LogService => {
@@ -98,7 +100,15 @@ export function clientServices(
     return service;
   };
   const router = routerWith(addressOf, components);
-  const logService = new RoutedLogService({ main: serviceOf(log), serviceOf, router, forwarding, uses, protocol });
+  const logService = new RoutedLogService({
+    main: serviceOf(log),
+    serviceOf,
+    router,
+    forwarding,
+    logOf,
+    uses,
+    protocol,
+  });
   return {
     router,
     requests: new LogRequests({ router, forwarding, protocol, wakeup, clock, random }),

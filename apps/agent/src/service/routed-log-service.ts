@@ -21,7 +21,9 @@ import { isCompressed } from '@commitlog/record';
 import { startOf } from '../logs/catalog-records.js';
 import type { CatalogLog } from '../logs/catalog-types.js';
 import { isMissing, type WantedLog } from '../logs/log-router.js';
+import { withCatalog } from './catalog-errors.js';
 import { needsUpgrade } from './errors.js';
+import { ForkRead, type ForkReadsComponents } from './fork-reads.js';
 import { requireContentType } from './json-records.js';
 import { inFlightMax, type LogService } from './log-service.js';
 import { pipeline } from './pipeline.js';
@@ -31,7 +33,7 @@ type Definition = typeof logV1.LogDefinition;
 type Client = ServiceClient<Definition>;
 type ReadResponses = Pick<Outgoing<logV1.ReadResponse>, 'write'>;
 
-export interface RoutedLogServiceComponents extends RoutedAppendsComponents {
+export interface RoutedLogServiceComponents extends RoutedAppendsComponents, Pick<ForkReadsComponents, 'logOf'> {
   /** Answers requests to `default`, which every node stores. */
   readonly main: LogService;
 }
@@ -189,6 +191,37 @@ export class RoutedLogService implements Handlers<Definition> {
     responses: ReadResponses,
     { isRepeated = false }: { readonly isRepeated?: boolean } = {},
   ): Promise<void> {
+    await this.#readOwn(await this.#sendInherited(request, context, responses), context, responses, isRepeated);
+  }
+
+  /**
+   * Sends the records that a fork has from its source. Other nodes and backups, which set
+   * `fork_source`, read each log by itself.
+   *
+   * @returns the request for the log's own records
+   */
+  async #sendInherited(
+    request: logV1.ReadRequest,
+    context: CallContext,
+    responses: ReadResponses,
+  ): Promise<logV1.ReadRequest> {
+    if (isDefault(request.log) || request.forkSource === true || context.timesForwarded > 0) return request;
+    const { router, logOf } = this.#with;
+    const { log } = await router.locate(request.log, context, { logId: request.logId });
+    if (log.stream?.fork === undefined) return request;
+    const read = new ForkRead(request, context, {
+      logOf: (id) => withCatalog(() => logOf(id)),
+      readOwn: (...args) => this.#readOwn(...args),
+    });
+    return await read.sendInherited(log, log.stream.fork, responses);
+  }
+
+  async #readOwn(
+    request: logV1.ReadRequest,
+    context: CallContext,
+    responses: ReadResponses,
+    isRepeated = false,
+  ): Promise<void> {
     if (isDefault(request.log)) return await this.#with.main.read(request, context, responses);
     await this.#stream(request.log, context, responses, {
       hasForksOnly: request.forkSource ?? false,
@@ -251,7 +284,7 @@ export class RoutedLogService implements Handlers<Definition> {
     }
     // The end of an empty log is its start.
     const first = from?.$case === 'timeMs' ? from : ({ $case: 'offset', value: BigInt(start) } as const);
-    await this.read({ ...request, logId, from: first }, context, responses);
+    await this.#readOwn({ ...request, logId, from: first }, context, responses);
   }
 
   /** Answers a call with a stream of responses. Another node is tried only before the first one. */

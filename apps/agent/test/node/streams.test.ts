@@ -1,5 +1,5 @@
 import { ApiChannel, ChannelCredentials, fromStatus, logsV1, logV1 } from '@commitlog/api';
-import { encodeBatch } from '@commitlog/record';
+import { batches, encodeBatch, records } from '@commitlog/record';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { BrowserPage, whyNoBrowser } from '../../faults/http/browser-page.js';
 import { createTestCluster, type TestCluster } from '../../src/node/test-cluster.js';
@@ -175,6 +175,38 @@ describe('three agents with HTTP clients', () => {
     expect((await fetch(urlOf('n2', 'source'))).status).toBe(410);
     for (const node of cluster.agents.keys())
       expect(await (await fetch(urlOf(node, 'fork'))).json()).toEqual([1, 2, 4]);
+  });
+
+  it('gRPC reads a fork with the records of its sources, from any position', async () => {
+    await put(urlOf('n1', 'root'), json, '[0, 1, 2, "root"]');
+    await put(urlOf('n1', 'middle'), forkOf('root', 3));
+    await post(urlOf('n1', 'middle'), '[3, "middle"]');
+    await put(urlOf('n1', 'leaf'), forkOf('middle', 4));
+    await put(urlOf('n1', 'early-leaf'), forkOf('middle', 2));
+    await post(urlOf('n1', 'leaf'), '[4, 5]');
+    await fetch(urlOf('n1', 'root'), { method: 'DELETE' });
+    const client = channelTo('n1').client(logV1.LogDefinition);
+    /** Each record has its offset as its value. */
+    const read = async (options: Partial<logV1.ReadRequest>): Promise<string> => {
+      const request = { ...logV1.ReadRequest.fromPartial({ log: 'leaf' }), ...options };
+      const found: number[] = [];
+      for await (const response of client.read({ ...request, consistency: logV1.Consistency.LINEARIZABLE })) {
+        for (const record of [...batches(Buffer.from(response.batches))].flatMap((batch) => [...records(batch)])) {
+          expect(`${record.value}`).toBe(`${record.offset}`);
+          found.push(record.offset);
+        }
+      }
+      return found.join('');
+    };
+    expect(await read({})).toBe('012345');
+    expect(await read({ from: { $case: 'offset', value: 3n } })).toBe('345');
+    expect(await read({ from: { $case: 'last', value: 3n } })).toBe('345');
+    expect(await read({ from: { $case: 'last', value: 100n } })).toBe('012345');
+    expect(await read({ from: { $case: 'timeMs', value: 0n } })).toBe('012345');
+    expect(await read({ from: { $case: 'timeMs', value: 2n ** 50n } })).toBe('');
+    expect(await read({ log: 'early-leaf' })).toBe('01');
+    expect(await read({ forkSource: true })).toBe('45');
+    await expect(read({ log: 'root' })).rejects.toMatchObject({ code: 'LOG_NOT_FOUND' });
   });
 
   it('a fork keeps its own records when its source is trimmed, and can be trimmed', async () => {
