@@ -28,6 +28,8 @@ export const protocolNumbers = {
   compression: 8,
   /** Raft's messages on framed connections. */
   frames: 9,
+  /** Reads of a fork over gRPC that include the records of its source. */
+  forkReads: 9,
 } as const;
 
 /** The protocol numbers that this release knows, both included. */

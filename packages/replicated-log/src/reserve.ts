@@ -39,6 +39,8 @@ export class Reserve {
   readonly #answerMs: number;
   readonly #answers: Map<'free' | 'room', { readonly untilMs: number; readonly answer: Promise<unknown> }> = new Map();
   #isWhole = false;
+  /** Whether the last allocation found too little space for the whole size. */
+  #isSmall = false;
   #isRewritten = false;
   /** Runs one operation at a time. */
   #turn: Promise<unknown> = Promise.resolve();
@@ -101,7 +103,12 @@ export class Reserve {
    * @param nowMs time of a monotonic clock
    */
   freeBytes(nowMs: number): Promise<number> {
-    return this.#recent('free', nowMs, () => this.#freeBytes());
+    return this.#recent('free', nowMs, async () => {
+      const freeBytes = await this.#freeBytes();
+      // The next `fill` enlarges the reserve.
+      if (this.#isSmall && this.#isAmple(freeBytes)) this.#isWhole = false;
+      return freeBytes;
+    });
   }
 
   /**
@@ -128,6 +135,11 @@ export class Reserve {
     return (await this.#files.freeBytes?.(this.#directory)) ?? Number.POSITIVE_INFINITY;
   }
 
+  /** A large reserve must not take the last space of a disk. */
+  #isAmple(freeBytes: number): boolean {
+    return freeBytes > 4 * this.#bytes;
+  }
+
   async #hasRoom(bytes: number): Promise<boolean> {
     if (!(await this.#fill())) return false;
     try {
@@ -145,8 +157,8 @@ export class Reserve {
     if (this.#isWhole) return true;
     await removeIfThere(this.#files, this.#probe);
     try {
-      // A large reserve must not take the last space of a disk.
-      const isAmple = this.#bytes > bytesMin && (await this.#freeBytes()) > 4 * this.#bytes;
+      const isAmple = this.#bytes > bytesMin && this.#isAmple(await this.#freeBytes());
+      this.#isSmall = this.#bytes > bytesMin && !isAmple;
       this.#isWhole = await this.#withFile(
         async (file) =>
           (isAmple && (await this.#allocate(file, this.#bytes))) || (await this.#allocate(file, bytesMin)),

@@ -70,6 +70,18 @@ test('gives space on a full disk to logs that exist, and none to new ones', asyn
   await open('one', reserve);
 });
 
+test('grows to its whole size when the disk has space again', async () => {
+  const { disk, open, reserves, shared } = withLogs();
+  const reserve = shared();
+  disk.capacityBytes = 2 ** 20;
+  await open('one', reserve);
+  expect(reserves()).toEqual(['/data/RESERVE 256']);
+  disk.capacityBytes = 2 ** 24;
+  await reserve.freeBytes(0);
+  await reserve.fill();
+  expect(reserves()).toEqual(['/data/RESERVE 2048']);
+});
+
 test('writes one probe for the logs that ask for space at about the same time', async () => {
   const disk = new SimulatedDisk();
   await disk.files.makeDirectory('/data');

@@ -12,6 +12,11 @@ interface Measured {
   describe(): { readonly bytes: number };
 }
 
+interface Seen {
+  readonly endOffset: number;
+  readonly ofAppends: number;
+}
+
 export interface LogLoadsComponents {
   readonly store: SystemStore;
   /** The replicas that are open on this node. */
@@ -20,8 +25,9 @@ export interface LogLoadsComponents {
   readonly logger: Logger;
 }
 
-/** Long, so that a burst of appends moves no replicas. */
 const everyMs = 300_000;
+/** Weight of a check in the average rate. It covers about an hour, so that a burst moves nothing. */
+const weight = 1 / 12;
 /** Each of these counts as much as one more log. */
 const unit = { bytes: 2 ** 30, recordsPerSecond: 1000 };
 
@@ -33,8 +39,8 @@ const unit = { bytes: 2 ** 30, recordsPerSecond: 1000 };
 export class LogLoads {
   readonly #with: LogLoadsComponents;
   readonly #stopped = new AbortController();
-  /** The end of each log at the last check, by its id. */
-  #ends: ReadonlyMap<string, number> = new Map();
+  /** The end of each log at the last check, and the load of its appends, by its id. */
+  #seen: ReadonlyMap<string, Seen> = new Map();
   #timer: Timer | undefined;
 
   constructor(components: LogLoadsComponents) {
@@ -57,17 +63,25 @@ export class LogLoads {
   }
 
   async #check(): Promise<void> {
-    const led = [...this.#with.replicas()].filter(([, { member }]) => member.isLeader);
-    const changed = led.flatMap(([{ id, load: noted = 1 }, replica]) => {
-      const before = this.#ends.get(id);
-      if (before === undefined) return [];
-      const recordsPerSecond = (1000 * (replica.endOffset - before)) / everyMs;
-      const load = 1 + replica.describe().bytes / unit.bytes + recordsPerSecond / unit.recordsPerSecond;
-      const rounded = Math.floor(load);
-      return rounded >= 2 * noted || 2 * Math.round(load) <= noted ? [{ id, load: rounded }] : [];
-    });
-    this.#ends = new Map(led.map(([{ id }, { endOffset }]) => [id, endOffset]));
-    for (const { id, load } of changed) await this.#note(id, load);
+    const seen = new Map<string, Seen>();
+    const changed = new Map<string, number>();
+    for (const [{ id, load: noted = 1 }, replica] of this.#with.replicas()) {
+      if (!replica.member.isLeader) continue;
+      const { endOffset } = replica;
+      const ofSize = 1 + replica.describe().bytes / unit.bytes;
+      const before = this.#seen.get(id);
+      // A new leader continues with what the previous one has noted.
+      let ofAppends = Math.max(0, noted - ofSize);
+      if (before !== undefined) {
+        const recordsPerSecond = (1000 * (endOffset - before.endOffset)) / everyMs;
+        ofAppends = (1 - weight) * before.ofAppends + (weight * recordsPerSecond) / unit.recordsPerSecond;
+      }
+      seen.set(id, { endOffset, ofAppends });
+      const load = ofSize + ofAppends;
+      if (load >= 2 * noted || 2 * Math.round(load) <= noted) changed.set(id, Math.round(load));
+    }
+    this.#seen = seen;
+    for (const [id, load] of changed) await this.#note(id, load);
   }
 
   async #note(id: string, load: number): Promise<void> {

@@ -246,11 +246,15 @@ export class LogRouter {
   /**
    * A signal that is aborted with `LOG_NOT_FOUND` soon after the log was deleted or renamed. Call
    * `stop` in the end.
+   *
+   * @param hasForksOnly whether the log may be deleted as long as forks read it
    */
-  watchName(log: CatalogLog): { readonly signal: AbortSignal; readonly stop: () => void } {
+  watchName(
+    log: CatalogLog,
+    hasForksOnly: boolean = isForksOnly(log),
+  ): { readonly signal: AbortSignal; readonly stop: () => void } {
     const { logs, clock } = this.#with;
     const { id, name } = log;
-    const hasForksOnly = isForksOnly(log);
     const renamed = new AbortController();
     const message = `the log "${name}" was deleted or renamed`;
     let timer: Timer | undefined;
@@ -277,18 +281,17 @@ export class LogRouter {
    *
    * @throws ApiError `LOG_NOT_FOUND` then; errors of the read
    */
-  async whileNamed(
+  async whileNamed<T>(
     log: CatalogLog,
     context: CallContext,
-    read: (context: CallContext) => Promise<void>,
-  ): Promise<void> {
-    const named = this.watchName(log);
-    try {
-      await read({ ...context, signal: AbortSignal.any([context.signal, named.signal]) });
-    } finally {
-      named.stop();
-    }
+    read: (context: CallContext) => Promise<T>,
+    { hasForksOnly }: WantedLog = {},
+  ): Promise<T> {
+    const named = this.watchName(log, hasForksOnly || isForksOnly(log));
+    const signal = AbortSignal.any([context.signal, named.signal]);
+    const result = await read({ ...context, signal }).finally(named.stop);
     named.signal.throwIfAborted();
+    return result;
   }
 
   async #located({ log, replicas }: CatalogEntry, logs: Logs): Promise<LocatedLog> {

@@ -9,6 +9,7 @@ import {
   records,
   stampBatch,
 } from '@commitlog/record';
+import { startOf } from '../logs/catalog-records.js';
 import type { CatalogLog, LogFork } from '../logs/catalog-types.js';
 
 type Responses = Pick<Outgoing<logV1.ReadResponse>, 'write'>;
@@ -57,6 +58,7 @@ export class ForkRead {
     const { from = { $case: 'start', value: true } } = request;
     if (from.$case === 'end' || (from.$case === 'offset' && from.value >= fork.offset)) return request;
     const own = await this.#boundsOf(log, request.consistency);
+    if (firstOffsetOf(from, { start: 0, end: own.end }) >= fork.offset) return request;
     // A fork whose own first records were trimmed begins after them, as other logs do.
     const parts = own.start > fork.offset ? [] : await this.#inheritedBy(fork, fork.offset);
     const whole = { start: parts[0]?.start ?? own.start, end: own.end };
@@ -69,14 +71,18 @@ export class ForkRead {
       responses.write({ batches: bytes, nextOffset: BigInt(next), endOffset: BigInt(whole.end), logId: log.id });
     if (hasOffset) await send(Buffer.alloc(0), first);
     for (const { source, start, end } of wanted) {
-      const there = hasOffset ? offset(Math.max(first, start)) : from;
-      await this.#read(source, { from: there, consistency: logV1.Consistency.LINEARIZABLE }, async (response) => {
-        const next = Math.min(Number(response.nextOffset), end);
+      let next = Math.max(first, start);
+      const onResponse = async (response: logV1.ReadResponse): Promise<boolean> => {
+        next = Math.min(Number(response.nextOffset), end);
         const bytes = next < response.nextOffset ? before(end, response.batches) : response.batches;
         if (bytes.length > 0) await send(bytes, next);
         hasOffset ||= bytes.length > 0;
         return next < end;
-      });
+      };
+      // Only a replica that is behind needs the leader of the source.
+      for (const consistency of [logV1.Consistency.UNSPECIFIED, logV1.Consistency.LINEARIZABLE]) {
+        if (next < end) await this.#read(source, { from: hasOffset ? offset(next) : from, consistency }, onResponse);
+      }
     }
     return hasOffset ? { ...request, from: offset(fork.offset) } : request;
   }
@@ -85,7 +91,7 @@ export class ForkRead {
   async #inheritedBy({ source: id }: LogFork, end: number): Promise<readonly Inherited[]> {
     const source = await this.#with.logOf(id);
     if (source === undefined) return [];
-    const { start } = await this.#boundsOf(source, logV1.Consistency.LINEARIZABLE);
+    const { start } = await this.#boundsOf(source, logV1.Consistency.UNSPECIFIED);
     const fork = source.stream?.fork;
     const hasEarlier = fork !== undefined && start === fork.offset;
     const earlier = hasEarlier ? await this.#inheritedBy(fork, Math.min(start, end)) : [];
@@ -97,7 +103,9 @@ export class ForkRead {
     let bounds: Bounds | undefined;
     const options = { from: { $case: 'start', value: true }, consistency, responseBytesMax: 1 } as const;
     await this.#read(log, options, async ({ batches: bytes, nextOffset, endOffset }) => {
-      bounds = { start: bytes.length > 0 ? baseOffsetOf(bufferOf(bytes)) : Number(nextOffset), end: Number(endOffset) };
+      const start = bytes.length > 0 ? baseOffsetOf(bufferOf(bytes)) : Number(nextOffset);
+      // A replica that has just been created does not know where a fork begins.
+      bounds = { start: Math.max(start, startOf(log)), end: Math.max(Number(endOffset), startOf(log)) };
       return false;
     });
     if (bounds !== undefined) return bounds;

@@ -206,14 +206,19 @@ export class RoutedLogService implements Handlers<Definition> {
     responses: ReadResponses,
   ): Promise<logV1.ReadRequest> {
     if (isDefault(request.log) || request.forkSource === true || context.timesForwarded > 0) return request;
-    const { router, logOf } = this.#with;
+    const { router, logOf, protocol } = this.#with;
+    // A read may continue on any node, so all must answer alike.
+    if (protocol() < protocolNumbers.forkReads) return request;
     const { log } = await router.locate(request.log, context, { logId: request.logId });
-    if (log.stream?.fork === undefined) return request;
-    const read = new ForkRead(request, context, {
+    const fork = log.stream?.fork;
+    if (fork === undefined) return request;
+    const components: ForkReadsComponents = {
       logOf: (id) => withCatalog(() => logOf(id)),
       readOwn: (...args) => this.#readOwn(...args),
-    });
-    return await read.sendInherited(log, log.stream.fork, responses);
+    };
+    return await router.whileNamed(log, context, (limited) =>
+      new ForkRead(request, limited, components).sendInherited(log, fork, responses),
+    );
   }
 
   async #readOwn(
@@ -304,7 +309,7 @@ export class RoutedLogService implements Handlers<Definition> {
       logId: answers.logId,
       here: async (replica, found) => {
         const service = this.#with.serviceOf(replica);
-        await this.#with.router.whileNamed(found, context, (limited) => answers.here(service, limited, found));
+        await this.#with.router.whileNamed(found, context, (limited) => answers.here(service, limited, found), answers);
         return undefined;
       },
       there: async (node: ApiChannel, settings) => {

@@ -70,7 +70,7 @@ it('balances logs whose former replicas are on a node that does not return', () 
 });
 
 it('gives a node with a heavy log fewer others, and does not move that log back and forth', () => {
-  const [heavy, ...light] = logs('a', ...'aaaabbbb');
+  const [heavy, ...light] = logs('a', ...'aaaabbbb'.split(''));
   let entries = [{ ...heavy!, log: { ...heavy!.log, load: 20 } }, ...light] as readonly CatalogEntry[];
   for (let round = 0; round < 3; round += 1) entries = moved(entries, nodes('ab'));
   expect(entries.map(({ replicas }) => replicas[0]!.node).join('')).toBe('abbbbbbbb');

@@ -20,11 +20,13 @@ it('notes the load of a log when it has doubled or halved', async () => {
     return log.load;
   };
   expect(await loadAfter(0, 0)).toBeUndefined();
-  expect(await loadAfter(500, 0.2)).toBeUndefined();
-  expect(await loadAfter(5000, 2)).toBe(8);
-  expect(await loadAfter(9000, 3)).toBe(8);
+  expect(await loadAfter(5000, 0.2), 'a burst').toBeUndefined();
+  expect(await loadAfter(0, 7)).toBe(8);
+  expect(await loadAfter(0, 12)).toBe(8);
   expect(await loadAfter(0, 3)).toBe(4);
+  for (let check = 0; check < 12; check += 1) await loadAfter(10_000, 3);
+  expect(log.load, 'an hour of appends').toBe(8);
   replica.member.isLeader = false;
-  expect(await loadAfter(0, 100)).toBe(4);
+  expect(await loadAfter(0, 100)).toBe(8);
   loads.stop();
 });

@@ -46,6 +46,17 @@ it('a read that follows a log ends when the log is deleted, also if it returns u
   expect(await ended).toMatchObject({ code: 'LOG_NOT_FOUND', metadata: { log: 'orders' } });
 });
 
+it("a read of a fork's source continues when that is deleted and kept for its forks", async () => {
+  const catalog = new MemoryCatalog(['n1']);
+  const log = await catalog.create('orders', {});
+  const { router, pass } = routerOf(catalog);
+  const find = catalog.find.bind(catalog);
+  catalog.find = async (name: string, options?: { readonly hasForksOnly?: boolean }) =>
+    options?.hasForksOnly ? await find(name) : undefined;
+  const read = (): Promise<string> => pass(60_000).then(() => 'all records');
+  expect(await router.whileNamed(log, context, read, { hasForksOnly: true })).toBe('all records');
+});
+
 it('readers that wait for the first record look into the catalog only when their log changes', async () => {
   const catalog = new MemoryCatalog(['n1']);
   const { id } = await catalog.create('orders', {});

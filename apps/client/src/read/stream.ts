@@ -183,7 +183,8 @@ export class BatchStream {
     for (const batch of batches(stored, { batchBytesMax: Math.max(batchBytesMaxDefault, stored.length) })) {
       const timeMs = appendTimeOf(batch);
       const firstOffset = this.#continued(batch);
-      if (firstOffset === undefined || timeMs < notBefore) continue;
+      // Only before the first record: the time may go back where a fork leaves its source.
+      if (firstOffset === undefined || (this.nextOffset === undefined && timeMs < notBefore)) continue;
       if (this.#untilOffset === Number.POSITIVE_INFINITY) this.#untilOffset = firstOffset + limit;
       const nextOffset = Math.min(nextOffsetOf(batch), this.#untilOffset);
       this.nextOffset = nextOffset;

@@ -25,5 +25,10 @@ export function mayCopy(raft: Raft, member: MemberId, progress: Progress): boole
 
 /** The log has grown by this size, which members that copy it may receive in addition. */
 export function addGrowth(raft: Raft, bytes: number): void {
-  for (const progress of raft.progress.values()) if (progress.next < raft.tail.first) progress.copyBytes += bytes;
+  for (const progress of raft.progress.values()) {
+    // A member that is down or full would later copy all of it without a limit.
+    const isWorking =
+      progress.state === 'replicate' && raft.nowMs - progress.heardAtMs < raft.settings.electionTimeoutMs;
+    if (isWorking && progress.next < raft.tail.first) progress.copyBytes += bytes;
+  }
 }
