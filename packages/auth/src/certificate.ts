@@ -1,5 +1,6 @@
-import { X509Certificate as OpenSslCertificate } from 'node:crypto';
+import { createHash, X509Certificate as OpenSslCertificate } from 'node:crypto';
 import { AuthError, wordsOf } from './errors.js';
+import { Recent } from './recent.js';
 import {
   BasicConstraintsExtension,
   ExtendedKeyUsageExtension,
@@ -28,11 +29,24 @@ export const serverAuth = '1.3.6.1.5.5.7.3.1';
 export const clientAuth = '1.3.6.1.5.5.7.3.2';
 
 /**
+ * Each connection of a peer shows the same certificate, and reading it takes over 10 ms in a
+ * process that has just started.
+ */
+const holders = new Recent<Holder>(256);
+
+/**
  * @param der the certificate in DER
  * @throws AuthError `certificates` for an invalid certificate, or a repeated extension (RFC 5280
  *   §4.2)
  */
 export function readHolder(der: Uint8Array): Holder {
+  const key = createHash('sha256').update(der).digest('base64');
+  const holder = holders.get(key) ?? parseHolder(der);
+  holders.set(key, holder);
+  return holder;
+}
+
+function parseHolder(der: Uint8Array): Holder {
   let certificate: X509Certificate;
   try {
     // OpenSSL is stricter: it refuses invalid UTF-8 and names that are no text.
