@@ -49,6 +49,7 @@ class Front {
     const services = clientServices(addressOf, {
       ...{ self: name, log, forwarding, clock, random, wakeup: new Wakeup({ clock }), legacyClients: false },
       groups: {} as never,
+      logOf: async () => undefined,
       logs: () => ({
         catalog,
         replicas: {
