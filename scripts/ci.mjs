@@ -242,6 +242,13 @@ const steps = [
     judged: everyScenarioPassed,
   },
   {
+    name: 'streams',
+    of: 'agent',
+    what: 'the conformance tests of the HTTP protocol, against three agents',
+    command: `${suiteOf('@commitlog/agent')} test:http --json`,
+    judged: ({ passed, failed }) => passed > 0 && failed === 0,
+  },
+  {
     name: 'upgrade',
     what: 'clusters of released commits are upgraded to this source tree, under load',
     command: `node --conditions=@commitlog/source --import tsx apps/agent/faults/upgrade/main.ts ${upgradedFrom.join(' ')} --json`,
