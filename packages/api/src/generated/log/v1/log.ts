@@ -175,7 +175,10 @@ export interface ReadRequest {
   logId?:
     | string
     | undefined;
-  /** Read the log also if it was deleted, as long as forks need its records. */
+  /**
+   * Read the log also if it was deleted, as long as forks need its records. Of a fork, read only
+   * its own records. Absent: a fork begins with the records that it has from its source.
+   */
   forkSource?:
     | boolean
     | undefined;
