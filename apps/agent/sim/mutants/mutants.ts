@@ -187,8 +187,8 @@ export const mutants: readonly Mutant[] = [
     patches: [
       {
         file: 'packages/log/src/writer.ts',
-        find: '      await activeFile.sync();\n      return undefined;',
-        replace: '      return undefined;',
+        find: 'const synced = activeFile.sync();',
+        replace: 'const synced = Promise.resolve();',
       },
     ],
   },
