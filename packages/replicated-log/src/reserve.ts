@@ -41,6 +41,8 @@ export class Reserve {
   #isWhole = false;
   /** Whether the last allocation found too little space for the whole size. */
   #isSmall = false;
+  /** The size that it had when it was last whole. Records must not get the released part. */
+  #wholeBytes: number = bytesMin;
   #isRewritten = false;
   /** Runs one operation at a time. */
   #turn: Promise<unknown> = Promise.resolve();
@@ -57,7 +59,7 @@ export class Reserve {
     this.#answerMs = answerMs;
   }
 
-  /** Whether the reserve has at least its minimum size. */
+  /** Whether no part of the reserve is missing. */
   get isWhole(): boolean {
     return this.#isWhole;
   }
@@ -161,7 +163,7 @@ export class Reserve {
       this.#isSmall = this.#bytes > bytesMin && !isAmple;
       this.#isWhole = await this.#withFile(
         async (file) =>
-          (isAmple && (await this.#allocate(file, this.#bytes))) || (await this.#allocate(file, bytesMin)),
+          (isAmple && (await this.#allocate(file, this.#bytes))) || (await this.#allocate(file, this.#wholeBytes)),
       );
     } catch (error) {
       if (!isNoSpace(error)) throw error;
@@ -184,6 +186,7 @@ export class Reserve {
     }
     if (size > this.#bytes) await file.resize(this.#bytes);
     this.#isRewritten = true;
+    this.#wholeBytes = end;
     return true;
   }
 

@@ -70,6 +70,17 @@ test('gives space on a full disk to logs that exist, and none to new ones', asyn
   await open('one', reserve);
 });
 
+test('is not whole until it has back what it has released', async () => {
+  const { disk, open, shared } = withLogs();
+  const reserve = shared();
+  await open('one', reserve);
+  disk.capacityBytes = disk.usedBytes;
+  await reserve.spend(() => writeNew(disk.files, '/data/vote', [Buffer.alloc(100)]));
+  expect(await reserve.fill()).toBe(false);
+  disk.capacityBytes += 100_000;
+  expect(await reserve.fill()).toBe(true);
+});
+
 test('grows to its whole size when the disk has space again', async () => {
   const { disk, open, reserves, shared } = withLogs();
   const reserve = shared();
