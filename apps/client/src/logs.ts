@@ -13,7 +13,7 @@ export interface Retention {
 export interface LogFork {
   /** Id of the other log. */
   readonly source: string;
-  /** Offset of the first record that the fork does not share. Reads of the SDK begin there. */
+  /** Offset of the first record that the fork does not share. Its own records begin there. */
   readonly offset: number;
   /** What its creator requested: an offset, and the number of records or bytes to add to it. */
   readonly requested: { readonly offset: number; readonly subOffset: number };

@@ -81,7 +81,14 @@ export class ForkRead {
       };
       // Only a replica that is behind needs the leader of the source.
       for (const consistency of [logV1.Consistency.UNSPECIFIED, logV1.Consistency.LINEARIZABLE]) {
-        if (next < end) await this.#read(source, { from: hasOffset ? offset(next) : from, consistency }, onResponse);
+        if (next >= end) break;
+        await this.#read(source, { from: hasOffset ? offset(next) : from, consistency }, onResponse).catch(
+          (error: unknown) => {
+            if (!(error instanceof ApiError && error.code === 'OFFSET_OUT_OF_RANGE')) throw error;
+            // The source was trimmed meanwhile. Its later offsets are not those of the fork.
+            throw offsetOutOfRange(next, { start: Math.min(Number(error.metadata.start), end), end: whole.end });
+          },
+        );
       }
     }
     return hasOffset ? { ...request, from: offset(fork.offset) } : request;
@@ -91,7 +98,9 @@ export class ForkRead {
   async #inheritedBy({ source: id }: LogFork, end: number): Promise<readonly Inherited[]> {
     const source = await this.#with.logOf(id);
     if (source === undefined) return [];
-    const { start } = await this.#boundsOf(source, logV1.Consistency.UNSPECIFIED);
+    const known = await this.#boundsOf(source, logV1.Consistency.UNSPECIFIED);
+    // A replica that is behind may not know that the source was trimmed.
+    const { start } = known.end >= end ? known : await this.#boundsOf(source, logV1.Consistency.LINEARIZABLE);
     const fork = source.stream?.fork;
     const hasEarlier = fork !== undefined && start === fork.offset;
     const earlier = hasEarlier ? await this.#inheritedBy(fork, Math.min(start, end)) : [];
