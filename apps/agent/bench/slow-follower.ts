@@ -33,6 +33,7 @@ interface Result {
 const value = Buffer.alloc(10_000, 'x');
 const writers = 400;
 const sampleEveryMs = 2000;
+const catchUpMsMax = 300_000;
 /** Memory counts as level if it grows by no more than this factor. */
 const growthMax = 1.2;
 /** Retention keeps at least this many records. */
@@ -115,7 +116,11 @@ async function sampleUntil(endMs: number, leader: NodeProcess, slow: NodeProcess
 
 /** A hash of the last batches of a node; `undefined` if its log does not end at `end`. */
 async function digestOf(node: NodeProcess, end: number): Promise<string | undefined> {
-  while ((await cluster.gauges(node)).commitlog_log_end_offset! < end) await sleep(100);
+  const lateMs = performance.now() + catchUpMsMax;
+  while ((await cluster.gauges(node)).commitlog_log_end_offset! < end) {
+    if (performance.now() > lateMs) return undefined;
+    await sleep(100);
+  }
   const from = { $case: 'last', value: BigInt(compared) } as const;
   const request = logV1.ReadRequest.fromPartial({ from });
   const hash = createHash('sha256');
