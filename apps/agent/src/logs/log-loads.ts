@@ -26,7 +26,7 @@ export interface LogLoadsComponents {
 }
 
 const everyMs = 300_000;
-/** Weight of a check in the average rate, which covers about an hour: a burst moves nothing. */
+/** Weight of a check in the average rate, which covers about an hour, to level out bursts. */
 const weight = 1 / 12;
 /** Each of these counts as much as one more log. */
 const unit = { bytes: 2 ** 30, recordsPerSecond: 1000 };

@@ -6,8 +6,8 @@ import { decodeStatus, encodeStatus, fromStatus, toStatus } from '../status.js';
 export const framesProtocol = 'commitlog-frames/1';
 
 /**
- * A connection between two nodes that carries frames instead of gRPC calls. A frame costs one write
- * and no copy, while a gRPC message passes through HTTP/2 and several streams.
+ * A connection between two nodes that carries frames instead of gRPC calls. A frame is one write,
+ * while a gRPC message passes through HTTP/2 and several streams.
  */
 export interface Frames {
   /** Sends the parts as one frame. They must not change afterwards. Does nothing after the end. */
