@@ -82,13 +82,13 @@ export class ForkRead {
       // Only a replica that is behind needs the leader of the source.
       for (const consistency of [logV1.Consistency.UNSPECIFIED, logV1.Consistency.LINEARIZABLE]) {
         if (next >= end) break;
-        await this.#read(source, { from: hasOffset ? offset(next) : from, consistency }, onResponse).catch(
-          (error: unknown) => {
-            if (!(error instanceof ApiError && error.code === 'OFFSET_OUT_OF_RANGE')) throw error;
-            // The source was trimmed meanwhile. Its later offsets are not those of the fork.
-            throw offsetOutOfRange(next, { start: Math.min(Number(error.metadata.start), end), end: whole.end });
-          },
-        );
+        try {
+          await this.#read(source, { from: hasOffset ? offset(next) : from, consistency }, onResponse);
+        } catch (error) {
+          if (!(error instanceof ApiError && error.code === 'OFFSET_OUT_OF_RANGE')) throw error;
+          // The source was trimmed meanwhile. Its later offsets are not those of the fork.
+          throw offsetOutOfRange(next, { start: Math.min(Number(error.metadata.start), end), end: whole.end });
+        }
       }
     }
     return hasOffset ? { ...request, from: offset(fork.offset) } : request;
