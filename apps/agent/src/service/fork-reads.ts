@@ -85,7 +85,7 @@ export class ForkRead {
         try {
           await this.#read(source, { from: hasOffset ? offset(next) : from, consistency }, onResponse);
         } catch (error) {
-          if (!(error instanceof ApiError && error.code === 'OFFSET_OUT_OF_RANGE')) throw error;
+          if (!isOutOfRange(error)) throw error;
           // The source was trimmed meanwhile. Its later offsets are not those of the fork.
           throw offsetOutOfRange(next, { start: Math.min(Number(error.metadata.start), end), end: whole.end });
         }
@@ -116,6 +116,9 @@ export class ForkRead {
       // A replica that has just been created does not know where a fork begins.
       bounds = { start: Math.max(start, startOf(log)), end: Math.max(Number(endOffset), startOf(log)) };
       return false;
+    }).catch((error: unknown) => {
+      // A trim has interrupted the read. A client would take the offsets of a source for its own.
+      if (!isOutOfRange(error)) throw error;
     });
     if (bounds !== undefined) return bounds;
     throw new ApiError('UNAVAILABLE', `the read of log "${log.name}" has ended early: try again`);
@@ -146,6 +149,10 @@ function firstOffsetOf(from: From, bounds: Bounds): number {
   if (from.$case !== 'offset') return bounds.start;
   if (from.value < bounds.start) throw offsetOutOfRange(Number(from.value), bounds);
   return Number(from.value);
+}
+
+function isOutOfRange(error: unknown): error is ApiError {
+  return error instanceof ApiError && error.code === 'OFFSET_OUT_OF_RANGE';
 }
 
 function bufferOf(bytes: Uint8Array): Buffer {

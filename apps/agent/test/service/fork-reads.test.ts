@@ -33,3 +33,10 @@ it("names the fork's offsets if the source is trimmed during the read", async ()
   });
   await expect(reading).rejects.toMatchObject({ metadata: { offset: '0', start: '1000', end: '2000' } });
 });
+
+it('asks to try again if the source is trimmed while its start is read', async () => {
+  const reading = read(() => {
+    throw offsetOutOfRange(0, { start: 5000, end: 9000 });
+  });
+  await expect(reading).rejects.toMatchObject({ code: 'UNAVAILABLE' });
+});
