@@ -12,6 +12,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createHistogram } from 'node:perf_hooks';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { setFlagsFromString } from 'node:v8';
 import { logV1 } from '@commitlog/api';
@@ -22,6 +23,9 @@ import { peakRssMbOf } from './peak-rss.js';
 
 const record = { value: Buffer.alloc(256, 'x') };
 const warmUpMs = 3000;
+const retryAfterMs = 10;
+/** The gRPC status with which a leader slows producers down for a follower that lags. */
+const resourceExhausted = 8;
 
 // What is to be measured is the cluster. Left alone, the driver collects all of its garbage in some
 // runs many times a second, and in others never.
@@ -63,25 +67,37 @@ async function measure(recordsPerBatch: number, inFlight: number) {
   const records = Array.from({ length: recordsPerBatch }, () => record);
   const stream = log.append();
   const answers = stream[Symbol.asyncIterator]();
-  const sentAtMs: number[] = [];
+  const unanswered: { readonly batch: Buffer; readonly sentAtMs: number }[] = [];
   const latencies = createHistogram();
   let baseSequence = 0;
   const send = (): void => {
     const producer = { producerId: Number(producerId), producerEpoch: epoch, baseSequence };
     baseSequence += recordsPerBatch;
-    sentAtMs.push(performance.now());
+    const sentAtMs = performance.now();
+    const batch = encodeBatch(records, producer);
+    unanswered.push({ batch, sentAtMs });
     // As many as may be unanswered: the stream takes no more than those.
-    void stream.write({ log: '', batch: encodeBatch(records, producer) });
+    void stream.write({ log: '', batch });
+  };
+  /** The first unanswered batch was refused, so the others are out of sequence. */
+  const sendAgain = async (): Promise<void> => {
+    for (let at = 1; at < unanswered.length; at += 1) await answers.next();
+    await sleep(retryAfterMs);
+    for (const { batch } of unanswered) void stream.write({ log: '', batch });
   };
   const run = async (ms: number, isCounted: boolean): Promise<number> => {
     const beganMs = performance.now();
     let batches = 0;
     for (let at = 0; at < inFlight; at += 1) send();
-    while (sentAtMs.length > 0) {
+    while (unanswered.length > 0) {
       const { value } = await answers.next();
+      if (value?.result?.$case === 'error' && value.result.value.code === resourceExhausted) {
+        await sendAgain();
+        continue;
+      }
       if (value?.result?.$case !== 'appended') throw new Error(`an append failed: ${JSON.stringify(value)}`);
       const nowMs = performance.now();
-      const tookMs = nowMs - sentAtMs.shift()!;
+      const tookMs = nowMs - unanswered.shift()!.sentAtMs;
       batches += 1;
       if (isCounted) latencies.record(Math.max(1, Math.round(tookMs * 1000)));
       if (nowMs - beganMs < ms) send();
