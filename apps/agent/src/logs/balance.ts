@@ -32,23 +32,23 @@ const tolerance = 0.1;
 
 /** The load of the replicas, or of the leaders, on each node. */
 class Shares {
-  readonly #counts: Map<string, number>;
+  readonly #loads: Map<string, number>;
 
   /** Counts only nodes that are up. */
   constructor(nodes: Nodes) {
     const up = [...nodes].filter(([, state]) => state === 'up' || state === 'busy');
-    this.#counts = new Map(up.map(([node]) => [node, 0]));
+    this.#loads = new Map(up.map(([node]) => [node, 0]));
   }
 
   add(node: string, { load = 1 }: CatalogLog): void {
-    const count = this.#counts.get(node);
-    if (count !== undefined) this.#counts.set(node, count + load);
+    const before = this.#loads.get(node);
+    if (before !== undefined) this.#loads.set(node, before + load);
   }
 
   /** Whether some node has too much. */
   get isUneven(): boolean {
-    const counts = [...this.#counts.values()];
-    return counts.length > 1 && Math.max(...counts) - Math.min(...counts) > this.#differenceMax;
+    const loads = [...this.#loads.values()];
+    return loads.length > 1 && Math.max(...loads) - Math.min(...loads) > this.#differenceMax;
   }
 
   /**
@@ -58,18 +58,18 @@ class Shares {
   move({ load = 1 }: CatalogLog, from: string, candidates: readonly string[]): string | undefined {
     const [to] = [...candidates].sort((one, other) => this.#of(one) - this.#of(other));
     if (to === undefined || this.#of(from) - this.#of(to) <= Math.max(load, this.#differenceMax)) return undefined;
-    this.#counts.set(from, this.#of(from) - load);
-    this.#counts.set(to, this.#of(to) + load);
+    this.#loads.set(from, this.#of(from) - load);
+    this.#loads.set(to, this.#of(to) + load);
     return to;
   }
 
   #of(node: string): number {
-    return this.#counts.get(node) ?? 0;
+    return this.#loads.get(node) ?? 0;
   }
 
   get #differenceMax(): number {
-    const total = [...this.#counts.values()].reduce((sum, count) => sum + count, 0);
-    return Math.max(1, (total / this.#counts.size) * tolerance);
+    const total = [...this.#loads.values()].reduce((sum, count) => sum + count, 0);
+    return Math.max(1, (total / this.#loads.size) * tolerance);
   }
 }
 

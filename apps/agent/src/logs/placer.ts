@@ -123,8 +123,8 @@ export class Placer {
     const moves = balancingMoves(entries, limit, this.#zones);
     const leaders = leaderChanges(entries, limit.nodes).slice(0, changesMax);
     // With a few large logs the nodes may stay uneven, and each search looks at all logs.
-    const isOver = moves.length + leaders.length === 0 && entries.every(({ replicas }) => isAtRest(replicas));
-    if (isOver) this.#balanceDueMs = this.#with.clock.monotonicMs() + balancedChecks * this.#init.everyMs;
+    const isFinished = moves.length + leaders.length === 0 && entries.every(({ replicas }) => isAtRest(replicas));
+    if (isFinished) this.#balanceDueMs = this.#with.clock.monotonicMs() + balancedChecks * this.#init.everyMs;
     for (const move of moves) {
       await this.#settle(this.#entries.get(move.log), (stored) =>
         this.#replace(stored, changeOf(move, entryOf(stored), limit.nodes)),

@@ -15,12 +15,16 @@ const lengthBytes = 4;
 /** Returns the parts of a frame. It does not copy the data. */
 export function frameOfPacket(packet: readonly Envelope[]): Uint8Array[] {
   const data: Uint8Array[] = [];
-  const lengthOf = (bytes: Uint8Array): number => data[data.push(bytes) - 1]!.length;
+  /** Puts the bytes after the JSON, and returns their length. */
+  const attach = (bytes: Uint8Array): number => {
+    data.push(bytes);
+    return bytes.length;
+  };
   const framed = packet.map((envelope) => {
     const { group, message } = envelope;
-    if (isSnapshotPart(message)) return { group, message: { ...message, data: lengthOf(message.data) } };
+    if (isSnapshotPart(message)) return { group, message: { ...message, data: attach(message.data) } };
     if (message.kind !== 'append' && message.kind !== 'fetched') return envelope;
-    const entries = message.entries.map((each): FramedEntry => [each.index, each.term, each.type, lengthOf(each.data)]);
+    const entries = message.entries.map((each): FramedEntry => [each.index, each.term, each.type, attach(each.data)]);
     return { group, message: { ...message, entries } };
   });
   return [headOf(framed), ...data];

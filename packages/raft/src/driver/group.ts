@@ -43,7 +43,7 @@ export interface GroupLinks {
   readonly wakeOthers: (members: readonly MemberId[]) => void;
   /** The group has slept, and needs ticks again. */
   readonly woken: () => void;
-  /** The group has other members. */
+  /** The members of the group have changed. */
   readonly configured: () => void;
 }
 
