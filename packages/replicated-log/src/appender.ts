@@ -4,7 +4,7 @@ import { indexOf, plainLengthOf } from '@commitlog/record';
 import type { AppendTurns } from './append-turns.js';
 import type { BatchFormat } from './batch-format.js';
 import { encodeMetadata, encodeRegistration, encodeTrim } from './control-batches.js';
-import { closed, notLeader, outcomeError, ReplicatedLogError } from './errors.js';
+import { closed, frozen, notLeader, outcomeError, ReplicatedLogError } from './errors.js';
 import { type BatchPosition, InFlight } from './in-flight.js';
 import { type AppendedLog, Leadership } from './leadership.js';
 import type { LogState } from './log-state.js';
@@ -102,6 +102,11 @@ export class Appender {
   /** Called when more entries of a log are applied. */
   onApplied(log: AppendedLog): void {
     this.#leadership?.applied(log);
+  }
+
+  /** Called when a log has left the group. */
+  forget(log: AppendedLog): void {
+    this.#leadership?.forget(log);
   }
 
   /** Frees memory that the next append can derive again. */
@@ -333,6 +338,7 @@ export class Appender {
 }
 
 function judgementOf({ log, wanted }: Waiting, reign: Reign): Judgement {
+  if (log.isFrozen?.() === true) return { kind: 'refuse', error: frozen() };
   if (wanted.kind === 'open') return reign.judgeOpening(wanted.owner);
   if (wanted.kind !== 'data') return { kind: 'propose' };
   const { batch, subject, expectedOffset, isRequest } = wanted;

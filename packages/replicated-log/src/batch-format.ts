@@ -86,7 +86,7 @@ export class BatchFormat implements EntryFormat {
    * @throws BatchError `too-large`
    */
   carry(record: CarriedRecord): Buffer {
-    if (record.kind !== 'removal') this.release(record.batch);
+    if ('batch' in record) this.release(record.batch);
     const entry = encodeCarried(record, this.#limits);
     this.#admitted.add(entry);
     return entry;

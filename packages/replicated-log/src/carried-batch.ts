@@ -7,10 +7,10 @@ import { type BatchLimits, batchTypes, encodeControlBatch, headerBytes, lengthOf
  *
  * | bytes | meaning |
  * |---|---|
- * | 1 | kind: 1 append, 2 copy, 3 removal |
+ * | 1 | kind: 1 append, 2 copy, 3 removal, 4 freezing, 5 release |
  * | 1 | length of the carried log's id |
  * | … | the id, in ASCII |
- * | … | the batch; absent in a removal |
+ * | … | the batch of an append or a copy |
  *
  * The batch of an append is unstamped. Its position follows from the order of the group's log, so
  * that no leader can assign a position twice or leave a gap. That of a copy is stamped.
@@ -23,9 +23,15 @@ export type CarriedRecord =
   /** Repeats a batch that is in the log, so that the earlier entry can be trimmed. */
   | { readonly kind: 'copy'; readonly log: string; readonly batch: Buffer }
   /** Removes the log with all of its batches. */
-  | { readonly kind: 'removal'; readonly log: string };
+  | { readonly kind: CarriedStep; readonly log: string };
 
-const kinds = { append: 1, copy: 2, removal: 3 } as const;
+/**
+ * `freezing`: nothing is appended to the log any more. `release`: its batches are removed, and it
+ * stays frozen. `removal`: the log is removed with all of its batches.
+ */
+export type CarriedStep = 'freezing' | 'release' | 'removal';
+
+const kinds = { append: 1, copy: 2, removal: 3, freezing: 4, release: 5 } as const;
 const idBytesMax = 255;
 
 /** Maximum number of bytes that an entry has in addition to the batch of the carried log. */
@@ -52,7 +58,7 @@ export function encodeCarried(record: CarriedRecord, limits?: BatchLimits): Buff
   requireCarriedId(record.log);
   const id = Buffer.from(record.log, 'ascii');
   const parts: Buffer[] = [Buffer.from([kinds[record.kind], id.length]), id];
-  if (record.kind !== 'removal') parts.push(record.batch);
+  if ('batch' in record) parts.push(record.batch);
   return encodeControlBatch(batchTypes.carried, Buffer.concat(parts), limits);
 }
 
@@ -74,7 +80,11 @@ export function decodeCarried(batch: Buffer): CarriedRecord {
       return { kind: 'copy', log, batch: batch.subarray(end, length) };
     case kinds.removal:
       return { kind: 'removal', log };
+    case kinds.freezing:
+      return { kind: 'freezing', log };
+    case kinds.release:
+      return { kind: 'release', log };
     default:
-      throw new TypeError(`expected a carried batch of kind 1 to 3, found ${kind}: a later release wrote it. Upgrade`);
+      throw new TypeError(`expected a carried batch of kind 1 to 5, found ${kind}: a later release wrote it. Upgrade`);
   }
 }

@@ -1,22 +1,39 @@
 import { type Log, type RetentionPolicy, retentionStart, Watermark } from '@commitlog/log';
-import type { RaftGroup } from '@commitlog/raft';
+import type { Index, RaftGroup } from '@commitlog/raft';
+import { appendTimeOf, indexOf } from '@commitlog/record';
 import { Administration, type LogDescription } from './administration.js';
 import type { Appender } from './appender.js';
+import type { CarriedStep } from './carried-batch.js';
 import { CarriedBatches } from './carried-batches.js';
 import type { CarriedLogState } from './carried-logs.js';
-import { outcomeError, type ReplicatedLogError } from './errors.js';
+import type { DataSlice } from './data-slices.js';
+import { moved, outcomeError, type ReplicatedLogError } from './errors.js';
 import type { AppendedLog } from './leadership.js';
 import { LogAppender } from './log-appender.js';
 import { encodeRequest } from './log-request.js';
-import { Reader } from './reader.js';
+import { type MovedLog, MoveSource } from './move-source.js';
+import { Reader, type ReadOptions } from './reader.js';
 import { ServedLog } from './served-log.js';
+
+/** Knows where logs are that leave a shared Raft group for one of their own. */
+export interface LogMoves {
+  /**
+   * Whether another group may have appended to a frozen log. The answer must include everything
+   * that happened before the call.
+   */
+  hasMoved(id: string): Promise<boolean>;
+  /** The member of the log's new group on this node, if there is one. */
+  successorOf(id: string): Promise<ServedLog | undefined>;
+}
 
 export interface CarriedLogComponents {
   readonly carried: CarriedLogState;
   /** Encodes the group's entry for a batch of this log. */
   readonly entryOf: (batch: Buffer) => Buffer;
-  /** Encodes the group's entry that removes this log. */
-  readonly removal: () => Buffer;
+  /** Encodes the group's entry for a step of this log out of the group. */
+  readonly entryFor: (step: CarriedStep) => Buffer;
+  /** Default: logs move nowhere. */
+  readonly moves?: LogMoves | undefined;
   /** Returns the size of the largest batch that may be appended at present. */
   readonly bytesMax: () => number;
   readonly group: RaftGroup;
@@ -33,6 +50,9 @@ export interface CarriedLogComponents {
 /**
  * A log that shares the Raft group of another one. It has its own offsets, producers and start.
  * Appends to many such logs at the same time need one write and one sync on each disk.
+ *
+ * It can move to a group of its own: `freeze` it, create each founder's directory with `moveLog`,
+ * and `release` it once the new group has a leader.
  */
 export class CarriedLog extends ServedLog {
   readonly #with: CarriedLogComponents;
@@ -41,21 +61,30 @@ export class CarriedLog extends ServedLog {
   readonly #appender: LogAppender;
   readonly #reader: Reader;
   readonly #committed: Watermark;
+  /** This member has proposed to freeze the log. */
+  #freezing: Promise<void> | undefined;
+  /** Number of calls of `freeze` in progress. */
+  #freezers = 0;
+  /** The append time of the first batch, while the log has this start. */
+  #oldest: { readonly start: Index; readonly appendTime: number } | undefined;
+  #hasMoved = false;
+  #successor: ServedLog | undefined;
 
   constructor(components: CarriedLogComponents) {
     const { carried, entryOf, bytesMax, group, groupLog, applied, reportDamage } = components;
     const { state } = carried;
     const log = new CarriedBatches({ carried, groupLog, applied });
     const committed = new Watermark(state.applied.index);
-    const appended = { state, bytesMax, entryOf };
+    const isFrozen = (): boolean => this.isFrozen || this.#freezing !== undefined;
+    const appended = { state, bytesMax, entryOf, isFrozen };
     const appender = new LogAppender(components.appender, appended);
-    const reader = new Reader({ log, state, group, committed, reportDamage });
     const ofState = {
-      read: () => group.read(),
+      read: () => this.#confirmHere(),
       get appliedIndex() {
         return state.applied.index;
       },
     };
+    const reader = new Reader({ log, state, group: ofState, committed, reportDamage });
     const administration = new Administration({ log, state, group: ofState, appender });
     super({ state, group, appender, reader, administration });
     this.#with = components;
@@ -64,9 +93,73 @@ export class CarriedLog extends ServedLog {
     this.#appender = appender;
     this.#reader = reader;
     this.#committed = committed;
+    if (this.isReleased) this.leave();
+  }
+
+  /** Whether this member knows that nothing more is appended to the log in this group. */
+  get isFrozen(): boolean {
+    return this.#with.carried.stage !== 'open';
+  }
+
+  get isReleased(): boolean {
+    return this.#with.carried.stage === 'released';
+  }
+
+  /** Whether this member knows that the log is in another group now. */
+  get hasMoved(): boolean {
+    return this.#hasMoved;
+  }
+
+  override get isMoving(): boolean {
+    return this.#freezers > 0 || this.#freezing !== undefined || this.isFrozen || this.#hasMoved;
+  }
+
+  override get firstOffset(): number {
+    return this.#successor?.firstOffset ?? super.firstOffset;
+  }
+
+  override get endOffset(): number {
+    return this.#successor?.endOffset ?? super.endOffset;
+  }
+
+  override get isClosed(): boolean {
+    return this.#successor?.isClosed ?? super.isClosed;
+  }
+
+  override async confirm(): Promise<void> {
+    try {
+      await super.confirm();
+    } catch (error) {
+      if (!this.#hasMoved) throw error;
+    }
+    if (this.#hasMoved) await (await this.#findSuccessor()).confirm();
+  }
+
+  /** If the log moves, the read continues in its new group. */
+  override async *read(options: ReadOptions): AsyncGenerator<DataSlice, void, undefined> {
+    const { tellsBeginning = false, tellsClosing = false } = options;
+    let rest = options;
+    try {
+      // The beginning of a read from the end is needed to continue it.
+      for await (const slice of super.read({ ...options, tellsBeginning: true })) {
+        // Batches may be missing after the release.
+        if (this.#hasMoved) break;
+        const { bytes, nextOffset: offset, isClosed = false } = slice;
+        const waitsForTime = bytes.length === 0 && typeof rest.from === 'object' && 'time' in rest.from;
+        const told = { tellsBeginning: false, tellsClosing: tellsClosing && !isClosed };
+        rest = { ...options, ...told, from: waitsForTime ? rest.from : { offset } };
+        if (bytes.length > 0 || isClosed || tellsBeginning) yield slice;
+      }
+    } catch (error) {
+      if (!this.#hasMoved) throw error;
+    }
+    if (!this.#hasMoved) return;
+    options.signal?.throwIfAborted();
+    yield* (await this.#findSuccessor()).read(rest);
   }
 
   override describe(): LogDescription {
+    if (this.#successor !== undefined) return this.#successor.describe();
     // It has no files of its own.
     return { ...super.describe(), segments: 0 };
   }
@@ -77,11 +170,11 @@ export class CarriedLog extends ServedLog {
    * @throws ReplicatedLogError as `append` does
    */
   async retain({ ageMsMax, bytesMax }: RetentionPolicy, nowMs: number): Promise<void> {
+    if (this.isFrozen) return;
     const { segments, start: present } = this.#log;
-    const { end } = segments.at(-1)!;
-    // The last part is removed for its age, but not for its size.
+    // The last part is not removed for its size.
     const first = Math.max(
-      ageMsMax === undefined ? 0 : retentionStart([...segments, { base: end, end, bytes: 0 }], { ageMsMax }, nowMs),
+      ageMsMax === undefined ? 0 : await this.#firstSince(nowMs - ageMsMax),
       bytesMax === undefined ? 0 : retentionStart(segments, { bytesMax }, nowMs),
     );
     if (first - 1 <= present.index) return;
@@ -97,22 +190,114 @@ export class CarriedLog extends ServedLog {
    * @throws ReplicatedLogError as `append` does
    */
   async remove(): Promise<void> {
-    await this.confirm();
-    if (this.#with.carried.isNew) return;
+    await super.confirm().catch((error: unknown) => {
+      if (!this.#hasMoved) throw error;
+    });
+    if (this.#with.carried.isNew && !this.isFrozen) return;
     // No record or trim may follow the removal: a closed log accepts no records.
-    await this.appendRequest(encodeRequest({ close: true }));
-    const outcome = await this.#with.group.propose(this.#with.removal());
-    if (outcome.kind !== 'committed') throw outcomeError(outcome);
+    if (!this.isFrozen) await this.appendRequest(encodeRequest({ close: true }));
+    await this.#commit('removal');
+  }
+
+  /**
+   * Ends all appends in this group for good: they fail with `not-leader`. Reads continue. Works
+   * only on the leader.
+   *
+   * @throws ReplicatedLogError as `append` does
+   */
+  async freeze(): Promise<void> {
+    if (this.isFrozen) return;
+    this.#freezers += 1;
+    try {
+      // Appends that wait for their turn come first. Callers that see `isMoving` add no more.
+      if (this.#freezing === undefined) await this.#appender.changeMetadata((current) => current);
+      this.#freezing ??= this.#commit('freezing').catch((error: unknown) => {
+        this.#freezing = undefined;
+        throw error;
+      });
+      await this.#freezing;
+    } finally {
+      this.#freezers -= 1;
+    }
+  }
+
+  /**
+   * Reads a log that is about to move, for `moveLog`. Most of the reading happens here, so freeze
+   * the log afterwards.
+   *
+   * @throws LogError if a batch cannot be read; the signal's reason
+   */
+  prepareMove(signal: AbortSignal): Promise<MovedLog> {
+    const { carried, group } = this.#with;
+    return MoveSource.prepare({ carried, group, log: this.#log, signal });
+  }
+
+  /**
+   * Removes the batches of a frozen log. It stays frozen until it is removed, so that a member
+   * which has not heard of the move cannot begin it again. Works only on the leader.
+   *
+   * @throws ReplicatedLogError as `append` does
+   */
+  async release(): Promise<void> {
+    if (this.isFrozen && !this.isReleased) await this.#commit('release');
+  }
+
+  /** The log is in its new group now. Its readers continue there. */
+  leave(): void {
+    this.#hasMoved = true;
+    this.#reader.end(moved());
   }
 
   /** Called when batches of this log were applied. */
   onApplied(): void {
-    this.#with.appender.onApplied(this.#appended);
-    this.#committed.set(this.#with.carried.state.applied.index);
+    const { appender, carried } = this.#with;
+    appender.onApplied(this.#appended);
+    this.#committed.set(carried.state.applied.index);
+    if (!this.isReleased) return;
+    this.leave();
+    appender.forget(this.#appended);
   }
 
   /** Ends all waiting and future reads with an error. */
   end(error: ReplicatedLogError): void {
     this.#reader.end(error);
+    this.#with.appender.forget(this.#appended);
+  }
+
+  /** The index of the first batch that was appended at this time or later. */
+  async #firstSince(time: number): Promise<Index> {
+    const { start, durable } = this.#log;
+    if (durable.appendTime < time || durable.index === start.index) return durable.index + 1;
+    if (this.#oldest?.start !== start.index) {
+      const { bytes } = await this.#log.read({ from: { index: start.index + 1 }, maxBytes: 1 });
+      this.#oldest = { start: start.index, appendTime: appendTimeOf(bytes) };
+    }
+    if (this.#oldest.appendTime >= time) return start.index + 1;
+    const { bytes } = await this.#log.read({ from: { time }, maxBytes: 1, throughIndex: durable.index });
+    return bytes.length > 0 ? indexOf(bytes) : start.index + 1;
+  }
+
+  async #commit(step: CarriedStep): Promise<void> {
+    const { group, entryFor } = this.#with;
+    const outcome = await group.propose(entryFor(step));
+    if (outcome.kind !== 'committed') throw outcomeError(outcome);
+  }
+
+  /** Waits until this member has everything that was appended to the log, in any group. */
+  async #confirmHere(): Promise<number> {
+    const { group, moves, carried } = this.#with;
+    const index = this.#hasMoved ? 0 : await group.read();
+    if (!this.#hasMoved && this.isFrozen && (await moves?.hasMoved(carried.id)) === true) this.leave();
+    if (this.#hasMoved) throw moved();
+    return index;
+  }
+
+  /** @throws ReplicatedLogError `unconfirmed` if this node has no member of the new group */
+  async #findSuccessor(): Promise<ServedLog> {
+    const { moves, carried } = this.#with;
+    const successor = await moves?.successorOf(carried.id).catch(() => undefined);
+    if (successor === undefined) throw moved();
+    this.#successor = successor;
+    return successor;
   }
 }

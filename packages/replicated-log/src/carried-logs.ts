@@ -4,7 +4,7 @@ import type { Index } from '@commitlog/raft';
 import { baseOffsetOf, countOf } from '@commitlog/record';
 import { type CarriedRecord, overheadBytesOf } from './carried-batch.js';
 import { type CarriedBatch, type CarriedPart, RememberedBatches } from './carried-part.js';
-import { decodeState } from './derived-state.js';
+import { decodeState, stateFrom } from './derived-state.js';
 import { positionAfter } from './entries.js';
 import { type CarriedState, LogState } from './log-state.js';
 import { VarintReader, varintBytesMax, writeVarint } from './varints.js';
@@ -29,6 +29,8 @@ export interface CarriedLogsSettings {
 export class CarriedLogState {
   readonly id: string;
   readonly state: LogState;
+  /** `frozen`: nothing more is appended. `released`: its batches are gone, too. */
+  stage: 'open' | 'frozen' | 'released' = 'open';
   readonly #rangeBytes: number;
   readonly #remembered: RememberedBatches;
   /** In the order of the log. They contain every batch after its start. */
@@ -114,6 +116,14 @@ export class CarriedLogState {
     if (part.end.index === after.index) this.#parts.splice(at, 1);
     this.#add({ ...after, entry, bytes: batch.length }, { before, isCopied: true, written, at });
     this.#dropTrimmed();
+  }
+
+  /** Keeps only the start and the end of the log. */
+  release(): void {
+    this.stage = 'released';
+    this.state.resume({ ...stateFrom(this.state.applied), start: this.state.start });
+    this.#parts = [];
+    this.#encoded = undefined;
   }
 
   encode(): Buffer {
@@ -203,6 +213,13 @@ function readPart(reader: VarintReader): CarriedPart {
   return { base, end, ...range, skipped: Math.floor(last / 2), isCopied: last % 2 === 1, batches: undefined };
 }
 
+/** The end of the encoded state: a zero, where the length of an id would be, and this as JSON. */
+interface Ending {
+  readonly lastDropped: Index;
+  /** The logs that are not open. */
+  readonly stages: readonly (readonly [id: string, stage: CarriedLogState['stage']])[];
+}
+
 /**
  * The logs that share a Raft group. Their state is a pure function of the group's log, as the state
  * of that log itself.
@@ -214,6 +231,7 @@ export class CarriedLogs implements CarriedState {
   readonly #changed: Set<string> = new Set();
   /** Size of everything that the group has written for its logs. */
   #written = 0;
+  #lastDropped: Index = 0;
 
   constructor(settings: CarriedLogsSettings = {}) {
     this.#settings = settings;
@@ -254,6 +272,11 @@ export class CarriedLogs implements CarriedState {
     return first;
   }
 
+  /** The index of the last entry that has removed records of a log; 0 if there is none. */
+  get lastDropped(): Index {
+    return this.#lastDropped;
+  }
+
   /** Size of the entries that the logs need. */
   get neededBytes(): number {
     let sum = 0;
@@ -265,12 +288,18 @@ export class CarriedLogs implements CarriedState {
 
   apply(record: CarriedRecord, entry: LogPosition): void {
     const { kind, log: id } = record;
+    const firstOffset = this.#logs.get(id)?.state.start.nextOffset ?? 0;
     if (kind === 'append') this.of(id).append(record.batch, entry, this.#written);
     // A log that was removed stays removed.
     else if (kind === 'copy') this.#logs.get(id)?.copied(record.batch, entry.index, this.#written);
-    else this.#logs.delete(id);
+    else if (kind === 'release') this.of(id).release();
+    else if (kind === 'removal') this.#logs.delete(id);
+    // Two leaders may freeze a log.
+    else if (this.of(id).stage === 'open') this.of(id).stage = 'frozen';
     if (kind !== 'copy') this.#changed.add(id);
-    this.#written += overheadBytesOf(id) + (kind === 'removal' ? 0 : record.batch.length);
+    this.#written += overheadBytesOf(id) + ('batch' in record ? record.batch.length : 0);
+    const isTrimmed = (this.#logs.get(id)?.state.start.nextOffset ?? 0) > firstOffset;
+    if (isTrimmed || kind === 'release' || kind === 'removal') this.#lastDropped = entry.index;
   }
 
   encode(): Buffer | undefined {
@@ -280,6 +309,9 @@ export class CarriedLogs implements CarriedState {
       if (log.isNew) continue;
       parts.push(Buffer.from([id.length]), Buffer.from(id, 'ascii'), log.encode());
     }
+    const stages = [...this.#logs].flatMap(([id, { stage }]) => (stage === 'open' ? [] : [[id, stage] as const]));
+    const ending: Ending = { lastDropped: this.#lastDropped, stages };
+    parts.push(Buffer.from([0]), Buffer.from(JSON.stringify(ending)));
     return this.#written === 0 ? undefined : Buffer.concat(parts);
   }
 
@@ -288,16 +320,22 @@ export class CarriedLogs implements CarriedState {
     const found = new Set<string>();
     const head = new VarintReader(bytes);
     this.#written = head.read();
-    for (let { at } = head; at < bytes.length; ) {
+    let { at } = head;
+    while (at < bytes.length && bytes[at] !== 0) {
       const idEnd = at + 1 + bytes[at]!;
       const id = bytes.toString('ascii', at + 1, idEnd);
       found.add(id);
       at = this.of(id).resume(bytes, idEnd);
     }
+    // Earlier releases wrote no ending.
+    const ending: Partial<Ending> = at < bytes.length ? JSON.parse(bytes.toString('utf8', at + 1)) : {};
+    const stages = new Map(ending.stages);
+    this.#lastDropped = ending.lastDropped ?? 0;
+    for (const id of stages.keys()) this.of(id);
     for (const [id, log] of this.#logs) {
+      log.stage = stages.get(id) ?? 'open';
       if (!found.has(id) && !log.isNew) this.#logs.delete(id);
       this.#changed.add(id);
     }
-    for (const id of found) this.#changed.add(id);
   }
 }

@@ -1,4 +1,4 @@
-import type { Log } from '@commitlog/log';
+import type { Log, LogPosition } from '@commitlog/log';
 import type { Index, ProposalOutcome, RaftGroup } from '@commitlog/raft';
 import type { Clock } from '@commitlog/runtime';
 import type { BatchFormat } from './batch-format.js';
@@ -9,10 +9,13 @@ import { carriedEntries, PartSearch, placedBatch } from './part-search.js';
 export interface CompactionComponents {
   /** The log of the group. */
   readonly log: Pick<Log, 'slices' | 'segments'>;
+  readonly state: LogState;
   readonly carried: CarriedLogs;
-  readonly group: Pick<RaftGroup, 'isLeader' | 'propose'>;
+  readonly group: Pick<RaftGroup, 'isLeader' | 'propose' | 'read'>;
   readonly format: BatchFormat;
   readonly clock: Clock;
+  /** Moves the start of the group's log. Each member begins a new segment then. */
+  readonly trim: (start: LogPosition) => Promise<void>;
 }
 
 /** Fewer segments are not worth the copies. */
@@ -21,14 +24,19 @@ const segmentsMin = 4;
 const copiedBytesMax = 256 * 1024;
 /** Pause after them, so that copying does not slow appends down. */
 const pauseMs = 50;
+/** Records that were removed from a log stay on the disks for at most about this time. */
+const erasedAfterMs = 86_400_000;
 
 /**
  * Copies the batches that carried logs still need from the oldest segments of the group's log to
- * its end. Then retention removes these segments. This happens only while more than half of the log
- * is not needed, so that each copied byte frees at least another one.
+ * its end. Then retention removes these segments. This happens while more than half of the log is
+ * not needed, so that each copied byte frees at least another one. And once a day, everything is
+ * copied if records were removed, so that they do not stay on the disks.
  */
 export class Compaction {
   readonly #with: CompactionComponents;
+  /** All members have begun a new segment after this entry. */
+  #sealedAfter: Index = 0;
 
   constructor(components: CompactionComponents) {
     this.#with = components;
@@ -38,7 +46,10 @@ export class Compaction {
    * Ends early if this member does not lead, or an entry is not committed. The next run continues.
    */
   async run(): Promise<void> {
-    const { log, carried, group } = this.#with;
+    const { log, state, carried, group, clock } = this.#with;
+    const isOld = clock.wallMs() - state.start.appendTime >= erasedAfterMs;
+    const hasOwnRecords = state.applied.nextOffset > state.start.nextOffset;
+    if (isOld && !hasOwnRecords && carried.lastDropped > state.start.index) return await this.#erase();
     const { segments } = log;
     const { neededBytes } = carried;
     if (segments.length < segmentsMin || neededBytes === 0) return;
@@ -50,6 +61,21 @@ export class Compaction {
       if (!isCopied) return;
       bytes -= segment.bytes;
     }
+  }
+
+  /** Copies all batches to new segments, and removes the others. */
+  async #erase(): Promise<void> {
+    const { log, state, carried, group, trim } = this.#with;
+    if (this.#sealedAfter < carried.lastDropped) {
+      const { index } = state.applied;
+      await trim(state.start);
+      this.#sealedAfter = index;
+    }
+    // The leader's own disk may be the last one to store the trim. Then the next run continues.
+    const start = log.segments.find(({ base }) => base.index >= this.#sealedAfter)?.base;
+    if (start?.nextOffset !== state.start.nextOffset || !(await this.#copy(start.index))) return;
+    await group.read();
+    if (carried.firstNeeded > start.index) await trim(start);
   }
 
   /** Copies the parts of all logs that begin in the entries up to `upTo`. */

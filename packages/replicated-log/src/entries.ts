@@ -27,12 +27,13 @@ export function entryTypeOf(batch: Buffer): EntryType {
  */
 const essential: readonly number[] = [batchTypes.noop, batchTypes.configuration, batchTypes.trim, batchTypes.metadata];
 /** Those of a log that shares the group. A log is closed before it is removed. */
-const essentialCarried: readonly number[] = [batchTypes.trim, batchTypes.closing];
+const essentialCarried: readonly number[] = [batchTypes.trim, batchTypes.closing, batchTypes.metadata];
 
 export function isEssential(batch: Buffer): boolean {
   if (typeOf(batch) !== batchTypes.carried) return essential.includes(typeOf(batch));
   const record = decodeCarried(batch);
-  return record.kind === 'removal' || (record.kind === 'append' && essentialCarried.includes(typeOf(record.batch)));
+  if (record.kind === 'append') return essentialCarried.includes(typeOf(record.batch));
+  return record.kind !== 'copy';
 }
 
 /** Whether an entry moves the log's logical start. */

@@ -127,6 +127,15 @@ export function notLeader(leader: MemberId | null): ReplicatedLogError {
   });
 }
 
+export function frozen(): ReplicatedLogError {
+  const message = 'the log moves to another Raft group, so nothing was appended: try again in a moment';
+  return new ReplicatedLogError('not-leader', message, { leader: null });
+}
+
+export function moved(): ReplicatedLogError {
+  return new ReplicatedLogError('unconfirmed', 'the log has moved to another Raft group: find it again');
+}
+
 export function closed(): ReplicatedLogError {
   return new ReplicatedLogError(
     'closed',

@@ -18,7 +18,7 @@
 export type { LogDescription } from './administration.js';
 export { AppendTurns } from './append-turns.js';
 export { BatchFormat, type BatchFormatComponents } from './batch-format.js';
-export type { CarriedLog } from './carried-log.js';
+export type { CarriedLog, LogMoves } from './carried-log.js';
 export type {
   /** @deprecated use `DataSlice` */
   DataSlice as Batches,
@@ -32,10 +32,17 @@ export { logMachine } from './log-machine.js';
 export { encodeRequest, type LogRequest, type RequestChange, type RequestProducer } from './log-request.js';
 export type { LogState } from './log-state.js';
 export { LogStorage, type LogStorageComponents, type LogStorageSettings } from './log-storage.js';
+export type { FrozenLog, MovedLog } from './move-source.js';
+export { type MoveSettings, moveLog } from './moved-log.js';
 export { producersMaxDefault } from './producer-table.js';
 export { batchesMax as producerBatchesMax } from './producer-window.js';
 export type { ReadFrom, ReadOptions } from './reader.js';
-export { ReplicatedLog, type ReplicatedLogComponents, type ReplicatedLogSettings } from './replicated-log.js';
+export {
+  type CarriedSize,
+  ReplicatedLog,
+  type ReplicatedLogComponents,
+  type ReplicatedLogSettings,
+} from './replicated-log.js';
 export { Reserve, type ReserveOptions } from './reserve.js';
 export { type RestoreSettings, restoreLog } from './restored-log.js';
 export type { RetentionSettings } from './retention.js';
@@ -50,4 +57,14 @@ export type {
 } from './served-log.js';
 export { isNoSpace, SideFile } from './side-file.js';
 export { type Snapshot, SnapshotFile } from './snapshot-file.js';
-export { isStoredClosed, readStoredCarried, type StoredEnd, storedCarriedLogs } from './stored-log.js';
+export {
+  isStoredClosed,
+  readStoredCarried,
+  type StoredCarriedLog,
+  StoredCarrier,
+  type StoredCarrierSettings,
+  type StoredCopy,
+  type StoredEnd,
+  storedCarriedLogs,
+  storedCopy,
+} from './stored-log.js';

@@ -13,6 +13,8 @@ export interface AppendedLog {
    * batches are entries themselves.
    */
   readonly entryOf?: (batch: Buffer) => Buffer;
+  /** Whether nothing may be appended any more, because the log leaves the group. Default: false. */
+  readonly isFrozen?: () => boolean;
 }
 
 /**
@@ -42,6 +44,11 @@ export class Leadership {
   /** Handles newly applied entries of a log. */
   applied(log: AppendedLog): void {
     this.#reigns.get(log)?.applied();
+  }
+
+  /** A log has left the group. */
+  forget(log: AppendedLog): void {
+    this.#reigns.delete(log);
   }
 
   /** Frees memory that the next append can derive again. */

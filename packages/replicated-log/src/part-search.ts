@@ -67,7 +67,7 @@ export class PartSearch {
 
 /** The batch in an entry, with its position in its log. */
 export function placedBatch({ record }: CarriedEntry, place: CarriedBatch): Buffer {
-  const { batch } = record as Exclude<CarriedRecord, { readonly kind: 'removal' }>;
+  const { batch } = record as Extract<CarriedRecord, { readonly batch: Buffer }>;
   const { index, term, nextOffset, appendTime } = place;
   stampBatch(batch, { index, term, baseOffset: nextOffset - countOf(batch), appendTime });
   return batch;

@@ -1,7 +1,7 @@
 import { inspect } from 'node:util';
 import { LogError, type Watermark } from '@commitlog/log';
 import type { Index, RaftGroup } from '@commitlog/raft';
-import { indexOf, type RecordView, recordsFrom } from '@commitlog/record';
+import { indexOf } from '@commitlog/record';
 import type { ReadableLog } from './carried-batches.js';
 import { type DataSlice, dataSlices, type Unwanted } from './data-slices.js';
 import { closed, ReplicatedLogError } from './errors.js';
@@ -121,12 +121,6 @@ export class Reader {
       signal?.throwIfAborted();
       this.#requireOpen();
       await committed.reached('index' in cursor ? cursor.index : throughIndex + 1, signal);
-    }
-  }
-
-  async *records(options: ReadOptions): AsyncGenerator<RecordView, void, undefined> {
-    for await (const { bytes, firstOffset } of this.batches(options)) {
-      for (const record of recordsFrom(bytes, firstOffset)) yield record;
     }
   }
 

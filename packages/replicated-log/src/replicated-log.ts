@@ -16,7 +16,7 @@ import { Administration } from './administration.js';
 import type { AppendTurns } from './append-turns.js';
 import { Appender } from './appender.js';
 import { carriedOverheadBytes, requireCarriedId } from './carried-batch.js';
-import { CarriedLog, type CarriedLogComponents } from './carried-log.js';
+import { CarriedLog, type CarriedLogComponents, type LogMoves } from './carried-log.js';
 import { Compaction } from './compaction.js';
 import { closed, failed, ReplicatedLogError } from './errors.js';
 import type { AppendedLog } from './leadership.js';
@@ -71,6 +71,10 @@ export interface ReplicatedLogComponents extends LogStorageComponents {
   readonly random: Random;
   /** Pass the same one to all logs of a node that has hundreds. */
   readonly turns?: AppendTurns;
+  /** Needed if logs that share this log's Raft group move to groups of their own. */
+  readonly moves?: LogMoves;
+  /** Called when a log that shares this log's Raft group has changed. It must not throw. */
+  readonly onCarried?: (id: string) => void;
   /** Called when the role, term or leader changed. */
   readonly onRole?: (role: Role, term: Term, leader: MemberId | null, cause: string) => void;
   /**
@@ -90,6 +94,14 @@ export interface ReplicatedLogComponents extends LogStorageComponents {
    * stopped.
    */
   readonly trace?: TraceSink;
+}
+
+/** A log that shares the Raft group of another one, in numbers. */
+export interface CarriedSize {
+  readonly endOffset: number;
+  readonly bytes: number;
+  /** Number of ranges of the group's log that contain its batches. Each costs memory. */
+  readonly parts: number;
 }
 
 const pendingBytesMaxDefault = 32 * 1024 * 1024;
@@ -114,7 +126,8 @@ export class ReplicatedLog extends ServedLog {
   readonly #committed: Watermark;
   /** The carried logs that are in use. */
   readonly #carried: Map<string, CarriedLog> = new Map();
-  readonly #ofCarried: Omit<CarriedLogComponents, 'carried' | 'entryOf' | 'removal'>;
+  readonly #ofCarried: Omit<CarriedLogComponents, 'carried' | 'entryOf' | 'entryFor'>;
+  readonly #onCarried: (id: string) => void;
   #ended: ReplicatedLogError | undefined;
   #closing: Promise<void> | undefined;
 
@@ -122,7 +135,7 @@ export class ReplicatedLog extends ServedLog {
     storage: LogStorage,
     group: RaftGroup,
     settings: ReplicatedLogSettings,
-    { host, clock, random, turns, onProblem = () => {} }: ReplicatedLogComponents,
+    { host, clock, random, turns, moves, onCarried = () => {}, onProblem = () => {} }: ReplicatedLogComponents,
   ) {
     const { log, state, format } = storage;
     const { pendingBytesMax = pendingBytesMaxDefault, retention = {}, scrub = { bytesPerSecond: 0 } } = settings;
@@ -148,13 +161,14 @@ export class ReplicatedLog extends ServedLog {
     this.#appender = ofAll;
     this.#reader = reader;
     this.#ofCarried = {
-      ...{ group, groupLog: log, applied: committed, appender: ofAll, reportDamage },
+      ...{ group, groupLog: log, applied: committed, appender: ofAll, reportDamage, moves },
       bytesMax: () => Math.min(own.bytesMax(), batchBytesMax - carriedOverheadBytes),
     };
+    this.#onCarried = onCarried;
     const trim = appender.trim.bind(appender);
     this.#scrub = new Scrub(scrub, { log, state, group, clock, reportDamage, onProblem });
     const { carried } = storage;
-    const compaction = new Compaction({ log, carried, group, format, clock });
+    const compaction = new Compaction({ log, state, carried, group, format, clock, trim });
     this.#retention = new Retention(retention, {
       ...{ log, state, group, clock, trim, onProblem },
       firstNeeded: () => carried.firstNeeded,
@@ -252,7 +266,7 @@ export class ReplicatedLog extends ServedLog {
       log = new CarriedLog({
         ...{ ...this.#ofCarried, carried: carried.of(id) },
         entryOf: (batch) => format.carry({ kind: 'append', log: id, batch }),
-        removal: () => format.carry({ kind: 'removal', log: id }),
+        entryFor: (kind) => format.carry({ kind, log: id }),
       });
       if (this.#ended !== undefined) log.end(this.#ended);
       this.#carried.set(id, log);
@@ -263,11 +277,17 @@ export class ReplicatedLog extends ServedLog {
   /**
    * The size of a log that shares this log's Raft group; `undefined` if nothing was appended to it.
    */
-  carriedSize(id: string): { readonly endOffset: number; readonly bytes: number } | undefined {
+  carriedSize(id: string): CarriedSize | undefined {
     const { carried } = this.#storage;
     if (!carried.has(id) || carried.of(id).isNew) return undefined;
     const { state, parts } = carried.of(id);
-    return { endOffset: state.applied.nextOffset, bytes: parts.reduce((sum, { bytes }) => sum + bytes, 0) };
+    const bytes = parts.reduce((sum, part) => sum + part.bytes, 0);
+    return { endOffset: state.applied.nextOffset, bytes, parts: parts.length };
+  }
+
+  /** The ids of the frozen logs in this log's Raft group, also of those that are released. */
+  frozenLogs(): readonly string[] {
+    return [...this.#storage.carried].filter(([, { stage }]) => stage !== 'open').map(([id]) => id);
   }
 
   /**
@@ -326,6 +346,7 @@ export class ReplicatedLog extends ServedLog {
   #changed(id: string): void {
     const log = this.#carried.get(id);
     log?.onApplied();
+    this.#onCarried(id);
     if (this.#storage.carried.has(id)) return;
     log?.end(closed());
     this.#carried.delete(id);

@@ -12,7 +12,7 @@ import {
   stampBatch,
   termOf,
 } from '@commitlog/record';
-import { beginAfter } from './beginning.js';
+import { beginAfter, laterTerms } from './beginning.js';
 import { entryOf, positionAfter } from './entries.js';
 import { encodeRequest } from './log-request.js';
 import { LogStorage, type LogStorageComponents, type LogStorageSettings } from './log-storage.js';
@@ -35,12 +35,6 @@ export interface RestoreSettings extends Omit<LogStorageSettings, 'founders' | '
 
 /** Maximum size of one write, in bytes. */
 const groupBytesMax = 4 * 1024 * 1024;
-
-/**
- * Added to the term of the last batch. Clients that were connected to the old cluster ignore lower
- * terms than they have seen, and there may have been elections after that batch.
- */
-const laterTerms = 1000;
 
 /**
  * Creates the directory of a member with existing records: the first member of a new group. Records

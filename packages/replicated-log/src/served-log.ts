@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
 import type { RaftGroup } from '@commitlog/raft';
-import { appendTimeOf, countOf, type RecordView } from '@commitlog/record';
+import { appendTimeOf, countOf, type RecordView, recordsFrom } from '@commitlog/record';
 import type { Administration, LogDescription } from './administration.js';
 import type { DataSlice } from './data-slices.js';
 import { ReplicatedLogError } from './errors.js';
@@ -111,6 +111,11 @@ export class ServedLog {
    */
   get isClosed(): boolean {
     return this.#with.state.isClosed;
+  }
+
+  /** Whether the log leaves the Raft group that it shares. Find it again before you append. */
+  get isMoving(): boolean {
+    return false;
   }
 
   /** The metadata of the log's users, as far as this member knows it. Initially empty. */
@@ -257,8 +262,10 @@ export class ServedLog {
    * Reads record by record, starting exactly at the requested record. The views point into the read
    * buffer: copy data that you keep after requesting the next record.
    */
-  records(options: ReadOptions): AsyncGenerator<RecordView, void, undefined> {
-    return this.#with.reader.records(options);
+  async *records(options: ReadOptions): AsyncGenerator<RecordView, void, undefined> {
+    for await (const { bytes, firstOffset } of this.read(options)) {
+      for (const record of recordsFrom(bytes, firstOffset)) yield record;
+    }
   }
 }
 

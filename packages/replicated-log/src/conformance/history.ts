@@ -1,5 +1,14 @@
 import { crc32 } from 'node:zlib';
-import { baseOffsetOf, batches, indexOf, nextOffsetOf, records, termOf } from '@commitlog/record';
+import {
+  appendTimeOf,
+  baseOffsetOf,
+  batches,
+  indexOf,
+  nextOffsetOf,
+  records,
+  stampBatch,
+  termOf,
+} from '@commitlog/record';
 import type { AppendResult } from '../in-flight.js';
 
 /** Receives every event, and the first violation of a rule. */
@@ -26,6 +35,13 @@ export function valuesOf(batch: string, count: number, bytes: number): string[] 
   return Array.from({ length: count }, (_, at) => `${batch}/${at} `.padEnd(bytes, '.'));
 }
 
+/** The checksum of everything in a batch except its index. */
+function contentCrcOf(batch: Buffer): number {
+  const copy = Buffer.from(batch);
+  stampBatch(copy, { index: 1, term: termOf(batch), baseOffset: baseOffsetOf(batch), appendTime: appendTimeOf(batch) });
+  return crc32(copy);
+}
+
 function nameOf(value: string): string {
   return value.slice(0, value.indexOf('/'));
 }
@@ -45,12 +61,15 @@ export class History {
   #closedAt: number | undefined;
   readonly #toldEnds: { readonly offset: number; readonly commitIndex: number }[] = [];
   readonly #world: Observer;
+  readonly #indexChangeMax: number;
   /** The highest offset after a record that a caller was told. */
   acknowledgedEnd = 0;
   /** The highest logical start that a caller was told. */
   trimmedTo = 0;
 
-  constructor(world: Observer) {
+  /** @param mayMove whether the log may leave a shared group, which raises its indexes by one */
+  constructor(world: Observer, { mayMove = false }: { readonly mayMove?: boolean } = {}) {
+    this.#indexChangeMax = mayMove ? 1 : 0;
     this.#world = world;
   }
 
@@ -154,12 +173,12 @@ export class History {
     const found: Seen = {
       index: indexOf(batch),
       nextOffset: nextOffsetOf(batch),
-      crc: crc32(batch),
+      crc: contentCrcOf(batch),
       values: [...records(batch)].map(({ value }) => value.toString().replace(/ \.*$/, '')),
     };
     const known = this.#seen.get(offset);
     if (known === undefined) this.#first(by, offset, found, termOf(batch));
-    else if (known.index !== found.index || known.crc !== found.crc) {
+    else if (Math.abs(known.index - found.index) > this.#indexChangeMax || known.crc !== found.crc) {
       const [ours, theirs] = [JSON.stringify(found), JSON.stringify(known)];
       this.#world.violated('one log', `${by} has ${ours} at offset ${offset}, where ${theirs} was read before`);
     }
