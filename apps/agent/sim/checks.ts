@@ -69,6 +69,7 @@ export class Checks {
       ...this.#wrongLogs(entries),
       ...this.#wrongGroups(),
       ...entries.flatMap((entry) => this.#wrongPlaces(entry)),
+      ...this.#wrongInCarriers(entries),
       ...this.#unbalanced(entries),
       ...(await this.#wrongDirectories(entries)),
     ];
@@ -79,7 +80,8 @@ export class Checks {
     const entries = new Map((await this.ended(this.#entries())).map((entry) => [entry.log.id, entry]));
     for (const { log } of this.#with.users) {
       if (log.expected !== 'kept') continue;
-      for (const { node } of entries.get(log.created!.id)!.replicas) {
+      const entry = entries.get(log.created!.id)!;
+      for (const { node } of (entries.get(entry.log.carrier ?? '') ?? entry).replicas) {
         const replica = this.#with.fleet.find(node)?.service?.logs.replicas.openReplicaOf(log.created!);
         // A replica may stay on a dead node if there is no other one for it.
         if (replica === undefined) continue;
@@ -115,7 +117,8 @@ export class Checks {
     const { users } = this.#with;
     const found = new Map(entries.map(({ log }) => [log.id, log]));
     const known = new Set(users.flatMap(({ ids }) => ids));
-    const problems = entries.filter(({ log }) => !known.has(log.id)).map(({ log }) => `log "${log.name}" has appeared`);
+    const unknown = entries.filter(({ log }) => !known.has(log.id) && !log.isCarrier);
+    const problems = unknown.map(({ log }) => `log "${log.name}" has appeared`);
     for (const { log } of users) {
       const { name, state } = found.get(log.created!.id) ?? { name: log.name, state: 'forgotten' };
       // The data on dead nodes stays until these are removed.
@@ -186,6 +189,26 @@ export class Checks {
     if (!world.plan.awaitsLeaders || preferred === undefined || memberOf(preferred) === leader.self) return undefined;
     const canLead = fleet.expected.some(({ node }) => node === preferred.node);
     return canLead ? `${leader.self} leads it instead of ${preferred.node}` : undefined;
+  }
+
+  /** Carriers store the small logs that the catalog assigns to them, and no others. */
+  #wrongInCarriers(entries: readonly CatalogEntry[]): readonly string[] {
+    const { fleet, users, world } = this.#with;
+    const logs = new Map(entries.map(({ log }) => [log.id, log]));
+    const problems = entries.flatMap(({ log }) => {
+      const mustLeave = log.founders !== undefined || log.state === 'purged' || log.settings.replicas !== 3;
+      return log.carrier !== undefined && mustLeave ? [`log "${log.name}" is still in a shared group`] : [];
+    });
+    for (const { node, service } of fleet.expected) {
+      for (const [carrier, group] of service?.logs.replicas.groups() ?? []) {
+        for (const id of carrier.isCarrier ? users.flatMap(({ ids }) => ids) : []) {
+          const bytesMax = logs.get(id)?.carrier === carrier.id ? world.plan.smallBytesMax : 0;
+          const { bytes = 0 } = group.carriedSize(id) ?? {};
+          if (bytes > bytesMax) problems.push(`${node} has ${bytes} bytes of log ${id} in "${carrier.name}"`);
+        }
+      }
+    }
+    return problems;
   }
 
   #unbalanced(entries: readonly CatalogEntry[]): readonly string[] {

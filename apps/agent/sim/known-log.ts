@@ -1,4 +1,4 @@
-import type { ReplicatedLog } from '@commitlog/replicated-log';
+import type { ServedLog } from '@commitlog/replicated-log';
 import {
   type CallerPlan,
   type CallerWorld,
@@ -36,6 +36,8 @@ export class KnownLog {
   created: CatalogLog | undefined;
   /** When a user began to delete it last, on the world's wall clock. */
   deletedMs = 0;
+  /** The Raft groups that have answered its clients: that of a carrier, and its own. */
+  readonly groups: { shared?: string; own?: string } = {};
   /** What its clients were told, and what they have read. */
   readonly history: History;
   readonly world: LogWorld;
@@ -48,7 +50,7 @@ export class KnownLog {
   ) {
     this.name = name;
     this.world = new LogWorld(name, world);
-    this.history = new History(this.world);
+    this.history = new History(this.world, { mayMove: world.plan.smallBytesMax > 0 });
     this.#nodes = nodes;
   }
 
@@ -123,7 +125,7 @@ class LogOnNode implements LogMember {
     this.#known = known;
   }
 
-  get log(): ReplicatedLog | undefined {
+  get log(): ServedLog | undefined {
     const { created } = this.#known;
     return created && this.#node.service?.logs.replicas.openReplicaOf(created);
   }
@@ -137,7 +139,7 @@ class LogOnNode implements LogMember {
   }
 
   async ask<T, E extends Error = never>(
-    call: (log: ReplicatedLog, signal: AbortSignal) => Promise<T>,
+    call: (log: ServedLog, signal: AbortSignal) => Promise<T>,
     isExpected?: (error: unknown) => error is E,
   ): Promise<T | E | NoAnswer> {
     const { created, name, expected } = this.#known;
@@ -149,6 +151,7 @@ class LogOnNode implements LogMember {
           throw new NotHere('the catalog does not answer', { cause: error });
         });
         if (log === undefined) throw new NotHere();
+        this.#known.groups['isFrozen' in log ? 'shared' : 'own'] = log.member.id;
         return await call(log, signal);
       },
       (error): error is E | NotHere => error instanceof NotHere || isExpected?.(error) === true,

@@ -1,6 +1,6 @@
 import { peerProtocol } from '@commitlog/api/peer';
 import { memberId } from '@commitlog/raft';
-import { ReplicatedLog } from '@commitlog/replicated-log';
+import { ReplicatedLog, type ServedLog } from '@commitlog/replicated-log';
 import type { Clock, Files, Random } from '@commitlog/runtime';
 import type { Service } from '@commitlog/simulation/cluster';
 import { defaultLogSettings, raftSettings, reconcilerInit, sharedLogSettings } from '../src/cluster/group-settings.js';
@@ -129,6 +129,7 @@ export class NodeService implements Service {
       {
         ...{ node, disk: storageId, dir: directory.logsPath, zone },
         settings: { ...sharedLogSettings(configuration, identity), segmentBytes },
+        smallBytesMax: plan.smallBytesMax,
         graceMs: plan.graceMs,
         defaultRetention: {},
       },
@@ -174,7 +175,7 @@ export class NodeService implements Service {
    *
    * @returns `undefined` if there is no such log, or this node does not store it
    */
-  async replicaOf({ id, name }: Pick<CatalogLog, 'id' | 'name'>): Promise<ReplicatedLog | undefined> {
+  async replicaOf({ id, name }: Pick<CatalogLog, 'id' | 'name'>): Promise<ServedLog | undefined> {
     const { catalog, replicas } = this.logs;
     const known = await catalog.find(name);
     const entry = known?.log.state === 'active' ? known : await catalog.find(name, { isCurrent: true });

@@ -23,6 +23,8 @@ export interface Plan extends WorldPlan {
   readonly hasNights: boolean;
   /** Whether the run ends only when each log is led by the replica that should lead it. */
   readonly awaitsLeaders: boolean;
+  /** Size up to which logs share a Raft group; 0 if each has its own. */
+  readonly smallBytesMax: number;
 }
 
 /** The generator of a seed, from which those of each purpose are forked. */
@@ -51,6 +53,7 @@ export function drawPlan(seed: string): Plan {
     faultRate: random.pick([0, 0.5, 1, 1.5]),
     hasNights: random.chance(0.5),
     awaitsLeaders: random.chance(0.25),
+    smallBytesMax: random.pick([0, 3000, 12_000, 50_000]),
   };
 }
 

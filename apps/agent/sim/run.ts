@@ -55,8 +55,12 @@ class ClusterRun {
   constructor(world: World<Plan>) {
     const { sometimes, users } = this;
     this.#world = world;
-    const mayBeGone = (group: string): boolean =>
-      users.find(({ log }) => log.created?.group === group)?.log.mayBePurged === true;
+    const mayBeGone = (group: string): boolean => {
+      if (users.some(({ log }) => log.groups.shared === group)) return false;
+      const user = users.find(({ log }) => log.created?.group === group || log.groups.own === group);
+      // A group that has answered no client may be an attempt to move a log that was given up.
+      return user?.log.mayBePurged ?? true;
+    };
     const fleet = new Fleet({ world, sometimes, mayBeGone });
     this.#fleet = fleet;
     this.#faults = new Faults({ world, sometimes, fleet });
@@ -135,6 +139,8 @@ class ClusterRun {
     await this.#checks.until('every call is answered', answeredWithinMs, async () => busy());
     await this.#checks.until('replicas are in their places', placedWithinMs, () => this.#checks.rest());
     await this.#checks.readEverything();
+    const hasMoved = this.users.some(({ log }) => log.groups.shared !== undefined && log.groups.own !== undefined);
+    if (hasMoved) this.sometimes.reached('a log moved out of a shared group');
     await this.#purge();
     for (const node of this.#fleet.nodes) if (node.service !== undefined) await node.stop();
   }
@@ -150,6 +156,8 @@ class ClusterRun {
     this.#passNight();
     for (const { log } of deleted) log.expected = 'purged';
     if (deleted.length > 0) this.sometimes.reached('a deleted log was purged');
+    const isShared = deleted.some(({ log }) => log.groups.shared !== undefined && log.groups.own === undefined);
+    if (isShared) this.sometimes.reached('a log in a shared group was purged');
     await this.#world.pass(absentMs);
     await this.#fleet.start(absent);
     await this.#checks.until('deleted data is gone', placedWithinMs, () => this.#checks.rest());

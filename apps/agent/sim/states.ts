@@ -22,6 +22,8 @@ export const states: readonly string[] = [
   'a log was undeleted',
   'a log was undeleted under another name',
   'a deleted log was purged',
+  'a log moved out of a shared group',
+  'a log in a shared group was purged',
   'a log slept',
   'a batch was answered by another leader than it was sent to first',
   'a linearizable read was served by a follower',

@@ -322,6 +322,7 @@ export class ClusterNode implements ClientServices {
           ...sharedLogSettings(configuration, identity),
           appendBytesMax: () => batchBytesMaxUnder(log.metadata, founding),
         },
+        smallBytesMax: configuration['small-log.max-bytes'],
         graceMs: configuration['voter.replace-after'],
         zone: configuration.zone,
         defaultRetention: defaultRetention(configuration),

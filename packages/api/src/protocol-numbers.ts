@@ -30,6 +30,8 @@ export const protocolNumbers = {
   frames: 9,
   /** Reads of a fork over gRPC that include the records of its source. */
   forkReads: 9,
+  /** Small logs that share a Raft group. */
+  sharedGroups: 10,
 } as const;
 
 /** The protocol numbers that this release knows, both included. */

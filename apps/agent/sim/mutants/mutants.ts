@@ -11,7 +11,7 @@ export const mutants: readonly Mutant[] = [
     patches: [
       {
         file: 'apps/agent/src/logs/hosted-log.ts',
-        find: 'storageId: replica.id, create: isNew }',
+        find: 'storageId: replica.id, create: files !== undefined }',
         replace: 'storageId: replica.id, create: true }',
       },
     ],
@@ -30,7 +30,7 @@ export const mutants: readonly Mutant[] = [
   {
     name: 'new-replica-never-written',
     trap: 'a new replica takes part before its files are on the disk',
-    patches: [{ file: 'apps/agent/src/logs/hosted-log.ts', find: 'await files.settle();', replace: '' }],
+    patches: [{ file: 'apps/agent/src/logs/hosted-log.ts', find: 'await files?.settle();', replace: '' }],
   },
   {
     name: 'founded-twice',
@@ -93,12 +93,12 @@ export const mutants: readonly Mutant[] = [
     patches: [
       {
         file: 'apps/agent/src/logs/placer.ts',
-        find: "if (log.state === 'purged') return replicas.length === 0 || abandoned(replicas, nodes).length > 0;",
+        find: "if (log.state === 'purged') return isStoredNowhere(entry) || abandoned(replicas, nodes).length > 0;",
         replace: "if (log.state === 'purged') return true;",
       },
       {
         file: 'apps/agent/src/logs/placer.ts',
-        find: 'if (replicas.length > 0) return { result: undefined };',
+        find: 'if (!isStoredNowhere(entry)) return { result: undefined };',
         replace: '',
       },
     ],
@@ -167,6 +167,67 @@ export const mutants: readonly Mutant[] = [
         file: 'apps/agent/src/logs/catalog.ts',
         find: 'from ??= revision + 1;',
         replace: 'from ??= revision + 5;',
+      },
+    ],
+  },
+  {
+    name: 'frozen-log-appended-to',
+    trap: 'a shared group accepts appends to a log that moves out of it',
+    patches: [
+      {
+        file: 'packages/replicated-log/src/appender.ts',
+        find: "if (log.isFrozen?.() === true) return { kind: 'refuse', error: frozen() };",
+        replace: '',
+      },
+    ],
+  },
+  {
+    name: 'moved-without-producers',
+    trap: 'a log that moves out of a shared group forgets the batches of its producers',
+    patches: [
+      {
+        file: 'packages/replicated-log/src/moved-log.ts',
+        find: '{ ...state, start,',
+        replace: '{ ...state, requests: undefined, producers: Buffer.alloc(0), start,',
+      },
+      {
+        file: 'packages/replicated-log/src/moved-log.ts',
+        find: "import type { Buffer } from 'node:buffer';",
+        replace: '',
+      },
+    ],
+  },
+  {
+    name: 'founder-without-the-records',
+    trap: 'only one founder of a moving log copies its records, and the others found an empty log',
+    patches: [
+      {
+        file: 'apps/agent/src/logs/hosted-log.ts',
+        find: 'isNew && log.carrier !== undefined',
+        replace: 'isNew && log.carrier !== undefined && founders?.[0] === memberOf(replica)',
+      },
+    ],
+  },
+  {
+    name: 'released-before-the-move',
+    trap: 'a shared group removes the batches of a log before its new group has them',
+    patches: [
+      {
+        file: 'apps/agent/src/logs/arrival.ts',
+        find: 'const prepared = await log.prepareMove(signal);',
+        replace:
+          'const prepared = await log.prepareMove(signal); if (carrier.member.isLeader) await log.freeze().then(() => log.release());',
+      },
+    ],
+  },
+  {
+    name: 'purged-log-stays-in-its-group',
+    trap: 'the batches of a small log stay in the shared group after the log has left',
+    patches: [
+      {
+        file: 'apps/agent/src/logs/departures.ts',
+        find: 'return await group.carried(id).release();',
+        replace: 'return;',
       },
     ],
   },

@@ -64,6 +64,7 @@ interface Settings {
   readonly 'segment.max-age': Defaulted<number>;
   readonly 'retention.max-bytes': Setting<number>;
   readonly 'retention.max-age': Setting<number>;
+  readonly 'small-log.max-bytes': Defaulted<number>;
   readonly 'move.rate': Defaulted<number>;
   readonly 'scrub.rate': Defaulted<number>;
   readonly 'scrub.every': Defaulted<number>;
@@ -203,6 +204,11 @@ export const settings: Settings = {
   'retention.max-age': {
     kind: duration(1000, 36_600 * day),
     what: 'age after which records of the log "default" are deleted; unlimited if not set',
+  },
+  'small-log.max-bytes': {
+    kind: bytes(0, 2 ** 26),
+    what: 'size up to which logs share files and Raft groups; 0 gives each log its own',
+    default: '8 MiB',
   },
   'move.rate': {
     kind: bytes(2 ** 10, 2 ** 40),

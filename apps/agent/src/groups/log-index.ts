@@ -108,6 +108,7 @@ export class LogIndex {
 
   #set(id: string, current: KeyValue | undefined): void {
     const log = current && decodeLog(current);
+    if (log?.isCarrier) return;
     if (current === undefined || log === undefined || log.state === 'deleted' || log.state === 'purged') {
       this.#logs.delete(id);
     } else {

@@ -169,7 +169,7 @@ export class ClusterStreams implements StreamStore {
     // Closing cannot be undone, so it waits until the name is confirmed.
     if (append.close || isOtherType(append, log)) return undefined;
     const replica = this.#logs.replicas.leaderOf(log);
-    return replica !== undefined && isVisible(log, replica) ? replica : undefined;
+    return replica?.isMoving === false && isVisible(log, replica) ? replica : undefined;
   }
 
   async #append(

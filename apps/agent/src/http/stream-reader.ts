@@ -107,8 +107,12 @@ export class StreamReader {
     request: SliceRequest,
     context: CallContext,
   ): AsyncGenerator<Required<StreamSlice>, void, undefined> {
-    if (log.state === 'created') await this.#with.router.untilAppended(log, context);
-    const replica = await this.#replicaOf({ ...log, state: 'active' });
+    let active = log;
+    if (log.state === 'created') {
+      await this.#with.router.untilAppended(log, context);
+      active = (await this.#with.logs().streams.read(log.id))?.log ?? log;
+    }
+    const replica = await this.#replicaOf(active);
     if (replica !== undefined) yield* slicesOf(replica, request, context.signal);
     else yield* this.#fromOthers(log, { ...request, follow: true }, context);
   }
@@ -145,7 +149,7 @@ export class StreamReader {
       try {
         return await replica.confirm();
       } catch (error) {
-        const isPassing = error instanceof ReplicatedLogError && error.code === 'unconfirmed';
+        const isPassing = error instanceof ReplicatedLogError && error.code === 'unconfirmed' && !replica.isMoving;
         if (!isPassing || clock.wallMs() >= deadlineMs) throw error;
       }
       signal.throwIfAborted();

@@ -1,28 +1,46 @@
 import { defaultLog } from '@commitlog/api';
 import { type KeyValue, readStoredKeys } from '@commitlog/kv';
-import { isStoredClosed } from '@commitlog/replicated-log';
+import { LogError } from '@commitlog/log';
+import { isStoredClosed, type StoredCarriedLog, StoredCarrier, storedCopy } from '@commitlog/replicated-log';
 import { type Clock, type Files, hasErrorCode } from '@commitlog/runtime';
 import { CursorScan, decodeGroup, groupKeys, parseGroupKey } from '../groups/group-records.js';
 import { decodeLog, decodeReplica, prefixes } from '../logs/catalog-records.js';
-import type { CatalogLog } from '../logs/catalog-types.js';
+import type { CatalogLog, CatalogReplica } from '../logs/catalog-types.js';
 import type { Identity } from './data-directory.js';
-import type { GroupToRestore } from './restore-data-directory.js';
+import type { GroupToRestore, RecordsToRestore } from './restore-data-directory.js';
 
 /** A log that the catalog of a stopped node lists. */
 export interface StoredLog
   extends Pick<CatalogLog, 'id' | 'name' | 'settings' | 'createdMs' | 'stream' | 'deadLettersOf'> {
   /**
    * `created`: nothing was appended. `elsewhere`: only other nodes have its records. Otherwise the
-   * directory of its records, and whether the log is closed.
+   * directory of its records and whether the log is closed, or the records themselves if a carrier
+   * stores them. Read the logs one at a time, in the order of the list.
    */
-  readonly records: 'created' | 'elsewhere' | { readonly dir: string; readonly isClosed: boolean };
+  readonly records: 'created' | 'elsewhere' | OwnRecords | RecordsToRestore;
+}
+
+interface OwnRecords {
+  readonly dir: string;
+  readonly isClosed: boolean;
+}
+
+interface Components {
+  readonly files: Files;
+  readonly clock: Clock;
+}
+
+/** A replica that has a directory on this node. */
+interface LocalReplica extends CatalogReplica {
+  readonly dir: string;
+  readonly cluster: string;
 }
 
 /** What a stopped node knows of its cluster. */
 export interface StoredCluster {
   /** Whether `default` is closed. */
   readonly isDefaultClosed: boolean;
-  /** The logs other than `default`. */
+  /** The logs other than `default`, without carriers. */
   readonly logs: readonly StoredLog[];
   readonly groups: readonly GroupToRestore[];
 }
@@ -34,33 +52,108 @@ export interface StoredCluster {
 export async function readStoredCluster(
   dir: string,
   { clusterId, nodeId, hasSystem = false }: Identity,
-  components: { readonly files: Files; readonly clock: Clock },
+  components: Components,
 ): Promise<StoredCluster> {
   // Only clusters with a catalog have logs that can be closed.
   if (!hasSystem) return { isDefaultClosed: false, logs: [], groups: [] };
-  const isClosed = (replica: string): Promise<boolean> =>
-    isStoredClosed({ dir: `${dir}/logs/${replica}`, cluster: clusterId }, components);
   const entries = await readStoredKeys({ dir: `${dir}/system`, cluster: clusterId }, components);
-  const directories = new Map<string, { readonly dir: string; readonly isClosed: boolean }>();
-  for (const entry of entries.filter(({ key }) => key.startsWith(prefixes.replicas))) {
-    const { log, id, node, state } = decodeReplica(entry);
-    const path = `${dir}/logs/${id}/log`;
-    if (node !== nodeId || state === 'left' || !(await isThere(path, components.files))) continue;
-    directories.set(log, { dir: path, isClosed: await isClosed(id) });
+  const replicas = new Map<string, LocalReplica[]>();
+  for (const replica of entries.filter(({ key }) => key.startsWith(prefixes.replicas)).map(decodeReplica)) {
+    const { log, id, node, state } = replica;
+    const path = `${dir}/logs/${id}`;
+    if (node !== nodeId || state === 'left' || !(await isThere(`${path}/log`, components.files))) continue;
+    replicas.set(log, [{ ...replica, dir: path, cluster: clusterId }, ...(replicas.get(log) ?? [])]);
   }
-  const logs = entries.filter(({ key }) => key.startsWith(prefixes.logs)).map(decodeLog);
-  return {
-    isDefaultClosed: await isClosed(defaultLog),
-    logs: logs
-      .filter(({ state }) => state === 'created' || state === 'active')
-      .map(({ id, name, settings, createdMs, stream, deadLettersOf, state }): StoredLog => {
-        const found = directories.get(id);
-        const records = found ?? (state === 'created' ? 'created' : 'elsewhere');
-        const optional = { ...(stream && { stream }), ...(deadLettersOf && { deadLettersOf }) };
-        return { id, name, settings, createdMs, ...optional, records };
-      }),
-    groups: groupsIn(entries),
-  };
+  const listed = entries
+    .filter(({ key }) => key.startsWith(prefixes.logs))
+    .map(decodeLog)
+    .filter(({ state }) => state === 'created' || state === 'active');
+  const carriers = new Map<string, StoredCarrier>();
+  for (const { id } of listed.filter(({ isCarrier }) => isCarrier)) {
+    // In a replica that is still joining, logs would look empty or shorter than they are.
+    const replica = replicas.get(id)?.find(({ isJoining }) => !isJoining);
+    const carrier = replica && (await unlessUnfinished(replica, StoredCarrier.read(replica, components)));
+    if (carrier !== undefined) carriers.set(id, carrier);
+  }
+  const logs: StoredLog[] = [];
+  for (const log of listed.filter(({ isCarrier }) => !isCarrier)) {
+    const { id, name, settings, createdMs, stream, deadLettersOf } = log;
+    const records = await recordsOf(log, { replicas: replicas.get(id) ?? [], carriers }, components);
+    const optional = { ...(stream && { stream }), ...(deadLettersOf && { deadLettersOf }) };
+    logs.push({ id, name, settings, createdMs, ...optional, records });
+  }
+  const isDefaultClosed = await isStoredClosed({ dir: `${dir}/logs/${defaultLog}`, cluster: clusterId }, components);
+  return { isDefaultClosed, logs, groups: groupsIn(entries) };
+}
+
+/**
+ * Chooses between a log's carrier and its own replicas. The catalog, the carrier and the log's
+ * group are replicated independently, so each of them may be behind the others on this node.
+ */
+async function recordsOf(
+  { id, state, carrier: carrierId, founders }: CatalogLog,
+  { replicas, carriers }: { readonly replicas: readonly LocalReplica[]; readonly carriers: Map<string, StoredCarrier> },
+  components: Components,
+): Promise<StoredLog['records']> {
+  const carrier =
+    carrierId === undefined ? [...carriers.values()].find(({ logs }) => logs.has(id)) : carriers.get(carrierId);
+  const carried = carrier?.logs.get(id);
+  // The catalog may be older than the log's first append.
+  if (carrierId !== undefined || (state === 'created' && carried !== undefined)) {
+    if (carrier !== undefined && carried?.stage !== 'released') return carriedRecords(carrier, id);
+    // The move has ended after the last change of this catalog, or the carrier is not here.
+    return (await movedRecords(replicas, carried, components)) ?? 'elsewhere';
+  }
+  const hasMoved = founders?.length === 0;
+  if (hasMoved) {
+    const own = await movedRecords(replicas, carried, components);
+    return own ?? (carried?.stage === 'frozen' ? carriedRecords(carrier!, id) : 'elsewhere');
+  }
+  const [replica] = replicas;
+  if (replica === undefined) return state === 'created' ? 'created' : 'elsewhere';
+  return { dir: `${replica.dir}/log`, isClosed: await isStoredClosed(replica, components) };
+}
+
+function carriedRecords(carrier: StoredCarrier, id: string): StoredLog['records'] {
+  const carried = carrier.logs.get(id);
+  if (carried === undefined) return 'created';
+  const { nextOffset, term, isClosed, isPartial } = carried;
+  if (isPartial) return 'elsewhere';
+  const batches = { [Symbol.asyncIterator]: () => carrier.batchesOf(id) };
+  return { batches, emptyAt: { nextOffset, term: Math.max(term, 1) }, isClosed };
+}
+
+/**
+ * Finds a replica with all records that a log had when it left its carrier. `disk` in the catalog
+ * does not prove that: a founder that is created after the move begins empty.
+ *
+ * @param carried the log in its former carrier, if this node has that
+ */
+async function movedRecords(
+  replicas: readonly LocalReplica[],
+  carried: StoredCarriedLog | undefined,
+  components: Components,
+): Promise<OwnRecords | undefined> {
+  // The end of an open log is not final: this node has not seen the log's last batches.
+  const finalOffset = carried === undefined || carried.stage === 'open' ? 0 : carried.nextOffset;
+  for (const replica of replicas) {
+    const copy = await unlessUnfinished(replica, storedCopy(replica, components));
+    if (copy === undefined) continue;
+    const isComplete = finalOffset > 0 ? copy.nextOffset >= finalOffset : !copy.isPartial;
+    if (isComplete) return { dir: `${replica.dir}/log`, isClosed: copy.isClosed };
+  }
+  return undefined;
+}
+
+/** Returns `undefined` if a replica is unreadable because the node stopped while creating it. */
+async function unlessUnfinished<T>({ disk }: LocalReplica, reading: Promise<T>): Promise<T | undefined> {
+  try {
+    return await reading;
+  } catch (error) {
+    const isInvalid = error instanceof LogError && ['corrupt', 'wrong-directory'].includes(error.code);
+    if (disk === undefined && isInvalid) return undefined;
+    throw error;
+  }
 }
 
 function groupsIn(entries: readonly KeyValue[]): readonly GroupToRestore[] {

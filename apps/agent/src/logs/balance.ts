@@ -140,7 +140,7 @@ export function leaderChanges(entries: readonly CatalogEntry[], nodes: Nodes): r
 function isSound(entry: CatalogEntry, nodes: Nodes): boolean {
   const isUp = ({ node }: CatalogReplica): boolean => nodes.get(node) === 'up' || nodes.get(node) === 'busy';
   const wanted = wantedOf(entry);
-  return wanted.length > 0 && wanted.every(isUp) && isAtRest(entry.replicas);
+  return entry.log.carrier === undefined && wanted.length > 0 && wanted.every(isUp) && isAtRest(entry.replicas);
 }
 
 function wantedOf({ replicas }: CatalogEntry): readonly CatalogReplica[] {

@@ -46,6 +46,8 @@ export interface StoredReplica {
 const logRecord = z.looseObject({
   name: z.string(),
   group: z.string(),
+  carrier: z.string().exactOptional(),
+  isCarrier: z.boolean().exactOptional(),
   settings: z.looseObject({
     replicas: z.union([z.literal(1), z.literal(3), z.literal(5)]),
     retention: z.looseObject({ maxAgeMs: z.number().exactOptional(), maxBytes: z.number().exactOptional() }),
@@ -154,6 +156,21 @@ export async function readReplica(
 
 export function entryOf({ log, replicas }: StoredEntry): CatalogEntry {
   return { log, replicas: replicas.map(({ replica }) => replica) };
+}
+
+/** A log with the replicas that serve it: those of its carrier, or its own. */
+export async function servedEntry(store: SystemStore, entry: CatalogEntry): Promise<CatalogEntry> {
+  const { log } = entry;
+  if (log.carrier === undefined) return entry;
+  // A carrier is written before its logs, and never removed. This node's copy may lack both.
+  const known = await readEntry(store, log.carrier, { isCurrent: false });
+  const { log: carrier, replicas } = entryOf(known ?? (await readEntry(store, log.carrier, { isCurrent: true }))!);
+  return { log, carrier, replicas };
+}
+
+/** Whether the first append has chosen where a log is stored. */
+export function isPlaced({ founders, carrier }: CatalogLog): boolean {
+  return founders !== undefined || carrier !== undefined;
 }
 
 /** The member of the log's Raft group that a replica is. */

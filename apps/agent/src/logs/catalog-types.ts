@@ -40,11 +40,15 @@ export interface CatalogLog {
   /** Random, and never used again: a new log with an old name has another id. */
   readonly id: string;
   readonly name: string;
-  /**
-   * The Raft group that carries the log. Do not derive it from the id: logs may share a group
-   * later.
-   */
+  /** The Raft group of the log's own replicas. Do not derive it from the id. */
   readonly group: string;
+  /**
+   * The id of the carrier whose Raft group stores this log while it is small. If the log has
+   * founders too, it is about to move to them. They serve it once this field is gone.
+   */
+  readonly carrier?: string;
+  /** This is no log of users: it has no name and no records, and its group stores small logs. */
+  readonly isCarrier?: boolean;
   readonly settings: LogSettings;
   /**
    * `created`: it exists in the catalog alone. `active`: since the first append it has replicas.
@@ -57,7 +61,8 @@ export interface CatalogLog {
   readonly deletedMs?: number;
   /**
    * Chosen when the log becomes active, and again only if the nodes of most founders fail before
-   * they create their replicas. Only these members may found the log's group.
+   * they create their replicas. Only these members may found the log's group. Empty after a move
+   * out of a carrier's group: a replica that was not created by then learns the log from others.
    */
   readonly founders?: readonly MemberId[];
   /** The id of the replica that should lead. Absent, or if it has left: the first founder. */
@@ -96,6 +101,8 @@ export interface CatalogReplica {
 /** A log together with its replicas. */
 export interface CatalogEntry {
   readonly log: CatalogLog;
+  /** If it is present, the replicas are those of this carrier. */
+  readonly carrier?: CatalogLog;
   readonly replicas: readonly CatalogReplica[];
 }
 
@@ -154,10 +161,14 @@ export interface Catalog {
    * @param first the node that should lead at first, if it stores the log. Default: any
    */
   activate(id: string, first?: string): Promise<CatalogEntry>;
-  /** Every log with its replicas, except `default`, as this node's copy has them. */
+  /**
+   * Every log except `default`, and every carrier, with the replicas that serve it, as this node's
+   * copy has them.
+   */
   entries(): AsyncIterable<CatalogEntry>;
   /**
-   * Yields each log that changes, together with all of its replicas; first every log that exists.
+   * Yields each log that changes, together with all of its own replicas; first every log that
+   * exists. Carriers count as logs.
    */
   watch(options?: { readonly signal?: AbortSignal }): AsyncIterable<CatalogEntry>;
 }

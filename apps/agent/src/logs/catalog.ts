@@ -1,10 +1,10 @@
 import { defaultLog } from '@commitlog/api';
 import { defaultContentType } from '@commitlog/http';
 import { type Change, KvError, type Operation, type ReadOptions, type Transaction } from '@commitlog/kv';
-import type { Clock, Random } from '@commitlog/runtime';
 import { newId } from '../identity/data-directory.js';
 import { pagesOf } from '../system/pages.js';
 import type { SystemStore } from '../system/system-store.js';
+import { Activation, type ActivationComponents } from './activation.js';
 import { CatalogError, notFound } from './catalog-error.js';
 import {
   decodeLog,
@@ -12,16 +12,17 @@ import {
   entryOf,
   findStored,
   isForksOnly,
+  isPlaced,
   keys,
   ownCopy,
   prefixes,
   readEntry,
   type StoredEntry,
+  servedEntry,
   textOf,
 } from './catalog-records.js';
 import type { Catalog, CatalogEntry, CatalogLog, LogPurpose, LogSettings } from './catalog-types.js';
 import { deletion } from './deletion.js';
-import { founding } from './founding.js';
 import { LogCount } from './log-count.js';
 import {
   defaultSettings,
@@ -34,19 +35,11 @@ import {
   settingsText,
 } from './log-settings.js';
 import { findPartitions, partitionNames } from './partitions.js';
-import type { Nodes, Zones } from './placement.js';
 import { transact } from './transact.js';
 
-export interface SystemCatalogComponents {
-  readonly store: SystemStore;
-  readonly clock: Clock;
-  readonly random: Random;
+export interface SystemCatalogComponents extends ActivationComponents {
   /** Describes `default`, which every cluster has, and which is not in the store. */
   readonly defaultEntry: () => CatalogEntry;
-  /** The nodes that can get replicas, in random order. */
-  readonly nodes: () => Nodes;
-  /** Default: all nodes are in the same zone. */
-  readonly zones?: () => Zones;
 }
 
 type ListOptions = Parameters<Catalog['list']>[0];
@@ -68,11 +61,13 @@ export class SystemCatalog implements Catalog {
   readonly #with: SystemCatalogComponents;
   readonly #store: SystemStore;
   readonly #count: LogCount;
+  readonly #activation: Activation;
 
   constructor(components: SystemCatalogComponents) {
     this.#with = components;
     this.#store = components.store;
     this.#count = new LogCount(components);
+    this.#activation = new Activation(components);
   }
 
   async find(
@@ -81,7 +76,8 @@ export class SystemCatalog implements Catalog {
   ): Promise<CatalogEntry | undefined> {
     if (name === defaultLog) return this.#with.defaultEntry();
     const entry = await findStored(this.#store, name, { isCurrent });
-    return entry && (hasForksOnly || !isForksOnly(entry.log)) ? entryOf(entry) : undefined;
+    if (entry === undefined || (isForksOnly(entry.log) && !hasForksOnly)) return undefined;
+    return await servedEntry(this.#store, entryOf(entry));
   }
 
   async list({
@@ -188,7 +184,9 @@ export class SystemCatalog implements Catalog {
     if (as !== undefined) requireName(as);
     return await transact(this.#store, async () => {
       const found = await this.#read(id);
-      if (found === undefined || found.log.state === 'purged') throw notFound(`with the id "${id}"`);
+      if (found === undefined || found.log.isCarrier || found.log.state === 'purged') {
+        throw notFound(`with the id "${id}"`);
+      }
       const { deletedMs: _, ...log } = found.log;
       const name = as ?? log.name;
       if (log.state !== 'deleted') {
@@ -204,7 +202,7 @@ export class SystemCatalog implements Catalog {
         const message = `"${log.name}" is a fork and has left its source: fork the source again`;
         throw new CatalogError('invalid', message, { field: 'log' });
       }
-      const undeleted: CatalogLog = { ...log, name, state: log.founders === undefined ? 'created' : 'active' };
+      const undeleted: CatalogLog = { ...log, name, state: isPlaced(log) ? 'active' : 'created' };
       return {
         result: undeleted,
         transaction: {
@@ -223,7 +221,7 @@ export class SystemCatalog implements Catalog {
   }
 
   async activate(id: string, first?: string): Promise<CatalogEntry> {
-    const { random, nodes, zones, defaultEntry } = this.#with;
+    const { defaultEntry } = this.#with;
     if (id === defaultEntry().log.id) return defaultEntry();
     // The caller has just found the log. The transaction checks that, so this node's copy is enough
     // at first.
@@ -235,8 +233,8 @@ export class SystemCatalog implements Catalog {
       if (found === undefined || found.log.state === 'deleted' || found.log.state === 'purged') {
         throw notFound(`with the id "${id}", or it was deleted`);
       }
-      if (found.log.founders !== undefined) return { result: entryOf(found) };
-      const { entry, operations } = founding(found.log, { random, nodes: nodes(), zones: zones?.(), first });
+      if (isPlaced(found.log)) return { result: await servedEntry(this.#store, entryOf(found)) };
+      const { entry, operations } = await this.#activation.plan(found.log, first);
       return {
         result: entry,
         transaction: { if: [{ key: keys.log(id), modRevision: found.revision }], do: operations },
@@ -275,8 +273,8 @@ export class SystemCatalog implements Catalog {
     yield* this.#entries(ids);
   }
 
-  entries(): AsyncIterable<CatalogEntry> {
-    return this.#all(ownCopy);
+  async *entries(): AsyncGenerator<CatalogEntry, void, undefined> {
+    for await (const entry of this.#all(ownCopy)) yield await servedEntry(this.#store, entry);
   }
 
   /** @param onPage called with the revision of each page, before its logs */

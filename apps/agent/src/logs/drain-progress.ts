@@ -20,13 +20,22 @@ export async function drainProgress(
   // This node may not know yet that the other one is drained.
   const isUp = nodes.get(node) === 'up' || nodes.get(node) === 'draining';
   const known: Nodes = new Map(nodes).set(node, isUp ? 'draining' : 'gone');
-  let [logsLeft, logsStuck] = [0, 0];
+  const [ofLogs, ofCarriers] = [noProgress(), noProgress()];
   for await (const entry of entries) {
-    const { replicas } = entry;
+    const { log, carrier, replicas } = entry;
     if (!replicas.some((replica) => replica.node === node && replica.state !== 'left')) continue;
-    logsLeft += 1;
+    const progress = log.isCarrier ? ofCarriers : ofLogs;
+    progress.logsLeft += 1;
+    const group = { log: carrier ?? log, replicas };
     // Without a quorum, a log cannot change its replicas.
-    if (spareVoters(entry, known) < 0 || (isAtRest(replicas) && nextChange(entry, known) === undefined)) logsStuck += 1;
+    if (spareVoters(group, known) < 0 || (isAtRest(replicas) && nextChange(group, known) === undefined)) {
+      progress.logsStuck += 1;
+    }
   }
-  return { logsLeft, logsStuck };
+  // A carrier without logs needs the node, too.
+  return ofLogs.logsLeft > 0 ? ofLogs : ofCarriers;
+}
+
+function noProgress(): { logsLeft: number; logsStuck: number } {
+  return { logsLeft: 0, logsStuck: 0 };
 }

@@ -13,7 +13,7 @@ export interface GroupChangesComponents {
   readonly entry: () => CatalogEntry;
   /** The log with every change of the catalog that was answered before the call. */
   readonly currentEntry: () => Promise<CatalogEntry | undefined>;
-  readonly register: Pick<ReplicaRegister, 'setJoined' | 'setLeft'>;
+  readonly register: Pick<ReplicaRegister, 'setJoined' | 'setLeft' | 'setMoved'>;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -63,10 +63,11 @@ export class GroupChanges {
 
   /** Whether the voters are the wanted replicas, and the catalog knows it. */
   #isSettled(): boolean {
-    const { replicas } = this.#with.entry();
+    const { log, replicas } = this.#with.entry();
     const { voters, outgoing, learners } = this.#with.log.member.status.configuration.configuration;
     const wanted = replicas.filter(({ state }) => state === 'wanted');
     return (
+      log.carrier === undefined &&
       outgoing.length === 0 &&
       learners.length === 0 &&
       wanted.length === voters.length &&
@@ -86,6 +87,12 @@ export class GroupChanges {
     const { status, isLeader } = log.member;
     const { configuration, commitIndex, self, members } = status;
     if (entry === undefined || !isLeader || status.term !== term || configuration.index !== before.index) return;
+    // This group may be an attempt to move the log that was given up.
+    if (entry.log.group !== log.member.id) return;
+    if (entry.log.carrier !== undefined) {
+      const own = entry.replicas.find((replica) => memberOf(replica) === self);
+      return own && (await register.setMoved(own));
+    }
     if (configuration.index > commitIndex || isJoint(configuration.configuration)) return;
     const present = membersOf(configuration.configuration);
     const { voters } = configuration.configuration;

@@ -2,6 +2,7 @@ import { LogError, type RetentionPolicy } from '@commitlog/log';
 import { type Problem, RaftError, type RaftHost } from '@commitlog/raft';
 import {
   type AppendTurns,
+  type LogMoves,
   ReplicatedLog,
   type ReplicatedLogSettings,
   type Reserve,
@@ -9,9 +10,13 @@ import {
 } from '@commitlog/replicated-log';
 import type { Clock, Files, Random, Timer } from '@commitlog/runtime';
 import type { Logger } from '../observability/logger.js';
+import type { SystemStore } from '../system/system-store.js';
+import { copyFromCarrier } from './arrival.js';
+import type { CarriedIndex } from './carried-index.js';
 import { memberOf } from './catalog-records.js';
 import type { CatalogEntry, CatalogLog, CatalogReplica } from './catalog-types.js';
 import { deleteDirectory } from './delete-directory.js';
+import { Departures } from './departures.js';
 import { GroupChanges } from './group-changes.js';
 import { NewFiles } from './new-files.js';
 import { LeaderReturn } from './preferred-leader.js';
@@ -31,6 +36,8 @@ export interface HostedLogInit {
   /** The directory that contains one directory for each replica. */
   readonly dir: string;
   readonly settings: SharedLogSettings;
+  /** Size up to which logs share a Raft group. Default: 0, so that each has its own. */
+  readonly smallBytesMax?: number;
 }
 
 export interface HostedLogComponents {
@@ -45,7 +52,12 @@ export interface HostedLogComponents {
   readonly onProblem: (problem: Problem | ScrubProblem) => void;
   /** Called when a log has a new leader. */
   readonly onLeader?: () => void;
+  readonly store: SystemStore;
   readonly register: ReplicaRegister;
+  readonly carried: CarriedIndex;
+  readonly moves: LogMoves;
+  /** The replica of a carrier on this node, if it is open. */
+  readonly carrierOf: (id: string) => ReplicatedLog | undefined;
   /** Reads a log from the catalog, with every change that was answered before the call. */
   readonly currentEntry: (id: string) => Promise<CatalogEntry | undefined>;
   /** Limits how many logs open at the same time. */
@@ -59,11 +71,15 @@ interface OpenReplica {
   readonly log: ReplicatedLog;
   readonly changes: GroupChanges;
   readonly leaderReturn: LeaderReturn;
+  /** Only for a carrier. */
+  readonly departures: Departures | undefined;
 }
 
 /** Delay before the first and the later attempts to repeat what has failed. */
 const firstRetryMs = 500;
 const retryMsMax = 30_000;
+/** A carrier frees space in whole segments, and saves the state of all its logs with each. */
+const carrierSegmentBytesMax = 16 * 1024 * 1024;
 
 /**
  * One log on this node: opens its replica, and deletes replicas that have left. A replica is
@@ -81,6 +97,8 @@ export class HostedLog {
   #retry: Timer | undefined;
   #failures = 0;
   #isClosed = false;
+  /** Ends the copy from a carrier. */
+  #copying: AbortController | undefined;
 
   constructor(entry: CatalogEntry, init: HostedLogInit, components: HostedLogComponents) {
     this.#entry = entry;
@@ -90,7 +108,9 @@ export class HostedLog {
 
   /** The replica on this node, while it is open. */
   get log(): ReplicatedLog | undefined {
-    return this.#open?.log.member.state === 'running' ? this.#open.log : undefined;
+    const { id, state } = this.#open?.log.member ?? {};
+    // An attempt to move the log that was given up has another group.
+    return state === 'running' && id === this.#entry.log.group ? this.#open?.log : undefined;
   }
 
   /** The log as the catalog describes it. */
@@ -119,8 +139,14 @@ export class HostedLog {
     return this.#settling;
   }
 
+  /** Call this on a carrier when one of its logs has changed in the catalog. */
+  checkCarried(id: string): void {
+    this.#open?.departures?.check(id);
+  }
+
   async close(): Promise<void> {
     this.#isClosed = true;
+    this.#copying?.abort(new Error('this node stops'));
     this.#retry?.cancel();
     await this.#settling?.catch(() => {});
     await this.#close();
@@ -194,15 +220,21 @@ export class HostedLog {
 
   async #start(replica: CatalogReplica, isNew: boolean): Promise<void> {
     const { register, currentEntry, clock, random, logger } = this.#with;
-    const { node, disk, settings } = this.#init;
-    const { log } = this.#entry;
+    const { node, disk, dir, settings, smallBytesMax = 0 } = this.#init;
+    const log = await this.#logOf(replica);
     const founders = log.founders?.includes(memberOf(replica)) === true ? log.founders : undefined;
-    const files = isNew ? await this.#newFiles(replica) : undefined;
+    const isCopied = isNew && log.carrier !== undefined;
+    if (isNew) await this.#deleteLeftovers(replica);
+    if (isCopied) await this.#copy(replica, log);
+    // The node's data directory: its name was synced when it was opened.
+    const durable = dir.slice(0, dir.lastIndexOf('/'));
+    const files = isNew && !isCopied ? new NewFiles(this.#with.files, durable) : undefined;
     const replicated = await ReplicatedLog.open(
       {
         ...settings,
-        ...{ id: log.group, node, dir: this.#directoryOf(replica), storageId: replica.id, create: isNew },
-        ...(isNew && founders && { founders: { voters: founders, learners: [] } }),
+        ...{ id: log.group, node, dir: this.#directoryOf(replica), storageId: replica.id, create: files !== undefined },
+        ...(log.isCarrier && this.#carrierSettings),
+        ...(files && founders && { founders: { voters: founders, learners: [] } }),
         ...(log.stream?.fork && { firstOffset: log.stream.fork.offset }),
         retention: retentionOf(log),
         // Clients name a log, and a new one may get the name.
@@ -212,16 +244,20 @@ export class HostedLog {
         ...this.#with,
         ...(files && { files }),
         beforeJoining: async () => {
-          if (files === undefined) return;
-          await files.settle();
+          if (!isNew) return;
+          await files?.settle();
           const noted = await register.setCreated(replica, disk);
           if (noted?.disk !== disk) throw new Error(`replica ${replica.id} was removed or created elsewhere meanwhile`);
         },
         // Raft calls this within a step.
         onRole: () => {
-          queueMicrotask(() => this.#checkGroup());
+          queueMicrotask(() => {
+            this.#checkGroup();
+            this.#open?.departures?.checkAll();
+          });
           this.#with.onLeader?.();
         },
+        onCarried: (id) => this.checkCarried(id),
         onFailed: (error) => {
           logger.error({ error, log: log.name }, 'a replica has failed: it is opened again');
           this.#tryAgain();
@@ -234,13 +270,52 @@ export class HostedLog {
       currentEntry: () => currentEntry(log.id),
     });
     const leaderReturn = new LeaderReturn({ log: replicated, entry: () => this.#entry, clock, random, logger });
-    this.#open = { id: replica.id, log: replicated, changes, leaderReturn };
+    const departures = log.isCarrier
+      ? new Departures({ carrier: log.id, smallBytesMax }, { ...this.#with, log: replicated })
+      : undefined;
+    this.#open = { id: replica.id, log: replicated, changes, leaderReturn, departures };
+    departures?.checkAll();
     // The others need not wait for an election timeout.
     if (isNew && founders?.[0] === memberOf(replica)) replicated.found();
   }
 
+  /** Each attempt to move a log has another group, so this node's copy of the catalog may not do. */
+  async #logOf(replica: CatalogReplica): Promise<CatalogLog> {
+    const seen = this.#entry.log;
+    if (seen.carrier === undefined) return seen;
+    const current = await this.#with.currentEntry(seen.id);
+    if (current?.replicas.some(({ id, state }) => id === replica.id && state !== 'left')) return current.log;
+    throw new Error(`replica ${replica.id} was removed meanwhile`);
+  }
+
+  get #carrierSettings(): Partial<ReplicatedLogSettings> {
+    const { segmentBytes = carrierSegmentBytesMax } = this.#init.settings;
+    return {
+      carriesLogs: true,
+      segmentBytes: Math.min(segmentBytes, carrierSegmentBytesMax),
+      carriedRetention: (id) => {
+        const log = this.#with.carried.get(id);
+        return log === undefined ? {} : retentionOf(log);
+      },
+    };
+  }
+
+  async #copy(replica: CatalogReplica, { id, carrier: carrierId, founders }: CatalogLog): Promise<void> {
+    const { carrierOf, files } = this.#with;
+    const carrier = carrierOf(carrierId!);
+    if (carrier === undefined) throw new Error('the shared group of the log is not open on this node');
+    if (this.#isClosed) throw new Error('this node stops');
+    this.#copying = new AbortController();
+    const { settings, dir } = this.#init;
+    const freeBytes = async (): Promise<number> => (await files.freeBytes?.(dir)) ?? Number.POSITIVE_INFINITY;
+    await copyFromCarrier(
+      { ...settings, id, dir: this.#directoryOf(replica), storageId: replica.id, voters: founders! },
+      { ...this.#with, carrier, freeBytes, signal: this.#copying.signal },
+    );
+  }
+
   /** An earlier attempt may have been interrupted before its files were synced. */
-  async #newFiles(replica: CatalogReplica): Promise<NewFiles> {
+  async #deleteLeftovers(replica: CatalogReplica): Promise<void> {
     const { files } = this.#with;
     const path = this.#directoryOf(replica);
     const hasLeftovers = await files.list(path).then(
@@ -248,9 +323,6 @@ export class HostedLog {
       () => false,
     );
     if (hasLeftovers) await deleteDirectory(path, files);
-    const { dir } = this.#init;
-    // The node's data directory: its name was synced when it was opened.
-    return new NewFiles(files, dir.slice(0, dir.lastIndexOf('/')));
   }
 
   async #delete(replica: CatalogReplica): Promise<void> {
@@ -268,6 +340,7 @@ export class HostedLog {
     this.#open = undefined;
     open?.changes.stop();
     open?.leaderReturn.stop();
+    open?.departures?.stop();
     await open?.log.close();
   }
 
@@ -283,7 +356,9 @@ export class HostedLog {
 }
 
 /** Deleted logs keep all records, because they may be undeleted. */
-function retentionOf({ state, settings }: CatalogLog): RetentionPolicy {
+function retentionOf({ state, settings, isCarrier }: CatalogLog): RetentionPolicy {
+  // It keeps only what its logs need.
+  if (isCarrier) return { bytesMax: 0 };
   const { maxAgeMs, maxBytes } = settings.retention;
   if (state === 'deleted' || state === 'purged') return {};
   return {

@@ -7,7 +7,7 @@ import { transact } from './transact.js';
 
 /** A replica, as far as its load is concerned. */
 interface Measured {
-  readonly member: { readonly isLeader: boolean };
+  readonly member: { readonly isLeader: boolean; readonly appliedIndex?: number };
   readonly endOffset: number;
   describe(): { readonly bytes: number };
 }
@@ -65,9 +65,10 @@ export class LogLoads {
   async #check(): Promise<void> {
     const seen = new Map<string, Seen>();
     const changed = new Map<string, number>();
-    for (const [{ id, load: noted = 1 }, replica] of this.#with.replicas()) {
+    for (const [{ id, isCarrier, load: noted = 1 }, replica] of this.#with.replicas()) {
       if (!replica.member.isLeader) continue;
-      const { endOffset } = replica;
+      // A carrier has no records, but an entry for each batch of its logs.
+      const endOffset = (isCarrier ? replica.member.appliedIndex : undefined) ?? replica.endOffset;
       const ofSize = 1 + replica.describe().bytes / unit.bytes;
       const before = this.#seen.get(id);
       // A new leader continues with what the previous one has noted.

@@ -24,7 +24,7 @@ export interface Logs {
     /** The replica on this node, open; `undefined` if this node has none. */
     replicaOf(log: CatalogLog): Promise<ServedLog | undefined>;
     /** The replica on this node if it is open already. */
-    openReplicaOf(log: Pick<CatalogLog, 'id'>): ServedLog | undefined;
+    openReplicaOf(log: Pick<CatalogLog, 'id' | 'carrier'>): ServedLog | undefined;
   };
   readonly changes: Pick<LogChanges, 'next'>;
 }
@@ -91,6 +91,9 @@ const forwardsMax = 2;
 const retryAfterMs = 100;
 /** How long an append to a new log waits for the first leader. An election takes less. */
 const firstLeaderMsMax = 2000;
+/** How long appends wait for a log that moves out of a shared group. Then they are refused. */
+const moveMsMax = 2000;
+const moveCheckMs = 20;
 /** A reader of an empty log is woken by the first append. This is in case it was missed. */
 const emptyCheckMs = 10_000;
 /** Interval at which a read that follows a log checks whether the log still has its name. */
@@ -99,6 +102,8 @@ const nameCheckMs = 5000;
 /** Finds logs through the catalog, and passes calls on to the nodes that store them. */
 export class LogRouter {
   readonly #with: LogRouterComponents;
+  /** When an append first found that a log moves. */
+  readonly #movingSinceMs: WeakMap<ServedLog, number> = new WeakMap();
   #turn = 0;
 
   constructor(components: LogRouterComponents) {
@@ -154,6 +159,10 @@ export class LogRouter {
       const logs = this.#with.logs()!;
       const { id } = found.log;
       found = await withCatalog(async () => await this.#located(await logs.catalog.activate(id), logs));
+    }
+    while (isOnTheMove(found) && this.#mayWaitFor(found.replica!) && !context.signal.aborted) {
+      await this.#with.logs()!.changes.next(found.log.id, moveCheckMs, context.signal);
+      found = await this.locate(name, context, wanted);
     }
     // The first append may have come through another node, a moment ago.
     if (found.replica?.member.appliedIndex === 0) await this.#firstLeader(found.replica, context.signal);
@@ -322,6 +331,12 @@ export class LogRouter {
     return [...rotated.filter((node) => !isDown(node)), ...rotated.filter(isDown)];
   }
 
+  #mayWaitFor(moving: ServedLog): boolean {
+    const nowMs = this.#with.clock.monotonicMs();
+    if (!this.#movingSinceMs.has(moving)) this.#movingSinceMs.set(moving, nowMs);
+    return nowMs - this.#movingSinceMs.get(moving)! < moveMsMax;
+  }
+
   /** Returns after a while, also without a leader: then the append fails, and is retried. */
   async #firstLeader({ member }: ServedLog, signal: AbortSignal): Promise<void> {
     const { wakeup } = this.#with;
@@ -329,6 +344,11 @@ export class LogRouter {
       await wakeup.next(10, signal);
     }
   }
+}
+
+/** Whether a log leaves a shared group, or may have just arrived in its own. */
+function isOnTheMove({ log, replica }: LocatedLog): boolean {
+  return replica !== undefined && (replica.isMoving || (log.founders?.length === 0 && replica.member.leader === null));
 }
 
 function unstored(name: string): ApiError {

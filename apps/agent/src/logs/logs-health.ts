@@ -23,7 +23,7 @@ export async function healthOf(entries: AsyncIterable<CatalogEntry>, nodes: Node
   let logs = 0;
   const [stopped, fragile]: [string[], string[]] = [[], []];
   for await (const entry of entries) {
-    if (entry.log.state !== 'active') continue;
+    if (entry.log.state !== 'active' || entry.log.isCarrier) continue;
     logs += 1;
     const risk = riskOf(entry, nodes);
     if (risk === 'stopped') stopped.push(entry.log.name);
@@ -49,7 +49,7 @@ export async function onlyCopiesOn(node: string, entries: AsyncIterable<CatalogE
   for await (const { log, replicas } of entries) {
     const copies = replicas.filter(({ state, isJoining }) => (state === 'wanted' || state === 'leaving') && !isJoining);
     const isOnlyThere = copies.length > 0 && copies.every((replica) => replica.node === node);
-    if (log.state === 'active' && isOnlyThere) names.push(log.name);
+    if (log.state === 'active' && !log.isCarrier && isOnlyThere) names.push(log.name);
   }
   return names;
 }

@@ -94,23 +94,26 @@ export class NodeLogs {
     this.#nodes = nodes;
     const zones = () => this.nodeRecords.zones;
     const defaultEntry = () => entryOfDefault(log, defaultRetention);
-    const catalog = new SystemCatalog({ store, clock, random, nodes, zones, defaultEntry });
+    const protocol = (): number => decodeClusterState(log.metadata)?.protocol ?? 1;
+    const isSharing = (): boolean => (init.smallBytesMax ?? 0) > 0 && protocol() >= protocolNumbers.sharedGroups;
+    const ofCatalog = { store, clock, random, nodes, zones, isSharing, defaultEntry };
+    const catalog = new SystemCatalog(ofCatalog);
     this.catalog = catalog;
     this.nodeRecords = new NodeRecords({ store });
-    this.streams = new StreamCatalog({ store, clock, random, nodes, zones, defaultEntry, self: init.node });
+    this.streams = new StreamCatalog({ ...ofCatalog, self: init.node });
     this.changes = new LogChanges({ clock });
     this.replicas = new Replicas(init, {
       ...{ ...components, store, catalog, changes: this.changes },
       defaultLog: { id: defaultId, log },
     });
-    this.#loads = new LogLoads({ store, clock, logger, replicas: () => this.replicas.open() });
+    this.#loads = new LogLoads({ store, clock, logger, replicas: () => this.replicas.groups() });
     this.#placer = new Placer(
       { everyMs: placeEveryMs, keepDeletedMs: dayMs, balanceAfterMs },
       {
         ...{ store, catalog, nodes, zones, clock, random, logger },
         uses: system.uses,
         isLeader: () => system.isLeader,
-        isUpgraded: () => (decodeClusterState(log.metadata)?.protocol ?? 1) >= protocolNumbers.joiningReplicas,
+        isUpgraded: () => protocol() >= protocolNumbers.joiningReplicas,
       },
     );
   }

@@ -49,8 +49,11 @@ export function chooseFounders(replicas: number, nodes: Nodes, zones: Zones = no
 export function nextChange(entry: CatalogEntry, nodes: Nodes, zones: Zones = noZones): PlacementChange | undefined {
   const { log, replicas } = entry;
   const wanted = replicas.filter(({ state }) => state === 'wanted');
-  // Without a wanted replica, there is none from which a new one could learn the log.
-  if (log.founders === undefined || log.state === 'purged' || wanted.length === 0) return undefined;
+  // A new replica must learn the log from another one.
+  const hasSource = wanted.length > 0 || replicas.some(({ state }) => state === 'leaving');
+  if (log.founders === undefined || log.state === 'purged' || !hasSource) return undefined;
+  // The leader of the carrier's group chooses the replicas until the log has moved.
+  if (log.carrier !== undefined) return undefined;
   const view = { entry, wanted, nodes, zones };
   const change =
     replace(view, ['removed', 'gone']) ??

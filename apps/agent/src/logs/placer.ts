@@ -170,7 +170,7 @@ export class Placer {
 
   #isDue(entry: CatalogEntry, nodes: Nodes, nowMs: number): boolean {
     const { log, replicas } = entry;
-    if (log.state === 'purged') return replicas.length === 0 || abandoned(replicas, nodes).length > 0;
+    if (log.state === 'purged') return isStoredNowhere(entry) || abandoned(replicas, nodes).length > 0;
     return (
       this.#isExpired(entry, nowMs) ||
       abandoned(replicas, nodes).length > 0 ||
@@ -226,7 +226,7 @@ export class Placer {
 
   #plan(stored: StoredEntry, known: Nodes): Plan<Outcome | undefined> {
     const { clock } = this.#with;
-    const { log, replicas } = stored;
+    const { log } = stored;
     const entry = entryOf(stored);
     const left = abandoned(entry.replicas, known);
     if (left.length > 0) {
@@ -237,11 +237,11 @@ export class Placer {
       });
     }
     if (log.state === 'purged') {
-      if (replicas.length > 0) return { result: undefined };
+      if (!isStoredNowhere(entry)) return { result: undefined };
       return removal(stored, `"${log.name}" is deleted completely`);
     }
     if (this.#isExpired(entry, clock.wallMs())) {
-      if (replicas.length === 0) return removal(stored, `"${log.name}" is deleted completely`);
+      if (isStoredNowhere(entry)) return removal(stored, `"${log.name}" is deleted completely`);
       const operations = entry.replicas.map((each) => put({ ...each, state: 'left' }));
       const purged = { kind: 'put', key: keys.log(log.id), value: encodeLog({ ...log, state: 'purged' }) } as const;
       return changed(stored, {
@@ -275,9 +275,13 @@ export class Placer {
   }
 }
 
+function isStoredNowhere({ log, replicas }: CatalogEntry): boolean {
+  return replicas.length === 0 && log.carrier === undefined;
+}
+
 /** Whether a log needs no change as long as no node is gone or removed. */
 function isComplete({ log, replicas }: CatalogEntry): boolean {
-  if (log.state === 'created') return true;
+  if (log.state === 'created' || (log.state === 'active' && log.carrier !== undefined)) return true;
   return (
     log.state === 'active' &&
     replicas.length === log.settings.replicas &&
@@ -291,12 +295,12 @@ function isComplete({ log, replicas }: CatalogEntry): boolean {
  * catalog that it may not create its replica any more.
  */
 function wasNeverFounded({ log, replicas }: CatalogEntry, nodes: Nodes): boolean {
-  const { founders = [], state } = log;
+  const { founders = [], state, carrier } = log;
   const isAbsent = (node: string): boolean => ['gone', 'removed'].includes(nodes.get(node) ?? '');
   const absent = replicas.filter(
     (each) => founders.includes(memberOf(each)) && each.state !== 'left' && !each.disk && isAbsent(each.node),
   );
-  return state !== 'purged' && absent.length * 2 > founders.length;
+  return state !== 'purged' && carrier === undefined && absent.length * 2 > founders.length;
 }
 
 /** Replicas that have left and whose nodes were removed, so that no node reports their deletion. */

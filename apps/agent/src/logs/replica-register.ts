@@ -1,5 +1,5 @@
 import type { SystemStore } from '../system/system-store.js';
-import { encodeReplica, keys, readReplica } from './catalog-records.js';
+import { encodeLog, encodeReplica, keys, memberOf, readEntry, readReplica } from './catalog-records.js';
 import type { CatalogReplica } from './catalog-types.js';
 import { transact } from './transact.js';
 
@@ -49,6 +49,24 @@ export class ReplicaRegister {
   /** The data is there again, because the disk has returned. */
   async setFound(replica: CatalogReplica): Promise<void> {
     await this.#change(replica, (found) => (found.state === 'lost' ? { ...found, state: 'wanted' } : found));
+  }
+
+  /**
+   * Called by a founder that leads the new group of a log, once a quorum has the log. From then on,
+   * that group serves it instead of the carrier's. It has no effect if the log has other founders.
+   */
+  async setMoved(leader: CatalogReplica): Promise<void> {
+    await transact(this.#store, async () => {
+      const stored = await readEntry(this.#store, leader.log, { isCurrent: true });
+      if (stored === undefined) return { result: undefined };
+      const { carrier, founders = [], ...log } = stored.log;
+      if (carrier === undefined || log.state === 'purged' || !founders.includes(memberOf(leader))) {
+        return { result: undefined };
+      }
+      const key = keys.log(log.id);
+      const put = { kind: 'put', key, value: encodeLog({ ...log, founders: [], leader: leader.id }) } as const;
+      return { result: undefined, transaction: { if: [{ key, modRevision: stored.revision }], do: [put] } };
+    });
   }
 
   /** Called by the log's leader once the replica votes. */

@@ -1,11 +1,12 @@
 import { setMaxListeners } from 'node:events';
 import { KvError } from '@commitlog/kv';
-import { AppendTurns, type ReplicatedLog, Reserve } from '@commitlog/replicated-log';
+import { AppendTurns, type ReplicatedLog, Reserve, type ServedLog } from '@commitlog/replicated-log';
 import { abortedAfter, handOver, handOverMsMax } from '../cluster/hand-over.js';
 import { Wakeup } from '../cluster/wakeup.js';
 import type { SystemStore } from '../system/system-store.js';
 import { untilAborted } from '../until-aborted.js';
-import { entryOf, isForksOnly, prefixes, readEntry } from './catalog-records.js';
+import { CarriedIndex } from './carried-index.js';
+import { entryOf, isForksOnly, isPlaced, prefixes, readEntry } from './catalog-records.js';
 import type { Catalog, CatalogEntry, CatalogLog } from './catalog-types.js';
 import { HostedLog, type HostedLogComponents, type HostedLogInit } from './hosted-log.js';
 import type { LogChanges } from './log-changes.js';
@@ -13,8 +14,10 @@ import { ReplicaRegister } from './replica-register.js';
 import { TaskLimit } from './task-limit.js';
 
 export interface ReplicasComponents
-  extends Omit<HostedLogComponents, 'reserve' | 'turns' | 'register' | 'currentEntry' | 'limit' | 'newLimit'> {
-  readonly store: SystemStore;
+  extends Pick<
+    HostedLogComponents,
+    'host' | 'files' | 'clock' | 'random' | 'logger' | 'onProblem' | 'onLeader' | 'store'
+  > {
   readonly catalog: Pick<Catalog, 'entries' | 'watch'>;
   /** Told about each change of a log in the catalog. */
   readonly changes: Pick<LogChanges, 'ring'>;
@@ -35,6 +38,7 @@ const creatingMax = 64;
  */
 const sharedReserve = { name: 'RESERVE-OTHERS', bytes: 2 * 1024 * 1024, answerMs: 250 };
 const watchAgainMs = 1000;
+const pruneEveryMs = 3_600_000;
 /** Number of logs that are confirmed at the same time. */
 const confirmingMax = 64;
 const confirmAgainMs = 100;
@@ -49,8 +53,10 @@ export class Replicas {
   readonly #with: ReplicasComponents;
   readonly #ofLogs: HostedLogComponents;
   readonly #logs: Map<string, HostedLog> = new Map();
+  readonly #carried = new CarriedIndex();
   readonly #closed = new AbortController();
   #following: Promise<void> | undefined;
+  #pruning: Promise<void> | undefined;
 
   constructor(init: HostedLogInit, components: ReplicasComponents) {
     this.#init = init;
@@ -62,7 +68,14 @@ export class Replicas {
       // In the directory of `default`, which every node has on the disk of its replicas.
       reserve: new Reserve(`${init.dir}/${components.defaultLog.id}`, components.files, sharedReserve),
       turns: new AppendTurns(components),
+      store: this.#with.store,
       register: new ReplicaRegister(this.#with),
+      carried: this.#carried,
+      carrierOf: (id) => this.#logs.get(id)?.log,
+      moves: {
+        hasMoved: async (id) => (await this.#read(id, true))?.log.carrier === undefined,
+        successorOf: (id) => this.#successorOf(id),
+      },
       currentEntry: (id) => this.#read(id, true),
       limit: new TaskLimit(openingMax),
       newLimit: new TaskLimit(creatingMax),
@@ -71,28 +84,46 @@ export class Replicas {
 
   start(): void {
     this.#following ??= this.#follow();
+    this.#pruning ??= this.#prune();
   }
 
   /** The replica on this node if it is open already. */
-  openReplicaOf({ id }: Pick<CatalogLog, 'id'>): ReplicatedLog | undefined {
+  openReplicaOf({ id, carrier }: Pick<CatalogLog, 'id' | 'carrier'>): ServedLog | undefined {
     const { defaultLog } = this.#with;
-    return id === defaultLog.id ? defaultLog.log : this.#logs.get(id)?.log;
+    if (id === defaultLog.id) return defaultLog.log;
+    const own = this.#serving(id);
+    if (own !== undefined) return own.log;
+    const carrierId = carrier ?? this.#carried.get(id)?.carrier;
+    const carried = carrierId === undefined ? undefined : this.#logs.get(carrierId)?.log?.carried(id);
+    return carried?.hasMoved ? undefined : carried;
   }
 
   /**
    * The replica on this node if it leads the log. `undefined` if the log was deleted or renamed, as
    * far as this node knows.
    */
-  leaderOf({ id, name }: CatalogLog): ReplicatedLog | undefined {
-    const { log, described } = this.#logs.get(id) ?? {};
-    if (log?.member.isLeader !== true || described === undefined) return undefined;
-    return described.name === name && described.state === 'active' && !isForksOnly(described) ? log : undefined;
+  leaderOf({ id, name }: CatalogLog): ServedLog | undefined {
+    const described = this.#serving(id)?.described ?? this.#carried.get(id);
+    if (described?.name !== name || described.state !== 'active' || isForksOnly(described)) return undefined;
+    const log = this.openReplicaOf(described);
+    return log?.member.isLeader === true ? log : undefined;
   }
 
   /** The replicas that are open on this node, except those of deleted logs. */
-  *open(): Generator<readonly [CatalogLog, ReplicatedLog], void, undefined> {
+  *open(): Generator<readonly [CatalogLog, ServedLog], void, undefined> {
+    for (const [described, log] of this.groups()) {
+      if (!described.isCarrier) yield [described, log];
+      else {
+        const active = [...this.#carried.of(described.id)].filter(({ state }) => state === 'active');
+        for (const each of active) if (this.#serving(each.id) === undefined) yield [each, log.carried(each.id)];
+      }
+    }
+  }
+
+  /** The same for logs that have a Raft group of their own, and for carriers. */
+  *groups(): Generator<readonly [CatalogLog, ReplicatedLog], void, undefined> {
     for (const { described, log } of this.#logs.values()) {
-      if (log !== undefined && described.state === 'active') yield [described, log];
+      if (log !== undefined && described.state === 'active' && described.carrier === undefined) yield [described, log];
     }
   }
 
@@ -101,12 +132,15 @@ export class Replicas {
    *
    * @throws the reason why it cannot be opened now. This node tries again by itself
    */
-  async replicaOf(log: CatalogLog): Promise<ReplicatedLog | undefined> {
+  async replicaOf(log: CatalogLog): Promise<ServedLog | undefined> {
     const open = this.openReplicaOf(log);
-    if (open !== undefined || log.founders === undefined || this.#closed.signal.aborted) return open;
-    // The log may have become active a moment ago, on another node.
-    const own = await this.#read(log.id, false);
-    const entry = own?.log.founders === undefined ? await this.#read(log.id, true) : own;
+    if (open !== undefined || !isPlaced(log) || this.#closed.signal.aborted) return open;
+    const id = log.carrier ?? log.id;
+    if (id !== log.id && this.#logs.get(id)?.log !== undefined) return await this.#successorOf(log.id);
+    // The log may have become active a moment ago, on another node. It may also have moved.
+    const own = await this.#read(id, false);
+    const isOld = own?.log.founders === undefined || own.log.carrier !== undefined;
+    const entry = isOld ? await this.#read(id, true) : own;
     if (entry === undefined) return undefined;
     await this.#settle(entry);
     return this.openReplicaOf(log);
@@ -155,9 +189,9 @@ export class Replicas {
       }
     };
     const logs: CatalogLog[] = [];
-    for await (const { log, replicas } of catalog.entries()) {
+    for await (const { log, carrier, replicas } of catalog.entries()) {
       const isVoting = replicas.some((own) => own.node === node && own.state === 'wanted' && !own.isJoining);
-      if (isVoting) logs.push(log);
+      if (isVoting && carrier === undefined) logs.push(log);
     }
     // Only now, because nothing would handle an error of the first ones during the loop.
     await Promise.all(logs.map((log) => limit.run(() => confirm(log))));
@@ -165,7 +199,7 @@ export class Replicas {
 
   async close(): Promise<void> {
     this.#closed.abort(new Error('this node stops'));
-    await this.#following;
+    await Promise.all([this.#following, this.#pruning]);
     await Promise.all([...this.#logs.values()].map((log) => log.close()));
   }
 
@@ -177,7 +211,8 @@ export class Replicas {
       try {
         for await (const entry of catalog.watch({ signal })) {
           const ring = (): void => changes.ring(entry.log.id);
-          // Most new logs have no replicas yet.
+          this.#noteCarried(entry.log);
+          // Most logs have no replicas of their own.
           if (!this.#isOurs(entry)) {
             ring();
             continue;
@@ -199,6 +234,40 @@ export class Replicas {
       }
       await wakeup.next(watchAgainMs, signal);
     }
+  }
+
+  /** A watch does not report a log that has disappeared from the catalog. */
+  async #prune(): Promise<void> {
+    const { signal } = this.#closed;
+    const wakeup = new Wakeup(this.#with);
+    while (!signal.aborted) {
+      await wakeup.next(pruneEveryMs, signal);
+      // The next turn continues.
+      await this.#carried.prune(this.#with.store).catch(() => {});
+    }
+  }
+
+  /** The log's own replica on this node. It serves nothing while the log has a carrier. */
+  #serving(id: string): HostedLog | undefined {
+    const hosted = this.#logs.get(id);
+    return hosted?.described.carrier === undefined ? hosted : undefined;
+  }
+
+  /** The replica to which a log has moved from its carrier. */
+  async #successorOf(id: string): Promise<ServedLog | undefined> {
+    if (this.#serving(id)?.log === undefined) {
+      const entry = await this.#read(id, true);
+      if (entry !== undefined) await this.#settle(entry);
+    }
+    return this.#serving(id)?.log;
+  }
+
+  #noteCarried(log: CatalogLog): void {
+    // A watch may report the creation of a log after its present state.
+    if (log.state === 'created') return;
+    const carrier = this.#logs.get(this.#carried.note(log) ?? '');
+    if (log.carrier === undefined) carrier?.log?.carried(log.id).leave();
+    carrier?.checkCarried(log.id);
   }
 
   /** Whether this node has a replica of the log, or gets one. */

@@ -1,8 +1,7 @@
 import { defaultLog } from '@commitlog/api';
 import type { Condition, Operation } from '@commitlog/kv';
-import type { Clock, Random } from '@commitlog/runtime';
 import { newId } from '../identity/data-directory.js';
-import type { SystemStore } from '../system/system-store.js';
+import { Activation, type ActivationComponents } from './activation.js';
 import { CatalogError } from './catalog-error.js';
 import {
   decodeLog,
@@ -13,24 +12,17 @@ import {
   keys,
   readEntry,
   type StoredEntry,
+  servedEntry,
 } from './catalog-records.js';
 import type { CatalogEntry, CatalogLog, LogStream } from './catalog-types.js';
 import { deletion } from './deletion.js';
-import { founding } from './founding.js';
 import { LogCount } from './log-count.js';
 import { defaultSettings, requireName } from './log-settings.js';
-import type { Nodes, Zones } from './placement.js';
 import { type Plan, transact } from './transact.js';
 
-export interface StreamCatalogComponents {
-  readonly store: SystemStore;
-  readonly clock: Clock;
-  readonly random: Random;
+export interface StreamCatalogComponents extends ActivationComponents {
   /** Describes `default`, which is not in the store. */
   readonly defaultEntry: () => CatalogEntry;
-  readonly nodes: () => Nodes;
-  /** Default: all nodes are in the same zone. */
-  readonly zones?: () => Zones;
   /** The id of this node. */
   readonly self: string;
 }
@@ -52,6 +44,7 @@ const recentMax = 10_000;
 export class StreamCatalog {
   readonly #with: StreamCatalogComponents;
   readonly #count: LogCount;
+  readonly #activation: Activation;
   /** When the leader of the catalog last confirmed a read. */
   #confirmedMs = Number.NEGATIVE_INFINITY;
   /** The logs that were found last, by name. */
@@ -60,6 +53,7 @@ export class StreamCatalog {
   constructor(components: StreamCatalogComponents) {
     this.#with = components;
     this.#count = new LogCount(components);
+    this.#activation = new Activation(components);
   }
 
   /**
@@ -74,7 +68,7 @@ export class StreamCatalog {
     if (isCurrent) this.#confirmed();
     if (stored === undefined || this.#isExpired(stored.log)) return undefined;
     if (isCurrent && isInUse(stored.log)) this.#remember(stored);
-    return entryOf(stored);
+    return await servedEntry(this.#with.store, entryOf(stored));
   }
 
   /**
@@ -102,7 +96,7 @@ export class StreamCatalog {
   /** A log by its id, as this node's copy has it. */
   async read(id: string): Promise<CatalogEntry | undefined> {
     const stored = await readEntry(this.#with.store, id, { isCurrent: false });
-    return stored && entryOf(stored);
+    return stored && (await servedEntry(this.#with.store, entryOf(stored)));
   }
 
   /**
@@ -115,7 +109,7 @@ export class StreamCatalog {
   async create(name: string, stream: LogStream): Promise<CreatedStream> {
     if (name === defaultLog) return { entry: this.#with.defaultEntry(), isNew: false };
     requireName(name);
-    const { store, clock, random, nodes, zones, self } = this.#with;
+    const { store, clock, random, self } = this.#with;
     // Most names are new. The transaction checks that, so this node's copy is enough at first.
     let isCurrent = false;
     return await transact(store, async (): Promise<Plan<CreatedStream>> => {
@@ -123,7 +117,7 @@ export class StreamCatalog {
         (await findStored(store, name, { isCurrent })) && (await findStored(store, name, { isCurrent: true }));
       isCurrent = true;
       if (found !== undefined && !this.#isExpired(found.log)) {
-        return { result: { entry: entryOf(found), isNew: false } };
+        return { result: { entry: await servedEntry(store, entryOf(found)), isNew: false } };
       }
       await this.#count.requireRoom();
       const log: CatalogLog = {
@@ -132,7 +126,7 @@ export class StreamCatalog {
       };
       const { entry, operations } =
         stream.hasContent === true
-          ? founding(log, { random, nodes: nodes(), zones: zones?.(), first: self })
+          ? await this.#activation.plan(log, self)
           : { entry: { log, replicas: [] }, operations: [put(log)] };
       const replaced = found && (await deletion(store, found, clock.wallMs()));
       if (replaced !== undefined && isForksOnly(replaced.log)) {

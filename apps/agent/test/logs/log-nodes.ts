@@ -1,7 +1,7 @@
 import type { Page, ReadOptions } from '@commitlog/kv';
 import { MemoryNetwork, RaftHost } from '@commitlog/raft';
 import { encodeBatch } from '@commitlog/record';
-import type { ReplicatedLog } from '@commitlog/replicated-log';
+import type { ServedLog } from '@commitlog/replicated-log';
 import { type Fault, SimulatedDisk } from '@commitlog/simulation';
 import type { CatalogEntry, CatalogLog } from '../../src/logs/catalog-types.js';
 import type { NodeState } from '../../src/logs/placement.js';
@@ -46,8 +46,9 @@ export class LogNodes {
     );
   }
 
-  static async open(seed: string, names = 'abc'): Promise<LogNodes> {
+  static async open(seed: string, names = 'abc', smallBytesMax = 0): Promise<LogNodes> {
     const nodes = new LogNodes(await TestSystem.open(seed));
+    nodes.system.smallBytesMax = smallBytesMax;
     nodes.system.nodes = new Map(names.split('').map((name) => [name, 'up']));
     for (const name of names) await nodes.start(name);
     nodes.placer.start();
@@ -64,6 +65,7 @@ export class LogNodes {
       {
         ...{ node: name, disk: Buffer.from(disk.bytesOf('/id')).toString(), dir: '/data/logs' },
         settings: { segmentBytes: 8192, raft: { electionTimeoutMs: 300 } },
+        smallBytesMax: this.system.smallBytesMax,
       },
       {
         ...{ host, files: disk.files, clock, random: random.fork(`start ${this.#starts}`) },
@@ -115,8 +117,8 @@ export class LogNodes {
     return log;
   }
 
-  async leader(log: CatalogLog): Promise<ReplicatedLog> {
-    let found: ReplicatedLog | undefined;
+  async leader(log: CatalogLog): Promise<ServedLog> {
+    let found: ServedLog | undefined;
     await this.system.until('a leader', () => {
       found = this.open(log).find(({ member }) => member.isLeader);
       return found !== undefined;
@@ -125,7 +127,7 @@ export class LogNodes {
   }
 
   /** The open replicas of a log. */
-  open(log: CatalogLog): readonly ReplicatedLog[] {
+  open(log: CatalogLog): readonly ServedLog[] {
     return [...this.running.values()].flatMap(({ replicas }) => replicas.openReplicaOf(log) ?? []);
   }
 

@@ -112,6 +112,11 @@ describe('nextChange', () => {
     expect(change(log('a', { a: { state: 'lost' } }, 1), nodes('ab'))).toBeUndefined();
   });
 
+  it('replaces a lost replica that was about to take the place of the only other one', () => {
+    const moving = log('ab', { a: { state: 'leaving' }, b: { state: 'lost', isJoining: true } }, 1);
+    expect(change(moving, nodes('ac'))).toBe('+c -');
+  });
+
   it('grows to an odd number of replicas when there are enough nodes', () => {
     expect(change(log('a'), nodes('ab'))).toBeUndefined();
     expect(change(log('a'), nodes('abc'))).toBe('+bc -');

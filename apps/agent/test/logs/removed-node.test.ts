@@ -1,6 +1,6 @@
 import { ApiChannel, adminV1, ChannelCredentials } from '@commitlog/api';
 import { encodeBatch } from '@commitlog/record';
-import type { ReplicatedLog } from '@commitlog/replicated-log';
+import type { ServedLog } from '@commitlog/replicated-log';
 import { afterEach, expect, it, vi } from 'vitest';
 import type { Agent } from '../../src/agent.js';
 import type { CatalogLog } from '../../src/logs/catalog-types.js';
@@ -12,7 +12,7 @@ let cluster: TestCluster | undefined;
 afterEach(() => cluster?.stop());
 
 /** The node that leads a log, and its replica. */
-async function leaderOf(log: CatalogLog): Promise<{ readonly agent: Agent; readonly replica: ReplicatedLog }> {
+async function leaderOf(log: CatalogLog): Promise<{ readonly agent: Agent; readonly replica: ServedLog }> {
   return await vi.waitFor(async () => {
     for (const agent of cluster!.agents.values()) {
       const replica = await agent.node.logs.replicas.replicaOf(log);
@@ -23,7 +23,7 @@ async function leaderOf(log: CatalogLog): Promise<{ readonly agent: Agent; reado
 }
 
 /** From now on, a log's metadata stays as it is, except for a leader: it knows its own changes. */
-function missChanges(log: ReplicatedLog): void {
+function missChanges(log: ServedLog): void {
   const { metadata } = log;
   const current = (): string => Reflect.get(Object.getPrototypeOf(log), 'metadata', log);
   vi.spyOn(log, 'metadata', 'get').mockImplementation(() => (log.member.isLeader ? current() : metadata));

@@ -27,6 +27,8 @@ export class TestSystem {
     ['c', 'up'],
   ]);
   zones: Zones = new Map();
+  /** Size up to which logs share a Raft group. */
+  smallBytesMax = 0;
   readonly catalog: SystemCatalog;
   readonly #store: KvStore;
 
@@ -42,6 +44,7 @@ export class TestSystem {
     return new SystemCatalog({
       ...{ store, clock, random: random.fork('catalog') },
       ...{ defaultEntry: () => defaultEntry, nodes: () => this.nodes, zones: () => this.zones },
+      isSharing: () => this.smallBytesMax > 0,
     });
   }
 

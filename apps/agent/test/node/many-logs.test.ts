@@ -10,7 +10,7 @@ describe('three agents with many logs', () => {
   const channels: ApiChannel[] = [];
 
   beforeAll(async () => {
-    cluster = await createTestCluster({ nodes: 3 });
+    cluster = await createTestCluster({ nodes: 3, settings: { 'small-log.max-bytes': '4 KiB' } });
   });
   afterAll(async () => {
     for (const channel of channels) channel.close();
@@ -59,6 +59,29 @@ describe('three agents with many logs', () => {
       expect(listed.logs.map(({ log }) => log)).toEqual(['default', 'orders/eu', 'single']);
       await expect(consume(agent, 'short-lived', 0n)).rejects.toMatchObject({ code: 'LOG_NOT_FOUND' });
     }
+  });
+
+  it('clients that never retry do not notice when a log outgrows its shared group', async () => {
+    await logs(all()[0]!).createLog({ log: 'growing', replicas: 3, retention: undefined });
+    const values = Array.from({ length: 90 }, (_, at) => `${at}`.padEnd(200));
+    const read = all().map(async (agent) => {
+      const found: string[] = [];
+      for await (const { record } of client(agent, logV1.LogDefinition).consumeStream({ log: 'growing', offset: 0n })) {
+        if (found.push(Buffer.from(record!.value).toString()) === values.length) break;
+      }
+      return found;
+    });
+    const writers = all().map((agent) => client(agent, logV1.LogDefinition));
+    const { catalog } = all()[0]!.node.logs;
+    for (const [at, value] of values.entries()) {
+      // The second half is appended to the log's own group.
+      if (at === values.length / 2) {
+        await vi.waitFor(async () => expect(await catalog.find('growing')).not.toHaveProperty('carrier'), patience);
+      }
+      const record = { value: Buffer.from(value), offset: 0n, term: 0n, type: 0 };
+      expect((await writers[at % 3]!.produce({ record, log: 'growing' })).offset).toBe(BigInt(at));
+    }
+    expect(await Promise.all(read)).toEqual([values, values, values]);
   });
 
   it('logs survive a restart of each node', async () => {

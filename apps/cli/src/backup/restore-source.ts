@@ -91,6 +91,7 @@ async function nodeIn(dir: string, logDir: string, components: Components): Prom
   for (const { records, ...log } of logs) {
     if (records === 'elsewhere') missing.push(log.name);
     else if (records === 'created') others.push({ ...log, batches: recordsIn(undefined, components) });
+    else if ('batches' in records) others.push({ ...log, ...records });
     else others.push({ ...log, ...(await recordsOf(records.dir, records.isClosed)) });
   }
   const first = await recordsOf(logDir, isDefaultClosed);

@@ -72,7 +72,12 @@ async function restore(from: string, to: string, options: RestoreOptions, invoca
     },
     world,
   ).finally(() => progress.end());
-  if (restored === undefined) throw new CommandError('wrong-file', `${source} has no records`, { path: source });
+  const more = missing.length > rowsMax ? ` and ${count(missing.length - rowsMax)} more` : '';
+  const elsewhere = `${missing.slice(0, rowsMax).join(', ')}${more}: only other nodes have the records`;
+  if (restored === undefined) {
+    const message = `${source} has no records${missing.length === 0 ? '' : `. Missing are ${elsewhere}`}`;
+    throw new CommandError('wrong-file', message, { path: source });
+  }
   const logs = [['default', restored] as const, ...restored.others].map(([log, end]) => {
     const { nextOffset, lastTerm, lastAppendTimeMs } = end;
     const records = counts.get(log) ?? 0;
@@ -96,8 +101,7 @@ async function restore(from: string, to: string, options: RestoreOptions, invoca
     { heading: 'last append' },
   ];
   const andGroups = groups.length === 0 ? '' : `, and ${some(groups.length, 'consumer group')},`;
-  const notHere =
-    missing.length === 0 ? '' : `  missing      ${missing.join(', ')}: only other nodes have the records\n`;
+  const notHere = missing.length === 0 ? '' : `  missing      ${elsewhere}\n`;
   print({
     json: {
       source,

@@ -1,0 +1,97 @@
+import type { Operation } from '@commitlog/kv';
+import type { Clock, Random } from '@commitlog/runtime';
+import { newId } from '../identity/data-directory.js';
+import type { SystemStore } from '../system/system-store.js';
+import { encodeLog, entryOf, keys, readEntry } from './catalog-records.js';
+import type { CatalogEntry, CatalogLog } from './catalog-types.js';
+import { founding } from './founding.js';
+import { defaultSettings } from './log-settings.js';
+import { spareVoters } from './logs-health.js';
+import { chooseFounders, type Nodes, type Zones } from './placement.js';
+import { transact } from './transact.js';
+
+export interface ActivationComponents {
+  readonly store: SystemStore;
+  readonly clock: Clock;
+  readonly random: Random;
+  /** The nodes that can get replicas, in random order. */
+  readonly nodes: () => Nodes;
+  /** Default: all nodes are in the same zone. */
+  readonly zones?: () => Zones;
+  /** Whether new logs begin in the Raft group of a carrier. Default: false. */
+  readonly isSharing?: () => boolean;
+}
+
+/** An active log, and the operations that write it. */
+export interface Activated {
+  readonly entry: CatalogEntry;
+  readonly operations: readonly Operation[];
+}
+
+/**
+ * Chooses where a log is stored when it gets its first records: in the Raft group of a carrier, or
+ * in one of its own. There is a carrier for each node, so that each node leads some small logs.
+ */
+export class Activation {
+  readonly #with: ActivationComponents;
+
+  constructor(components: ActivationComponents) {
+    this.#with = components;
+  }
+
+  /**
+   * @param first the node that should lead at first, if it stores the log. Default: any
+   * @throws CatalogError `unavailable`; errors of the store
+   */
+  async plan(log: CatalogLog, first?: string): Promise<Activated> {
+    const { random, nodes, zones, isSharing } = this.#with;
+    const isShared = isSharing?.() === true && canShare(log);
+    const carrier = isShared ? await this.#usableCarrier(first) : undefined;
+    if (carrier === undefined) return founding(log, { random, nodes: nodes(), zones: zones?.(), first });
+    const active: CatalogLog = { ...log, state: 'active', carrier: carrier.log.id };
+    return {
+      entry: { log: active, carrier: carrier.log, replicas: carrier.replicas },
+      operations: [{ kind: 'put', key: keys.log(log.id), value: encodeLog(active) }],
+    };
+  }
+
+  /** A carrier that accepts appends, and keeps as many copies as a new group would. */
+  async #usableCarrier(first: string | undefined): Promise<CatalogEntry | undefined> {
+    const nodes = this.#with.nodes();
+    const names = [...nodes.keys()].filter((node) => nodes.get(node) !== 'removed').sort();
+    const up = [...nodes.keys()].filter((node) => nodes.get(node) === 'up');
+    const copies = chooseFounders(defaultSettings.replicas, nodes).length;
+    for (const node of up.sort((one, other) => Number(other === first) - Number(one === first))) {
+      const carrier = await this.#carrierAt(names.indexOf(node), names, nodes);
+      const voters = carrier.replicas.filter(({ state, isJoining }) => state === 'wanted' && !isJoining);
+      if (voters.length >= copies && spareVoters(carrier, nodes) >= 0) return carrier;
+    }
+    return undefined;
+  }
+
+  /** Creates the carrier if there is none yet: on the node at this place, and the next ones. */
+  async #carrierAt(place: number, names: readonly string[], known: Nodes): Promise<CatalogEntry> {
+    const { store, clock, random, zones } = this.#with;
+    const id = `carrier-${place + 1}`;
+    let isCurrent = false;
+    return await transact(store, async () => {
+      const found = await readEntry(store, id, { isCurrent });
+      isCurrent = true;
+      if (found !== undefined) return { result: entryOf(found) };
+      const carrier: CatalogLog = {
+        // Names of logs have no spaces.
+        ...{ id, name: `small logs ${place + 1}`, isCarrier: true, group: newId(random) },
+        ...{ settings: defaultSettings, state: 'created', createdMs: clock.wallMs() },
+      };
+      const inTurn = [...names.slice(place), ...names.slice(0, place)];
+      const nodes: Nodes = new Map(inTurn.map((node) => [node, known.get(node)!]));
+      const { entry, operations } = founding(carrier, { random, nodes, zones: zones?.(), first: names[place] });
+      return { result: entry, transaction: { if: [{ key: keys.log(id), modRevision: 0 }], do: operations } };
+    });
+  }
+}
+
+/** A carrier has the default number of replicas, and its logs begin at offset 0. */
+export function canShare({ settings, stream }: CatalogLog): boolean {
+  return settings.replicas === defaultSettings.replicas && stream?.fork === undefined;
+}
