@@ -45,6 +45,8 @@ export type Member = Pick<
 
 /** Interval at which leases and waiting writes are checked. */
 const tickMs = 100;
+/** A follower has no leases to end, and accepts no writes. */
+const followerTickMs = 500;
 /** Shorter leases would end during an election. */
 export const leaseTtlMsMin = 1000;
 
@@ -310,6 +312,7 @@ export class KvStore implements Store {
   #roleChanged(leader: MemberId | null): void {
     this.#leases.restart();
     if (!this.#group.isLeader) this.#writes.deposed(leader);
+    else if (this.#end === undefined) this.#arm();
   }
 
   #changed(bytes: number): void {
@@ -319,7 +322,8 @@ export class KvStore implements Store {
 
   #arm(): void {
     const { clock } = this.#with;
-    this.#timer = clock.after(tickMs, () => {
+    this.#timer?.cancel();
+    this.#timer = clock.after(this.#group.isLeader ? tickMs : followerTickMs, () => {
       const nowMs = clock.monotonicMs();
       this.#writes.tick(nowMs);
       this.#snapshots.tick();

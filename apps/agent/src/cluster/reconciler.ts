@@ -42,6 +42,9 @@ export interface ReconcilerComponents {
  */
 const leavesFirstMsMax = 5000;
 
+/** A follower changes nothing, and is woken when it becomes the leader. */
+const followerEveryMs = 1000;
+
 /**
  * Keeps the members of a Raft group as they should be, while this node leads it. It runs on a
  * timer, on news from gossip, and after elections. Each pass looks only at the present state, so
@@ -82,7 +85,8 @@ export class Reconciler {
       } catch (error) {
         if (!signal.aborted) this.#with.logger.warn({ error }, 'could not check the members: trying again');
       }
-      await this.#with.wakeup.next(this.#init.everyMs, signal);
+      const { group, wakeup } = this.#with;
+      await wakeup.next(group.member.isLeader ? this.#init.everyMs : followerEveryMs, signal);
     }
   }
 

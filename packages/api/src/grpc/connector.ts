@@ -2,6 +2,7 @@ import type { ClientHttp2Session } from 'node:http2';
 import type { Socket } from 'node:net';
 import { type Client, experimental } from '@grpc/grpc-js';
 import { dial } from './dial.js';
+import { checkRegularly } from './regular-checks.js';
 import { explained, tlsRequired, usesTls } from './tls-handshake-error.js';
 
 /** Time limit for the TLS and HTTP/2 handshakes. Both take under 1 s, even on a busy machine. */
@@ -169,7 +170,5 @@ function closeWhenSilent(transport: Transport, silentMsMax: number): void {
     if (silentChecks === silentChecksMax) session.ping(() => {});
     if (silentChecks > checksPerSilence) transport.handleDisconnect();
   };
-  // Data that arrived while this process was blocked is read before `setImmediate` calls back.
-  const timer = setInterval(() => setImmediate(check), silentMsMax / checksPerSilence).unref();
-  session.once('close', () => clearInterval(timer));
+  session.once('close', checkRegularly(silentMsMax / checksPerSilence, check));
 }

@@ -1,6 +1,7 @@
 import type { Socket } from 'node:net';
 import { ApiError } from '../errors.js';
 import { decodeStatus, encodeStatus, fromStatus, toStatus } from '../status.js';
+import { checkRegularly } from './regular-checks.js';
 
 /** The name of framed connections in a TLS handshake (ALPN, RFC 7301). */
 export const framesProtocol = 'commitlog-frames/1';
@@ -48,7 +49,6 @@ export class SocketFrames implements Frames {
   readonly #socket: Socket;
   readonly #frameBytesMax: number;
   readonly #ended: Promise<never>;
-  readonly #timer: NodeJS.Timeout;
   #end!: (error: unknown) => void;
   #isOver = false;
   /** The header or the frame that is arriving in several chunks. */
@@ -62,12 +62,11 @@ export class SocketFrames implements Frames {
   constructor(socket: Socket, { frameBytesMax, silentMsMax = 5000 }: FramesInit) {
     this.#socket = socket;
     this.#frameBytesMax = frameBytesMax;
-    // Data that arrived while this process was blocked is read before `setImmediate` calls back.
-    this.#timer = setInterval(() => setImmediate(() => this.#check()), silentMsMax / checksPerSilence).unref();
+    const endChecks = checkRegularly(silentMsMax / checksPerSilence, () => this.#check());
     this.#ended = new Promise((_, reject) => {
       this.#end = (error) => {
         this.#isOver = true;
-        clearInterval(this.#timer);
+        endChecks();
         reject(error);
       };
     });

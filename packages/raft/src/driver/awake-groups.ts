@@ -26,6 +26,10 @@ export class AwakeGroups {
     this.#init = init;
   }
 
+  get isEmpty(): boolean {
+    return this.#groups.size === 0;
+  }
+
   has(group: RaftGroup): boolean {
     return this.#groups.has(group);
   }

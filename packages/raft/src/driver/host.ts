@@ -98,6 +98,9 @@ export class RaftHost {
   readonly #early: EarlyVotes = new EarlyVotes();
   #isFlushing = false;
   #timer: Timer | null = null;
+  /** Number of ticks that the timer stands for, and since when it has skipped some. */
+  #plannedTicks = 1;
+  #skippingSinceMs: number | undefined;
   #isStarted = false;
 
   /** @throws RangeError if a setting is not a number above 0 */
@@ -180,6 +183,7 @@ export class RaftHost {
       },
       woken: () => {
         if (opened.group !== null) this.#awake.add(opened.group);
+        this.#stopSkipping();
       },
     };
     const opening = RaftGroup.load(id, init, links, {
@@ -201,6 +205,7 @@ export class RaftHost {
     }
     opened.group = group;
     this.#awake.add(group);
+    this.#stopSkipping();
     this.#isSearchNeeded = true;
     const early = this.#early.take(id, this.#clock.monotonicMs());
     if (early !== undefined && this.#isStarted) group.receive(early);
@@ -231,9 +236,33 @@ export class RaftHost {
    * every missed tick.
    */
   #arm(): void {
+    const ticks = this.#ticksToSkip + 1;
+    this.#skippingSinceMs = ticks > 1 ? this.#clock.monotonicMs() : undefined;
+    this.#tickAfter(ticks * this.#tickMs, ticks);
+  }
+
+  /** While all groups sleep, nothing is due before this node's next heartbeats. */
+  get #ticksToSkip(): number {
+    if (!this.#awake.isEmpty || !this.#isUnderstood) return 0;
+    return Math.max(0, Math.ceil(this.#heartbeatDueTick - this.#ticks) - 1);
+  }
+
+  /** Something needs the next tick. */
+  #stopSkipping(): void {
+    if (this.#skippingSinceMs === undefined || !this.#isStarted) return;
+    const passedMs = this.#clock.monotonicMs() - this.#skippingSinceMs;
+    const ticks = Math.min(Math.floor(passedMs / this.#tickMs) + 1, this.#plannedTicks);
+    this.#skippingSinceMs = undefined;
+    this.#tickAfter(Math.max(0, ticks * this.#tickMs - passedMs), ticks);
+  }
+
+  #tickAfter(ms: number, ticks: number): void {
     this.#timer?.cancel();
-    this.#timer = this.#clock.after(this.#tickMs, () => {
+    this.#plannedTicks = ticks;
+    this.#timer = this.#clock.after(ms, () => {
       if (!this.#isStarted) return;
+      this.#skippingSinceMs = undefined;
+      for (let skipped = 1; skipped < ticks; skipped += 1) this.#tickNeighbours();
       const heard = this.#tickNeighbours();
       this.#awake.tick(this.#clock.monotonicMs(), heard);
       // A listener for role changes may have stopped and restarted this host.
@@ -315,7 +344,9 @@ export class RaftHost {
   #wakeOthers(group: string, members: readonly MemberId[]): void {
     for (const member of members) this.#neighbours?.leave(group, nodeOf(member));
     // With the next tick.
-    if (members.length > 0) this.#heartbeatDueTick = 0;
+    if (members.length === 0) return;
+    this.#heartbeatDueTick = 0;
+    this.#stopSkipping();
   }
 
   #receive(packet: readonly Envelope[]): void {
