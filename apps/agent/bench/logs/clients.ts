@@ -2,7 +2,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { logsV1, logV1 } from '@commitlog/api';
 import type { NodeProcess, ProcessCluster } from '../../faults/cluster.js';
 
-const value = Buffer.alloc(256, 'x');
+const smallValue = Buffer.alloc(256, 'x');
+/** Together more than the default of `small-log.max-bytes`. */
+const largeValues = Array.from({ length: 10 }, () => Buffer.alloc(1_000_000, 'x'));
 /** A call that takes longer is repeated on another node. */
 const attemptMs = 5000;
 const retryMs = 20;
@@ -14,6 +16,8 @@ export interface Clients {
   /** Creates logs, and appends a record to each. */
   create(logs: readonly string[]): Promise<void>;
   append(log: string): Promise<void>;
+  /** Appends so much that the log gets a Raft group of its own. */
+  grow(log: string): Promise<void>;
   /** Reads the first record of each log through one node. */
   read(logs: readonly string[], node: NodeProcess): Promise<void>;
   leadersOf(logs: readonly string[]): Promise<ReadonlyMap<string, NodeProcess>>;
@@ -36,11 +40,14 @@ export function clientsOf(cluster: ProcessCluster, parallel: number): Clients {
     };
     await Promise.all(Array.from({ length: parallel }, client));
   };
-  const append = async (log: string): Promise<void> => {
+  const append = async (log: string, value = smallValue): Promise<void> => {
     await persist(() => logOn(next()).produce({ log, record: { value, offset: 0n, term: 0n, type: 0 } }, settings));
   };
   return {
     append,
+    grow: async (log) => {
+      for (const value of largeValues) await append(log, value);
+    },
     create: (logs) =>
       each(logs, async (log) => {
         const request = logsV1.CreateLogRequest.fromPartial({ log });

@@ -51,6 +51,9 @@ const activeLogs = [1, 100, 1000];
 /** Time for garbage collections and elections after many logs were created. */
 const settleMs = 10_000;
 
+/** Idle use is measured for longer than the rest: one garbage collection is 2 % of five seconds. */
+const idleFactor = 6;
+
 const flags = readFlags();
 const say = flags.json ? console.error : console.log;
 const dir = await mkdtemp(join(tmpdir(), 'commitlog-logs-'));
@@ -83,7 +86,7 @@ async function measure(count: number, measuredMs: number): Promise<Result> {
   say(`created ${count} logs in ${createMs} ms`);
 
   await sleep(settleMs);
-  const idle = await measureIdle(measuredMs);
+  const idle = await measureIdle(idleFactor * measuredMs);
   const perReplica = (total: number): number => total / (count * replicas);
   const idleReplicaKb = round(perReplica(idle.memoryBytes - before.memoryBytes) / 1000, 1);
   const idleDescriptorsPerReplica = round(perReplica(idle.descriptors - before.descriptors), 2);
@@ -91,6 +94,8 @@ async function measure(count: number, measuredMs: number): Promise<Result> {
     `idle: ${idle.cpuPercent} % of a core; ${idleReplicaKb} kB and ${idleDescriptorsPerReplica} descriptors per replica`,
   );
 
+  // The log to which the others are compared.
+  await clients.grow(logs[0]!);
   const { killed, failoverMs } = await measureFailover(clients, logs);
   say(
     `killed ${killed.name}: its logs took appends again after ${failoverMs.p50} ms (p50), ${failoverMs.p99} ms (p99)`,
@@ -101,10 +106,9 @@ async function measure(count: number, measuredMs: number): Promise<Result> {
   });
   say(`${killed.name} answered reads of all logs ${restartMs} ms after its start`);
 
-  const leaders = await clients.leadersOf(logs);
   const active: Result['active'][number][] = [];
   for (const size of activeLogs.filter((each) => each <= count)) {
-    const some = new Map([...leaders].slice(0, size));
+    const some = await clients.leadersOf(logs.slice(0, size));
     const recordsPerSecond = Math.round(await measureAppends(cluster, some, { inFlight, measuredMs }));
     const ratioToOne = round(recordsPerSecond / (active[0]?.recordsPerSecond ?? recordsPerSecond), 2);
     active.push({ logs: size, recordsPerSecond, ratioToOne });
