@@ -1,4 +1,5 @@
 import { Buffer } from 'node:buffer';
+import { setMaxListeners } from 'node:events';
 import type { Clock } from '@commitlog/runtime';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import type { StreamAction, Visitor } from './access.js';
@@ -35,6 +36,8 @@ export class StreamRoutes {
   readonly #bodyMemory: BodyMemory;
   readonly #liveReads: LiveReads;
   readonly #tails: Tails;
+  /** By connection. */
+  readonly #ofAppends: WeakMap<object, AbortController> = new WeakMap();
   #isStopped = false;
   readonly #nextCursor = (sent?: number) => nextCursor(sent, this.#clock.wallMs());
 
@@ -69,7 +72,7 @@ export class StreamRoutes {
   /** @throws HttpError if the client may not send such a request */
   async #admit(request: FastifyRequest, reply: FastifyReply): Promise<Call> {
     const { method, headers, ip: remoteAddress } = request;
-    const gone = new AbortController();
+    const gone = this.#goneOf(request);
     let isOver = false;
     const ends: (() => void)[] = [];
     const atEnd = (work: () => void): void => {
@@ -89,6 +92,22 @@ export class StreamRoutes {
     requirePermission(visitor, actions[method]!, name);
     if (name.startsWith('__ds/')) throw new HttpError(501, 'this server has no subscriptions: read the stream instead');
     return { name, request, reply, visitor, caller: { subject: visitor.subject, signal: gone.signal }, atEnd };
+  }
+
+  /**
+   * Aborted when the client of a request has gone. A signal takes long to create, so the appends of
+   * an HTTP/1 connection share one: their client goes by closing it.
+   */
+  #goneOf({ method, raw: { httpVersionMajor, socket } }: FastifyRequest): AbortController {
+    if (method !== 'POST' || httpVersionMajor !== 1) return new AbortController();
+    let gone = this.#ofAppends.get(socket);
+    if (gone === undefined) {
+      gone = new AbortController();
+      // A client may send many requests without waiting.
+      setMaxListeners(0, gone.signal);
+      this.#ofAppends.set(socket, gone);
+    }
+    return gone;
   }
 
   async #respond(call: Call): Promise<Response | undefined> {

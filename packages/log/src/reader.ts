@@ -110,9 +110,9 @@ export class Reader {
           // Trimmed batches are not found by time, even if they are still on disk.
           target = { index: this.#segments.start.index + 1 };
         } else if (point.position < segment.bytes) {
-          return { ...place, slice: await readSlice(place, maxBytes, throughIndex) };
+          return { slice: await readSlice(place, maxBytes, throughIndex), ...place };
         } else if (segment === this.#segments.active) {
-          return { ...place, slice: { bytes: Buffer.alloc(0), next: point } };
+          return { slice: { bytes: Buffer.alloc(0), next: point }, ...place };
         } else {
           target = { index: segment.end.index + 1 };
         }

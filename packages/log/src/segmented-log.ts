@@ -125,7 +125,7 @@ export class SegmentedLog implements Log {
     requireSignal(signal);
     const readFrom = (from: ReadFrom) => {
       this.#requireOpen();
-      const reading = this.#reader.readUnchecked({ ...limits, from });
+      const reading = this.#reader.readUnchecked({ from, ...limits });
       // The error reaches a caller that continues to iterate. Otherwise it is not needed.
       reading.catch(() => {});
       return { from, reading };
@@ -137,7 +137,7 @@ export class SegmentedLog implements Log {
       const { slice: unchecked, isGood } = await reading;
       // Read the next bytes while these are verified and used.
       if (unchecked.bytes.length > 0) ahead = readFrom(unchecked.next);
-      const slice = isGood() ? unchecked : await this.read({ ...limits, from });
+      const slice = isGood() ? unchecked : await this.read({ from, ...limits });
       if (slice !== unchecked) ahead = readFrom(slice.next);
       if (slice.bytes.length === 0) {
         if (!follow || slice.next.index > (limits.throughIndex ?? Number.POSITIVE_INFINITY)) return;

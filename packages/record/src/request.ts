@@ -30,7 +30,7 @@ export function encodeRequestBatch(records: readonly RecordInput[], request: str
   const { value, key, time, headers = [] } = first;
   const withRequest = [{ key: requestHeader, value: Buffer.from(request) }, ...headers];
   return encodeBatch([{ value, key, time, headers: withRequest }, ...others], {
-    ...limits,
+    batchBytesMax: limits?.batchBytesMax,
     producerEpoch: requestEpoch,
   });
 }

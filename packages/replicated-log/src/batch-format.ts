@@ -42,6 +42,7 @@ const requestTypes = [batchTypes.data, batchTypes.closing];
 export class BatchFormat implements EntryFormat {
   readonly #limits: BatchLimits;
   readonly #proposable: AdmitOptions;
+  readonly #ofRequests: AdmitOptions;
   readonly #with: BatchFormatComponents;
   readonly #admitted: WeakSet<Buffer> = new WeakSet();
   /**
@@ -53,6 +54,7 @@ export class BatchFormat implements EntryFormat {
   constructor(limits: BatchLimits, components: BatchFormatComponents) {
     this.#limits = limits;
     this.#proposable = { ...limits, types: proposed };
+    this.#ofRequests = { ...limits, types: requestTypes };
     this.#with = components;
   }
 
@@ -75,7 +77,7 @@ export class BatchFormat implements EntryFormat {
   admitData(batch: Buffer, isRequest = false): void {
     if (this.#admitted.has(batch))
       throw new BatchError('stamped', 'this batch is being appended already: encode it again');
-    admitBatch(batch, isRequest ? { ...this.#limits, types: requestTypes } : this.#limits);
+    admitBatch(batch, isRequest ? this.#ofRequests : this.#limits);
     this.#admitted.add(batch);
   }
 

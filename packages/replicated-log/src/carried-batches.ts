@@ -64,7 +64,7 @@ export class CarriedBatches implements ReadableLog {
       const some = await this.#readSome(next, { last, maxBytes: Math.max(1, maxBytes - bytes), signal });
       // The rest may have been trimmed meanwhile.
       if (some === undefined && bytes === 0) throw this.#outOfRange(next);
-      if (some === undefined) break;
+      if (some === undefined || (bytes > 0 && bytes + some[0]!.length > maxBytes)) break;
       for (const batch of some) bytes += batch.length;
       read.push(...some);
       next += some.length;
@@ -75,7 +75,7 @@ export class CarriedBatches implements ReadableLog {
   async *slices({ from, ...limits }: FollowRequest): AsyncGenerator<Slice, void, undefined> {
     for (let cursor = from; ; ) {
       limits.signal?.throwIfAborted();
-      const slice = await this.read({ ...limits, from: cursor });
+      const slice = await this.read({ from: cursor, ...limits });
       if (slice.bytes.length === 0) return;
       yield slice;
       cursor = slice.next;
@@ -136,6 +136,8 @@ export class CarriedBatches implements ReadableLog {
     for (;;) {
       const part = carried.partOf(index);
       if (part === undefined) return undefined;
+      const kept = carried.newest.at(index);
+      if (kept !== undefined) return [kept];
       const known = await this.#batchesOf(part, signal);
       const wanted: CarriedBatch[] = [];
       let bytes = 0;

@@ -139,6 +139,7 @@ export class CarriedLog extends ServedLog {
   override async *read(options: ReadOptions): AsyncGenerator<DataSlice, void, undefined> {
     const { tellsBeginning = false, tellsClosing = false } = options;
     let rest = options;
+    const unfollow = options.follow === true ? this.#with.carried.newest.follow() : undefined;
     try {
       // The beginning of a read from the end is needed to continue it.
       for await (const slice of super.read({ ...options, tellsBeginning: true })) {
@@ -146,16 +147,21 @@ export class CarriedLog extends ServedLog {
         if (this.#hasMoved) break;
         const { bytes, nextOffset: offset, isClosed = false } = slice;
         const waitsForTime = bytes.length === 0 && typeof rest.from === 'object' && 'time' in rest.from;
-        const told = { tellsBeginning: false, tellsClosing: tellsClosing && !isClosed };
-        rest = { ...options, ...told, from: waitsForTime ? rest.from : { offset } };
+        rest = {
+          from: waitsForTime ? rest.from : { offset },
+          tellsBeginning: false,
+          tellsClosing: tellsClosing && !isClosed,
+        };
         if (bytes.length > 0 || isClosed || tellsBeginning) yield slice;
       }
     } catch (error) {
       if (!this.#hasMoved) throw error;
+    } finally {
+      unfollow?.();
     }
     if (!this.#hasMoved) return;
     options.signal?.throwIfAborted();
-    yield* (await this.#findSuccessor()).read(rest);
+    yield* (await this.#findSuccessor()).read({ ...options, ...rest });
   }
 
   override describe(): LogDescription {

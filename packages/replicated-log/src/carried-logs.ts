@@ -3,10 +3,11 @@ import type { LogPosition } from '@commitlog/log';
 import type { Index } from '@commitlog/raft';
 import { baseOffsetOf, countOf } from '@commitlog/record';
 import { type CarriedRecord, overheadBytesOf } from './carried-batch.js';
-import { type CarriedBatch, type CarriedPart, RememberedBatches } from './carried-part.js';
+import { type CarriedBatch, type CarriedPart, carriedBatch, RememberedBatches } from './carried-part.js';
 import { decodeState, stateFrom } from './derived-state.js';
 import { positionAfter } from './entries.js';
 import { type CarriedState, LogState } from './log-state.js';
+import { NewestBatches } from './newest-batches.js';
 import { VarintReader, varintBytesMax, writeVarint } from './varints.js';
 
 /**
@@ -31,6 +32,7 @@ export class CarriedLogState {
   readonly state: LogState;
   /** `frozen`: nothing more is appended. `released`: its batches are gone, too. */
   stage: 'open' | 'frozen' | 'released' = 'open';
+  readonly newest: NewestBatches = new NewestBatches();
   readonly #rangeBytes: number;
   readonly #remembered: RememberedBatches;
   /** In the order of the log. They contain every batch after its start. */
@@ -88,8 +90,13 @@ export class CarriedLogState {
     const before = this.state.applied;
     const { term, appendTime } = entry;
     const after = { index: before.index + 1, term, nextOffset: before.nextOffset + countOf(batch), appendTime };
-    const place = { ...after, entry: entry.index, bytes: batch.length };
-    this.#add(place, { before, isCopied: false, written, at: this.#parts.length });
+    this.#add(carriedBatch(after, entry.index, batch.length), {
+      before,
+      isCopied: false,
+      written,
+      at: this.#parts.length,
+    });
+    this.newest.add(batch, after);
     this.state.apply(batch, after);
     this.#dropTrimmed();
   }
@@ -114,7 +121,7 @@ export class CarriedLogState {
     part.base = after;
     part.bytes = Math.max(0, part.bytes - batch.length);
     if (part.end.index === after.index) this.#parts.splice(at, 1);
-    this.#add({ ...after, entry, bytes: batch.length }, { before, isCopied: true, written, at });
+    this.#add(carriedBatch(after, entry, batch.length), { before, isCopied: true, written, at });
     this.#dropTrimmed();
   }
 
@@ -158,7 +165,8 @@ export class CarriedLogState {
     place: { readonly before: LogPosition; readonly isCopied: boolean; readonly written: number; readonly at: number },
   ): void {
     const { before, isCopied, written, at } = place;
-    const { entry, bytes, ...end } = batch;
+    const { entry, bytes, index, term, nextOffset, appendTime } = batch;
+    const end = { index, term, nextOffset, appendTime };
     const previous = this.#parts[at - 1];
     const isNear =
       previous !== undefined &&
@@ -167,7 +175,7 @@ export class CarriedLogState {
       written - previous.writtenBefore <= this.#rangeBytes;
     if (!isNear) {
       const range = { firstEntry: entry, lastEntry: entry, writtenBefore: written, isCopied, skipped: 0 };
-      const part: CarriedPart = { ...range, base: before, end, bytes, batches: [batch] };
+      const part: CarriedPart = { base: before, end, bytes, batches: [batch], ...range };
       this.#parts.splice(at, 0, part);
       this.#remembered.keep(part, 1);
       return;

@@ -9,6 +9,14 @@ export interface CarriedBatch extends LogPosition {
   readonly bytes: number;
 }
 
+export function carriedBatch(
+  { index, term, nextOffset, appendTime }: LogPosition,
+  entry: Index,
+  bytes: number,
+): CarriedBatch {
+  return { index, term, nextOffset, appendTime, entry, bytes };
+}
+
 /**
  * Consecutive batches of a carried log whose entries are close to each other in the group's log. So
  * the state of a log grows with the number of its parts, and the entries of a part are found by

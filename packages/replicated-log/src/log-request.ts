@@ -49,14 +49,14 @@ const ownerBytesMax = 512;
  *
  * @throws ReplicatedLogError `invalid`; BatchError if the records cannot be encoded
  */
-export function encodeRequest({ records = [], ...change }: LogRequest, limits?: BatchLimits): Buffer {
-  const { producer, streamSequence, close } = change;
+export function encodeRequest(request: LogRequest, limits?: BatchLimits): Buffer {
+  const { records = [], producer, streamSequence, close } = request;
   const text = JSON.stringify({
-    ...(producer && { producer: encodedProducer(producer) }),
-    ...(streamSequence !== undefined && { streamSequence }),
-    ...(close && { close }),
+    producer: producer && encodedProducer(producer),
+    streamSequence,
+    close: close || undefined,
   });
-  const problem = problemOf(change);
+  const problem = problemOf(request);
   if (problem !== undefined) throw new ReplicatedLogError('invalid', `invalid request: ${problem}`);
   if (records.length > 0) return encodeRequestBatch(records, text, limits);
   if (close) return encodeControlBatch(batchTypes.closing, Buffer.from(text), limits);
@@ -68,8 +68,8 @@ export function changeOf(batch: Buffer): RequestChange | undefined {
   const text = typeOf(batch) === batchTypes.closing ? batch.toString('utf8', headerBytes) : requestOf(batch);
   if (text === undefined) return undefined;
   try {
-    const { producer, ...others } = JSON.parse(text) as { readonly producer?: EncodedProducer };
-    const change: RequestChange = { ...others, ...(producer && { producer: decodedProducer(producer) }) };
+    const { producer, streamSequence, close } = JSON.parse(text) as EncodedChange;
+    const change = { producer: producer ? decodedProducer(producer) : undefined, streamSequence, close };
     return problemOf(change) === undefined ? change : undefined;
   } catch {
     // The header of a record that looks like a request.
@@ -77,6 +77,7 @@ export function changeOf(batch: Buffer): RequestChange | undefined {
   }
 }
 
+type EncodedChange = Omit<RequestChange, 'producer'> & { readonly producer?: EncodedProducer };
 type EncodedProducer = readonly [id: string, epoch: number, sequence: number, owner?: string];
 
 function encodedProducer({ id, epoch, sequence, owner }: RequestProducer): EncodedProducer {
@@ -84,7 +85,7 @@ function encodedProducer({ id, epoch, sequence, owner }: RequestProducer): Encod
 }
 
 function decodedProducer([id, epoch, sequence, owner]: EncodedProducer): RequestProducer {
-  return { id, epoch, sequence, ...(owner !== undefined && { owner }) };
+  return owner === undefined ? { id, epoch, sequence } : { id, epoch, sequence, owner };
 }
 
 function problemOf({ producer, streamSequence, close = false }: RequestChange): string | undefined {

@@ -3,7 +3,7 @@ import type { Log, LogPosition } from '@commitlog/log';
 import type { Index } from '@commitlog/raft';
 import { batches, batchTypes, countOf, indexOf, stampBatch, typeOf } from '@commitlog/record';
 import { type CarriedRecord, decodeCarried } from './carried-batch.js';
-import type { CarriedBatch, CarriedPart } from './carried-part.js';
+import { type CarriedBatch, type CarriedPart, carriedBatch } from './carried-part.js';
 import { positionAfter } from './entries.js';
 
 /** An entry of the group's log, and what it contains. */
@@ -61,7 +61,7 @@ export class PartSearch {
       const { index, nextOffset } = this.#before;
       this.#before = { ...positionAfter(entry), index: index + 1, nextOffset: nextOffset + countOf(batch) };
     }
-    return { ...this.#before, entry: indexOf(entry), bytes: batch.length };
+    return carriedBatch(this.#before, indexOf(entry), batch.length);
   }
 }
 

@@ -97,7 +97,7 @@ export class Reader {
       const { isClosed } = state;
       try {
         if (!('index' in cursor) || cursor.index <= throughIndex) {
-          for await (const { bytes, next } of log.slices({ ...limits, from: cursor, throughIndex })) {
+          for await (const { bytes, next } of log.slices({ from: cursor, throughIndex, ...limits })) {
             this.#requireServed(indexOf(bytes), wanted);
             for (const slice of dataSlices(bytes, beginning)) {
               wanted = slice.nextOffset;

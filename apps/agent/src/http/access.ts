@@ -34,6 +34,8 @@ export class HttpAccess {
   readonly #configuration: Configuration;
   readonly #with: HttpAccessComponents;
   readonly #limits: RequestLimits;
+  /** The last host that was accepted. Most requests have the same one. */
+  #lastHost: string | undefined;
 
   constructor(configuration: Configuration, components: HttpAccessComponents) {
     this.#configuration = configuration;
@@ -132,8 +134,9 @@ export class HttpAccess {
   #problemOfPage({ headers }: Visit): string | undefined {
     const host = String(headers.host ?? headers[':authority'] ?? '');
     // The name of another site may have been made to point here (DNS rebinding).
-    if (this.#isLocal && !isNumericOrLocalhost(hostnameOf(`http://${host}`))) {
-      return 'use localhost or an IP address as the host';
+    if (this.#isLocal && host !== this.#lastHost) {
+      if (!isNumericOrLocalhost(hostnameOf(`http://${host}`))) return 'use localhost or an IP address as the host';
+      this.#lastHost = host;
     }
     const { origin } = headers;
     if (typeof origin !== 'string' || this.isTrustedOrigin(origin)) return undefined;

@@ -234,20 +234,21 @@ function isOtherType({ values, contentType = '' }: Append, log: CatalogLog): boo
 function settingsOf(log: CatalogLog): StreamSettings & { readonly id: string } {
   const { ttlSeconds, expiresAtMs } = log.stream ?? {};
   return {
-    ...{ id: log.id, contentType: contentTypeOf(log) },
+    id: log.id,
+    contentType: contentTypeOf(log),
     ...(ttlSeconds !== undefined && { ttlSeconds }),
     ...(expiresAtMs !== undefined && { expiresAtMs }),
   };
 }
 
 function stateOf(log: CatalogLog, { endOffset, isClosed }: LogBounds): StreamState {
-  return { ...settingsOf(log), end: endOffset, isClosed };
+  return { end: endOffset, isClosed, ...settingsOf(log) };
 }
 
 function pageOf(log: CatalogLog, { values, next, end = next, isClosed = false }: StreamSlice): Page {
   // Records that were appended since the end was confirmed may follow it.
   const isAtEnd = next >= end;
-  return { ...settingsOf(log), values, next, isAtEnd, isClosed: isAtEnd && isClosed };
+  return { values, next, isAtEnd, isClosed: isAtEnd && isClosed, ...settingsOf(log) };
 }
 
 function notFound(name: string): StreamError {

@@ -66,7 +66,7 @@ export async function* slicesOf(
       const slice = valuesOf(bytes, { from: next, bytesMax });
       next = slice.next;
       const isLast = next === log.endOffset && log.isClosed;
-      yield { ...slice, end: log.endOffset, isClosed: isLast };
+      yield { values: slice.values, next, end: log.endOffset, isClosed: isLast };
       if (isLast) return;
     }
     if (!isClosed) continue;

@@ -31,9 +31,9 @@ export class GatewayProducers {
   }
 
   /** Call this when it is known whether the request was appended. Otherwise drop the producer. */
-  release(log: string, { sequence, ...producer }: RequestProducer, isAppended: boolean): void {
+  release(log: string, { id, epoch, sequence }: RequestProducer, isAppended: boolean): void {
     const free = this.#free.get(log) ?? [];
-    free.push({ ...producer, sequence: isAppended ? sequence + 1 : sequence });
+    free.push({ id, epoch, sequence: isAppended ? sequence + 1 : sequence });
     this.#free.delete(log);
     this.#free.set(log, free);
     if (this.#free.size > logsMax) this.#free.delete(this.#free.keys().next().value!);

@@ -63,6 +63,7 @@ const passing: readonly ApiErrorCode[] = [
   'UNAVAILABLE',
 ];
 const retryMs = 50;
+const unusedMax = 1024;
 
 /**
  * HTTP requests to logs, from any node. They wait while a leader is elected. A repeated request
@@ -73,6 +74,8 @@ export class LogRequests {
   readonly #producers: GatewayProducers;
   /** By node. */
   readonly #streams: Map<string, RequestStream> = new Map();
+  /** Controllers that were not aborted, for later requests: a signal takes long to create. */
+  readonly #unused: AbortController[] = [];
 
   constructor(components: LogRequestsComponents) {
     this.#with = components;
@@ -144,7 +147,8 @@ export class LogRequests {
       throw new ApiError('INVALID_REQUEST', 'the id of a producer cannot begin with a space');
     }
     if (this.#with.protocol() < protocolNumbers.producerOwners) return producer;
-    return { ...producer, owner: subjectOf(principal) };
+    const { id, epoch, sequence } = producer;
+    return { id, epoch, sequence, owner: subjectOf(principal) };
   }
 
   async #append(
@@ -195,7 +199,7 @@ export class LogRequests {
   async #persist<T>(context: CallContext, attempt: (limited: CallContext) => Promise<T>): Promise<T> {
     const { clock, wakeup } = this.#with;
     const { signal, deadlineMs } = context;
-    const limit = new AbortController();
+    const limit = this.#unused.pop() ?? new AbortController();
     const abort = (): void => limit.abort(signal.reason);
     signal.addEventListener('abort', abort, { once: true });
     const leftMs = Math.min(Math.max(deadlineMs - clock.wallMs(), 0), 2 ** 31 - 1);
@@ -203,11 +207,14 @@ export class LogRequests {
     const limited = { ...context, signal: limit.signal };
     /** The error of an attempt that may have taken effect. A later error does not change that. */
     let doubt: ApiError | undefined;
+    let isUnused = false;
     try {
       for (;;) {
         signal.throwIfAborted();
         try {
-          return await attempt(limited);
+          const result = await attempt(limited);
+          isUnused = !limit.signal.aborted;
+          return result;
         } catch (error) {
           if (!(error instanceof ApiError)) throw error;
           if (!passing.includes(error.code) || limit.signal.aborted) throw doubt ?? error;
@@ -218,6 +225,7 @@ export class LogRequests {
     } finally {
       timer.cancel();
       signal.removeEventListener('abort', abort);
+      if (isUnused && this.#unused.length < unusedMax) this.#unused.push(limit);
     }
   }
 

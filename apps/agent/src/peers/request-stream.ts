@@ -59,7 +59,7 @@ export class RequestStream {
       });
       signal.addEventListener('abort', abort, { once: true });
       // Not awaited: `unsentBytes` limits what waits, and a failure ends the responses.
-      void this.#stream.write({ ...request, number });
+      void this.#stream.write({ number, ...request });
     });
   }
 

@@ -34,7 +34,7 @@ export class Readings {
       return null;
     }
     this.#tokens += 1;
-    this.#asked.set(this.#tokens, { ...reading, deadlineMs: nowMs + this.#timeoutMs });
+    this.#asked.set(this.#tokens, { deadlineMs: nowMs + this.#timeoutMs, ...reading });
     return this.#tokens;
   }
 
