@@ -12,9 +12,11 @@
  *
  * @packageDocumentation
  */
+
 export { type AdmitOptions, admitBatch } from './admit.js';
 export { type EncodeOptions, encodeBatch, encodeControlBatch } from './build.js';
 export { BatchBuilder, type BuilderLimits } from './builder.js';
+export { addedCountOf, carriedAppend } from './carried.js';
 export { checkBatch, checkHeader } from './check.js';
 export { compressBatch, decompressBatch, plainLengthOf } from './compression.js';
 export { BatchError, type BatchErrorCode, type BatchErrorValues } from './errors.js';

@@ -1,5 +1,12 @@
 import { Buffer } from 'node:buffer';
-import { type BatchLimits, batchTypes, encodeControlBatch, headerBytes, lengthOf } from '@commitlog/record';
+import {
+  type BatchLimits,
+  batchTypes,
+  carriedAppend,
+  encodeControlBatch,
+  headerBytes,
+  lengthOf,
+} from '@commitlog/record';
 
 /*
  * Batches of logs that share the Raft group of another log. Each is the body of a batch of type
@@ -31,7 +38,7 @@ export type CarriedRecord =
  */
 export type CarriedStep = 'freezing' | 'release' | 'removal';
 
-const kinds = { append: 1, copy: 2, removal: 3, freezing: 4, release: 5 } as const;
+const kinds = { append: carriedAppend, copy: 2, removal: 3, freezing: 4, release: 5 } as const;
 const idBytesMax = 255;
 
 /** Maximum number of bytes that an entry has in addition to the batch of the carried log. */

@@ -133,8 +133,9 @@ describe('the data directory of an agent', () => {
   it('checks every log, and says which one is damaged', async () => {
     const dir = await dataDirectory(async (address) => {
       const flags = ['--insecure', '--servers', address, '--deadline', '60s'];
-      for (const log of ['orders', 'shops/eu']) {
-        await typed(['log', 'create', log, ...flags]);
+      // The first one shares a Raft group, and the second one has its own.
+      for (const [log, replicas] of Object.entries({ orders: '3', 'shops/eu': '1' })) {
+        await typed(['log', 'create', log, '--replicas', replicas, ...flags]);
         const input = [Buffer.from('tea\nmilk\n')];
         expect(await typed(['produce', '--log', log, ...flags], { input })).toMatchObject({ status: 0 });
       }

@@ -1,4 +1,4 @@
-import { countOf } from '@commitlog/record';
+import { addedCountOf } from '@commitlog/record';
 import { type Files, hasErrorCode } from '@commitlog/runtime';
 import { LogError } from '../errors.js';
 import { decodeCheckpoint } from '../format/checkpoint.js';
@@ -173,7 +173,7 @@ class Verifier {
         {
           batch: (bytes, at) => {
             this.#batches += 1;
-            this.#records += countOf(bytes, at);
+            this.#records += addedCountOf(bytes, at);
           },
         },
       );
