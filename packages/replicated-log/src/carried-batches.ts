@@ -31,6 +31,8 @@ export interface CarriedBatchesComponents {
   readonly groupLog: Pick<Log, 'slices'>;
   /** The index of the last applied entry of the group. */
   readonly applied: Watermark;
+  /** Requests known damaged entries from other members. */
+  readonly reportDamage?: () => void;
 }
 
 /** Reads the batches of a carried log, as `Log` reads those of a log with files of its own. */
@@ -186,6 +188,7 @@ export class CarriedBatches implements ReadableLog {
     try {
       return await read();
     } catch (error) {
+      if (error instanceof LogError && error.damage !== undefined) this.#with.reportDamage?.();
       if (!(error instanceof LogError && error.code === 'out-of-range')) throw error;
       // A snapshot has removed the entries, and this member has not applied the copies yet.
       if (carried.parts.includes(part)) await applied.reached(before + 1, signal);

@@ -73,7 +73,7 @@ export class CarriedLog extends ServedLog {
   constructor(components: CarriedLogComponents) {
     const { carried, entryOf, bytesMax, group, groupLog, applied, reportDamage } = components;
     const { state } = carried;
-    const log = new CarriedBatches({ carried, groupLog, applied });
+    const log = new CarriedBatches({ carried, groupLog, applied, reportDamage });
     const committed = new Watermark(state.applied.index);
     const isFrozen = (): boolean => this.isFrozen || this.#freezing !== undefined;
     const appended = { state, bytesMax, entryOf, isFrozen };
@@ -105,8 +105,7 @@ export class CarriedLog extends ServedLog {
     return this.#with.carried.stage === 'released';
   }
 
-  /** Whether this member knows that the log is in another group now. */
-  get hasMoved(): boolean {
+  override get hasMoved(): boolean {
     return this.#hasMoved;
   }
 

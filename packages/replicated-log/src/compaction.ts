@@ -49,7 +49,7 @@ export class Compaction {
     const { log, state, carried, group, clock } = this.#with;
     const isOld = clock.wallMs() - state.start.appendTime >= erasedAfterMs;
     const hasOwnRecords = state.applied.nextOffset > state.start.nextOffset;
-    if (isOld && !hasOwnRecords && carried.lastDropped > state.start.index) return await this.#erase();
+    if (isOld && !hasOwnRecords && carried.lastDropped > state.start.index && (await this.#erase())) return;
     const { segments } = log;
     const { neededBytes } = carried;
     if (segments.length < segmentsMin || neededBytes === 0) return;
@@ -63,19 +63,21 @@ export class Compaction {
     }
   }
 
-  /** Copies all batches to new segments, and removes the others. */
-  async #erase(): Promise<void> {
+  /** Copies all batches to new segments, and removes the others. @returns whether that is done */
+  async #erase(): Promise<boolean> {
     const { log, state, carried, group, trim } = this.#with;
-    if (this.#sealedAfter < carried.lastDropped) {
+    if (this.#sealedAfter <= state.start.index) {
       const { index } = state.applied;
       await trim(state.start);
       this.#sealedAfter = index;
     }
     // The leader's own disk may be the last one to store the trim. Then the next run continues.
     const start = log.segments.find(({ base }) => base.index >= this.#sealedAfter)?.base;
-    if (start?.nextOffset !== state.start.nextOffset || !(await this.#copy(start.index))) return;
+    if (start?.nextOffset !== state.start.nextOffset || !(await this.#copy(start.index))) return false;
     await group.read();
-    if (carried.firstNeeded > start.index) await trim(start);
+    if (carried.firstNeeded <= start.index) return false;
+    await trim(start);
+    return true;
   }
 
   /** Copies the parts of all logs that begin in the entries up to `upTo`. */

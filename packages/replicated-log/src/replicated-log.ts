@@ -177,7 +177,11 @@ export class ReplicatedLog extends ServedLog {
         for (const [id] of [...carried]) {
           const policy = carriedRetention(id);
           const isLimited = policy.ageMsMax !== undefined || policy.bytesMax !== undefined;
-          if (isLimited) await this.carried(id).retain(policy, clock.wallMs());
+          // A damaged batch of one log must not hold up the others. The next check tries again.
+          if (isLimited)
+            await this.carried(id)
+              .retain(policy, clock.wallMs())
+              .catch(() => {});
         }
         await compaction.run();
       },

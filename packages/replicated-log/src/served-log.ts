@@ -118,6 +118,11 @@ export class ServedLog {
     return false;
   }
 
+  /** Whether this member knows that the log is in another Raft group now. */
+  get hasMoved(): boolean {
+    return false;
+  }
+
   /** The metadata of the log's users, as far as this member knows it. Initially empty. */
   get metadata(): string {
     return this.#with.state.metadata;

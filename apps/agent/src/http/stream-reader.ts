@@ -149,7 +149,7 @@ export class StreamReader {
       try {
         return await replica.confirm();
       } catch (error) {
-        const isPassing = error instanceof ReplicatedLogError && error.code === 'unconfirmed' && !replica.isMoving;
+        const isPassing = error instanceof ReplicatedLogError && error.code === 'unconfirmed' && !replica.hasMoved;
         if (!isPassing || clock.wallMs() >= deadlineMs) throw error;
       }
       signal.throwIfAborted();

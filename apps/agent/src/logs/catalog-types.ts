@@ -62,7 +62,7 @@ export interface CatalogLog {
   /**
    * Chosen when the log becomes active, and again only if the nodes of most founders fail before
    * they create their replicas. Only these members may found the log's group. Empty after a move
-   * out of a carrier's group: a replica that was not created by then learns the log from others.
+   * out of a carrier's group: a replica that is created later learns the log from others.
    */
   readonly founders?: readonly MemberId[];
   /** The id of the replica that should lead. Absent, or if it has left: the first founder. */

@@ -110,7 +110,10 @@ export class Departures {
     if (known?.founders !== undefined) this.#moving.add(id);
     if (known !== undefined) return known.state === 'purged' || this.#moving.has(id) || this.#mustMove(known);
     this.#moving.delete(id);
-    const { isFrozen, isReleased } = this.#with.log.carried(id);
+    const { log } = this.#with;
+    // Asking for a log that was removed would create it.
+    if (log.carriedSize(id) === undefined) return false;
+    const { isFrozen, isReleased } = log.carried(id);
     return isFrozen && !isReleased;
   }
 

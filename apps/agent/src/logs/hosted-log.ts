@@ -78,6 +78,7 @@ interface OpenReplica {
 /** Delay before the first and the later attempts to repeat what has failed. */
 const firstRetryMs = 500;
 const retryMsMax = 30_000;
+const outdated = new Error('the log has moved, or has other founders');
 /** A carrier frees space in whole segments, and saves the state of all its logs with each. */
 const carrierSegmentBytesMax = 16 * 1024 * 1024;
 
@@ -133,6 +134,8 @@ export class HostedLog {
    * @throws the error of the present attempt
    */
   settle(entry: CatalogEntry = this.#entry): Promise<void> {
+    const { carrier, group } = entry.log;
+    if (carrier !== this.#entry.log.carrier || group !== this.#entry.log.group) this.#copying?.abort(outdated);
     this.#entry = entry;
     this.#hasNews = true;
     this.#settling ??= this.#settle();
@@ -163,7 +166,11 @@ export class HostedLog {
       while (this.#hasNews && !this.#isClosed) {
         this.#hasNews = false;
         const { limit, newLimit } = this.#with;
-        await (this.#isNew ? newLimit : limit).run(() => this.#pass());
+        await (this.#isNew ? newLimit : limit)
+          .run(() => this.#pass())
+          .catch((error: unknown) => {
+            if (error !== outdated) throw error;
+          });
       }
       this.#failures = 0;
     } catch (error) {
@@ -279,7 +286,7 @@ export class HostedLog {
     if (isNew && founders?.[0] === memberOf(replica)) replicated.found();
   }
 
-  /** Each attempt to move a log has another group, so this node's copy of the catalog may not do. */
+  /** Each attempt to move a log has another group, so only the current catalog will do. */
   async #logOf(replica: CatalogReplica): Promise<CatalogLog> {
     const seen = this.#entry.log;
     if (seen.carrier === undefined) return seen;

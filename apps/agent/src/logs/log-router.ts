@@ -164,6 +164,7 @@ export class LogRouter {
       await this.#with.logs()!.changes.next(found.log.id, moveCheckMs, context.signal);
       found = await this.locate(name, context, wanted);
     }
+    if (found.replica !== undefined && !isOnTheMove(found)) this.#movingSinceMs.delete(found.replica);
     // The first append may have come through another node, a moment ago.
     if (found.replica?.member.appliedIndex === 0) await this.#firstLeader(found.replica, context.signal);
     return this.#appender(found, context);
