@@ -79,20 +79,6 @@ export class HttpConnection {
     return { status, headers, body };
   }
 
-  /** Requests server-sent events, and calls back for each piece of text that arrives. */
-  async listen(path: string, onText: (text: string) => void): Promise<void> {
-    this.#write({ method: 'GET', path });
-    const { status } = await this.#head();
-    if (status !== 200) throw new Error(`GET ${path}: status ${status}`);
-    const take = (): void => {
-      const text = this.#joined().toString('latin1');
-      this.#keep(Buffer.alloc(0));
-      if (text.length > 0) onText(text);
-    };
-    this.#wake = take;
-    take();
-  }
-
   close(): void {
     this.#socket?.destroy();
   }

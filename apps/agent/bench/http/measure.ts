@@ -1,6 +1,7 @@
 import { createHistogram, type RecordableHistogram } from 'node:perf_hooks';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { HttpConnection, type HttpRequest } from './connection.js';
+import { listen } from './listen.js';
 
 export interface Latencies {
   readonly p50Ms: number;
@@ -38,6 +39,8 @@ const roundsTogether = 5;
 const createsPerRound = 5000;
 const sseReaders = 100;
 const sseEveryMs = 50;
+/** Number of events before the measured ones, so that their code is compiled. */
+const sseWarmUp = 500;
 /** A POST of the stream to read, and their number: 32 MB together. */
 const [recordsPerPost, posts] = [1000, 125];
 
@@ -125,8 +128,8 @@ async function run(
   measuredMs: number,
   request: (connection: number) => HttpRequest,
 ): Promise<Speed> {
-  const warmUpMs = measuredMs / 4;
-  const beganMs = performance.now() + warmUpMs;
+  // As long again for compiling.
+  const beganMs = performance.now() + measuredMs;
   const latencies = createHistogram();
   let answered = 0;
   const repeat = async (connection: HttpConnection, at: number): Promise<void> => {
@@ -170,23 +173,27 @@ async function measureEvents(
       rest = rest.slice(end);
     };
   };
+  const events = `${path}?offset=${headers.get('stream-next-offset')}&live=sse`;
   const readers = await Promise.all(
-    Array.from({ length: sseReaders }, async (_, at) => {
-      const reader = await HttpConnection.open(bases[at % bases.length]!);
-      await reader.listen(`${path}?offset=${headers.get('stream-next-offset')}&live=sse`, timesIn());
-      return reader;
-    }),
+    Array.from({ length: sseReaders }, (_, at) => listen(bases[at % bases.length]!, events, timesIn())),
   );
-  const appends = Math.ceil(measuredMs / sseEveryMs);
-  for (let sent = 0; sent < appends; sent += 1) {
-    const body = Buffer.from(`sent=${performance.now()};`.padEnd(record.length));
-    await writer.send({ method: 'POST', path, headers: text, body });
-    await sleep(sseEveryMs);
-  }
-  for (let waitedMs = 0; received < appends * sseReaders && waitedMs < 10_000; waitedMs += 10) await sleep(10);
-  for (const reader of readers) reader.close();
-  if (received !== appends * sseReaders) {
-    throw new Error(`expected ${appends * sseReaders} events, got ${received}`);
+  const send = async (appends: number, pauseMs: number): Promise<void> => {
+    received = 0;
+    latencies.reset();
+    for (let sent = 0; sent < appends; sent += 1) {
+      const body = Buffer.from(`sent=${performance.now()};`.padEnd(record.length));
+      await writer.send({ method: 'POST', path, headers: text, body });
+      await sleep(pauseMs);
+    }
+    const expected = appends * sseReaders;
+    for (let waitedMs = 0; received < expected && waitedMs < 10_000; waitedMs += 10) await sleep(10);
+    if (received !== expected) throw new Error(`expected ${expected} events, got ${received}`);
+  };
+  try {
+    await send(sseWarmUp, 1);
+    await send(Math.ceil(measuredMs / sseEveryMs), sseEveryMs);
+  } finally {
+    for (const close of readers) close();
   }
   return { readers: sseReaders, ...latenciesOf(latencies) };
 }

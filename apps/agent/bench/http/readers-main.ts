@@ -17,6 +17,7 @@ import { integerFlag } from '../../../../scripts/flags.mjs';
 import { HttpNodes } from '../../faults/http/nodes.js';
 import { until } from '../../faults/until.js';
 import { HttpConnection } from './connection.js';
+import { listen } from './listen.js';
 
 const { values: flags } = parseArgs({
   options: {
@@ -43,7 +44,7 @@ const nodes = await HttpNodes.start(dir);
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
   process.once(signal, () => void nodes.stop().finally(() => process.exit(1)));
 }
-const connections: HttpConnection[] = [];
+const connections: Pick<HttpConnection, 'close'>[] = [];
 try {
   const outcome = await measure(nodes.urls[0]!);
   console.log(flags.json ? JSON.stringify(outcome) : outcome);
@@ -65,10 +66,10 @@ async function measure(url: URL): Promise<object> {
   const before = await nodes.usage(0);
   let received = 0;
   await each(readers, async (reader) => {
-    const connection = await open(url);
-    await connection.listen(`${pathOf(reader % streams)}?offset=-1&live=sse`, (text) => {
+    const close = await listen(url, `${pathOf(reader % streams)}?offset=-1&live=sse`, (text) => {
       received += text.split(mark).length - 1;
     });
+    connections.push({ close });
   });
   const connected = await nodes.usage(0);
   await sleep(idleMs);
