@@ -2,6 +2,8 @@ import type { Clock } from '@commitlog/runtime';
 
 /** Number of logs that may propose appends in one turn of the event loop. */
 const setsPerTurn = 4;
+/** After such a pause between two sets, another turn has probably begun. */
+const pauseMs = 0.5;
 
 /**
  * Lets the logs of a node take turns. If a thousand logs proposed their appends at the same time,
@@ -12,6 +14,7 @@ export class AppendTurns {
   readonly #clock: Clock;
   readonly #waiting: (() => void)[] = [];
   #left: number = setsPerTurn;
+  #takenAtMs = Number.NEGATIVE_INFINITY;
 
   constructor({ clock }: { readonly clock: Clock }) {
     this.#clock = clock;
@@ -19,6 +22,9 @@ export class AppendTurns {
 
   /** @returns resolves when the caller may propose; `undefined` if it may at once */
   take(): Promise<void> | undefined {
+    const nowMs = this.#clock.monotonicMs();
+    if (this.#waiting.length === 0 && nowMs - this.#takenAtMs >= pauseMs) this.#left = setsPerTurn;
+    this.#takenAtMs = nowMs;
     if (this.#left > 0) {
       this.#left -= 1;
       return undefined;
