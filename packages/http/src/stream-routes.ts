@@ -37,7 +37,7 @@ export class StreamRoutes {
   readonly #liveReads: LiveReads;
   readonly #tails: Tails;
   /** By connection. */
-  readonly #ofAppends: WeakMap<object, AbortController> = new WeakMap();
+  readonly #ofWrites: WeakMap<object, AbortController> = new WeakMap();
   #isStopped = false;
   readonly #nextCursor = (sent?: number) => nextCursor(sent, this.#clock.wallMs());
 
@@ -95,17 +95,17 @@ export class StreamRoutes {
   }
 
   /**
-   * Aborted when the client of a request has gone. A signal takes long to create, so the appends of
+   * Aborted when the client of a request has gone. A signal takes long to create, so the writes of
    * an HTTP/1 connection share one: their client goes by closing it.
    */
   #goneOf({ method, raw: { httpVersionMajor, socket } }: FastifyRequest): AbortController {
-    if (method !== 'POST' || httpVersionMajor !== 1) return new AbortController();
-    let gone = this.#ofAppends.get(socket);
+    if ((method !== 'POST' && method !== 'PUT') || httpVersionMajor !== 1) return new AbortController();
+    let gone = this.#ofWrites.get(socket);
     if (gone === undefined) {
       gone = new AbortController();
       // A client may send many requests without waiting.
       setMaxListeners(0, gone.signal);
-      this.#ofAppends.set(socket, gone);
+      this.#ofWrites.set(socket, gone);
     }
     return gone;
   }
@@ -143,7 +143,7 @@ export class StreamRoutes {
     const { isNew, ...state } = await this.#store.create(name, wanted, caller);
     return {
       status: isNew ? 201 : 200,
-      headers: { ...stateHeaders(state), ...(isNew && { location: urlOf(request) }) },
+      headers: isNew ? { location: urlOf(request), ...stateHeaders(state) } : stateHeaders(state),
     };
   }
 

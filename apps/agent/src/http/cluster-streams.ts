@@ -74,7 +74,7 @@ export class ClusterStreams implements StreamStore {
         const message = `there is a stream "${name}" that is ${bounds.isClosed ? 'closed' : 'open'}: use another name`;
         throw new StreamError('exists', message);
       }
-      return { ...stateOf(log, bounds), isNew: isCreated };
+      return { isNew: isCreated, ...stateOf(log, bounds) };
     });
   }
 

@@ -25,7 +25,7 @@ export async function wantedStream(
   const hasContent = values.length > 0 || isClosed;
   if (fork === undefined) {
     const stream = { contentType: contentType ?? defaultContentType, ...lifetime };
-    return { stream: { ...stream, ...(hasContent && { hasContent }) }, values };
+    return { stream: hasContent ? { hasContent, ...stream } : stream, values };
   }
   const source = await sourceOf(fork, components.logs());
   const sourceType = contentTypeOf(source);

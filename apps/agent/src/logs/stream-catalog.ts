@@ -121,7 +121,8 @@ export class StreamCatalog {
       }
       await this.#count.requireRoom();
       const log: CatalogLog = {
-        ...{ id: newId(random), name, group: newId(random), settings: defaultSettings, state: 'created' },
+        id: newId(random),
+        ...{ name, group: newId(random), settings: defaultSettings, state: 'created' },
         ...{ createdMs: clock.wallMs(), stream },
       };
       const { entry, operations } =

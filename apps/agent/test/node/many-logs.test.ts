@@ -73,11 +73,10 @@ describe('three agents with many logs', () => {
     });
     const writers = all().map((agent) => client(agent, logV1.LogDefinition));
     const { catalog } = all()[0]!.node.logs;
+    const hasMoved = async (): Promise<boolean> => (await catalog.find('growing'))?.carrier === undefined;
     for (const [at, value] of values.entries()) {
       // The second half is appended to the log's own group.
-      if (at === values.length / 2) {
-        await vi.waitFor(async () => expect(await catalog.find('growing')).not.toHaveProperty('carrier'), patience);
-      }
+      if (at === values.length / 2) await vi.waitUntil(hasMoved, patience);
       const record = { value: Buffer.from(value), offset: 0n, term: 0n, type: 0 };
       expect((await writers[at % 3]!.produce({ record, log: 'growing' })).offset).toBe(BigInt(at));
     }

@@ -143,7 +143,8 @@ async function dropLastEntry(dir: string, path: string): Promise<void> {
   const components = { files: nodeFiles, clock: nodeClock };
   const { clusterId: cluster } = (await readIdentity(join(dir, 'old'), components))!;
   const log = await openLog({ dir: join(dir, 'old', path), create: false, cluster }, components);
-  await log.truncateAfter(log.tail.index - 1).finally(() => log.close());
+  await log.truncateAfter(log.tail.index - 1);
+  await log.close();
 }
 
 const whole = { records: { default: 1, moved: 4 }, missing: [] };
