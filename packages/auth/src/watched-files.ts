@@ -44,6 +44,8 @@ export class WatchedFiles {
   readonly #settings: WatchedFilesSettings;
   readonly #components: WatchedFilesComponents;
   #seen: Look | undefined;
+  /** The versions of the files before `#seen` was read, if all were known and readable. */
+  #versions: string | undefined;
   /** Monotonic time at which the contents in `#seen` were first found. */
   #seenSinceMs = 0;
   /** The contents that were last applied or refused. */
@@ -79,6 +81,8 @@ export class WatchedFiles {
    * @returns whether the present contents are in use
    */
   async reload(): Promise<boolean> {
+    // A network file system may report an old version.
+    this.#versions = undefined;
     const unsettledMs = await this.#inTurn(async () => this.#unsettledMs(await this.#look()));
     if (unsettledMs > 0) await new Promise<void>((resolve) => this.#components.clock.after(unsettledMs, resolve));
     return this.#inTurn(async () => {
@@ -169,13 +173,25 @@ export class WatchedFiles {
 
   /** Reads all files, also after one could not be read. */
   async #look(): Promise<Look> {
+    const versions = await this.#readVersions();
+    if (versions !== undefined && versions === this.#versions) return this.#seen!;
     const look: (Buffer | Error)[] = [];
     for (const watched of this.#settings.watched) {
       look.push(await readSmallFile(this.#components.files, watched).catch((error: unknown) => error as Error));
     }
     if (!isSame(look, this.#seen)) this.#seenSinceMs = this.#components.clock.monotonicMs();
     this.#seen = look;
+    this.#versions = isReadable(look) ? versions : undefined;
     return look;
+  }
+
+  async #readVersions(): Promise<string | undefined> {
+    const { files } = this.#components;
+    // Reading the file reports the error.
+    const versionOf = async (path: string): Promise<string | undefined> =>
+      await files.versionOf?.(path).catch(() => undefined);
+    const versions = await Promise.all(this.#settings.watched.map(({ path }) => versionOf(path)));
+    return versions.includes(undefined) ? undefined : versions.join();
   }
 }
 

@@ -59,6 +59,14 @@ export interface Files {
   freeBytes?(directory: string): Promise<number>;
 
   /**
+   * Returns a text that changes whenever a file is changed or replaced. It costs much less than
+   * reading the file.
+   *
+   * @returns `undefined` if that is not certain, as for a file that was changed a moment ago
+   */
+  versionOf?(path: string): Promise<string | undefined>;
+
+  /**
    * Locks a directory for one owner until `release`, or until the owner's process ends in any way.
    *
    * @throws LockedError if another owner, in this process or another, has locked it

@@ -17,6 +17,7 @@ export const nodeFiles: Files = {
   removeDirectory: rmdir,
   syncDirectory,
   freeBytes,
+  versionOf,
   lock: lockDirectory,
 };
 
@@ -237,6 +238,14 @@ async function syncDirectory(directory: string): Promise<void> {
   } finally {
     await handle.close();
   }
+}
+
+/** File systems note times in steps of up to two seconds, so a second change may leave no trace. */
+const timeStepMs = 2500;
+
+async function versionOf(path: string): Promise<string | undefined> {
+  const { dev, ino, size, mtimeMs, ctimeMs } = await stat(path);
+  return Date.now() - ctimeMs < timeStepMs ? undefined : `${dev} ${ino} ${size} ${mtimeMs} ${ctimeMs}`;
 }
 
 async function freeBytes(directory: string): Promise<number> {
