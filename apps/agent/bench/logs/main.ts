@@ -106,6 +106,8 @@ async function measure(count: number, measuredMs: number): Promise<Result> {
   });
   say(`${killed.name} answered reads of all logs ${restartMs} ms after its start`);
 
+  // The first seconds of load measure the compiler, in each node that leads a log.
+  await measureAppends(cluster, await clients.leadersOf(logs), { inFlight, measuredMs: 2 * measuredMs });
   const active: Result['active'][number][] = [];
   for (const size of activeLogs.filter((each) => each <= count)) {
     const some = await clients.leadersOf(logs.slice(0, size));
