@@ -48,11 +48,11 @@ const parallel = 64;
 /** As many as logs in the largest case, so that all of them are in use at a time. */
 const inFlight = 1000;
 const activeLogs = [1, 100, 1000];
-/** Time for garbage collections and elections after many logs were created. */
-const settleMs = 10_000;
-
-/** Idle use is measured for longer than the rest: one garbage collection is 2 % of five seconds. */
-const idleFactor = 6;
+/**
+ * Times in units of `--seconds`. About 40 s after the logs were created, V8 collects their garbage
+ * once. Idle use is measured after that, and for a minute, which includes each regular check.
+ */
+const [settleFactor, idleFactor] = [10, 12];
 
 const flags = readFlags();
 const say = flags.json ? console.error : console.log;
@@ -85,7 +85,7 @@ async function measure(count: number, measuredMs: number): Promise<Result> {
   const createMs = await timeOf(() => clients.create(logs));
   say(`created ${count} logs in ${createMs} ms`);
 
-  await sleep(settleMs);
+  await sleep(settleFactor * measuredMs);
   const idle = await measureIdle(idleFactor * measuredMs);
   const perReplica = (total: number): number => total / (count * replicas);
   const idleReplicaKb = round(perReplica(idle.memoryBytes - before.memoryBytes) / 1000, 1);
