@@ -7,8 +7,10 @@ import { until } from '../until.js';
 export class HttpNodes {
   readonly #cluster: ProcessCluster;
   readonly #ports: readonly number[];
+  readonly #flags: readonly string[];
 
-  private constructor(cluster: ProcessCluster, ports: readonly number[]) {
+  private constructor(cluster: ProcessCluster, ports: readonly number[], flags: readonly string[]) {
+    this.#flags = flags;
     this.#cluster = cluster;
     this.#ports = ports;
   }
@@ -17,10 +19,11 @@ export class HttpNodes {
    * Resolves when the nodes serve, and one of them can fail.
    *
    * @param dir an empty directory
+   * @param flags further settings of all nodes
    */
-  static async start(dir: string): Promise<HttpNodes> {
+  static async start(dir: string, flags: readonly string[] = []): Promise<HttpNodes> {
     const cluster = await ProcessCluster.create(dir, ['n1', 'n2', 'n3']);
-    const nodes = new HttpNodes(cluster, await freePorts(cluster.nodes.length));
+    const nodes = new HttpNodes(cluster, await freePorts(cluster.nodes.length), flags);
     try {
       for (const node of cluster.nodes) await nodes.#run(node);
       for (const node of cluster.nodes) await cluster.serving(node);
@@ -73,7 +76,7 @@ export class HttpNodes {
       ...[process.execPath, ...engineOptions, ...node.program, '--insecure', '--cluster-name', 'http', ...how],
       ...['--node-id', node.name, '--data-dir', cluster.dataDir(node.name), '--listen', cluster.addressOf(node)],
       ...['--admin-addr', `${node.host}:${node.adminPort}`, '--http-addr', `${node.host}:${httpPort}`],
-      ...['--http-origins', '*', '--gossip-profile', 'local', '--voter-stable-for', '100 ms'],
+      ...['--http-origins', '*', '--gossip-profile', 'local', '--voter-stable-for', '100 ms', ...this.#flags],
     ]);
   }
 }

@@ -23,7 +23,8 @@ let killing: Promise<void> | undefined;
 
 beforeAll(async () => {
   dir = await mkdtemp(join(tmpdir(), 'commitlog-http-'));
-  nodes = await HttpNodes.start(dir);
+  // Some tests wait until a long poll ends, and no node lives as long as the default.
+  nodes = await HttpNodes.start(dir, ['--http-long-poll-timeout', '3 s']);
   relay = await Relay.open(nodes.urls.slice(1));
   options.baseUrl = relay.url;
   killing = killInTurn(nodes);

@@ -77,6 +77,7 @@ interface Settings {
   readonly 'http.origins': Defaulted<readonly string[]>;
   readonly 'http.max-requests': Defaulted<number>;
   readonly 'http.max-open-requests': Defaulted<number>;
+  readonly 'http.long-poll-timeout': Defaulted<number>;
   readonly 'log-level': Defaulted<'debug' | 'info' | 'warn' | 'error'>;
   readonly 'leave-on-stop': Defaulted<boolean>;
   readonly 'legacy-clients': Defaulted<boolean>;
@@ -265,6 +266,11 @@ export const settings: Settings = {
     kind: wholeNumber(1, 1_000_000),
     what: 'HTTP requests at once, live reads included, with one token, or from one address without a token',
     default: '10000',
+  },
+  'http.long-poll-timeout': {
+    kind: duration(1000, 50_000),
+    what: 'how long a long poll waits for new records; keep it below the timeout of any proxy',
+    default: '20 s',
   },
   'log-level': {
     kind: choice(['debug', 'info', 'warn', 'error']),

@@ -35,8 +35,9 @@ export class HttpGateway {
     const { logger } = components;
     const certificate = await HttpCertificate.open(configuration, components);
     const { host, port } = configuration['http.addr']!;
+    const longPollMs = configuration['http.long-poll-timeout'];
     const gateway = createGateway(
-      { host, port, connectionsMax, ...(certificate && { tls: identityOf(certificate.current) }) },
+      { host, port, connectionsMax, longPollMs, ...(certificate && { tls: identityOf(certificate.current) }) },
       { ...components, onFailure: (error) => logger.error({ error }, 'an HTTP request failed') },
     );
     const address = await gateway.start();
