@@ -16,11 +16,12 @@ test('an unchanged file is not read again, and a change of the same size is noti
   onTestFinished(() => now.mockRestore());
   const clock = new SimulatedClock();
   const applied: string[] = [];
-  const [open, versionOf] = [vi.fn(nodeFiles.open), vi.fn(nodeFiles.versionOf)];
+  const files = { ...nodeFiles };
+  const [open, versionOf] = [vi.spyOn(files, 'open'), vi.spyOn(files, 'versionOf')];
   const watched = new WatchedFiles(
     { watched: [{ path, bytesMax: 100 }], pollMs: 1000 },
     {
-      files: { ...nodeFiles, open, versionOf },
+      files,
       clock,
       apply: async ([content]) => void applied.push(`${content}`),
       onRefused: () => {},
