@@ -57,7 +57,9 @@ export class ClusterStreams implements StreamStore {
       const { streams } = this.#logs;
       const { entry, isNew } = await streams.create(name, wanted.stream);
       const { log } = entry;
-      if (!isNew) requireSame(log, wanted.stream, given);
+      // Otherwise the time to live would begin with the next check, up to a second later.
+      if (isNew) this.#with.uses.use(log);
+      else requireSame(log, wanted.stream, given);
       let bounds = isNew ? emptyBounds(log) : await this.#reader.bounds(log, context);
       const isMissing = !isVisible(log, bounds);
       const isClosed = given.isClosed === true;
