@@ -128,7 +128,7 @@ async function run(
   measuredMs: number,
   request: (connection: number) => HttpRequest,
 ): Promise<Speed> {
-  // As long again for compiling.
+  // The warm-up lasts as long as the measurement, so that the server's code is compiled.
   const beganMs = performance.now() + measuredMs;
   const latencies = createHistogram();
   let answered = 0;

@@ -106,7 +106,7 @@ async function measure(count: number, measuredMs: number): Promise<Result> {
   });
   say(`${killed.name} answered reads of all logs ${restartMs} ms after its start`);
 
-  // The first seconds of load measure the compiler, in each node that leads a log.
+  // Warm up: each node that leads a log compiles its code in the first seconds of load.
   await measureAppends(cluster, await clients.leadersOf(logs), { inFlight, measuredMs: 2 * measuredMs });
   const active: Result['active'][number][] = [];
   for (const size of activeLogs.filter((each) => each <= count)) {

@@ -1,4 +1,4 @@
-import type { KeyValue, ReadOptions } from '@commitlog/kv';
+import type { KeyValue, Operation, ReadOptions } from '@commitlog/kv';
 import { type MemberId, memberId } from '@commitlog/raft';
 import * as z from 'zod';
 import type { SystemStore } from '../system/system-store.js';
@@ -95,6 +95,10 @@ export function encodeLog({ id: _id, ...record }: CatalogLog): Uint8Array {
 
 export function encodeReplica({ id: _id, log: _log, ...record }: CatalogReplica): Uint8Array {
   return Buffer.from(JSON.stringify(record));
+}
+
+export function putReplica(replica: CatalogReplica): Operation {
+  return { kind: 'put', key: keys.replica(replica), value: encodeReplica(replica) };
 }
 
 export function decodeLog({ key, value }: KeyValue): CatalogLog {

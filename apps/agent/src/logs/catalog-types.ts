@@ -47,7 +47,7 @@ export interface CatalogLog {
    * founders too, it is about to move to them. They serve it once this field is gone.
    */
   readonly carrier?: string;
-  /** This is no log of users: it has no name and no records, and its group stores small logs. */
+  /** A hidden log without records, whose Raft group stores small logs. Clients cannot name it. */
   readonly isCarrier?: boolean;
   readonly settings: LogSettings;
   /**

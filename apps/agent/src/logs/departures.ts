@@ -7,7 +7,7 @@ import type { Logger } from '../observability/logger.js';
 import type { SystemStore } from '../system/system-store.js';
 import { canShare } from './activation.js';
 import type { CarriedIndex } from './carried-index.js';
-import { encodeLog, encodeReplica, keys, memberOf, readEntry, type StoredEntry } from './catalog-records.js';
+import { encodeLog, keys, memberOf, putReplica, readEntry, type StoredEntry } from './catalog-records.js';
 import type { CatalogLog, CatalogReplica } from './catalog-types.js';
 
 export interface DeparturesInit {
@@ -166,8 +166,8 @@ export class Departures {
     const log = { ...stored.log, group: newId(random), founders: replicas.map(memberOf) };
     const isChanged = await this.#change(stored, [
       { kind: 'put', key: keys.log(id), value: encodeLog(log) },
-      ...earlier.map(({ replica }) => put({ ...replica, state: 'left' })),
-      ...replicas.map(put),
+      ...earlier.map(({ replica }) => putReplica({ ...replica, state: 'left' })),
+      ...replicas.map(putReplica),
     ]);
     if (isChanged) this.#moving.add(id);
   }
@@ -198,8 +198,4 @@ export class Departures {
       if (isGone) await group.carried(id).remove();
     }
   }
-}
-
-function put(replica: CatalogReplica): Operation {
-  return { kind: 'put', key: keys.replica(replica), value: encodeReplica(replica) };
 }

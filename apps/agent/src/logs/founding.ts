@@ -2,7 +2,7 @@ import type { Operation } from '@commitlog/kv';
 import type { Random } from '@commitlog/runtime';
 import { newId } from '../identity/data-directory.js';
 import { CatalogError } from './catalog-error.js';
-import { encodeLog, encodeReplica, keys, memberOf } from './catalog-records.js';
+import { encodeLog, keys, memberOf, putReplica } from './catalog-records.js';
 import type { CatalogEntry, CatalogLog, CatalogReplica } from './catalog-types.js';
 import { chooseFounders, type Nodes, type Zones } from './placement.js';
 
@@ -35,7 +35,7 @@ export function founding(
   const active: CatalogLog = { ...log, state, founders: replicas.map(memberOf) };
   const operations: Operation[] = [
     { kind: 'put', key: keys.log(log.id), value: encodeLog(active) },
-    ...replicas.map((replica) => ({ kind: 'put', key: keys.replica(replica), value: encodeReplica(replica) }) as const),
+    ...replicas.map(putReplica),
   ];
   return { entry: { log: active, replicas }, operations };
 }

@@ -286,7 +286,7 @@ export class HostedLog {
     if (isNew && founders?.[0] === memberOf(replica)) replicated.found();
   }
 
-  /** Each attempt to move a log has another group, so only the current catalog will do. */
+  /** Each attempt to move a log has another group, so this reads the current catalog. */
   async #logOf(replica: CatalogReplica): Promise<CatalogLog> {
     const seen = this.#entry.log;
     if (seen.carrier === undefined) return seen;
@@ -364,7 +364,7 @@ export class HostedLog {
 
 /** Deleted logs keep all records, because they may be undeleted. */
 function retentionOf({ state, settings, isCarrier }: CatalogLog): RetentionPolicy {
-  // It keeps only what its logs need.
+  // A carrier keeps only the segments that its logs need.
   if (isCarrier) return { bytesMax: 0 };
   const { maxAgeMs, maxBytes } = settings.retention;
   if (state === 'deleted' || state === 'purged') return {};

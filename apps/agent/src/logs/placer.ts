@@ -5,7 +5,7 @@ import type { Logger } from '../observability/logger.js';
 import type { LastUses } from '../system/last-uses.js';
 import type { SystemStore } from '../system/system-store.js';
 import { balancingMoves, changeOf, type LeaderChange, leaderChanges } from './balance.js';
-import { encodeLog, encodeReplica, entryOf, keys, memberOf, readEntry, type StoredEntry } from './catalog-records.js';
+import { encodeLog, entryOf, keys, memberOf, putReplica, readEntry, type StoredEntry } from './catalog-records.js';
 import type { Catalog, CatalogEntry, CatalogReplica } from './catalog-types.js';
 import { CopyLimit } from './copy-limit.js';
 import { Expiry } from './expiry.js';
@@ -242,7 +242,7 @@ export class Placer {
     }
     if (this.#isExpired(entry, clock.wallMs())) {
       if (isStoredNowhere(entry)) return removal(stored, `"${log.name}" is deleted completely`);
-      const operations = entry.replicas.map((each) => put({ ...each, state: 'left' }));
+      const operations = entry.replicas.map((each) => putReplica({ ...each, state: 'left' }));
       const purged = { kind: 'put', key: keys.log(log.id), value: encodeLog({ ...log, state: 'purged' }) } as const;
       return changed(stored, {
         message: `the data of "${log.name}" is deleted`,
@@ -255,7 +255,7 @@ export class Placer {
       const { operations } = founding(log, { nodes: nodes(), zones: this.#zones, random });
       return changed(stored, {
         message: 'the log gets other founders: the nodes of the first ones are gone',
-        operations: [...entry.replicas.map((each) => put({ ...each, state: 'left' })), ...operations],
+        operations: [...entry.replicas.map((each) => putReplica({ ...each, state: 'left' })), ...operations],
       });
     }
     return this.#replace(stored, nextChange(entry, known, this.#zones));
@@ -268,8 +268,8 @@ export class Placer {
     const { added, why } = change;
     const joining = { log: log.id, state: 'wanted', ...(this.#isUpgraded && { isJoining: true }) } as const;
     const operations = [
-      ...added.map((node) => put({ ...joining, id: newId(random), node })),
-      ...change.leaving.map((each) => put({ ...each, state: 'leaving' })),
+      ...added.map((node) => putReplica({ ...joining, id: newId(random), node })),
+      ...change.leaving.map((each) => putReplica({ ...each, state: 'leaving' })),
     ];
     return changed(stored, { message: `replicas change: ${why}`, added, operations });
   }
@@ -306,10 +306,6 @@ function wasNeverFounded({ log, replicas }: CatalogEntry, nodes: Nodes): boolean
 /** Replicas that have left and whose nodes were removed, so that no node reports their deletion. */
 function abandoned(replicas: readonly CatalogReplica[], nodes: Nodes): readonly CatalogReplica[] {
   return replicas.filter(({ state, node }) => state === 'left' && nodes.get(node) === 'removed');
-}
-
-function put(replica: CatalogReplica): Operation {
-  return { kind: 'put', key: keys.replica(replica), value: encodeReplica(replica) };
 }
 
 /**

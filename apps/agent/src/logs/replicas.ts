@@ -242,7 +242,7 @@ export class Replicas {
     const wakeup = new Wakeup(this.#with);
     while (!signal.aborted) {
       await wakeup.next(pruneEveryMs, signal);
-      // The next turn continues.
+      // After an error, the next round tries again.
       await this.#carried.prune(this.#with.store).catch(() => {});
     }
   }
