@@ -45,6 +45,7 @@ export class Workload {
     await this.#open('create');
     for (let count = 0; count < 3; count += 1) await this.#append('append', [this.#batch(200)]);
     await this.#append('append a group', this.#batches(6, 1500));
+    await this.#appendIntoPadding();
     await this.#saveHardState({ term: 1, vote: 'a', commitHint: 3, storageId: 'a1'.repeat(16) });
     await this.#appendUntilRoll('roll');
     await this.#append('append a group', this.#batches(5, 1200));
@@ -68,6 +69,7 @@ export class Workload {
     await this.#close();
     await this.#open('open');
     await this.#append('append', [this.#batch(2500)]);
+    await this.#appendIntoPadding();
     await this.#killAndReopen();
     await this.#appendUntilRoll('roll');
     await this.#mend();
@@ -129,6 +131,15 @@ export class Workload {
         this.#allowed = this.#allowed.filter((state) => state.batches.length >= acknowledged);
       }),
     );
+  }
+
+  /** Short groups: the first one writes zeros behind itself, and the others overwrite them. */
+  async #appendIntoPadding(): Promise<void> {
+    await this.#append('append with padding', [this.#batch(20)]);
+    await this.#append('append into padding', this.#batches(2, 20));
+    const { id, bytes } = this.#log.segments.at(-1)!;
+    const path = this.#disk.paths().find((found) => found.endsWith(`-${id}.log`))!;
+    if (this.#disk.bytesOf(path).length === bytes) throw new Error(`expected padding in ${path}, found none`);
   }
 
   async #appendUntilRoll(label: string): Promise<void> {

@@ -37,6 +37,55 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
+    name: 'old-batches-behind-the-newest',
+    trap: 'a file has old batches in place of zeros, as a recycled one does, and recovery takes them for new ones',
+    patches: [
+      {
+        file: 'log/src/active-file.ts',
+        find: '[...batches, zeros.subarray(0, padding)]',
+        replace: '[...batches, Buffer.concat(batches, padding)]',
+      },
+      {
+        file: 'log/src/walk.ts',
+        find: ' ?? sequenceProblem(before, bytes, at);',
+        replace: ';',
+      },
+    ],
+  },
+  {
+    name: 'refused-padding-cuts-the-group',
+    trap: 'a full disk has no space for the zeros, and the file is cut back to where it ended before the group',
+    isRare: true,
+    patches: [{ file: 'log/src/active-file.ts', find: 'this.#cutAt = end;', replace: 'this.#cutAt = position;' }],
+  },
+  {
+    name: 'padding-cut-at-the-next-sync',
+    trap: 'the remains of refused zeros are cut off again after each later group',
+    patches: [
+      {
+        file: 'log/src/active-file.ts',
+        find: 'const end = this.#cutAt;\n    this.#cutAt = undefined;',
+        replace: 'const end = this.#cutAt;',
+      },
+    ],
+  },
+  {
+    name: 'padding-is-not-synced',
+    trap: 'a group that overwrites zeros counts as durable without a sync, because the file has its length already',
+    patches: [
+      {
+        file: 'log/src/active-file.ts',
+        find: 'if (end > this.#paddingEnd &&',
+        replace: 'this.isInPadding = end <= this.#paddingEnd;\n    if (end > this.#paddingEnd &&',
+      },
+      {
+        file: 'log/src/active-file.ts',
+        find: 'await this.#directory.sync(',
+        replace: 'if (!this.isInPadding) await this.#directory.sync(',
+      },
+    ],
+  },
+  {
     name: 'wiped-disk-keeps-its-name',
     trap: 'a member that has forgotten its promises comes back under the same id, and votes',
     isRare: true,
