@@ -158,20 +158,23 @@ export class CarriedBatches implements ReadableLog {
     }
   }
 
-  /** All batches of a part, and maybe some before it. */
+  /**
+   * All batches of a part, and maybe some before it. Returns an empty list if the part has lost
+   * batches meanwhile: look up the part again.
+   */
   async #batchesOf(part: CarriedPart, signal: AbortSignal | undefined): Promise<readonly CarriedBatch[]> {
     const { carried, applied } = this.#with;
-    for (;;) {
-      if (part.batches !== undefined) return part.batches;
-      // After a snapshot, some entries of the part may not have arrived yet.
-      await applied.reached(part.lastEntry, signal);
-      const { index } = part.end;
-      const found = await this.#unlessRemoved(part, () => this.#search(part, signal), signal);
-      // Do not remember the batches if another one was appended meanwhile: they are incomplete.
-      if (found !== undefined && part.end.index === index) carried.remember(part, found);
-      if (found !== undefined) return found;
-      if (!carried.parts.includes(part)) return [];
-    }
+    if (part.batches !== undefined) return part.batches;
+    const { base } = part;
+    // After a snapshot, some entries of the part may not have arrived yet.
+    await applied.reached(part.lastEntry, signal);
+    // The first batches were copied meanwhile, and belong to another part now.
+    if (part.base.index !== base.index) return [];
+    const { index } = part.end;
+    const found = await this.#unlessRemoved(part, () => this.#search(part, signal), signal);
+    // Do not remember the batches if another one was appended meanwhile: they are incomplete.
+    if (found !== undefined && part.end.index === index) carried.remember(part, found);
+    return found ?? [];
   }
 
   /**

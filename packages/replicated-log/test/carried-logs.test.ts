@@ -1,5 +1,5 @@
 import { type FollowRequest, type ReadRequest, type Slice, Watermark } from '@commitlog/log';
-import { baseOffsetOf, encodeBatch, headerBytes, indexOf, stampBatch } from '@commitlog/record';
+import { baseOffsetOf, batches as batchesIn, encodeBatch, headerBytes, indexOf, stampBatch } from '@commitlog/record';
 import { randomBelow } from '@commitlog/runtime';
 import { SeededRandom } from '@commitlog/simulation';
 import { expect, test } from 'vitest';
@@ -39,7 +39,7 @@ class Group {
   }
 
   /** Reads a log, as its readers do. */
-  batches(log: string): CarriedBatches {
+  batches(log: string, applied = new Watermark(this.state.applied.index)): CarriedBatches {
     const { entries } = this;
     const groupLog = {
       async *slices({ from, throughIndex }: FollowRequest): AsyncGenerator<Slice, void, undefined> {
@@ -48,7 +48,6 @@ class Group {
         yield { bytes, next: { index: throughIndex! + 1 } };
       },
     };
-    const applied = new Watermark(this.state.applied.index);
     return new CarriedBatches({ carried: this.carried.of(log), groupLog, applied });
   }
 
@@ -203,6 +202,28 @@ test('a read from an offset that is trimmed meanwhile is refused, and one from a
   };
   await expect(readDuringTrim({ offset: 1 })).rejects.toMatchObject({ code: 'out-of-range' });
   expect(await readDuringTrim({ time: 1002 })).toBe(2);
+});
+
+test.each([
+  { from: { offset: 0 }, copied: 1 },
+  { from: { time: 1001 }, copied: 1 },
+  { from: { index: 1 }, copied: 1 },
+  { from: { index: 1 }, copied: 3 },
+])('a read from $from skips nothing if $copied of 3 batches are copied meanwhile', async ({ from, copied }) => {
+  const group = new Group();
+  const batches = ['a', 'b', 'c'].map((value) => data([value]));
+  for (const [at, batch] of batches.entries()) {
+    group.append('tea', batch);
+    stampBatch(batch, { index: at + 1, term: 3, baseOffset: at, appendTime: 1001 + at });
+  }
+  // After a snapshot, a member knows the parts, and waits for their entries.
+  group.carried.resume(group.carried.encode());
+  const applied = new Watermark(0);
+  const read = group.batches('tea', applied).read({ from });
+  for (let turn = 0; turn < 10; turn += 1) await Promise.resolve();
+  for (const batch of batches.slice(0, copied)) group.apply({ kind: 'copy', log: 'tea', batch });
+  applied.set(group.state.applied.index);
+  expect([...batchesIn((await read).bytes)].map(described)).toEqual(batches.map(described));
 });
 
 test('a snapshot contains the logs, and the batches up to its state count once', () => {
