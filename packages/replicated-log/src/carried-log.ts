@@ -215,7 +215,7 @@ export class CarriedLog extends ServedLog {
     this.#freezers += 1;
     try {
       // Appends that wait for their turn come first. Callers that see `isMoving` add no more.
-      if (this.#freezing === undefined) await this.#appender.changeMetadata((current) => current);
+      if (this.#freezing === undefined) await this.changeMetadata((current) => current);
       this.#freezing ??= this.#commit('freezing').catch((error: unknown) => {
         this.#freezing = undefined;
         throw error;

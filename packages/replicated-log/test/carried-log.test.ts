@@ -145,6 +145,18 @@ test('leaves no gap in any log when Raft refuses some appends of a turn', async 
   await logs.stop();
 });
 
+test('keeps a change of the metadata that is in flight when the log is frozen', async () => {
+  const logs = await new Logs('metadata').startAll();
+  const tea = (await logs.leading()).carried('tea');
+  await logs.settled(tea.append(batchOf(['a'])));
+  const changed = tea.changeMetadata(() => 'green');
+  // The change reaches the leader's queue first.
+  await Promise.resolve();
+  await logs.settled(Promise.all([changed, tea.freeze()]));
+  expect([tea.isFrozen, tea.metadata]).toEqual([true, 'green']);
+  await logs.stop();
+});
+
 test('rejects waiting reads and later calls when the group is closed', async () => {
   const logs = await new Logs('close').startAll();
   const group = await logs.leading();
