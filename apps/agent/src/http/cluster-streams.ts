@@ -95,16 +95,19 @@ export class ClusterStreams implements StreamStore {
       const { streams } = this.#logs;
       const recent = streams.recent(name);
       const replica = recent && this.#leaderOf(recent, append);
+      let appended: Promise<AppendResult> | undefined;
       if (recent !== undefined && replica !== undefined) {
         // The leader of the catalog confirms the name while the record is written. A log that was
         // deleted may get one more record, but its clients get 404, as they do on all nodes.
         const isNamed = streams.isNamed(recent);
-        const appended = this.#append(recent, append, context, { replica, isNamed });
+        appended = this.#append(recent, append, context, { replica, isNamed });
         appended.catch(() => {});
         if (await isNamed) return await appended;
       }
       // From then on, this node's copy of the catalog has the same log under the name.
       const log = await this.#find(name, { isCurrent: true });
+      // The log was undeleted meanwhile, and may have the record already.
+      if (appended !== undefined && log.id === recent?.id) return await appended;
       const isOther = isOtherType(append, log);
       if (isOther || !(await this.#reader.hasContent(log))) {
         const bounds = await this.#reader.bounds(log, context);

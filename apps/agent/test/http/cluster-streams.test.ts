@@ -1,0 +1,68 @@
+import { protocolNumbers } from '@commitlog/api/peer';
+import { afterEach, expect, it } from 'vitest';
+import { Wakeup } from '../../src/cluster/wakeup.js';
+import { ClusterStreams } from '../../src/http/cluster-streams.js';
+import { StreamUses } from '../../src/http/stream-uses.js';
+import { LogChanges } from '../../src/logs/log-changes.js';
+import { LogRequests } from '../../src/logs/log-requests.js';
+import { LogRouter } from '../../src/logs/log-router.js';
+import { StreamCatalog } from '../../src/logs/stream-catalog.js';
+import { LogNodes } from '../logs/log-nodes.js';
+import { defaultEntry } from '../logs/test-system.js';
+
+const caller = { subject: 'ann', signal: new AbortController().signal };
+let nodes: LogNodes;
+
+afterEach(() => nodes.stop());
+
+/** A log with the record `first`, and the streams of the only node. */
+async function open(seed: string) {
+  nodes = await LogNodes.open(seed, 'a', 2000);
+  const { system } = nodes;
+  const { store, catalog, clock, random } = system;
+  const streams = new StreamCatalog({
+    ...{ store, clock, random, self: 'a' },
+    ...{ nodes: () => system.nodes, defaultEntry: () => defaultEntry },
+  });
+  const logs = { catalog, streams, replicas: nodes.running.get('a')!.replicas, changes: new LogChanges({ clock }) };
+  const shared = {
+    ...{ self: 'a', clock, wakeup: new Wakeup({ clock }), logs: () => logs },
+    forwarding: { open: () => expect.unreachable() },
+  };
+  const router = new LogRouter({ ...shared, serverOf: () => undefined, isDown: () => false });
+  const requests = new LogRequests({ ...shared, router, random, protocol: () => protocolNumbers.sharedGroups });
+  const uses = new StreamUses({ clock, report: async () => {} });
+  const gateway = new ClusterStreams({ ...shared, router, requests, uses });
+  const post = (value: string) =>
+    system.result(
+      gateway.append('orders', { values: [Buffer.from(value)], contentType: 'application/octet-stream' }, caller),
+    );
+  const log = await nodes.create('orders');
+  await system.result(gateway.describe('orders', caller));
+  return { log, streams, post };
+}
+
+it('refuses a POST if its log is deleted before the name is confirmed', async () => {
+  const { streams, post } = await open('deleted');
+  const isNamed = streams.isNamed.bind(streams);
+  streams.isNamed = async (log) => {
+    await nodes.system.catalog.delete('orders');
+    return await isNamed(log);
+  };
+  await expect(post('late')).rejects.toMatchObject({ code: 'not-found' });
+});
+
+it('stores a POST once if its log is deleted and undeleted meanwhile', async () => {
+  const { log, streams, post } = await open('undeleted');
+  const { catalog } = nodes.system;
+  const isNamed = streams.isNamed.bind(streams);
+  streams.isNamed = async (recent) => {
+    await catalog.delete('orders');
+    const answer = await isNamed(recent);
+    await catalog.undelete(log.id);
+    return answer;
+  };
+  const result = await post('once');
+  expect(await nodes.valuesOf(log)).toEqual(['first', 'once']);
+  expect(result).toMatchObject({ outcome: 'appended', end: 2 });
+});
