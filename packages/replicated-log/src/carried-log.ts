@@ -48,6 +48,19 @@ export interface CarriedLogComponents {
 }
 
 /**
+ * What this member has done or learned about a move. The stage that all members agree on is in
+ * `CarriedLogState`.
+ */
+type Move =
+  | { readonly stage: 'none' }
+  /** `freeze` waits for earlier appends. */
+  | { readonly stage: 'draining'; readonly frozen: Promise<void> }
+  /** This member has proposed to freeze the log, so no append may follow. */
+  | { readonly stage: 'freezing'; readonly frozen: Promise<void> }
+  /** Another group serves the log. `successor` is its member on this node, once that is known. */
+  | { readonly stage: 'moved'; readonly successor?: ServedLog };
+
+/**
  * A log that shares the Raft group of another one. It has its own offsets, producers and start.
  * Appends to many such logs at the same time need one write and one sync on each disk.
  *
@@ -61,21 +74,16 @@ export class CarriedLog extends ServedLog {
   readonly #appender: LogAppender;
   readonly #reader: Reader;
   readonly #committed: Watermark;
-  /** This member has proposed to freeze the log. */
-  #freezing: Promise<void> | undefined;
-  /** Number of calls of `freeze` in progress. */
-  #freezers = 0;
+  #move: Move = { stage: 'none' };
   /** The append time of the first batch, while the log has this start. */
   #oldest: { readonly start: Index; readonly appendTime: number } | undefined;
-  #hasMoved = false;
-  #successor: ServedLog | undefined;
 
   constructor(components: CarriedLogComponents) {
     const { carried, entryOf, bytesMax, group, groupLog, applied, reportDamage } = components;
     const { state } = carried;
     const log = new CarriedBatches({ carried, groupLog, applied, reportDamage });
     const committed = new Watermark(state.applied.index);
-    const isFrozen = (): boolean => this.isFrozen || this.#freezing !== undefined;
+    const isFrozen = (): boolean => this.isFrozen || this.#move.stage === 'freezing' || this.hasMoved;
     const appended = { state, bytesMax, entryOf, isFrozen };
     const appender = new LogAppender(components.appender, appended);
     const ofState = {
@@ -106,11 +114,11 @@ export class CarriedLog extends ServedLog {
   }
 
   override get hasMoved(): boolean {
-    return this.#hasMoved;
+    return this.#move.stage === 'moved';
   }
 
   override get isMoving(): boolean {
-    return this.#freezers > 0 || this.#freezing !== undefined || this.isFrozen || this.#hasMoved;
+    return this.#move.stage !== 'none' || this.isFrozen;
   }
 
   override get firstOffset(): number {
@@ -129,9 +137,9 @@ export class CarriedLog extends ServedLog {
     try {
       await super.confirm();
     } catch (error) {
-      if (!this.#hasMoved) throw error;
+      if (!this.hasMoved) throw error;
     }
-    if (this.#hasMoved) await (await this.#findSuccessor()).confirm();
+    if (this.hasMoved) await (await this.#findSuccessor()).confirm();
   }
 
   /** If the log moves, the read continues in its new group. */
@@ -143,7 +151,7 @@ export class CarriedLog extends ServedLog {
       // The beginning of a read from the end is needed to continue it.
       for await (const slice of super.read({ ...options, tellsBeginning: true })) {
         // Batches may be missing after the release.
-        if (this.#hasMoved) break;
+        if (this.hasMoved) break;
         const { bytes, nextOffset: offset, isClosed = false } = slice;
         const waitsForTime = bytes.length === 0 && typeof rest.from === 'object' && 'time' in rest.from;
         rest = {
@@ -154,11 +162,11 @@ export class CarriedLog extends ServedLog {
         if (bytes.length > 0 || isClosed || tellsBeginning) yield slice;
       }
     } catch (error) {
-      if (!this.#hasMoved) throw error;
+      if (!this.hasMoved) throw error;
     } finally {
       unfollow?.();
     }
-    if (!this.#hasMoved) return;
+    if (!this.hasMoved) return;
     options.signal?.throwIfAborted();
     yield* (await this.#findSuccessor()).read({ ...options, ...rest });
   }
@@ -196,7 +204,7 @@ export class CarriedLog extends ServedLog {
    */
   async remove(): Promise<void> {
     await super.confirm().catch((error: unknown) => {
-      if (!this.#hasMoved) throw error;
+      if (!this.hasMoved) throw error;
     });
     if (this.#with.carried.isNew && !this.isFrozen) return;
     // No record or trim may follow the removal: a closed log accepts no records.
@@ -212,18 +220,8 @@ export class CarriedLog extends ServedLog {
    */
   async freeze(): Promise<void> {
     if (this.isFrozen) return;
-    this.#freezers += 1;
-    try {
-      // Appends that wait for their turn come first. Callers that see `isMoving` add no more.
-      if (this.#freezing === undefined) await this.changeMetadata((current) => current);
-      this.#freezing ??= this.#commit('freezing').catch((error: unknown) => {
-        this.#freezing = undefined;
-        throw error;
-      });
-      await this.#freezing;
-    } finally {
-      this.#freezers -= 1;
-    }
+    if (this.#move.stage === 'none') this.#move = { stage: 'draining', frozen: this.#freeze() };
+    if (this.#move.stage !== 'moved') await this.#move.frozen;
   }
 
   /**
@@ -249,7 +247,7 @@ export class CarriedLog extends ServedLog {
 
   /** The log is in its new group now. Its readers continue there. */
   leave(): void {
-    this.#hasMoved = true;
+    if (!this.hasMoved) this.#move = { stage: 'moved' };
     this.#reader.end(moved());
   }
 
@@ -267,6 +265,22 @@ export class CarriedLog extends ServedLog {
   end(error: ReplicatedLogError): void {
     this.#reader.end(error);
     this.#with.appender.forget(this.#appended);
+  }
+
+  get #successor(): ServedLog | undefined {
+    return this.#move.stage === 'moved' ? this.#move.successor : undefined;
+  }
+
+  async #freeze(): Promise<void> {
+    try {
+      // Appends that wait for their turn come first. Callers that see `isMoving` add no more.
+      await this.changeMetadata((current) => current);
+      if (this.#move.stage === 'draining') this.#move = { ...this.#move, stage: 'freezing' };
+      await this.#commit('freezing');
+    } catch (error) {
+      if (!this.hasMoved) this.#move = { stage: 'none' };
+      throw error;
+    }
   }
 
   /** The index of the first batch that was appended at this time or later. */
@@ -291,9 +305,9 @@ export class CarriedLog extends ServedLog {
   /** Waits until this member has everything that was appended to the log, in any group. */
   async #confirmHere(): Promise<number> {
     const { group, moves, carried } = this.#with;
-    const index = this.#hasMoved ? 0 : await group.read();
-    if (!this.#hasMoved && this.isFrozen && (await moves?.hasMoved(carried.id)) === true) this.leave();
-    if (this.#hasMoved) throw moved();
+    const index = this.hasMoved ? 0 : await group.read();
+    if (!this.hasMoved && this.isFrozen && (await moves?.hasMoved(carried.id)) === true) this.leave();
+    if (this.hasMoved) throw moved();
     return index;
   }
 
@@ -302,7 +316,7 @@ export class CarriedLog extends ServedLog {
     const { moves, carried } = this.#with;
     const successor = await moves?.successorOf(carried.id).catch(() => undefined);
     if (successor === undefined) throw moved();
-    this.#successor = successor;
+    this.#move = { stage: 'moved', successor };
     return successor;
   }
 }
