@@ -1,4 +1,4 @@
-import { LogError, type RetentionPolicy } from '@commitlog/log';
+import { LogError } from '@commitlog/log';
 import { type Problem, RaftError, type RaftHost } from '@commitlog/raft';
 import {
   type AppendTurns,
@@ -11,7 +11,7 @@ import {
 import type { Clock, Files, Random, Timer } from '@commitlog/runtime';
 import type { Logger } from '../observability/logger.js';
 import type { SystemStore } from '../system/system-store.js';
-import { copyFromCarrier } from './arrival.js';
+import { Arrival, type ArrivalComponents, outdatedCopy } from './arrival.js';
 import type { CarriedIndex } from './carried-index.js';
 import { memberOf } from './catalog-records.js';
 import type { CatalogEntry, CatalogLog, CatalogReplica } from './catalog-types.js';
@@ -21,6 +21,7 @@ import { GroupChanges } from './group-changes.js';
 import { NewFiles } from './new-files.js';
 import { LeaderReturn } from './preferred-leader.js';
 import type { ReplicaRegister } from './replica-register.js';
+import { replicaSettings, retentionOf } from './replica-settings.js';
 import type { TaskLimit } from './task-limit.js';
 
 /** Settings that all logs of a node share. */
@@ -40,7 +41,7 @@ export interface HostedLogInit {
   readonly smallBytesMax?: number;
 }
 
-export interface HostedLogComponents {
+export interface HostedLogComponents extends Pick<ArrivalComponents, 'carrierOf' | 'currentEntry'> {
   readonly host: RaftHost;
   readonly files: Files;
   /** Space for a full disk, which all replicas of this node share. */
@@ -56,10 +57,6 @@ export interface HostedLogComponents {
   readonly register: ReplicaRegister;
   readonly carried: CarriedIndex;
   readonly moves: LogMoves;
-  /** The replica of a carrier on this node, if it is open. */
-  readonly carrierOf: (id: string) => ReplicatedLog | undefined;
-  /** Reads a log from the catalog, with every change that was answered before the call. */
-  readonly currentEntry: (id: string) => Promise<CatalogEntry | undefined>;
   /** Limits how many logs open at the same time. */
   readonly limit: TaskLimit;
   /** The same for logs whose replica on this node is new. */
@@ -78,9 +75,6 @@ interface OpenReplica {
 /** Delay before the first and the later attempts to repeat what has failed. */
 const firstRetryMs = 500;
 const retryMsMax = 30_000;
-const outdated = new Error('the log has moved, or has other founders');
-/** A carrier frees space in whole segments, and saves the state of all its logs with each. */
-const carrierSegmentBytesMax = 16 * 1024 * 1024;
 
 /**
  * One log on this node: opens its replica, and deletes replicas that have left. A replica is
@@ -91,6 +85,7 @@ const carrierSegmentBytesMax = 16 * 1024 * 1024;
 export class HostedLog {
   readonly #init: HostedLogInit;
   readonly #with: HostedLogComponents;
+  readonly #arrival: Arrival;
   #entry: CatalogEntry;
   #open: OpenReplica | undefined;
   #hasNews = false;
@@ -98,13 +93,12 @@ export class HostedLog {
   #retry: Timer | undefined;
   #failures = 0;
   #isClosed = false;
-  /** Ends the copy from a carrier. */
-  #copying: AbortController | undefined;
 
   constructor(entry: CatalogEntry, init: HostedLogInit, components: HostedLogComponents) {
     this.#entry = entry;
     this.#init = init;
     this.#with = components;
+    this.#arrival = new Arrival(init, components);
   }
 
   /** The replica on this node, while it is open. */
@@ -134,8 +128,7 @@ export class HostedLog {
    * @throws the error of the present attempt
    */
   settle(entry: CatalogEntry = this.#entry): Promise<void> {
-    const { carrier, group } = entry.log;
-    if (carrier !== this.#entry.log.carrier || group !== this.#entry.log.group) this.#copying?.abort(outdated);
+    this.#arrival.changed(this.#entry.log, entry.log);
     this.#entry = entry;
     this.#hasNews = true;
     this.#settling ??= this.#settle();
@@ -149,7 +142,7 @@ export class HostedLog {
 
   async close(): Promise<void> {
     this.#isClosed = true;
-    this.#copying?.abort(new Error('this node stops'));
+    this.#arrival.stop();
     this.#retry?.cancel();
     await this.#settling?.catch(() => {});
     await this.#close();
@@ -169,7 +162,7 @@ export class HostedLog {
         await (this.#isNew ? newLimit : limit)
           .run(() => this.#pass())
           .catch((error: unknown) => {
-            if (error !== outdated) throw error;
+            if (error !== outdatedCopy) throw error;
           });
       }
       this.#failures = 0;
@@ -228,24 +221,20 @@ export class HostedLog {
   async #start(replica: CatalogReplica, isNew: boolean): Promise<void> {
     const { register, currentEntry, clock, random, logger } = this.#with;
     const { node, disk, dir, settings, smallBytesMax = 0 } = this.#init;
-    const log = await this.#logOf(replica);
+    const log = await this.#arrival.logOf(replica, this.#entry.log);
     const founders = log.founders?.includes(memberOf(replica)) === true ? log.founders : undefined;
     const isCopied = isNew && log.carrier !== undefined;
     if (isNew) await this.#deleteLeftovers(replica);
-    if (isCopied) await this.#copy(replica, log);
+    if (isCopied)
+      await this.#arrival.copy(log, { ...settings, dir: this.#directoryOf(replica), storageId: replica.id });
     // The node's data directory: its name was synced when it was opened.
     const durable = dir.slice(0, dir.lastIndexOf('/'));
     const files = isNew && !isCopied ? new NewFiles(this.#with.files, durable) : undefined;
     const replicated = await ReplicatedLog.open(
       {
-        ...settings,
-        ...{ id: log.group, node, dir: this.#directoryOf(replica), storageId: replica.id, create: files !== undefined },
-        ...(log.isCarrier && this.#carrierSettings),
+        ...replicaSettings(log, settings, this.#with.carried),
+        ...{ node, dir: this.#directoryOf(replica), storageId: replica.id, create: files !== undefined },
         ...(files && founders && { founders: { voters: founders, learners: [] } }),
-        ...(log.stream?.fork && { firstOffset: log.stream.fork.offset }),
-        retention: retentionOf(log),
-        // Clients name a log, and a new one may get the name.
-        producerIds: 'random',
       },
       {
         ...this.#with,
@@ -284,41 +273,6 @@ export class HostedLog {
     departures?.checkAll();
     // The others need not wait for an election timeout.
     if (isNew && founders?.[0] === memberOf(replica)) replicated.found();
-  }
-
-  /** Each attempt to move a log has another group, so this reads the current catalog. */
-  async #logOf(replica: CatalogReplica): Promise<CatalogLog> {
-    const seen = this.#entry.log;
-    if (seen.carrier === undefined) return seen;
-    const current = await this.#with.currentEntry(seen.id);
-    if (current?.replicas.some(({ id, state }) => id === replica.id && state !== 'left')) return current.log;
-    throw new Error(`replica ${replica.id} was removed meanwhile`);
-  }
-
-  get #carrierSettings(): Partial<ReplicatedLogSettings> {
-    const { segmentBytes = carrierSegmentBytesMax } = this.#init.settings;
-    return {
-      carriesLogs: true,
-      segmentBytes: Math.min(segmentBytes, carrierSegmentBytesMax),
-      carriedRetention: (id) => {
-        const log = this.#with.carried.get(id);
-        return log === undefined ? {} : retentionOf(log);
-      },
-    };
-  }
-
-  async #copy(replica: CatalogReplica, { id, carrier: carrierId, founders }: CatalogLog): Promise<void> {
-    const { carrierOf, files } = this.#with;
-    const carrier = carrierOf(carrierId!);
-    if (carrier === undefined) throw new Error('the shared group of the log is not open on this node');
-    if (this.#isClosed) throw new Error('this node stops');
-    this.#copying = new AbortController();
-    const { settings, dir } = this.#init;
-    const freeBytes = async (): Promise<number> => (await files.freeBytes?.(dir)) ?? Number.POSITIVE_INFINITY;
-    await copyFromCarrier(
-      { ...settings, id, dir: this.#directoryOf(replica), storageId: replica.id, voters: founders! },
-      { ...this.#with, carrier, freeBytes, signal: this.#copying.signal },
-    );
   }
 
   /** An earlier attempt may have been interrupted before its files were synced. */
@@ -360,18 +314,6 @@ export class HostedLog {
   #directoryOf({ id }: CatalogReplica): string {
     return `${this.#init.dir}/${id}`;
   }
-}
-
-/** Deleted logs keep all records, because they may be undeleted. */
-function retentionOf({ state, settings, isCarrier }: CatalogLog): RetentionPolicy {
-  // A carrier keeps only the segments that its logs need.
-  if (isCarrier) return { bytesMax: 0 };
-  const { maxAgeMs, maxBytes } = settings.retention;
-  if (state === 'deleted' || state === 'purged') return {};
-  return {
-    ...(maxAgeMs !== undefined && { ageMsMax: maxAgeMs }),
-    ...(maxBytes !== undefined && { bytesMax: maxBytes }),
-  };
 }
 
 /** Whether an existing replica cannot be opened because its data is missing or damaged. */
