@@ -145,6 +145,71 @@ test('leaves no gap in any log when Raft refuses some appends of a turn', async 
   await logs.stop();
 });
 
+test('a reader that follows a log gets small batches from memory, and skips no large one', async () => {
+  const logs = await new Logs('newest', { segmentBytes: 1 << 20 }).startAll();
+  const at = await logs.leader();
+  const tea = logs.logs[at]!.carried('tea');
+  const records = tea.records({ from: 'start', follow: true, maxBytes: 1 });
+  const next = async (): Promise<string> => {
+    const { offset, value } = (await logs.settled(records.next())).value!;
+    return `${offset} ${value}`;
+  };
+  const first = next();
+  await logs.settled(tea.append(batchOf(['a'])));
+  expect(await first).toBe('0 a');
+  // The second batch is too large to be kept in memory.
+  const values = ['b', 'c'.repeat(40_000), 'd', 'e'];
+  for (const value of values) await logs.settled(tea.append(batchOf([value])));
+  expect([await next(), await next()]).toEqual(['1 b', `2 ${values[1]}`]);
+  const reads: string[] = [];
+  logs.disks[at]!.onOperation = ({ method }) => {
+    if (method.startsWith('read')) reads.push(method);
+  };
+  expect([await next(), await next()]).toEqual(['3 d', '4 e']);
+  expect(reads).toEqual([]);
+  await logs.stop();
+});
+
+test('stores the appends that wait when a log is frozen, and refuses later ones', async () => {
+  const logs = await new Logs('freeze').startAll();
+  const leader = await logs.leader();
+  const tea = logs.logs[leader]!.carried('tea');
+  const waiting = tea.append(batchOf(['a']));
+  const frozen = Promise.all([tea.freeze(), tea.freeze()]);
+  expect([tea.isMoving, tea.isFrozen]).toEqual([true, false]);
+  await logs.settled(Promise.all([waiting, frozen]));
+  await expect(logs.settled(tea.append(batchOf(['b'])))).rejects.toMatchObject({ code: 'not-leader' });
+  await logs.cutPower(leader);
+  const next = (await logs.leading()).carried('tea');
+  await expect(logs.settled(next.append(batchOf(['b'])))).rejects.toMatchObject({ code: 'not-leader' });
+  expect([next.isFrozen, await valuesIn(next)]).toEqual([true, ['0 a']]);
+  await logs.stop();
+});
+
+test('accepts appends again if the freezing is lost with the leadership', async () => {
+  const logs = await new Logs('not frozen').startAll();
+  const leader = await logs.leader();
+  const group = logs.logs[leader]!;
+  const tea = group.carried('tea');
+  await logs.settled(tea.append(batchOf(['a'])));
+  // The first entry only waits for earlier appends. The second one freezes the log.
+  const freezing = group.member.status.lastIndex + 2;
+  logs.network.onPacket = () => {
+    if (group.member.status.lastIndex === freezing) logs.cutOff(leader);
+  };
+  const frozen = tea.freeze().catch((error: unknown) => error);
+  const next = await logs.leading(leader);
+  expect(tea.isMoving).toBe(true);
+  logs.heal();
+  expect(await logs.settled(frozen)).toMatchObject({ code: 'not-applied' });
+  await logs.settle();
+  await logs.settled(next.member.transfer(group.member.self));
+  await logs.until('the first leader leads again', () => group.member.isLeader);
+  expect(tea.isMoving).toBe(false);
+  expect(await logs.settled(tea.append(batchOf(['b'])))).toMatchObject({ baseOffset: 1 });
+  await logs.stop();
+});
+
 test('keeps a change of the metadata that is in flight when the log is frozen', async () => {
   const logs = await new Logs('metadata').startAll();
   const tea = (await logs.leading()).carried('tea');

@@ -21,6 +21,14 @@ async function untilSmall(logs: Logs): Promise<void> {
   await logs.until('segments are removed', () => Math.max(...sizes(logs)) < 25_000);
 }
 
+/** Damages the record with this text on one member. */
+function damage(logs: Logs, at: number, text: string): void {
+  const disk = logs.disks[at]!;
+  const placeIn = (path: string): number => Buffer.from(disk.bytesOf(path)).indexOf(text);
+  const segment = disk.paths().find((path) => path.endsWith('.log') && placeIn(path) >= 0)!;
+  disk.flipBit(segment, 8 * placeIn(segment));
+}
+
 async function numbersIn(log: CarriedLog): Promise<string[]> {
   return (await valuesIn(log)).map((value) => value.replace(/\.*$/, ''));
 }
@@ -78,6 +86,20 @@ test('applies the retention settings of each log', async () => {
   const { lastIndex } = (await logs.leading()).member.status;
   await logs.pass(5000);
   expect((await logs.leading()).member.status.lastIndex).toBe(lastIndex);
+  await logs.stop();
+});
+
+test('repairs a damaged batch that a move reads', async () => {
+  const logs = await new Logs('damaged move', { carriesLogs: true }).startAll();
+  await logs.settled((await logs.leading()).carried('old').append(batchOf(['precious'])));
+  await fill(logs, 'busy', 40);
+  await logs.settle();
+  const at = ((await logs.leader()) + 1) % 3;
+  damage(logs, at, 'precious');
+  const prepare = () => logs.settled(logs.logs[at]!.carried('old').prepareMove(new AbortController().signal));
+  await expect(prepare()).rejects.toMatchObject({ code: 'damaged' });
+  await logs.pass(2000);
+  await expect(prepare()).resolves.toBeDefined();
   await logs.stop();
 });
 

@@ -1,4 +1,5 @@
 import type { CallContext } from '@commitlog/api';
+import type { ServedLog } from '@commitlog/replicated-log';
 import { SimulatedClock } from '@commitlog/simulation';
 import { expect, it } from 'vitest';
 import { Wakeup } from '../../src/cluster/wakeup.js';
@@ -7,12 +8,12 @@ import { LogChanges } from '../../src/logs/log-changes.js';
 import { LogRouter } from '../../src/logs/log-router.js';
 import { MemoryCatalog } from './memory-catalog.js';
 
-function routerOf(catalog: MemoryCatalog) {
+function routerOf(catalog: MemoryCatalog, replica?: ServedLog) {
   const clock = new SimulatedClock();
   const changes = new LogChanges({ clock });
   const router = new LogRouter({
     ...{ self: 'n1', clock, wakeup: new Wakeup({ clock }) },
-    logs: () => ({ catalog, replicas: { replicaOf: async () => undefined, openReplicaOf: () => undefined }, changes }),
+    logs: () => ({ catalog, replicas: { replicaOf: async () => replica, openReplicaOf: () => replica }, changes }),
     forwarding: { open: () => expect.unreachable() },
     ...{ serverOf: () => undefined, isDown: () => false },
   });
@@ -55,6 +56,23 @@ it("a read of a fork's source continues when that is deleted and kept for its fo
     options?.hasForksOnly ? await find(name) : undefined;
   const read = (): Promise<string> => pass(60_000).then(() => 'all records');
   expect(await router.whileNamed(log, context, read, { hasForksOnly: true })).toBe('all records');
+});
+
+it('an append waits for a move, also long after an earlier attempt to move has failed', async () => {
+  const catalog = new MemoryCatalog(['n1']);
+  await catalog.activate((await catalog.create('orders', {})).id);
+  const replica = { isMoving: false, member: { leader: 'n1@disk', self: 'n1@disk', appliedIndex: 1 } };
+  const { router, pass } = routerOf(catalog, replica as unknown as ServedLog);
+  for (const attempt of ['first', 'second']) {
+    replica.isMoving = true;
+    const wasMoving = router.appenderOf('orders', context).then(() => replica.isMoving);
+    await pass(0);
+    await pass(100);
+    replica.isMoving = false;
+    await pass(100);
+    expect({ attempt, wasMoving: await wasMoving }).toEqual({ attempt, wasMoving: false });
+    await pass(60_000);
+  }
 });
 
 it('readers that wait for the first record look into the catalog only when their log changes', async () => {
