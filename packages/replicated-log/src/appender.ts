@@ -350,7 +350,8 @@ function judgementOf({ log, wanted }: Waiting, reign: Reign): Judgement {
  * its result, even if the limit is lower now.
  */
 function bounded(log: AppendedLog, batch: Buffer, judgement: Judgement): Judgement {
-  const actual = plainLengthOf(batch);
+  // Another client may send a batch that compression has made longer.
+  const actual = Math.max(plainLengthOf(batch), batch.length);
   const expected = log.bytesMax();
   if (judgement.kind !== 'propose' || actual <= expected) return judgement;
   const message = `the batch has ${actual} bytes, and this log accepts at most ${expected}: nothing was appended`;

@@ -1,3 +1,5 @@
+import { crc32 } from 'node:zlib';
+import { batchBytesMaxDefault, compressBatch, headerBytes } from '@commitlog/record';
 import { expect, test } from 'vitest';
 import { type CarriedLog, encodeRequest, type ReadFrom } from '../src/index.js';
 import { batchOf, Logs, valuesIn } from './logs.js';
@@ -9,6 +11,28 @@ async function valuesFrom(log: CarriedLog, from: ReadFrom): Promise<string[]> {
   for await (const { offset, value } of log.records({ from })) found.push(`${offset} ${value}`);
   return found;
 }
+
+/** A valid compressed batch that is longer than the plain one: its LZ4 block has only literals. */
+function expanded(plain: Buffer): Buffer {
+  const recordsAt = headerBytes + 8;
+  const rest = plain.length - recordsAt - 15;
+  const token = Buffer.from([0xf0, ...Buffer.alloc(Math.floor(rest / 255), 255), rest % 255]);
+  const batch = Buffer.concat([compressBatch(plain).subarray(0, recordsAt + 4), token, plain.subarray(recordsAt)]);
+  batch.writeUInt32LE(batch.length, 4);
+  batch.writeUInt32LE(crc32(batch.subarray(headerBytes)), 52);
+  batch.writeUInt32LE(crc32(batch.subarray(4, headerBytes)), 0);
+  return batch;
+}
+
+test('refuses a compressed batch that fits only without compression', async () => {
+  const logs = await new Logs('expanded').startAll();
+  const group = await logs.leading();
+  const batch = expanded(batchOf(['x'.repeat(batchBytesMaxDefault - 4400)]));
+  const appended = group.carried('t'.repeat(255)).append(batch);
+  await expect(logs.settled(appended)).rejects.toMatchObject({ code: 'too-large' });
+  expect(await logs.settled(group.carried('milk').append(batchOf(['a'])))).toMatchObject({ baseOffset: 0 });
+  await logs.stop();
+});
 
 test('appends to many logs at the same time share messages, and each log has its own offsets', async () => {
   const logs = await new Logs('many').startAll();
