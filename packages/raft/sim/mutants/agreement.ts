@@ -289,8 +289,8 @@ export const agreement: readonly Mutant[] = [
     patches: [
       {
         file: 'core/inflight.ts',
-        find: 'return this.#lasts.length >= this.#countMax || this.#bytes >= this.#bytesMax;',
-        replace: 'return this.#lasts.length > 1e9 * this.#countMax + this.#bytesMax;',
+        find: 'return this.#lasts.length >= countMax || this.#bytes >= this.#bytesMax;',
+        replace: 'return this.#lasts.length > 1e9 * countMax + this.#bytesMax;',
       },
     ],
   },

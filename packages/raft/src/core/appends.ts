@@ -66,6 +66,7 @@ function sendAppend(raft: Raft, member: MemberId, progress: Progress, entries: r
   const commit = raft.commitIndex;
   raft.send({ kind: 'append', term: raft.term, prevIndex, prevTerm, entries, commit }, member);
   progress.commitSent = Math.max(progress.commitSent, Math.min(commit, prevIndex + entries.length));
+  progress.inflight.isCatchingUp = progress.next < raft.tail.first;
   progress.sent(prevIndex + entries.length, bytesOf(entries));
 }
 

@@ -6,6 +6,11 @@ import type { Index } from './entry.js';
  * (thesis §10.2.1; pipelining: §10.2.2).
  */
 export class Inflight {
+  /**
+   * Whether the last append had entries from the disk. Then twice as many may be in flight: with
+   * the same window as the others, a follower would never catch up under full load.
+   */
+  isCatchingUp = false;
   readonly #countMax: number;
   readonly #bytesMax: number;
   #lasts: Index[] = [];
@@ -26,7 +31,8 @@ export class Inflight {
   }
 
   get isFull(): boolean {
-    return this.#lasts.length >= this.#countMax || this.#bytes >= this.#bytesMax;
+    const countMax = this.isCatchingUp ? 2 * this.#countMax : this.#countMax;
+    return this.#lasts.length >= countMax || this.#bytes >= this.#bytesMax;
   }
 
   add(last: Index, bytes: number): void {

@@ -22,7 +22,10 @@ export interface CoreSettings {
   /** Maximum size of the entries in one append message. A single larger entry is sent alone. */
   readonly appendBytesMax: number;
   readonly appendEntriesMax: number;
-  /** Maximum number of unacknowledged appends to one follower. */
+  /**
+   * Maximum number of unacknowledged appends to one follower. One that gets entries from the disk
+   * may have twice as many.
+   */
   readonly inflightCountMax: number;
   readonly inflightBytesMax: number;
   /**

@@ -78,3 +78,25 @@ test('does not wait for a learner', () => {
     group.store();
   }
 });
+
+test('a follower that is as fast as the others catches up while their windows are full', () => {
+  const [inflightCountMax, cached] = [2, 6];
+  const settings = { isPreVoteOn: false, inflightCountMax, appendEntriesMax: 1, cacheBytesMax: cached * entryBytes };
+  const lab = new Lab({ settings }).becomeLeader([2]);
+  const matches = new Map([2, 3].map((from) => [from, 1]));
+  for (const [from, match] of matches) lab.receive('append-accepted', from, { match });
+  /** Clients fill one window. Then these members acknowledge what was sent to them. */
+  const roundTrip = (answering: readonly number[]): void => {
+    for (let at = 0; at < inflightCountMax; at += 1) lab.step({ kind: 'propose', data: [new Uint8Array(entryBytes)] });
+    for (const { to, prevIndex, entries } of lab.take('append')) {
+      matches.set(to === member(2) ? 2 : 3, prevIndex + entries.length);
+    }
+    for (const from of answering) lab.receive('append-accepted', from, { match: matches.get(from)! });
+    lab.core.applied(lab.status.commitIndex);
+  };
+  const lag = (): number => lab.status.lastIndex - matches.get(3)!;
+  for (let round = 0; round < 50; round += 1) roundTrip([2]);
+  expect(lag()).toBeGreaterThan(90);
+  for (let round = 0; round < 100; round += 1) roundTrip([2, 3]);
+  expect(lag()).toBeLessThanOrEqual(cached);
+});
