@@ -50,6 +50,7 @@ final class KafkaBench {
     bench.createTopic();
     try (var single = bench.producer(Map.of("linger.ms", 0))) {
       append(single, 1000, 3 * bench.warmUpMs);
+      append(single, 1, 10 * bench.warmUpMs);
       var one = bench.measure(single, 1);
       var inFlight64 = bench.measure(single, 64);
       var inFlight1000 = bench.measure(single, 1000);

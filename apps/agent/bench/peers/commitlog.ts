@@ -1,9 +1,14 @@
-import { connectSdk, type SdkConnection, type SdkLog, sdkOfThisTree } from '../../faults/sdk.js';
+import { connectSdk, type SdkConnection, type SdkLog } from '../../faults/sdk.js';
 import { measureClient, value } from './measure.js';
 import type { System } from './system.js';
 
 type Log = SdkConnection & { producer(): Pick<SdkLog, 'append'> };
 
+/**
+ * The SDK that users install, bundled by `npm run prepare`. The loader of the sources would make
+ * its closures slower, but not those of the other clients.
+ */
+const installedSdk = new URL('../../../../dist/lib/index.js', import.meta.url).href;
 const batchRecords = 1000;
 
 export const commitlog: System = {
@@ -14,7 +19,7 @@ export const commitlog: System = {
   async measure(cluster, durations) {
     await cluster.start(...cluster.nodes);
     await cluster.leader(3);
-    const log = (await connectSdk(sdkOfThisTree, cluster)) as Log;
+    const log = (await connectSdk(installedSdk, cluster)) as Log;
     const producer = log.producer();
     return await measureClient(
       {

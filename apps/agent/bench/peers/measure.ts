@@ -35,6 +35,8 @@ export async function measureClient(client: PeerClient, durations: Durations): P
   try {
     // Compilers optimize the servers and the client while there is load.
     await run(append, 1000, 3 * durations.warmUpMs);
+    // Most functions run once for each batch, and are optimized after thousands of calls.
+    await run(append, 1, 10 * durations.warmUpMs);
     const appends = {
       one: await measure(append, 1, 1),
       inFlight64: await measure(append, 1, 64),
