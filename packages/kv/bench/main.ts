@@ -4,14 +4,15 @@
  *
  *     pnpm --filter @commitlog/kv bench [--seconds N] [--json]
  *
- * With --json the last line of standard output is `{ "putsPerSecond", "putP50Ms", "syncP50Ms",
- * "quorumSyncP50Ms", "linearizableGetsPerSecond", "serializableGetsPerSecond", "watchersPerSecond",
- * "snapshotPauseMs" }`:
+ * With --json the last line of standard output is `{ "putsPerSecond", "putP50Ms", "coldPutP50Ms",
+ * "syncP50Ms", "quorumSyncP50Ms", "linearizableGetsPerSecond", "serializableGetsPerSecond",
+ * "watchersPerSecond", "snapshotPauseMs" }`:
  *
  * - `putsPerSecond`: 256 writers, values of 256 bytes.
  * - `putP50Ms`, `syncP50Ms`: one put at a time, and one write and sync of as many bytes to a file.
- * - `quorumSyncP50Ms`: the same to three files at once, until the first and another one are synced.
- *   A put of three members on one disk cannot be faster.
+ * - `coldPutP50Ms`: the first 1,000 puts that are made one at a time, before V8 has optimized them.
+ * - `quorumSyncP50Ms`: a bare write and sync of three files at once, until the first and another
+ *   one are synced. The members share a disk in the same way.
  * - `watchersPerSecond`: notifications of 100 watches of the same key.
  * - `snapshotPauseMs`: the time of the slowest put while members wrote snapshots of 100 MB.
  */
@@ -30,6 +31,9 @@ const watches = 100;
 const snapshotBytes = 100e6;
 /** The speed of a disk varies, so puts and bare syncs alternate. The figures are medians. */
 const writeRounds = 5;
+/** V8 optimizes a function after thousands of calls, and most functions run once for each entry. */
+const warmUpPuts = 20_000;
+const coldPuts = 1000;
 const flags = readFlags();
 
 // The clock's timers do not keep the process running.
@@ -39,13 +43,14 @@ try {
   const stores = await cluster('speed');
   const leader = leaderOf(stores);
   const putKey = (caller: number, round: number): Promise<number> => leader.put(`${caller} ${round % 100}`, value);
-  // The first round compiles the code.
+  const putOne = (): Promise<number> => leader.put('key', value);
   await rate(putKey);
+  const warmUpMs = await latencies(putOne, warmUpPuts);
   const rounds: { rate: number; putMs: number; syncMs: number; quorumSyncMs: number }[] = [];
   for (let round = 0; round < writeRounds; round += 1) {
     rounds.push({
       rate: await rate(putKey),
-      putMs: median(await latencies(() => leader.put('key', value))),
+      putMs: median(await latencies(putOne)),
       syncMs: median(await syncs(1)),
       quorumSyncMs: median(await syncs(nodes.length)),
     });
@@ -59,6 +64,7 @@ try {
   const report = {
     putsPerSecond: medianOf('rate'),
     putP50Ms: medianOf('putMs'),
+    coldPutP50Ms: median(warmUpMs.slice(0, coldPuts)),
     syncP50Ms: medianOf('syncMs'),
     quorumSyncP50Ms: medianOf('quorumSyncMs'),
     linearizableGetsPerSecond,
@@ -109,10 +115,10 @@ async function rate(call: (caller: number, round: number) => Promise<unknown>): 
 }
 
 /** Latencies of calls that are made one after the other. */
-async function latencies(call: () => Promise<unknown>): Promise<number[]> {
+async function latencies(call: () => Promise<unknown>, callsMin = 1): Promise<number[]> {
   const found: number[] = [];
   const endMs = performance.now() + flags.seconds * 1000;
-  while (performance.now() < endMs) {
+  while (found.length < callsMin || performance.now() < endMs) {
     const startedMs = performance.now();
     await call();
     found.push(performance.now() - startedMs);
