@@ -91,13 +91,15 @@ export class LeaseKeeper {
   }
 
   async #end(lease: number): Promise<void> {
+    // A refusal of this proposal says nothing about an earlier one whose outcome is unknown.
+    const isRetry = this.#ending.has(lease);
     const ending: Ending = { isAwaited: true };
     this.#ending.set(lease, ending);
     try {
       await this.#with.end(lease);
     } catch (error) {
       ending.isAwaited = false;
-      const mayTakeEffect = error instanceof KvError && error.code === 'unknown';
+      const mayTakeEffect = isRetry || (error instanceof KvError && error.code === 'unknown');
       // After a change of the role, another proposal may have taken its place.
       if (!mayTakeEffect && this.#ending.get(lease) === ending) this.#ending.delete(lease);
     }

@@ -172,6 +172,29 @@ describe('KvStore', () => {
     });
   });
 
+  it('refuses a renewal while an earlier end of the lease may still be committed', async () => {
+    const raft = { electionTimeoutMs: 3000, trailing: 0 };
+    const leader = await open('ending', { writeTimeoutMs: 500, pendingBytesMax: 1000, raft });
+    const lease = await stores.result(leader.grantLease(1000));
+    await stores.result(leader.put('lock', bytes('me'), { lease }));
+    await stores.result(leader.renewLease(lease));
+    await stores.pass(900);
+    const stalls = stores.disks.map((disk) => disk.stallSyncs());
+    // The leader proposes the end. Once that times out, a large write leaves no room for a retry.
+    await stores.pass(400);
+    for (let at = 0; at < 60; at += 1) {
+      leader.put('large', Buffer.alloc(900)).catch(() => {});
+      await stores.pass(10);
+    }
+    const answer = await stores.result(leader.renewLease(lease)).then(
+      () => 'renewed',
+      (error: { code: string }) => error.code,
+    );
+    for (const stall of stalls) stall.end();
+    await stores.pass(200);
+    expect([answer, await stores.result(leader.get('lock'))]).toEqual(['unavailable', undefined]);
+  });
+
   it('ends a lease at once when it is revoked', async () => {
     const leader = await open('revoke');
     const lease = await stores.result(leader.grantLease(60_000));
