@@ -36,7 +36,11 @@ export async function readStoredKeys(
   }
   const log = await openLog({ dir: `${dir}/raft/log`, create: false, cluster }, { files, clock });
   try {
-    const from = log.tail.index > applied ? { index: Math.max(applied, log.start.index) + 1 } : 'end';
+    if (log.start.index > applied) {
+      const found = `the snapshot is lost, and the log begins after entry ${log.start.index}`;
+      throw new TypeError(`${dir} is damaged: ${found}. Use the directory of another member`);
+    }
+    const from = log.tail.index > applied ? { index: applied + 1 } : 'end';
     for await (const { bytes } of log.slices({ from })) {
       for (const batch of batches(bytes)) if (typeOf(batch) === batchTypes.data) applyBatch(state, batch);
     }

@@ -70,6 +70,20 @@ describe('KvStore', () => {
     ]);
   });
 
+  it('refuses to read the keys of a stopped member whose snapshot is lost', async () => {
+    const leader = await open('lost', { snapshotEveryBytes: 20_000 });
+    for (let at = 0; at < 40; at += 1) await stores.result(leader.put(`k${at}`, Buffer.alloc(1000)));
+    await stores.pass(1000);
+    const at = stores.running.findIndex((each) => each?.store === leader);
+    for (const each of [0, 1, 2]) await stores.cutPower(each);
+    const { files } = stores.disks[at]!;
+    for (const name of await files.list('/member/raft')) {
+      if (name.startsWith('SNAPSHOT')) await files.remove(`/member/raft/${name}`);
+    }
+    const reading = readStoredKeys({ dir: '/member', cluster: '0'.repeat(32) }, { files, clock: stores.clock });
+    await expect(stores.result(reading.then(({ length }) => length))).rejects.toThrow('the snapshot is lost');
+  });
+
   it('reports each change once to a watch that moves to another member', async () => {
     const leader = await open('watch');
     const seen: string[] = [];
