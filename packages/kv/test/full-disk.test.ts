@@ -34,6 +34,25 @@ describe('KvStore on full disks', () => {
     expect(stores.failures).toEqual([]);
   });
 
+  it('keeps space for the snapshot of keys that are not ASCII', async () => {
+    stores = await new Stores('wide keys', { segmentBytes: 64 * 1024, snapshotEveryBytes: 4_000_000 }).startAll();
+    for (const disk of stores.disks) disk.capacityBytes = disk.usedBytes + 2_000_000;
+    let written = 0;
+    // The state has 300 KB, and all entries together have 3 MB.
+    for (let attempt = 0; attempt < 260 && written < 200; attempt += 1) {
+      const keys = [0, 1, 2, 3, 4].map((at) => `${'茶'.repeat(1000)}${(5 * written + at) % 100}`);
+      const puts = keys.map((key) => ({ kind: 'put', key, value: Buffer.alloc(0) }) as const);
+      try {
+        await stores.result((await stores.leader()).transact({ do: puts }));
+        written += 1;
+      } catch {
+        await stores.pass(1000);
+      }
+    }
+    expect(written).toBe(200);
+    expect(stores.failures).toEqual([]);
+  });
+
   it('frees them after a restart', async () => {
     stores = await new Stores('restart', { segmentBytes: 64 * 1024, snapshotEveryBytes: 4_000_000 }).startAll();
     const leader = await stores.leader();

@@ -1,5 +1,9 @@
-import { type ByteText, type Entry, sizeOf } from './entry.js';
+import { Buffer } from 'node:buffer';
+import { type ByteText, type Entry, overheadBytes, sizeOf } from './entry.js';
 import { newTree, type Tree } from './tree.js';
+
+/** Estimated size of the lengths, revisions and lease of an entry in a snapshot, in bytes. */
+const fieldsBytes = 16;
 
 /** The place of a key. A new value changes only this, and neither the map nor the tree. */
 interface Cell {
@@ -20,6 +24,8 @@ export class KeyTable {
   readonly #ordered: Tree<string, Cell> = newTree();
   readonly #ofLeases: Map<number, Set<string>> = new Map();
   #bytes = 0;
+  /** Size of all keys in UTF-8, minus their lengths. */
+  #extraKeyBytes = 0;
   /** Number of copies that were made. */
   #copies = 0;
 
@@ -30,6 +36,11 @@ export class KeyTable {
   /** Size of all entries, by `sizeOf`. */
   get bytes(): number {
     return this.#bytes;
+  }
+
+  /** Estimated size of all entries in a snapshot, in bytes. */
+  get snapshotBytes(): number {
+    return this.#bytes + this.#extraKeyBytes + this.size * (fieldsBytes - overheadBytes);
   }
 
   get(key: string): Entry | undefined {
@@ -43,6 +54,7 @@ export class KeyTable {
     this.#cells.set(key, cell);
     this.#ordered.set(key, cell);
     this.#bytes += sizeOf(entry);
+    this.#extraKeyBytes += Buffer.byteLength(key) - key.length;
     if (lease !== undefined) this.#bind(key, lease);
   }
 
@@ -74,6 +86,7 @@ export class KeyTable {
     this.#cells.delete(key);
     this.#ordered.delete(key);
     this.#bytes -= sizeOf(cell.entry);
+    this.#extraKeyBytes -= Buffer.byteLength(key) - key.length;
     this.#unbind(cell.entry);
     return true;
   }

@@ -10,7 +10,7 @@ import {
   type TransactionAnswer,
   type TransactionOf,
 } from './command.js';
-import { type ByteText, type Entry, overheadBytes, type StateEvent, sizeOf } from './entry.js';
+import { type ByteText, type Entry, type StateEvent, sizeOf } from './entry.js';
 import { History, type HistoryLimits } from './history.js';
 import { type KeysCopy, KeyTable } from './key-table.js';
 import { type Session, SessionTable, sessionBytes } from './session-table.js';
@@ -74,7 +74,7 @@ export class KvState {
 
   /** Approximate size of a snapshot in bytes. */
   get snapshotBytes(): number {
-    return this.bytes - this.#keys.size * overheadBytes;
+    return this.bytes - this.#keys.bytes + this.#keys.snapshotBytes;
   }
 
   /** The time to live of each lease in ms. Do not change it. */

@@ -86,6 +86,18 @@ describe('KvState', () => {
     expect(state.bytes).toBe(0);
   });
 
+  it.each([
+    ['short keys', (at: number) => `k/${at}`],
+    ['keys that are not ASCII', (at: number) => `${'茶'.repeat(100)}${at}`],
+  ])('does not underestimate the snapshot of %s', (_kind, keyOf) => {
+    const state = new KvState(limits, { revision: 10_000_000 });
+    for (let at = 0; at < 1000; at += 1) state.apply(put(keyOf(at), 'x'), moment);
+    expect(state.snapshotBytes).toBeGreaterThanOrEqual(encoded(state).length);
+    expect(restored(encoded(state)).snapshotBytes).toBe(state.snapshotBytes);
+    state.apply({ kind: 'transact', transaction: { do: [{ kind: 'delete-prefix', prefix: '' }] } }, moment);
+    expect(state.snapshotBytes).toBe(0);
+  });
+
   it('removes expired sessions', () => {
     const state = new KvState(limits);
     state.apply({ kind: 'open-session', ttlMs: 1000 }, moment);
