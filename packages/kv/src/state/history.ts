@@ -14,6 +14,8 @@ export interface HistoryLimits {
 const changeBytes = 128;
 /** Estimated memory for a change none of whose events is kept. */
 const emptyChangeBytes = 32;
+/** Estimated memory for the event of a deleted key, in addition to the key. */
+const deletionBytes = 64;
 const none: readonly never[] = [];
 
 /** The latest changes, one for each revision, without gaps. Each member has its own history. */
@@ -48,7 +50,7 @@ export class History {
   add(events: readonly StateEvent[], timeMs: number): void {
     const kept = this.#kept(events);
     let bytes = kept.length === 0 ? emptyChangeBytes : changeBytes;
-    for (const event of kept) bytes += event.value === undefined ? event.key.length : sizeOf(event);
+    for (const event of kept) bytes += event.value === undefined ? event.key.length + deletionBytes : sizeOf(event);
     this.#changes.push(kept);
     this.#sizes.push(bytes);
     this.#timesMs.push(timeMs);

@@ -27,6 +27,14 @@ describe('History', () => {
     expect(small.at(1)).toEqual(deleted(1));
   });
 
+  it('counts the memory of a deletion, and not only its key', () => {
+    const history = new History({ historyMs: 1000, historyBytesMax: 100_000 });
+    // Each change takes about 70 KB.
+    const events = Array.from({ length: 1000 }, (_, at) => ({ key: `k/${at}` }));
+    for (let revision = 1; revision <= 10; revision += 1) history.add(events, 0);
+    expect(history.first).toBe(10);
+  });
+
   it('does not keep the changes of keys that are not watched', () => {
     const history = new History({ historyMs: 1000, historyBytesMax: 200_000, unwatchedPrefixes: ['cursors/'] });
     history.add([{ key: 'cursors/a' }, { key: 'log' }], 0);
