@@ -30,6 +30,7 @@ import type {
 import {
   requireKey,
   requireObject,
+  requirePutOptions,
   requireRequest,
   requireText,
   requireTransaction,
@@ -198,7 +199,7 @@ export class KvStore implements Store {
     value: Uint8Array,
     options: { readonly lease?: number; readonly request?: RequestId } = {},
   ): Promise<number> {
-    requireObject('options', options);
+    requirePutOptions(options);
     const { lease, request } = options;
     const put = { kind: 'put', key, value } as const;
     const operation = lease === undefined ? put : { ...put, lease };

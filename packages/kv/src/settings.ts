@@ -1,6 +1,7 @@
 import type { GroupInit, MemberId, Problem, RaftHost, Role, Term } from '@commitlog/raft';
 import { batchBytesMaxDefault } from '@commitlog/record';
 import type { Clock, Files, Random } from '@commitlog/runtime';
+import { invalid } from './errors.js';
 import type { HistoryLimits } from './state/history.js';
 import type { KvStorageSettings } from './storage/kv-storage.js';
 import { requireText, requireWhole } from './validation.js';
@@ -99,6 +100,8 @@ export function resolveSettings({
   const writes = { stateBytesMax, batchBytesMax, pendingBytesMax, writeTimeoutMs };
   const others = { sessionTtlMs, snapshotEveryBytes };
   for (const [name, value] of Object.entries({ ...history, ...writes, ...others })) requireWhole(name, value, 1);
+  if (!Array.isArray(unwatchedPrefixes))
+    throw invalid(`unwatchedPrefixes: expected a list of texts, got ${typeof unwatchedPrefixes}`);
   for (const prefix of unwatchedPrefixes) requireText('unwatchedPrefixes', prefix);
   return { storage, history: { ...history, unwatchedPrefixes }, writes, ...others };
 }

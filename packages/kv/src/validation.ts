@@ -38,6 +38,14 @@ export function requireText(name: string, text: unknown): void {
 }
 
 /** @throws KvError `invalid` */
+export function requirePutOptions(options: object): void {
+  requireObject('options', options);
+  // The other writes take the request itself. Ignoring it here would apply a retry twice.
+  if ('session' in options)
+    throw invalid(`options: expected { request: { session, sequence } }, got ${shown(options)}`);
+}
+
+/** @throws KvError `invalid` */
 export function requireRequest(request: RequestId): Required<RequestId> {
   requireObject('request', request);
   const { session, sequence, firstOpen = sequence } = request;
@@ -50,6 +58,9 @@ export function requireRequest(request: RequestId): Required<RequestId> {
 /** @throws KvError `invalid` */
 export function requireTransaction(transaction: Transaction): void {
   requireObject('transaction', transaction);
+  // Both would succeed as an empty transaction.
+  if (Array.isArray(transaction) || 'then' in transaction)
+    throw invalid(`transaction: expected the operations in "do" or "else", got ${shown(transaction)}`);
   for (const condition of requireList('if', transaction.if)) {
     requireObject('condition', condition);
     requireKey(condition.key);

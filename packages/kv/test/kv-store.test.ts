@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import { type KvStore, readStoredKeys } from '../src/index.js';
+import { type KvStore, type RequestId, readStoredKeys } from '../src/index.js';
 import { Stores } from './stores.js';
 
 const bytes = (text: string): Buffer => Buffer.from(text);
@@ -304,6 +304,23 @@ describe('KvStore', () => {
     }
     expect(await stores.result(leader.get('a'))).toBeUndefined();
     expect(stores.failures).toEqual([]);
+  });
+
+  it.each<[string, (store: KvStore, request: RequestId) => Promise<unknown>]>([
+    ['a request in place of the options of put', (store, request) => store.put('a', bytes('x'), request as never)],
+    ['a list in place of a transaction', (store) => store.transact([{ kind: 'delete', key: 'a' }] as never)],
+    ['"then" in place of "do"', (store) => store.transact(JSON.parse('{"then":[{"kind":"delete","key":"a"}]}'))],
+  ])('refuses %s', async (_mistake, call) => {
+    const leader = await open('mistakes');
+    const request = { session: await stores.result(leader.openSession()), sequence: 1 };
+    await expect(stores.result(call(leader, request))).rejects.toMatchObject({ code: 'invalid' });
+  });
+
+  it('refuses unwatched prefixes that are not a list', async () => {
+    stores = new Stores('prefixes');
+    await expect(stores.start(0, { unwatchedPrefixes: 'cursors/' as never })).rejects.toMatchObject({
+      code: 'invalid',
+    });
   });
 
   it('ends calls with the reason of their signal, and with closed', async () => {
