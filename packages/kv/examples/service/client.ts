@@ -67,7 +67,10 @@ export class ServiceClient {
       if (response?.status === 307) {
         this.#url = new URL(response.headers.get('location')!).origin;
       } else if (response !== undefined && response.status !== 503) {
-        if (response.ok || response.status === 404 || response.status === 412) return response;
+        if (response.ok || response.status === (method === 'GET' ? 404 : 412)) return response;
+        // The session has expired. This write is not repeated, because an earlier attempt may have
+        // taken effect. The next one opens a new session.
+        if (response.status === 410) [this.#session, this.#sequence] = [undefined, 0];
         throw new Error(`${method} ${path}: ${response.status} ${await response.text()}`);
       } else {
         this.#url = this.#urls[(this.#urls.indexOf(this.#url) + 1) % this.#urls.length]!;

@@ -33,10 +33,10 @@ export function createApi(store: KvStore, urls: ReadonlyMap<string, string>): Se
 }
 
 async function answerTo(store: KvStore, request: IncomingMessage): Promise<Answer> {
-  const [, folder, name = ''] = request.url!.split('/');
+  const [, folder, ...segments] = request.url!.split('?')[0]!.split('/');
   if (request.method === 'POST' && folder === 'sessions') return { status: 201, body: `${await store.openSession()}` };
   if (folder !== 'keys') return { status: 404, body: 'expected /keys/NAME or /sessions\n' };
-  const key = decodeURIComponent(name);
+  const key = decodeURIComponent(segments.join('/'));
   switch (request.method) {
     case 'GET':
       return await read(store, key);
