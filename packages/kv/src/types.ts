@@ -82,7 +82,10 @@ export interface RangeOptions extends ReadOptions {
 export interface Page {
   /** In order of their keys' UTF-16 code units, as JavaScript compares strings. */
   readonly entries: readonly KeyValue[];
-  /** The store's revision at the time of the read: watch from the next one. */
+  /**
+   * The store's revision at the time of the read: watch from the next one. With several pages, use
+   * that of the first page.
+   */
   readonly revision: number;
   /** Whether there are more keys. */
   readonly hasMore: boolean;
