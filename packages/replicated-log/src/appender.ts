@@ -45,10 +45,11 @@ interface Waiting {
 
 /** A batch that will be proposed. */
 interface Accepted {
-  readonly log: AppendedLog;
   readonly reign: Reign;
   readonly item: InFlight;
   readonly batch: Buffer;
+  /** The group's entry: the batch itself, or an entry that contains it. */
+  readonly entry: Buffer;
 }
 
 export interface AppenderComponents {
@@ -242,15 +243,20 @@ export class Appender {
     this.#waiting = waiting.slice(taken);
     for (const each of waiting.slice(0, taken)) {
       this.#waitingBytes -= each.bytes;
-      const accepted = each.isOver ? this.#drop(each) : this.#judge(each, leadership);
-      if (accepted !== undefined) judged.push(accepted);
+      try {
+        const accepted = each.isOver ? this.#drop(each) : this.#judge(each, leadership);
+        if (accepted !== undefined) judged.push(accepted);
+      } catch (error) {
+        // One append must not stop those of all logs in the group.
+        this.#drop(each);
+        each.reject(error);
+      }
     }
-    const entries = judged.map(({ log, batch }) => log.entryOf?.(batch) ?? batch);
-    const placed = this.#with.group.proposeAll(entries);
+    const placed = this.#with.group.proposeAll(judged.map(({ entry }) => entry));
     const itemsOf = new Map<Reign, InFlight[]>();
-    for (const [at, { reign, item, batch }] of judged.entries()) {
+    for (const [at, { reign, item, batch, entry }] of judged.entries()) {
       const { index: entryIndex, outcome } = placed[at]!;
-      if (entryIndex !== null && entries[at] !== batch) reign.place(batch, entries[at]!);
+      if (entryIndex !== null && entry !== batch) reign.place(batch, entry);
       const index = entryIndex === null ? null : indexOf(batch);
       item.proposed(batch, { index, committed: this.#committed(outcome) });
       const items = itemsOf.get(reign);
@@ -276,6 +282,8 @@ export class Appender {
     const opening = wanted.kind === 'open' ? reign.opening(wanted.owner, this.#with.newProducerId) : undefined;
     const registration = opening?.registration;
     const batch = batchOf(wanted, registration, log.state);
+    // This may throw, so it comes before the reign counts the batch.
+    const entry = log.entryOf?.(batch) ?? batch;
     const item = new InFlight(batch, registration);
     reign.add(item, batch);
     this.#settle(
@@ -287,7 +295,7 @@ export class Appender {
         return { ...appended, opening: { ...opening, registration: registered } };
       }),
     );
-    return { log, reign, item, batch };
+    return { reign, item, batch, entry };
   }
 
   /**

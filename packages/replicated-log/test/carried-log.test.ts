@@ -34,6 +34,20 @@ test('refuses a compressed batch that fits only without compression', async () =
   await logs.stop();
 });
 
+test('refuses metadata that does not fit into an entry, and continues with other appends', async () => {
+  const logs = await new Logs('long metadata', { batchBytesMax: 4096 }).startAll();
+  const group = await logs.leading();
+  const [tea, milk] = [group.carried('tea'), group.carried('milk')];
+  const sent = [milk.append(batchOf(['a'])), tea.changeMetadata(() => 'x'.repeat(5000))];
+  expect(await logs.settled(Promise.allSettled(sent))).toMatchObject([
+    { value: { baseOffset: 0 } },
+    { reason: { code: 'too-large' } },
+  ]);
+  expect(await logs.settled(tea.append(batchOf(['b'])))).toMatchObject({ baseOffset: 0 });
+  expect([tea.metadata, await valuesIn(tea)]).toEqual(['', ['0 b']]);
+  await logs.stop();
+});
+
 test('appends to many logs at the same time share messages, and each log has its own offsets', async () => {
   const logs = await new Logs('many').startAll();
   const group = await logs.leading();
