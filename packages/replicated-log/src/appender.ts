@@ -4,7 +4,7 @@ import { indexOf, plainLengthOf } from '@commitlog/record';
 import type { AppendTurns } from './append-turns.js';
 import type { BatchFormat } from './batch-format.js';
 import { encodeMetadata, encodeRegistration, encodeTrim } from './control-batches.js';
-import { closed, frozen, notLeader, outcomeError, ReplicatedLogError } from './errors.js';
+import { closed, frozen, notLeader, outcomeError, ReplicatedLogError, removed } from './errors.js';
 import { type BatchPosition, InFlight } from './in-flight.js';
 import { type AppendedLog, Leadership } from './leadership.js';
 import type { LogState } from './log-state.js';
@@ -347,6 +347,10 @@ export class Appender {
 
 function judgementOf({ log, wanted }: Waiting, reign: Reign): Judgement {
   if (log.isFrozen?.() === true) return { kind: 'refuse', error: frozen() };
+  // Any batch would create the log again. Records are refused below, because the log is closed.
+  if (wanted.kind !== 'data' && log.isRemoved?.() === true) {
+    return { kind: 'refuse', error: removed(log.state.applied.nextOffset) };
+  }
   if (wanted.kind === 'open') return reign.judgeOpening(wanted.owner);
   if (wanted.kind !== 'data') return { kind: 'propose' };
   const { batch, subject, expectedOffset, isRequest } = wanted;

@@ -75,6 +75,9 @@ export class CarriedLog extends ServedLog {
   readonly #reader: Reader;
   readonly #committed: Watermark;
   #move: Move = { stage: 'none' };
+  /** Number of removals that this member has proposed, except those that failed. */
+  #removals = 0;
+  #isEnded = false;
   /** The append time of the first batch, while the log has this start. */
   #oldest: { readonly start: Index; readonly appendTime: number } | undefined;
 
@@ -84,7 +87,8 @@ export class CarriedLog extends ServedLog {
     const log = new CarriedBatches({ carried, groupLog, applied, reportDamage });
     const committed = new Watermark(state.applied.index);
     const isFrozen = (): boolean => this.isFrozen || this.#move.stage === 'freezing' || this.hasMoved;
-    const appended = { state, bytesMax, entryOf, isFrozen };
+    const isRemoved = (): boolean => this.#removals > 0 || this.#isEnded;
+    const appended = { state, bytesMax, entryOf, isFrozen, isRemoved };
     const appender = new LogAppender(components.appender, appended);
     const ofState = {
       read: () => this.#confirmHere(),
@@ -207,9 +211,13 @@ export class CarriedLog extends ServedLog {
       if (!this.hasMoved) throw error;
     });
     if (this.#with.carried.isNew && !this.isFrozen) return;
-    // No record or trim may follow the removal: a closed log accepts no records.
+    // No record may follow the removal, also on another leader: a closed log accepts none.
     if (!this.isFrozen) await this.appendRequest(encodeRequest({ close: true }));
-    await this.#commit('removal');
+    this.#removals += 1;
+    await this.#commit('removal').catch((error: unknown) => {
+      this.#removals -= 1;
+      throw error;
+    });
   }
 
   /**
@@ -261,8 +269,9 @@ export class CarriedLog extends ServedLog {
     appender.forget(this.#appended);
   }
 
-  /** Ends all waiting and future reads with an error. */
+  /** The log was removed, or its group has ended. Waiting and future reads fail with the error. */
   end(error: ReplicatedLogError): void {
+    this.#isEnded = true;
     this.#reader.end(error);
     this.#with.appender.forget(this.#appended);
   }

@@ -132,6 +132,10 @@ export function frozen(): ReplicatedLogError {
   return new ReplicatedLogError('not-leader', message, { leader: null });
 }
 
+export function removed(end: number): ReplicatedLogError {
+  return new ReplicatedLogError('log-closed', 'the log was removed, so nothing was appended: use another log', { end });
+}
+
 export function moved(): ReplicatedLogError {
   return new ReplicatedLogError('unconfirmed', 'the log has moved to another Raft group: find it again');
 }

@@ -15,6 +15,8 @@ export interface AppendedLog {
   readonly entryOf?: (batch: Buffer) => Buffer;
   /** Whether nothing may be appended any more, because the log leaves the group. Default: false. */
   readonly isFrozen?: () => boolean;
+  /** Whether the removal of the log is proposed or applied. Default: false. */
+  readonly isRemoved?: () => boolean;
 }
 
 /**

@@ -260,6 +260,41 @@ test('keeps a change of the metadata that is in flight when the log is frozen', 
   await logs.stop();
 });
 
+test.each([
+  { call: 'openProducer', of: (log: CarriedLog) => log.openProducer() },
+  { call: 'changeMetadata', of: (log: CarriedLog) => log.changeMetadata(() => 'green') },
+])('$call does not create a removed log again', async ({ of }) => {
+  const logs = await new Logs('removed').startAll();
+  const group = await logs.leading();
+  const tea = group.carried('tea');
+  await logs.settled(tea.append(batchOf(['a'])));
+  // The first entry closes the log. The second one removes it.
+  const removal = group.member.status.lastIndex + 2;
+  let during: Promise<unknown> | undefined;
+  logs.network.onPacket = () => {
+    if (group.member.status.lastIndex === removal) during ??= of(tea).catch((error: unknown) => error);
+  };
+  await logs.settled(tea.remove());
+  const after = of(tea).catch((error: unknown) => error);
+  const refusals = await logs.settled(Promise.all([during, after]));
+  await logs.settle();
+  for (const log of logs.logs) expect(log!.carriedSize('tea')).toBeUndefined();
+  expect(refusals).toMatchObject([{ code: 'log-closed' }, { code: 'log-closed' }]);
+  await expect(logs.settled(tea.remove())).resolves.toBeUndefined();
+  await logs.stop();
+});
+
+test('a trim does not create a removed log again', async () => {
+  const logs = await new Logs('removed').startAll();
+  const group = await logs.leading();
+  const tea = group.carried('tea');
+  await logs.settled(tea.append(batchOf(['a'])));
+  await logs.settled(tea.remove());
+  await expect(logs.settled(tea.trim(1))).rejects.toMatchObject({ code: 'log-closed' });
+  expect(group.carriedSize('tea')).toBeUndefined();
+  await logs.stop();
+});
+
 test('rejects waiting reads and later calls when the group is closed', async () => {
   const logs = await new Logs('close').startAll();
   const group = await logs.leading();
