@@ -38,6 +38,7 @@ export interface CarriedBatchesComponents {
 /** Reads the batches of a carried log, as `Log` reads those of a log with files of its own. */
 export class CarriedBatches implements ReadableLog {
   readonly #with: CarriedBatchesComponents;
+  #end: Error | undefined;
 
   constructor(components: CarriedBatchesComponents) {
     this.#with = components;
@@ -92,6 +93,11 @@ export class CarriedBatches implements ReadableLog {
     return part.end.index === index
       ? part.end
       : positionAfter((await this.read({ from: { index }, maxBytes: 1 })).bytes);
+  }
+
+  /** The log gets no more copies. A read whose entries are gone fails with this error. */
+  end(error: Error): void {
+    this.#end ??= error;
   }
 
   /** The index of the first batch to read. */
@@ -193,6 +199,7 @@ export class CarriedBatches implements ReadableLog {
     } catch (error) {
       if (error instanceof LogError && error.damage !== undefined) this.#with.reportDamage?.();
       if (!(error instanceof LogError && error.code === 'out-of-range')) throw error;
+      if (this.#end !== undefined) throw this.#end;
       // A snapshot has removed the entries, and this member has not applied the copies yet.
       if (carried.parts.includes(part)) await applied.reached(before + 1, signal);
       return undefined;

@@ -272,6 +272,7 @@ export class CarriedLog extends ServedLog {
   /** The log was removed, or its group has ended. Waiting and future reads fail with the error. */
   end(error: ReplicatedLogError): void {
     this.#isEnded = true;
+    this.#log.end(error);
     this.#reader.end(error);
     this.#with.appender.forget(this.#appended);
   }

@@ -122,6 +122,18 @@ test('removes a log, ends its readers, and frees its segments', async () => {
   await logs.stop();
 });
 
+test('ends a slow reader of a removed log whose segments are gone', async () => {
+  const logs = await new Logs('slow reader', settings).startAll();
+  await fill(logs, 'busy', 100);
+  const busy = (await logs.leading()).carried('busy');
+  const records = busy.records({ from: 'start', maxBytes: 1 });
+  await logs.settled(records.next());
+  await logs.settled(busy.remove());
+  await untilSmall(logs);
+  await expect(logs.settled(records.next())).rejects.toMatchObject({ code: 'closed' });
+  await logs.stop();
+});
+
 test('does not trim the log of a group that carries others', async () => {
   const logs = await new Logs('own', settings).startAll();
   const group = await logs.leading();
