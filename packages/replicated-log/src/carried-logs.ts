@@ -125,10 +125,11 @@ export class CarriedLogState {
     this.#dropTrimmed();
   }
 
-  /** Keeps only the start and the end of the log. */
+  /** Keeps only the start and the end of the log, and whether it is closed. */
   release(): void {
     this.stage = 'released';
-    this.state.resume({ ...stateFrom(this.state.applied), start: this.state.start });
+    const { start, applied, isClosed } = this.state;
+    this.state.resume({ ...stateFrom(applied), start, requests: { producers: [], isClosed } });
     this.#parts = [];
     this.#encoded = undefined;
   }

@@ -224,6 +224,24 @@ test('stores the appends that wait when a log is frozen, and refuses later ones'
   await logs.stop();
 });
 
+test('a closed log stays closed when it is released, also after a restart', async () => {
+  const logs = await new Logs('released').startAll();
+  const tea = (await logs.leading()).carried('tea');
+  await logs.settled(tea.appendRequest(encodeRequest({ records: [{ value: Buffer.from('a') }], close: true })));
+  await logs.settled(tea.freeze());
+  await logs.settle();
+  await logs.settled(tea.release());
+  await logs.settle();
+  await logs.cutPower(0);
+  await logs.startAll();
+  await logs.settle();
+  for (const log of logs.logs) {
+    const { isReleased, isClosed, endOffset } = log!.carried('tea');
+    expect({ isReleased, isClosed, endOffset }).toEqual({ isReleased: true, isClosed: true, endOffset: 1 });
+  }
+  await logs.stop();
+});
+
 test('accepts appends again if the freezing is lost with the leadership', async () => {
   const logs = await new Logs('not frozen').startAll();
   const leader = await logs.leader();
