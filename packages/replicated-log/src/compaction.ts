@@ -1,4 +1,4 @@
-import type { Log, LogPosition } from '@commitlog/log';
+import { type Log, LogError, type LogPosition } from '@commitlog/log';
 import type { Index, ProposalOutcome, RaftGroup } from '@commitlog/raft';
 import type { Clock } from '@commitlog/runtime';
 import type { BatchFormat } from './batch-format.js';
@@ -16,6 +16,8 @@ export interface CompactionComponents {
   readonly clock: Clock;
   /** Moves the start of the group's log. Each member begins a new segment then. */
   readonly trim: (start: LogPosition) => Promise<void>;
+  /** Requests known damaged entries from other members. */
+  readonly reportDamage: () => void;
 }
 
 /** Fewer segments are not worth the copies. */
@@ -56,9 +58,7 @@ export class Compaction {
     let bytes = segments.reduce((sum, segment) => sum + segment.bytes, 0);
     for (const segment of segments.slice(0, -1)) {
       if (!group.isLeader || bytes < 2 * neededBytes) return;
-      const isCopied = await this.#copy(segment.end.index).catch(() => false);
-      // A batch may have been trimmed meanwhile, or be damaged on this disk.
-      if (!isCopied) return;
+      if (!(await this.#tryCopy(segment.end.index))) return;
       bytes -= segment.bytes;
     }
   }
@@ -73,11 +73,22 @@ export class Compaction {
     }
     // The leader's own disk may be the last one to store the trim. Then the next run continues.
     const start = log.segments.find(({ base }) => base.index >= this.#sealedAfter)?.base;
-    if (start?.nextOffset !== state.start.nextOffset || !(await this.#copy(start.index))) return false;
+    if (start?.nextOffset !== state.start.nextOffset || !(await this.#tryCopy(start.index))) return false;
     await group.read();
     if (carried.firstNeeded <= start.index) return false;
     await trim(start);
     return true;
+  }
+
+  /** Returns false if a batch was trimmed meanwhile, or is damaged on this disk. */
+  async #tryCopy(upTo: Index): Promise<boolean> {
+    try {
+      return await this.#copy(upTo);
+    } catch (error) {
+      // Without a repair, each later run would stop at the same entry.
+      if (error instanceof LogError && error.damage !== undefined) this.#with.reportDamage();
+      return false;
+    }
   }
 
   /** Copies the parts of all logs that begin in the entries up to `upTo`. */

@@ -168,7 +168,7 @@ export class ReplicatedLog extends ServedLog {
     const trim = appender.trim.bind(appender);
     this.#scrub = new Scrub(scrub, { log, state, group, clock, reportDamage, onProblem });
     const { carried } = storage;
-    const compaction = new Compaction({ log, state, carried, group, format, clock, trim });
+    const compaction = new Compaction({ log, state, carried, group, format, clock, trim, reportDamage });
     this.#retention = new Retention(retention, {
       ...{ log, state, group, clock, trim, onProblem },
       firstNeeded: () => carried.firstNeeded,

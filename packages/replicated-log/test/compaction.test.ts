@@ -103,6 +103,18 @@ test('repairs a damaged batch that a move reads', async () => {
   await logs.stop();
 });
 
+test('repairs a damaged batch that compaction reads, and then frees the segments', async () => {
+  const logs = await new Logs('damaged copy', settings).startAll();
+  await logs.settled((await logs.leading()).carried('old').append(batchOf(['precious'])));
+  await fill(logs, 'busy', 100);
+  await logs.settle();
+  damage(logs, await logs.leader(), 'precious');
+  await logs.settled((await logs.leading()).carried('busy').trim(100));
+  await untilSmall(logs);
+  for (const log of logs.logs) expect(await valuesIn(log!.carried('old'))).toEqual(['0 precious']);
+  await logs.stop();
+});
+
 test('removes a log, ends its readers, and frees its segments', async () => {
   const logs = await new Logs('removal', settings).startAll();
   await logs.settled((await logs.leading()).carried('old').append(batchOf(['a'])));
