@@ -68,7 +68,7 @@ export class Administration {
   }
 
   async trim(beforeOffset: number): Promise<number> {
-    const { appender, state, log } = this.#with;
+    const { appender, state } = this.#with;
     if (!Number.isSafeInteger(beforeOffset) || beforeOffset < 0) {
       const message = `beforeOffset: expected a whole number from 0 to 2^53-1, got ${beforeOffset}`;
       throw new ReplicatedLogError('invalid', message);
@@ -81,12 +81,24 @@ export class Administration {
       throw new ReplicatedLogError('out-of-range', message, { requested: beforeOffset, ...bounds });
     }
     if (beforeOffset > state.start.nextOffset) {
-      await appender.trim(
-        await (beforeOffset === applied.nextOffset ? this.#end() : positionBefore(log, beforeOffset)),
-      );
+      const start = await (beforeOffset === applied.nextOffset ? this.#end() : this.#startAt(beforeOffset));
+      if (start !== undefined) await appender.trim(start);
       await this.confirm();
     }
     return state.start.nextOffset;
+  }
+
+  /** The position before the batch with a record; `undefined` if that was trimmed meanwhile. */
+  async #startAt(offset: number): Promise<LogPosition | undefined> {
+    const { log, state } = this.#with;
+    try {
+      return await positionBefore(log, offset);
+    } catch (error) {
+      // This throws if the log has moved to another group meanwhile.
+      await this.confirm();
+      if (offset > state.start.nextOffset) throw error;
+      return undefined;
+    }
   }
 
   /**

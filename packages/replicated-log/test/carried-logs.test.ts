@@ -3,12 +3,14 @@ import { baseOffsetOf, batches as batchesIn, encodeBatch, headerBytes, indexOf, 
 import { randomBelow } from '@commitlog/runtime';
 import { SeededRandom } from '@commitlog/simulation';
 import { expect, test } from 'vitest';
+import { Administration } from '../src/administration.js';
 import { type CarriedRecord, decodeCarried, encodeCarried } from '../src/carried-batch.js';
 import { CarriedBatches } from '../src/carried-batches.js';
 import { CarriedLogs } from '../src/carried-logs.js';
 import { encodeRegistration, encodeTrim } from '../src/control-batches.js';
 import { decodeState } from '../src/derived-state.js';
 import { positionAfter } from '../src/entries.js';
+import type { LogAppender } from '../src/log-appender.js';
 import { encodeRequest } from '../src/log-request.js';
 import { LogState } from '../src/log-state.js';
 import { PartSearch, placedBatch } from '../src/part-search.js';
@@ -224,6 +226,36 @@ test.each([
   for (const batch of batches.slice(0, copied)) group.apply({ kind: 'copy', log: 'tea', batch });
   applied.set(group.state.applied.index);
   expect([...batchesIn((await read).bytes)].map(described)).toEqual(batches.map(described));
+});
+
+/** Trims the first of three batches. The log changes while the trim searches for the new start. */
+async function trimDuring(change: (group: Group) => void): Promise<number> {
+  const group = new Group();
+  for (const value of ['a', 'b', 'c']) group.append('tea', data([value]));
+  group.carried.resume(group.carried.encode());
+  const [tea, applied] = [group.carried.of('tea'), new Watermark(0)];
+  const read = (): Promise<number> =>
+    tea.stage === 'released' ? Promise.reject(new Error('the log has moved')) : Promise.resolve(0);
+  const trimmed = new Administration({
+    log: group.batches('tea', applied),
+    state: tea.state,
+    group: { read, appliedIndex: 3 },
+    appender: {} as LogAppender,
+  }).trim(1);
+  for (let turn = 0; turn < 10; turn += 1) await Promise.resolve();
+  change(group);
+  applied.set(group.state.applied.index);
+  return await trimmed;
+}
+
+test('a trim returns the new start if another trim removes more meanwhile', async () => {
+  const later = encodeTrim({ index: 2, term: 3, nextOffset: 2, appendTime: 1002 });
+  expect(await trimDuring((group) => group.append('tea', later))).toBe(2);
+});
+
+test('a trim can be retried if the log is released meanwhile', async () => {
+  const trimmed = trimDuring((group) => group.apply({ kind: 'release', log: 'tea' }));
+  await expect(trimmed).rejects.toMatchObject({ code: 'unconfirmed' });
 });
 
 test('a snapshot contains the logs, and the batches up to its state count once', () => {
