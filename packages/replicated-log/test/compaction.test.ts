@@ -1,5 +1,6 @@
-import type { RetentionPolicy } from '@commitlog/log';
-import { expect, test } from 'vitest';
+import { origin, type RetentionPolicy } from '@commitlog/log';
+import { expect, test, vi } from 'vitest';
+import { Compaction, type CompactionComponents } from '../src/compaction.js';
 import type { CarriedLog } from '../src/index.js';
 import { batchOf, Logs, valuesIn } from './logs.js';
 
@@ -89,6 +90,17 @@ test('applies the retention settings of each log', async () => {
   await logs.stop();
 });
 
+test('applies the retention settings of other logs while that fails for one log', async () => {
+  const carriedRetention = (): RetentionPolicy => ({ bytesMax: 2000 });
+  const logs = await new Logs('failed retention', { ...settings, carriedRetention }).startAll();
+  const group = await logs.leading();
+  const retain = vi.spyOn(group.carried('old'), 'retain').mockRejectedValue(new Error('a batch is damaged'));
+  await fill(logs, 'busy', 20);
+  await logs.until('the other log is trimmed', () => group.carried('busy').firstOffset > 0);
+  expect(retain).toHaveBeenCalled();
+  await logs.stop();
+});
+
 test('repairs a damaged batch that a move reads', async () => {
   const logs = await new Logs('damaged move', { carriesLogs: true }).startAll();
   await logs.settled((await logs.leading()).carried('old').append(batchOf(['precious'])));
@@ -144,6 +156,27 @@ test('ends a slow reader of a removed log whose segments are gone', async () => 
   await untilSmall(logs);
   await expect(logs.settled(records.next())).rejects.toMatchObject({ code: 'closed' });
   await logs.stop();
+});
+
+test('finishes the daily erasing although more records are removed between its runs', async () => {
+  const at = (index: number) => ({ ...origin, index });
+  const state = { start: at(0), applied: at(10) };
+  const carried = Object.assign([], { lastDropped: 10, firstNeeded: Number.POSITIVE_INFINITY, neededBytes: 0 });
+  const segments = [{ base: at(0) }];
+  const trims: number[] = [];
+  const compaction = new Compaction({
+    ...{ state, carried, log: { segments } },
+    group: { isLeader: true, read: async () => state.applied.index },
+    clock: { wallMs: () => 2 * 86_400_000 },
+    trim: async ({ index }: { index: number }) => void trims.push(index),
+  } as unknown as CompactionComponents);
+  // The first trim only begins a new segment, which this disk does not have yet.
+  await compaction.run();
+  segments.push({ base: at(10) });
+  state.applied = at(12);
+  carried.lastDropped = 12;
+  await compaction.run();
+  expect(trims).toEqual([0, 10]);
 });
 
 test('does not trim the log of a group that carries others', async () => {
