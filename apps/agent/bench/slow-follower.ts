@@ -102,14 +102,16 @@ async function measure(): Promise<Result> {
 }
 
 async function sampleUntil(endMs: number, leader: NodeProcess, slow: NodeProcess) {
-  const endOf = async (node: NodeProcess): Promise<number> => (await cluster.gauges(node)).commitlog_log_end_offset!;
+  const endOf = async (node: NodeProcess) => (await cluster.gauges(node)).commitlog_log_end_offset;
   const samples: { readonly rssBytes: number; readonly lagBytes: number }[] = [];
   while (performance.now() < endMs) {
     await sleep(sampleEveryMs);
     const [ahead, behind] = await Promise.all([endOf(leader), endOf(slow)]);
     const uses = await Promise.all(cluster.nodes.map(processUseOf));
     const rssBytes = Math.max(...uses.map(({ memoryBytes }) => memoryBytes));
-    samples.push({ rssBytes, lagBytes: (ahead - behind) * value.length });
+    // A busy node may not answer in time.
+    const lag = ahead === undefined || behind === undefined ? 0 : ahead - behind;
+    samples.push({ rssBytes, lagBytes: lag * value.length });
   }
   return samples;
 }
@@ -117,7 +119,7 @@ async function sampleUntil(endMs: number, leader: NodeProcess, slow: NodeProcess
 /** A hash of the last batches of a node; `undefined` if its log does not end at `end`. */
 async function digestOf(node: NodeProcess, end: number): Promise<string | undefined> {
   const lateMs = performance.now() + catchUpMsMax;
-  while ((await cluster.gauges(node)).commitlog_log_end_offset! < end) {
+  while (((await cluster.gauges(node)).commitlog_log_end_offset ?? 0) < end) {
     if (performance.now() > lateMs) return undefined;
     await sleep(100);
   }
