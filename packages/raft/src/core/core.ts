@@ -213,6 +213,11 @@ export class RaftCore {
     if (this.#raft.sleep.heardNodes !== undefined) this.#raft.sleep.heardNodes = heard;
   }
 
+  /** A `sleep` that the leader has sent until now has no effect. */
+  stayAwake(): void {
+    this.#raft.sleep.permit = 0;
+  }
+
   /**
    * Returns the entries from `first` to at most `last` from memory, or an empty list if the first
    * is no longer there.

@@ -337,7 +337,16 @@ export class RaftGroup {
     return !this.#core.isAsleep || this.#reads.isApplyAwaited;
   }
 
-  /** Called by the host when a node has probably ended, or no longer leads this group. */
+  /**
+   * Called by the host when a node reports that it has restarted, or no longer leads this group. It
+   * may have been elected since then, so a follower that is awake relies on its election timeout.
+   */
+  peerResigned(node: string): void {
+    if (this.#core.isAsleep) this.peerLost(node);
+    else if (this.leader !== null && nodeOf(this.leader) === node) this.#core.stayAwake();
+  }
+
+  /** Called by the host when a node has probably ended. */
   peerLost(node: string): void {
     const { leader } = this;
     if (leader !== null && nodeOf(leader) === node) this.#step({ kind: 'peer-lost', member: leader });

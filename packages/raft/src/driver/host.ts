@@ -277,12 +277,15 @@ export class RaftHost {
         random,
         events: {
           lost: (node) => this.#lost(node),
+          restarted: (node) => {
+            for (const { group } of this.#groups.values()) group?.peerResigned(node);
+          },
           changed: (node) => {
             for (const { group } of this.#groups.values()) group?.peerChanged(node, this.#neighbours?.heard);
           },
           left: (node, id) => {
             const group = this.#groups.get(id)?.group;
-            group?.peerLost(node);
+            group?.peerResigned(node);
             group?.peerChanged(node);
           },
         },

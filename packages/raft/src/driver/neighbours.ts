@@ -20,8 +20,10 @@ export interface NodeHeartbeat {
 
 /** Called when a neighbour changes. `heard` is up to date then. */
 export interface NeighbourEvents {
-  /** The node is silent, or has restarted: it leads no group any more, as far as is known. */
+  /** The node is silent: it leads no group any more, as far as is known. */
   readonly lost: (node: string) => void;
+  /** The node has restarted. It may lead groups again already. */
+  readonly restarted: (node: string) => void;
   /** The node is silent, has restarted, or is back. */
   readonly changed: (node: string) => void;
   /** The node no longer leads this group, or no longer takes part in it. */
@@ -104,7 +106,7 @@ export class Neighbours {
     }
     const isBack = !this.#heard.has(node);
     if (isBack) this.#heard = new Set([...this.#heard, node]);
-    if (hasRestarted) this.#events.lost(node);
+    if (hasRestarted) this.#events.restarted(node);
     if (hasRestarted || isBack) this.#events.changed(node);
     for (const group of left) this.#events.left(node, group);
   }

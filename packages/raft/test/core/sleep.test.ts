@@ -39,6 +39,14 @@ describe('a follower', () => {
     expect(lab.status.isAsleep).toBe(false);
   });
 
+  test('ignores a message that its leader has sent before a restart', () => {
+    const lab = follower('n2', 'n3');
+    const permit = permitOf(lab, 1)!;
+    lab.core.stayAwake();
+    lab.receive('sleep', 2, { permit, index: 1 });
+    expect(lab.status.isAsleep).toBe(false);
+  });
+
   test('does not sleep if its log differs from that of the leader', () => {
     const lab = follower('n2', 'n3');
     lab.receive('sleep', 2, { permit: permitOf(lab, 1)!, index: 2 });

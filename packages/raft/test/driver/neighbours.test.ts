@@ -7,6 +7,7 @@ function node(seed: string): { readonly told: string[]; readonly neighbours: Nei
   const told: string[] = [];
   const events = {
     lost: (other: string) => void told.push(`${other} is lost`),
+    restarted: (other: string) => void told.push(`${other} has restarted`),
     changed: (other: string) => void told.push(`${other} has changed`),
     left: (other: string, group: string) => void told.push(`${other} has left ${group}`),
   };
@@ -37,7 +38,7 @@ test('a restart is noticed, although the node was never silent', () => {
   a.neighbours.receive('b', sent(b, 'a'));
   a.told.length = 0;
   a.neighbours.receive('b', sent(again, 'a'));
-  expect(a.told).toEqual(['b is lost', 'b has changed']);
+  expect(a.told).toEqual(['b has restarted', 'b has changed']);
 });
 
 test('a late heartbeat does not hide the silence of its node', () => {

@@ -1,5 +1,6 @@
+import { SeededRandom } from '@commitlog/simulation';
 import { expect, test } from 'vitest';
-import { MemoryStorage, memberId } from '../../src/index.js';
+import { MemoryStorage, memberId, nodeOf, RaftHost, type RaftTransport } from '../../src/index.js';
 import { DriverRig, ListMachine, text } from './rig.js';
 
 async function sleeping(): Promise<DriverRig> {
@@ -31,6 +32,32 @@ test('the others elect a leader when the sleeping one is closed, although its no
   await rig.hosts[at]!.close('g');
   await rig.until('another leader', () => rig.groups.some((group) => group.isLeader));
   expect(rig.groups[at]!.isLeader).toBe(false);
+  await rig.stop();
+});
+
+test('a leader stays if the others learn of its earlier restart after its election', async () => {
+  const rig = await sleeping();
+  const before = await rig.leader();
+  const at = rig.groups.findIndex((group) => group !== before);
+  await rig.hosts[at]!.stop();
+  // The first heartbeats of a node are lost while its connections are opened.
+  let isHeard = false;
+  const whole = rig.network.transport(nodeOf(rig.members[at]!));
+  const transport: RaftTransport = {
+    ...whole,
+    sendHeartbeat: (to, heartbeat) => (isHeard ? whole.sendHeartbeat?.(to, heartbeat) : undefined),
+  };
+  const sleep = { random: new SeededRandom('second start') };
+  const host = new RaftHost({ electionTimeoutMs: 300 }, { clock: rig.clock, transport, sleep });
+  const restarted = await rig.openGroup(host, at);
+  [rig.hosts[at], rig.groups[at]] = [host, restarted];
+  host.start();
+  void before.transfer(restarted.self);
+  await rig.until('the new leader', () => rig.groups.every(({ leader }) => leader === restarted.self));
+  const { term } = restarted.status;
+  isHeard = true;
+  await rig.pass(1000);
+  expect(restarted.status).toMatchObject({ role: 'leader', term });
   await rig.stop();
 });
 
