@@ -75,6 +75,8 @@ class ClusterBalancer implements LoadBalancer {
   readonly #helper: Helper;
   readonly #childHelper: Helper;
   #children = new Map<string, experimental.LeafLoadBalancer>();
+  /** The connection of each child. */
+  readonly #subchannels = new Map<string, experimental.SubchannelInterface>();
   #balancing = new Balancing({});
   #lastError: string | null = null;
   readonly #turns: Turns = new Map();
@@ -84,6 +86,11 @@ class ClusterBalancer implements LoadBalancer {
   constructor(helper: Helper) {
     this.#helper = helper;
     this.#childHelper = experimental.createChildChannelControlHelper(helper, {
+      createSubchannel: (address, options) => {
+        const subchannel = helper.createSubchannel(address, options);
+        this.#subchannels.set(experimental.subchannelAddressToString(address), subchannel);
+        return subchannel;
+      },
       updateState: (_state, _picker, error) => {
         if (error !== null) this.#lastError = error;
         this.#update();
@@ -98,6 +105,11 @@ class ClusterBalancer implements LoadBalancer {
     note: string,
   ): boolean {
     if (!(balancing instanceof Balancing) || !endpoints.ok) return false;
+    const { leader } = balancing;
+    // A new leader is up, even if the last attempt to connect to it has failed.
+    if (leader !== undefined && leader !== this.#balancing.leader) {
+      this.#subchannels.get(leader)?.getRealSubchannel().resetBackoff();
+    }
     this.#balancing = balancing;
     this.#isUpdating = true;
     const children = new Map<string, experimental.LeafLoadBalancer>();
@@ -110,7 +122,11 @@ class ClusterBalancer implements LoadBalancer {
       }
       children.set(address, child);
     }
-    for (const [address, child] of this.#children) if (!children.has(address)) child.destroy();
+    for (const [address, child] of this.#children) {
+      if (children.has(address)) continue;
+      child.destroy();
+      this.#subchannels.delete(address);
+    }
     this.#children = children;
     this.#isUpdating = false;
     this.#update();

@@ -1,6 +1,10 @@
-import { connectivityState, experimental, Metadata } from '@commitlog/api';
-import { expect, test } from 'vitest';
+import { ApiChannel, ChannelCredentials, connectivityState, experimental, logV1, Metadata } from '@commitlog/api';
+import { freePorts } from '@commitlog/runtime/node';
+import { expect, test, vi } from 'vitest';
 import { type CallRole, ClusterPicker, roleKey } from '../../src/cluster/balancer.js';
+import { Directory } from '../../src/cluster/directory.js';
+import { serveDirectory } from '../../src/cluster/resolver.js';
+import { FakeServer } from '../fake-server.js';
 
 const { READY, CONNECTING, TRANSIENT_FAILURE } = connectivityState;
 const { COMPLETE, QUEUE, TRANSIENT_FAILURE: FAILED } = experimental.PickResultType;
@@ -70,4 +74,23 @@ test('waits for a connection that is being made, and fails if none is possible',
   expect(picked(all, 'leader', 1, 'gone')).toEqual([FAILED]);
   expect(picked({ a: CONNECTING, b: TRANSIENT_FAILURE }, 'any')).toEqual([QUEUE]);
   expect(picked({ a: TRANSIENT_FAILURE, b: TRANSIENT_FAILURE }, 'reader')).toEqual([FAILED]);
+});
+
+test('connects to a new leader at once, although the last attempt has failed', async () => {
+  const [port] = await freePorts(1);
+  const address = `127.0.0.1:${port}`;
+  const directory = new Directory([address], { ask: () => Promise.reject(new Error('down')), pause: async () => {} });
+  const { target, forget } = serveDirectory(directory);
+  const hourMs = 3_600_000;
+  const options = { 'grpc.initial_reconnect_backoff_ms': hourMs, 'grpc.max_reconnect_backoff_ms': hourMs };
+  using channel = new ApiChannel({ target, options }, { credentials: ChannelCredentials.createInsecure() });
+  await expect(channel.client(logV1.LogDefinition).getServers({})).rejects.toThrow('cannot reach any server');
+  const server = await FakeServer.start(async () => {}, port);
+  try {
+    directory.hinted({ id: 'n1', address });
+    await vi.waitFor(() => expect([...directory.connected]).toEqual([address]), { timeout: 20_000 });
+  } finally {
+    forget();
+    await server.stop();
+  }
 });
