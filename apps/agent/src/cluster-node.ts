@@ -36,7 +36,7 @@ import {
   reconcilerInit,
   sharedLogSettings,
 } from './cluster/group-settings.js';
-import { abortedAfter, type Group, handOver, handOverMsMax } from './cluster/hand-over.js';
+import { abortedAfter, type Group, handOver, handOverMsMax, lingerMs } from './cluster/hand-over.js';
 import { leaveCluster } from './cluster/leaving.js';
 import { PeerConnections } from './cluster/peer-connections.js';
 import { ProtocolUpgrade } from './cluster/protocol-upgrade.js';
@@ -426,8 +426,10 @@ export class ClusterNode implements ClientServices {
     const { log, system, logs } = this.#parts;
     this.#reconciler.stop();
     system.stop();
-    const groups = [log, ...(system.opened ? [system.opened] : [])];
-    await Promise.all([...groups.map((group) => this.#handOver(group)), logs.handOver()]);
+    const [isTransferred] = await Promise.all([this.#handOver(log), logs.handOver()]);
+    if (isTransferred) await new Promise<void>((resolve) => this.#with.clock.after(lingerMs, resolve));
+    // Last, because appends do not wait for it, and its election would delay them.
+    if (system.opened !== undefined) await this.#handOver(system.opened);
   }
 
   /** Removes this node from the cluster permanently. @throws if no leader does so in time */
@@ -461,16 +463,19 @@ export class ClusterNode implements ClientServices {
     for (const other of others) if (other.status === 'rejected') throw other.reason;
   }
 
-  async #handOver(group: Group): Promise<void> {
+  /** @returns whether this node has led the group, and another one does now */
+  async #handOver(group: Group): Promise<boolean> {
     const { wakeup } = this.#parts;
     const { logger, clock } = this.#with;
     const { id, isLeader, status } = group.member;
-    if (!isLeader || status.configuration.configuration.voters.length === 1) return;
+    if (!isLeader || status.configuration.configuration.voters.length === 1) return false;
     try {
       const leader = await handOver({ group, wakeup, signal: abortedAfter(clock, handOverMsMax) });
       logger.info({ group: id, leader }, 'transferred leadership');
+      return true;
     } catch (error) {
       logger.info({ group: id, error }, 'could not transfer leadership: the other nodes will elect a leader');
+      return false;
     }
   }
 

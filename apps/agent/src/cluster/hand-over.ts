@@ -17,6 +17,8 @@ export interface HandOverComponents {
 
 /** Maximum duration of a transfer, with all its attempts. */
 export const handOverMsMax = 5000;
+/** Time for clients to learn the new leader from a node that stops, before it closes. */
+export const lingerMs = 200;
 /** Interval between checks whether another node leads. */
 const everyMs = 20;
 

@@ -3,7 +3,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ApiChannel, adminV1, ChannelCredentials, logV1, type ServiceDefinition } from '@commitlog/api';
 import { nodeOf } from '@commitlog/raft';
+import { nodeClock } from '@commitlog/runtime/node';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { lingerMs } from '../../src/cluster/hand-over.js';
 import { type Agent, createAgent, createTestCluster, type TestCluster } from '../../src/index.js';
 
 const patience = { timeout: 120_000, interval: 50 };
@@ -100,6 +102,36 @@ describe('three agents in one process', () => {
     expect(after.node.identity.nodeId).toBe(leaderId);
     expect(after).not.toBe(before);
     expect(await consume(after, offset)).toBe('before');
+  });
+
+  it('a leader that stops tells clients where to go before it closes', async () => {
+    const before = await cluster.leader();
+    const { nodeId } = before.node.identity;
+    const log = client(before, logV1.LogDefinition);
+    const minLeaderTerm = (await log.getServers({})).term + 1n;
+    // On a busy machine, the calls below take longer than the node waits.
+    const after = nodeClock.after.bind(nodeClock);
+    const held: (() => void)[] = [];
+    let isHolding = true;
+    const spy = vi.spyOn(nodeClock, 'after').mockImplementation((ms, callback) => {
+      return after(ms, () => (isHolding && ms === lingerMs ? held.push(callback) : callback()));
+    });
+    const stopped = cluster.stopNode(nodeId);
+    try {
+      const address = await vi.waitFor(async () => {
+        const { servers, term } = await log.getServers({ minLeaderTerm });
+        expect(term).toBeGreaterThanOrEqual(minLeaderTerm);
+        return servers.find(({ isLeader }) => isLeader)!.rpcAddr;
+      }, patience);
+      const record = logV1.Record.fromPartial({ value: Buffer.from('late') });
+      await expect(log.produce({ record, log: '' })).rejects.toMatchObject({ code: 'NOT_LEADER', leader: { address } });
+    } finally {
+      spy.mockRestore();
+      isHolding = false;
+      for (const callback of held) callback();
+      await stopped;
+      await cluster.startNode(nodeId);
+    }
   });
 
   it('a trimmed log starts at the same offset on every node', async () => {
