@@ -37,9 +37,10 @@ export class NodeHeartbeats {
         random: components.random,
         events: {
           lost: (other) => this.#lost(other),
+          restarted: (other) => this.#resigned(other),
           changed: (other) => this.#changed(other),
           left: (other) => {
-            this.#lost(other);
+            this.#resigned(other);
             this.#changed(other);
           },
         },
@@ -78,6 +79,12 @@ export class NodeHeartbeats {
   #lost(other: string): void {
     const leader = this.#node.core?.leader ?? null;
     if (leader !== null && nodeOf(leader) === other) this.#node.command({ kind: 'peer-lost', member: leader });
+  }
+
+  #resigned(other: string): void {
+    const { core } = this.#node;
+    if (core?.isAsleep === true) this.#lost(other);
+    else if (core?.leader != null && nodeOf(core.leader) === other) core.stayAwake();
   }
 
   #changed(other: string): void {
