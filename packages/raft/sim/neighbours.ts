@@ -37,10 +37,10 @@ export class NodeHeartbeats {
         random: components.random,
         events: {
           lost: (other) => this.#lost(other),
-          restarted: (other) => this.#resigned(other),
+          restarted: (other) => this.#restarted(other),
           changed: (other) => this.#changed(other),
           left: (other) => {
-            this.#resigned(other);
+            this.#lost(other);
             this.#changed(other);
           },
         },
@@ -81,7 +81,7 @@ export class NodeHeartbeats {
     if (leader !== null && nodeOf(leader) === other) this.#node.command({ kind: 'peer-lost', member: leader });
   }
 
-  #resigned(other: string): void {
+  #restarted(other: string): void {
     const { core } = this.#node;
     if (core?.isAsleep === true) this.#lost(other);
     else if (core?.leader != null && nodeOf(core.leader) === other) core.stayAwake();

@@ -149,7 +149,8 @@ export type Input =
   /**
    * All connections to this member's node have closed, so its process has probably ended. Or its
    * node is silent, has restarted, or no longer leads this group. A false report on one follower
-   * does no harm. If a quorum reports its leader, the leader is replaced.
+   * does no harm. If a quorum reports its leader, the leader is replaced. So report a restart only
+   * to a member that sleeps, and call `stayAwake` for the others: the node may lead again by now.
    */
   | { readonly kind: 'peer-lost'; readonly member: MemberId }
   /**

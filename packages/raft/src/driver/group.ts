@@ -338,15 +338,15 @@ export class RaftGroup {
   }
 
   /**
-   * Called by the host when a node reports that it has restarted, or no longer leads this group. It
-   * may have been elected since then, so a follower that is awake relies on its election timeout.
+   * Called by the host when a node reports that it has restarted. It may have been elected since
+   * then, so a follower that is awake relies on its election timeout.
    */
-  peerResigned(node: string): void {
+  peerRestarted(node: string): void {
     if (this.#core.isAsleep) this.peerLost(node);
     else if (this.leader !== null && nodeOf(this.leader) === node) this.#core.stayAwake();
   }
 
-  /** Called by the host when a node has probably ended. */
+  /** Called by the host when a node has probably ended, or no longer leads this group. */
   peerLost(node: string): void {
     const { leader } = this;
     if (leader !== null && nodeOf(leader) === node) this.#step({ kind: 'peer-lost', member: leader });

@@ -278,14 +278,14 @@ export class RaftHost {
         events: {
           lost: (node) => this.#lost(node),
           restarted: (node) => {
-            for (const { group } of this.#groups.values()) group?.peerResigned(node);
+            for (const { group } of this.#groups.values()) group?.peerRestarted(node);
           },
           changed: (node) => {
             for (const { group } of this.#groups.values()) group?.peerChanged(node, this.#neighbours?.heard);
           },
           left: (node, id) => {
             const group = this.#groups.get(id)?.group;
-            group?.peerResigned(node);
+            group?.peerLost(node);
             group?.peerChanged(node);
           },
         },
