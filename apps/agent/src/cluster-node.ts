@@ -36,7 +36,7 @@ import {
   reconcilerInit,
   sharedLogSettings,
 } from './cluster/group-settings.js';
-import { abortedAfter, type Group, handOver, handOverMsMax, lingerMs } from './cluster/hand-over.js';
+import { abortedAfter, type Group, handOver, handOverMsMax, leadsOthers, lingerMs } from './cluster/hand-over.js';
 import { leaveCluster } from './cluster/leaving.js';
 import { PeerConnections } from './cluster/peer-connections.js';
 import { ProtocolUpgrade } from './cluster/protocol-upgrade.js';
@@ -426,10 +426,14 @@ export class ClusterNode implements ClientServices {
     const { log, system, logs } = this.#parts;
     this.#reconciler.stop();
     system.stop();
-    const [isTransferred] = await Promise.all([this.#handOver(log), logs.handOver()]);
-    if (isTransferred) await new Promise<void>((resolve) => this.#with.clock.after(lingerMs, resolve));
-    // Last, because appends do not wait for it, and its election would delay them.
-    if (system.opened !== undefined) await this.#handOver(system.opened);
+    const pauseMs = leadsOthers(log) ? lingerMs : 0;
+    const pause = () => new Promise<void>((resolve) => this.#with.clock.after(pauseMs, resolve));
+    await Promise.all([
+      this.#handOver(log).then(pause),
+      logs.handOver(),
+      // Later, because appends do not wait for the store, and its election would delay them.
+      pause().then(() => system.opened && this.#handOver(system.opened)),
+    ]);
   }
 
   /** Removes this node from the cluster permanently. @throws if no leader does so in time */
@@ -463,19 +467,16 @@ export class ClusterNode implements ClientServices {
     for (const other of others) if (other.status === 'rejected') throw other.reason;
   }
 
-  /** @returns whether this node has led the group, and another one does now */
-  async #handOver(group: Group): Promise<boolean> {
+  async #handOver(group: Group): Promise<void> {
     const { wakeup } = this.#parts;
     const { logger, clock } = this.#with;
-    const { id, isLeader, status } = group.member;
-    if (!isLeader || status.configuration.configuration.voters.length === 1) return false;
+    const { id } = group.member;
+    if (!leadsOthers(group)) return;
     try {
       const leader = await handOver({ group, wakeup, signal: abortedAfter(clock, handOverMsMax) });
       logger.info({ group: id, leader }, 'transferred leadership');
-      return true;
     } catch (error) {
       logger.info({ group: id, error }, 'could not transfer leadership: the other nodes will elect a leader');
-      return false;
     }
   }
 

@@ -41,6 +41,11 @@ export async function handOver({ group, wakeup, signal }: HandOverComponents): P
   return member.leader!;
 }
 
+/** Whether this node leads a group in which another voter could take over. */
+export function leadsOthers({ member }: Group): boolean {
+  return member.isLeader && member.status.configuration.configuration.voters.length > 1;
+}
+
 export function abortedAfter(clock: Clock, ms: number): AbortSignal {
   const abort = new AbortController();
   clock.after(ms, () => abort.abort(new ApiError('DEADLINE_EXCEEDED', `not within ${ms} ms`)));

@@ -1,7 +1,7 @@
 import { setMaxListeners } from 'node:events';
 import { KvError } from '@commitlog/kv';
 import { AppendTurns, type ReplicatedLog, Reserve, type ServedLog } from '@commitlog/replicated-log';
-import { abortedAfter, handOver, handOverMsMax } from '../cluster/hand-over.js';
+import { abortedAfter, handOver, handOverMsMax, leadsOthers } from '../cluster/hand-over.js';
 import { Wakeup } from '../cluster/wakeup.js';
 import type { SystemStore } from '../system/system-store.js';
 import { untilAborted } from '../until-aborted.js';
@@ -153,8 +153,7 @@ export class Replicas {
    */
   async handOver(): Promise<void> {
     const { clock } = this.#with;
-    const led = [...this.#logs.values()].flatMap(({ log }) => (log?.member.isLeader === true ? [log] : []));
-    const shared = led.filter(({ member }) => member.status.configuration.configuration.voters.length > 1);
+    const shared = [...this.#logs.values()].flatMap(({ log }) => (log !== undefined && leadsOthers(log) ? [log] : []));
     const signal = abortedAfter(clock, handOverMsMax);
     setMaxListeners(0, signal);
     const wakeup = new Wakeup({ clock });
