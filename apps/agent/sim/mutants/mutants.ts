@@ -237,7 +237,7 @@ export const mutants: readonly Mutant[] = [
     patches: [
       {
         file: 'packages/raft/src/driver/neighbours.ts',
-        find: 'if (hasRestarted) this.#events.lost(node);\n    if (hasRestarted || isBack) this.#events.changed(node);',
+        find: 'if (hasRestarted) this.#events.restarted(node);\n    if (hasRestarted || isBack) this.#events.changed(node);',
         replace: 'if (isBack) this.#events.changed(node);',
       },
     ],
