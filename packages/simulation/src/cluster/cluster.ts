@@ -74,9 +74,7 @@ export class Cluster<Member extends SimulatedMember<Service>> {
     const world = this.#world;
     const { random, plan } = world;
     for (const member of this.members) await this.#start(member);
-    for (const caller of [...callers, this.operator]) {
-      caller.run().catch((error: unknown) => world.violated('no exception', String((error as Error).stack)));
-    }
+    for (const caller of [...callers, this.operator]) this.#run(caller);
     for (let round = 0; round < plan.rounds; round += 1) {
       // Regular pauses without faults, long enough to elect a leader: a cluster that commits
       // nothing proves nothing.
@@ -191,6 +189,12 @@ export class Cluster<Member extends SimulatedMember<Service>> {
   async #wipe(member: Member): Promise<void> {
     await member.wipe();
     this.operator.wiped = member;
+    // Damage may show only after the faults have ended, and the operator with them.
+    if (this.operator.isDone) this.#run(this.operator);
+  }
+
+  #run(caller: Caller): void {
+    caller.run().catch((error: unknown) => this.#world.violated('no exception', String((error as Error).stack)));
   }
 
   #failSync(member: Member): void {

@@ -21,6 +21,7 @@ export class Operator<Member extends SimulatedMember<Service>> {
   }
 
   async run(): Promise<void> {
+    this.isDone = false;
     while (!this.#world.isHealed || this.wiped !== undefined) {
       await this.#world.wait(200);
       if (this.wiped !== undefined) await this.#swap(this.wiped);
