@@ -431,7 +431,7 @@ export class ClusterNode implements ClientServices {
     await Promise.all([
       this.#handOver(log).then(pause),
       logs.handOver(),
-      // Later, because appends do not wait for the store, and its election would delay them.
+      // The store comes later: its election would slow the first appends at the new leader.
       pause().then(() => system.opened && this.#handOver(system.opened)),
     ]);
   }

@@ -213,7 +213,7 @@ export class RaftCore {
     if (this.#raft.sleep.heardNodes !== undefined) this.#raft.sleep.heardNodes = heard;
   }
 
-  /** A `sleep` that the leader has sent until now has no effect. */
+  /** Makes this follower ignore any `sleep` message that is already on its way. */
   stayAwake(): void {
     this.#raft.sleep.permit = 0;
   }

@@ -14,7 +14,8 @@ import type { Raft } from './raft.js';
  *    have a number that is valid until its next answer. The leader's `sleep` repeats this number.
  *    So a late `sleep` has no effect, also after a restart.
  * 2. The follower gets `peer-lost` when the leader's node is silent, has restarted, or says that it
- *    no longer leads the group. After a restart, one that is awake only withdraws its number.
+ *    no longer leads the group. If that node restarts while the follower is awake, the follower
+ *    only makes its number from rule 1 invalid.
  * 3. A leader remembers who may sleep. When it no longer leads them, the effect `wake-others` asks
  *    its node to tell them.
  * 4. The leader gets `wake` when the node of a member is back, has restarted or has become silent.

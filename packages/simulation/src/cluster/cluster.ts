@@ -189,7 +189,7 @@ export class Cluster<Member extends SimulatedMember<Service>> {
   async #wipe(member: Member): Promise<void> {
     await member.wipe();
     this.operator.wiped = member;
-    // Damage may show only after the faults have ended, and the operator with them.
+    // The operator stops when the faults end, but damage may show later.
     if (this.operator.isDone) this.#run(this.operator);
   }
 
