@@ -74,6 +74,8 @@ export class Directory implements Cluster {
   #acceptsLz4 = false;
   #refreshing: Promise<boolean> | undefined;
   #isSeeking = false;
+  /** The term of the leader that the next round of the search waits for. */
+  #soughtTerm: number | undefined;
   /** The last error of a server that was asked. */
   trouble: unknown;
   /** Id of the server that coordinates the consumer groups, if known. */
@@ -177,20 +179,27 @@ export class Directory implements Cluster {
 
   /**
    * The leader may be gone. Asks the servers to answer as soon as there is another one, and asks
-   * again while they know none. Never throws.
+   * again while they know none. They wait for a second at most, so a call during a search adds a
+   * round to it. Never throws.
    */
   async seekLeader(): Promise<void> {
+    this.#soughtTerm = this.leader === undefined ? this.#term : this.#term + 1;
     if (this.#isSeeking) return;
     this.#isSeeking = true;
-    const term = this.leader === undefined ? this.#term : this.#term + 1;
-    for (let isLed = false; !isLed; ) {
+    while (this.#soughtTerm !== undefined && !this.#hasLeaderOf(this.#soughtTerm)) {
+      const term: number = this.#soughtTerm;
+      this.#soughtTerm = undefined;
+      let isLed = false;
+      // One response with a leader ends the round: a server that is gone would never respond.
       const isAnswered = await this.#askSome((answer) => {
         isLed ||= answer.servers.some(({ isLeader }) => isLeader);
-        return isLed && answer.term >= term;
+        return isLed;
       }, term);
       if (!isAnswered) break;
+      if (isLed) continue;
+      this.#soughtTerm ??= term;
       // Servers of earlier releases answer at once.
-      if (!isLed) await this.#with.pause();
+      await this.#with.pause();
     }
     this.#isSeeking = false;
   }
@@ -219,6 +228,11 @@ export class Directory implements Cluster {
     if (this.leader === leader.address) return;
     const others = this.#servers.filter(({ id }) => id !== leader.id).map((server) => ({ ...server, isLeader: false }));
     this.#change(this.#term, [...others, { ...leader, isLeader: true }]);
+  }
+
+  /** Whether a leader of this term or a later one is known. */
+  #hasLeaderOf(term: number): boolean {
+    return this.leader !== undefined && this.#term >= term;
   }
 
   #refresh(): Promise<boolean> {

@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
 import { type ClusterAnswer, Directory } from '../../src/cluster/directory.js';
 
@@ -83,4 +84,51 @@ test('seeks a leader of a later term, and reports it even at the same address', 
   await Promise.all([directory.seekLeader(), directory.seekLeader()]);
   expect([...new Set(asked)]).toEqual([3]);
   expect([directory.term, elected]).toEqual([3, 1]);
+});
+
+describe('a search for a leader, while the leader is silent', () => {
+  /** `respond` gives the responses of the followers to all questions so far. */
+  function searching() {
+    const waiting: ((answer: ClusterAnswer) => void)[] = [];
+    let turn = 0;
+    const ask = () =>
+      new Promise<ClusterAnswer>((resolve) => {
+        turn += 1;
+        if (turn % 3 !== 0) waiting.push(resolve);
+      });
+    const directory = new Directory([], { ask, pause });
+    directory.believe(answer(2, 'n2'));
+    void directory.seekLeader();
+    const respond = async (response: ClusterAnswer): Promise<void> => {
+      for (const resolve of waiting.splice(0)) resolve(response);
+      await setImmediate();
+    };
+    return { directory, waiting, respond };
+  }
+
+  test('does not hold up the next search', async () => {
+    const { directory, respond } = searching();
+    await respond(answer(2, 'n2'));
+    void directory.seekLeader();
+    await respond(answer(3, 'n3'));
+    expect(directory.leader).toBe('n3:1');
+  });
+
+  test('goes on if there was a new reason for it shortly before its end', async () => {
+    const { directory, respond } = searching();
+    void directory.seekLeader();
+    await respond(answer(2, 'n2'));
+    await respond(answer(3, 'n3'));
+    expect(directory.leader).toBe('n3:1');
+  });
+
+  test.each([
+    ['with the next leader', [answer(3, 'n3')]],
+    ['if the leader stays', [answer(2, 'n2'), answer(2, 'n2')]],
+  ])('ends %s', async (_when, responses) => {
+    const { directory, waiting, respond } = searching();
+    void directory.seekLeader();
+    for (const response of responses) await respond(response);
+    expect(waiting).toEqual([]);
+  });
 });
