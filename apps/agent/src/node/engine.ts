@@ -8,14 +8,8 @@
  * - V8 counts the buffers of batches as external memory. By default, it collects garbage after
  *   every 30 MB of them, many times a second, which took half of a busy leader's time. With this
  *   setting, the next collection starts when memory has grown to 2.5 times what the last one left.
- * - V8 in Node.js 20 optimizes a function late. With a smaller budget for each function, one append
- *   at a time takes a sixth less processor time. Newer versions do not have this option.
  */
-export const engineOptions: readonly string[] = [
-  '--max-semi-space-size=4',
-  '--heap-growing-percent=150',
-  ...(Number.parseInt(process.versions.node, 10) < 22 ? ['--interrupt-budget=10000'] : []),
-];
+export const engineOptions: readonly string[] = ['--max-semi-space-size=4', '--heap-growing-percent=150'];
 
 /**
  * The path of an open file that would be closed: Node.js keeps its first 16 descriptors, and those
