@@ -9,6 +9,8 @@ import { recordsIn, storedOn } from './stored-log.js';
 /** After this time without an answer, a client tries another node. */
 const answerMs = 1000;
 const retryMs = 20;
+/** Each attempt of a reader takes processor time from a node that starts. */
+const readAgainMs = 200;
 /**
  * Pause of an SDK writer after each append. With a processor at its limit, recovery would show how
  * busy the machine is.
@@ -246,7 +248,7 @@ export class Load {
       } catch {
         // The node is down or behind. Retry.
       }
-      await sleep(retryMs);
+      await sleep(readAgainMs);
     }
   }
 }

@@ -28,7 +28,11 @@ export const totalPowerLoss: Scenario = {
     // No machine starts faster.
     await pause();
     await network!.heal();
-    await disturb(() => cluster.start(...cluster.nodes));
+    // Asking the nodes whether they serve would take processor time from their start.
+    await disturb(async () => {
+      for (const node of cluster.nodes) await cluster.spawn(node);
+    });
+    for (const node of cluster.nodes) await cluster.serving(node);
   },
 };
 
