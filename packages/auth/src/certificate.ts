@@ -50,7 +50,7 @@ function parseHolder(der: Uint8Array): Holder {
   let certificate: X509Certificate;
   try {
     // OpenSSL is stricter: it refuses invalid UTF-8 and names that are no text.
-    new OpenSslCertificate(der);
+    const { subject } = new OpenSslCertificate(der).toLegacyObject();
     certificate = new X509Certificate(der);
     const twice = certificate.extensions.find(
       ({ type }, at, all) => all.findIndex((other) => other.type === type) !== at,
@@ -58,7 +58,8 @@ function parseHolder(der: Uint8Array): Holder {
     if (twice !== undefined) throw new AuthError('certificates', `the extension ${twice.type} is repeated`);
     return {
       serialNumber: certificate.serialNumber,
-      commonNames: certificate.subjectName.getField('CN'),
+      // The library would cut the characters of a UniversalString to 16 bits.
+      commonNames: [subject.CN ?? []].flat(),
       uris: (certificate.getExtension(SubjectAlternativeNameExtension)?.names.items ?? [])
         .filter(({ type }) => type === 'url')
         .map(({ value }) => value),

@@ -1,0 +1,44 @@
+import { expect, it } from 'vitest';
+import { readHolder } from '../src/certificate.js';
+import { derElement, derElements, derOf, derTags } from '../src/der.js';
+import { forge } from './forge.js';
+
+const childrenOf = (der: Buffer) =>
+  [...derElements(derElement(der, derTags.sequence).content)].map(({ whole }) => whole);
+const [signed, ...signature] = childrenOf(await forge({ commonNames: ['alice'] }));
+
+const setTag = 0x31;
+const commonNameType = Buffer.from('0603550403', 'hex');
+/** Position of the subject among the signed fields (RFC 5280 §4.1). */
+const subjectAt = 5;
+
+/** A certificate with these encoded common names, and an invalid signature. */
+function certificateOf(...names: readonly Buffer[]): Buffer {
+  const parts = names.map((name) => derOf(setTag, derOf(derTags.sequence, commonNameType, name)));
+  const fields = childrenOf(signed!).with(subjectAt, derOf(derTags.sequence, ...parts));
+  return derOf(derTags.sequence, derOf(derTags.sequence, ...fields), ...signature);
+}
+
+const utf32 = (text: string) => Array.from(text, (one) => one.codePointAt(0)!.toString(16).padStart(8, '0')).join('');
+const encodings = {
+  UTF8String: (text: string) => derOf(0x0c, Buffer.from(text)),
+  TeletexString: (text: string) => derOf(0x14, Buffer.from(text, 'latin1')),
+  UniversalString: (text: string) => derOf(0x1c, Buffer.from(utf32(text), 'hex')),
+  BMPString: (text: string) => derOf(0x1e, Buffer.from(text, 'utf16le').swap16()),
+};
+
+it.each(Object.entries(encodings))('reads common names of the type %s whole, and in order', (_type, encode) => {
+  const names = ['root\0.x', 'a, CN=b+c', '"a\\"', '', 'Jürgen'];
+  expect(readHolder(certificateOf(...names.map(encode))).commonNames).toEqual(names);
+});
+
+it.each(['UTF8String', 'UniversalString'] as const)('does not take another name of the type %s for "root"', (type) => {
+  // The lower 16 bits of U+10072 are those of "r".
+  for (const name of ['\u{10072}oot', '\ufeffroot']) {
+    expect(readHolder(certificateOf(encodings[type](name))).commonNames).toEqual([name]);
+  }
+});
+
+it('finds no common name in an empty subject', () => {
+  expect(readHolder(certificateOf()).commonNames).toEqual([]);
+});
