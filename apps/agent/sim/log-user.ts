@@ -6,6 +6,7 @@ import {
   Producer,
   Requester,
 } from '@commitlog/replicated-log/conformance';
+import { sleep } from '@commitlog/runtime';
 import type { Sometimes } from '@commitlog/simulation';
 import { describe, type NoAnswer, type World } from '@commitlog/simulation/cluster';
 import { CatalogError } from '../src/logs/catalog-error.js';
@@ -242,6 +243,6 @@ export class LogUser {
   }
 
   #pass(ms: number): Promise<void> {
-    return new Promise((resolve) => void this.#with.world.clock.after(ms, resolve));
+    return sleep(ms, this.#with.world.clock);
   }
 }

@@ -21,7 +21,7 @@ import {
 import type { Tokens } from '@commitlog/auth';
 import { memberId, type Problem, RaftHost } from '@commitlog/raft';
 import { ReplicatedLog, type ScrubProblem } from '@commitlog/replicated-log';
-import type { Clock, Datagrams, Files, Random } from '@commitlog/runtime';
+import { type Clock, type Datagrams, type Files, type Random, sleep } from '@commitlog/runtime';
 import { CatchUp } from './cluster/catch-up.js';
 import { decodeClusterState } from './cluster/cluster-state.js';
 import { Gossip, type NodeAddresses } from './cluster/gossip.js';
@@ -427,7 +427,7 @@ export class ClusterNode implements ClientServices {
     this.#reconciler.stop();
     system.stop();
     const pauseMs = leadsOthers(log) ? lingerMs : 0;
-    const pause = () => new Promise<void>((resolve) => this.#with.clock.after(pauseMs, resolve));
+    const pause = () => sleep(pauseMs, this.#with.clock);
     await Promise.all([
       this.#handOver(log).then(pause),
       logs.handOver(),

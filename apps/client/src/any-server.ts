@@ -1,4 +1,5 @@
 import { ApiError } from '@commitlog/api/client';
+import { sleep } from '@commitlog/runtime';
 import { Backoff } from './backoff.js';
 import { CommitlogError } from './errors.js';
 import { closed, isPassing, toCommitlogError } from './failures.js';
@@ -34,7 +35,7 @@ export async function askAnyServer<T>(
       const isOver = clock.monotonicMs() + delayMs >= endMs;
       if (isOver || !(isRepeatable ? isPassing(error) : error.retry === 'yes')) throw explained(error, feature);
       session.requireFittingTls();
-      await new Promise<void>((resolve) => void clock.after(delayMs, resolve));
+      await sleep(delayMs, clock);
     }
   }
 }

@@ -10,7 +10,7 @@ import {
   type ServiceClient,
   TlsHandshakeError,
 } from '@commitlog/api/client';
-import type { Clock, Random, Timer } from '@commitlog/runtime';
+import { type Clock, type Random, sleep, type Timer } from '@commitlog/runtime';
 import { Sender } from './append/sender.js';
 import type { SenderObserver, SenderSettings } from './append/sender-components.js';
 import { ProducerWire, type ProducerWireInit } from './append/wire.js';
@@ -104,7 +104,7 @@ export class Session {
     this.components = components;
     this.#first = first;
     const { backgroundClock } = components;
-    const pause = () => new Promise<void>((resolve) => void backgroundClock.after(lookAgainMs, resolve));
+    const pause = () => sleep(lookAgainMs, backgroundClock);
     if (first !== undefined) {
       this.#channel = first.#channel;
       this.#shared = first.#shared;

@@ -1,4 +1,4 @@
-import type { Clock } from '@commitlog/runtime';
+import { type Clock, sleep } from '@commitlog/runtime';
 
 /** Long work pauses after this time in ms, so that it delays no write and no heartbeat. */
 const sliceMs = 2;
@@ -25,8 +25,6 @@ export async function inSlices<Result>(
       if (step.done === true) return step.value;
     } while (clock.monotonicMs() < endMs);
     const restMs = await pause();
-    await new Promise<void>((resolve) => {
-      clock.after(restMs, resolve);
-    });
+    await sleep(restMs, clock);
   }
 }

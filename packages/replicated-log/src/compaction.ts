@@ -1,6 +1,6 @@
 import { type Log, LogError, type LogPosition } from '@commitlog/log';
 import type { Index, ProposalOutcome, RaftGroup } from '@commitlog/raft';
-import type { Clock } from '@commitlog/runtime';
+import { type Clock, sleep } from '@commitlog/runtime';
 import type { BatchFormat } from './batch-format.js';
 import type { CarriedLogs } from './carried-logs.js';
 import type { LogState } from './log-state.js';
@@ -117,15 +117,9 @@ export class Compaction {
       if (copiedBytes < copiedBytesMax) continue;
       if (!(await areCommitted(copies))) return false;
       [copies, copiedBytes] = [[], 0];
-      await this.#pause();
+      await sleep(pauseMs, this.#with.clock);
     }
     return await areCommitted(copies);
-  }
-
-  #pause(): Promise<void> {
-    return new Promise((resolve) => {
-      this.#with.clock.after(pauseMs, resolve);
-    });
   }
 }
 

@@ -25,3 +25,13 @@ export interface Timer {
   /** Cancels the timer. Has no effect after the callback has run, or when called again. */
   cancel(): void;
 }
+
+/**
+ * Resolves after at least `delayMs` on this clock. The wait cannot be cancelled. A delay of 0 lets
+ * timers and other events run.
+ *
+ * @param delayMs 0 to 2^31−1 milliseconds; a longer delay rejects with a `RangeError`
+ */
+export function sleep(delayMs: number, clock: Pick<Clock, 'after'>): Promise<void> {
+  return new Promise((resolve) => void clock.after(delayMs, resolve));
+}

@@ -5,7 +5,7 @@
  *
  * @packageDocumentation
  */
-export type { Clock, Timer } from './clock.js';
+export { type Clock, sleep, type Timer } from './clock.js';
 export { type FileReplacement, replaceFile, type StagedFile, stageFile } from './file-replacement.js';
 export {
   type FileAccess,

@@ -1,6 +1,6 @@
 import { ApiError, type groupsV1, type Principal } from '@commitlog/api';
 import type { KeyValue } from '@commitlog/kv';
-import type { Clock } from '@commitlog/runtime';
+import { type Clock, sleep } from '@commitlog/runtime';
 import { ownCopy } from '../logs/catalog-records.js';
 import { TaskLimit } from '../logs/task-limit.js';
 import { pagesOf } from '../system/pages.js';
@@ -179,7 +179,7 @@ export class GroupAdministration {
         return () => members.length > 0 && members.every(({ report }) => report === undefined);
       },
     });
-    if (isUnsure) await new Promise<void>((resolve) => clock.after(leaseMs, resolve));
+    if (isUnsure) await sleep(leaseMs, clock);
   }
 
   /**

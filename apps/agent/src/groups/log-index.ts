@@ -1,6 +1,6 @@
 import { defaultLog } from '@commitlog/api';
 import { type KeyValue, KvError } from '@commitlog/kv';
-import type { Clock } from '@commitlog/runtime';
+import { type Clock, sleep } from '@commitlog/runtime';
 import { Wakeup } from '../cluster/wakeup.js';
 import { decodeLog, ownCopy, prefixes } from '../logs/catalog-records.js';
 import type { Logger } from '../observability/logger.js';
@@ -100,7 +100,7 @@ export class LogIndex {
       }
       after = page.entries.at(-1)?.key;
       hasMore = page.hasMore;
-      if (hasMore) await new Promise<void>((resolve) => clock.after(0, resolve));
+      if (hasMore) await sleep(0, clock);
     }
     for (const id of [...this.#logs.keys()]) if (!found.has(id)) this.#set(id, undefined);
     return from!;

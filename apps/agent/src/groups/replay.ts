@@ -12,7 +12,7 @@ import {
   replayGroupOf,
   sourceHeaderOf,
 } from '@commitlog/record';
-import type { Clock, Random } from '@commitlog/runtime';
+import { type Clock, type Random, sleep } from '@commitlog/runtime';
 import { newId } from '../identity/data-directory.js';
 import type { CatalogEntry } from '../logs/catalog-types.js';
 import { readSome, type SomeRecords } from '../service/read-some.js';
@@ -141,7 +141,7 @@ class Replay {
     for (const endMs = clock.monotonicMs() + assignMsMax; clock.monotonicMs() < endMs; ) {
       const assigned = await this.#sync([]);
       if (assigned !== undefined) return assigned;
-      await new Promise<void>((resolve) => clock.after(askAgainMs, resolve));
+      await sleep(askAgainMs, clock);
     }
     await this.#sync([], true);
     const message = `another process replays the dead letters in "${this.#init.from}" at present: wait until it has ended`;

@@ -1,6 +1,6 @@
 import { ApiError } from '@commitlog/api';
 import type { Operation } from '@commitlog/kv';
-import type { Clock } from '@commitlog/runtime';
+import { type Clock, sleep } from '@commitlog/runtime';
 import { keys } from '../logs/catalog-records.js';
 import { KeyCount } from '../logs/key-count.js';
 import { pagesOf } from '../system/pages.js';
@@ -118,7 +118,7 @@ export class Rounds {
   async #run(): Promise<void> {
     this.#isRunning = true;
     while (this.#waiting.length > 0) {
-      await new Promise<void>((resolve) => void this.#with.clock.after(gatherMs, resolve));
+      await sleep(gatherMs, this.#with.clock);
       const steps = this.#waiting.splice(0);
       try {
         await this.#round(steps);

@@ -1,7 +1,7 @@
 import type { CallContext } from '@commitlog/api';
 import { StreamError } from '@commitlog/http';
 import { ReplicatedLogError, type ServedLog } from '@commitlog/replicated-log';
-import type { Clock } from '@commitlog/runtime';
+import { type Clock, sleep } from '@commitlog/runtime';
 import { startOf } from '../logs/catalog-records.js';
 import type { CatalogLog } from '../logs/catalog-types.js';
 import type { LogBounds, LogRequests } from '../logs/log-requests.js';
@@ -153,9 +153,7 @@ export class StreamReader {
         if (!isPassing || clock.wallMs() >= deadlineMs) throw error;
       }
       signal.throwIfAborted();
-      await new Promise<void>((resolve) => {
-        clock.after(confirmAgainMs, resolve);
-      });
+      await sleep(confirmAgainMs, clock);
     }
   }
 

@@ -1,4 +1,4 @@
-import type { Clock, Timer } from '@commitlog/runtime';
+import { type Clock, sleep, type Timer } from '@commitlog/runtime';
 import type { CatalogLog } from '../logs/catalog-types.js';
 
 export interface StreamUsesComponents {
@@ -69,9 +69,7 @@ export class StreamUses {
         await report(ids);
       } catch {
         for (const id of ids) this.#waiting.add(id);
-        await new Promise<void>((resolve) => {
-          clock.after(againMs, resolve);
-        });
+        await sleep(againMs, clock);
       }
     }
     this.#isReporting = false;

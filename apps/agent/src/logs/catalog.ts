@@ -1,6 +1,7 @@
 import { defaultLog } from '@commitlog/api';
 import { defaultContentType } from '@commitlog/http';
 import { type Change, KvError, type Operation, type ReadOptions, type Transaction } from '@commitlog/kv';
+import { sleep } from '@commitlog/runtime';
 import { newId } from '../identity/data-directory.js';
 import { pagesOf } from '../system/pages.js';
 import type { SystemStore } from '../system/system-store.js';
@@ -300,9 +301,7 @@ export class SystemCatalog implements Catalog {
 
   /** Lets other work run. */
   #pause(): Promise<void> {
-    return new Promise((resolve) => {
-      this.#with.clock.after(0, resolve);
-    });
+    return sleep(0, this.#with.clock);
   }
 
   /** @throws CatalogError `too-many-logs` */

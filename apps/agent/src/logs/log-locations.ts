@@ -1,7 +1,7 @@
 import { ApiError, type CallContext, requireLogName } from '@commitlog/api';
 import { subjectOf } from '@commitlog/auth';
 import { nodeOf } from '@commitlog/raft';
-import type { Clock, Timer } from '@commitlog/runtime';
+import { type Clock, sleep, type Timer } from '@commitlog/runtime';
 import { withCatalog } from '../service/catalog-errors.js';
 import type { CatalogEntry } from './catalog-types.js';
 import type { LogRouter, Logs } from './log-router.js';
@@ -75,9 +75,7 @@ export class LogLocations {
 
   /** Lets other work run. */
   #pause(): Promise<void> {
-    return new Promise((resolve) => {
-      this.#with.clock.after(0, resolve);
-    });
+    return sleep(0, this.#with.clock);
   }
 }
 

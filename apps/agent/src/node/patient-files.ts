@@ -1,4 +1,4 @@
-import { type Clock, type Files, hasErrorCode } from '@commitlog/runtime';
+import { type Clock, type Files, hasErrorCode, sleep } from '@commitlog/runtime';
 
 /** How long a call waits for a free file descriptor, in ms, and how often it tries again. */
 const patienceMs = 10_000;
@@ -19,7 +19,7 @@ export function patientFiles(files: Files, clock: Clock): Files {
       } catch (error) {
         if (!hasErrorCode(error, 'EMFILE', 'ENFILE') || clock.monotonicMs() >= endMs) throw error;
       }
-      await new Promise<void>((resolve) => void clock.after(againMs, resolve));
+      await sleep(againMs, clock);
     }
   };
   return {

@@ -1,5 +1,5 @@
 import type { Page, RangeOptions } from '@commitlog/kv';
-import type { Clock } from '@commitlog/runtime';
+import { type Clock, sleep } from '@commitlog/runtime';
 import type { SystemStore } from './system-store.js';
 
 /** Reads all keys of a range from the store, page by page. */
@@ -13,6 +13,6 @@ export async function* pagesOf(
     if (!page.hasMore) return;
     options = { ...range, after: page.entries.at(-1)!.key };
     // Reads of this node's own copy never wait, and would block other work.
-    await new Promise<void>((resolve) => clock.after(0, resolve));
+    await sleep(0, clock);
   }
 }

@@ -8,7 +8,7 @@ import {
   type ServiceClient,
   TlsHandshakeError,
 } from '@commitlog/api';
-import type { Clock } from '@commitlog/runtime';
+import { type Clock, sleep } from '@commitlog/runtime';
 import type { Connection } from '../connection.js';
 import type { Progress } from '../presentation/progress.js';
 import { duration } from '../presentation/quantity.js';
@@ -175,7 +175,7 @@ export class Admin {
   /** Waits before the next attempt. Returns whether there is no time for one. */
   async #isTooLate(): Promise<boolean> {
     if (this.#clock.monotonicMs() + askAgainMs >= this.#deadlineAtMs) return true;
-    await new Promise<void>((resolve) => void this.#clock.after(askAgainMs, resolve));
+    await sleep(askAgainMs, this.#clock);
     return false;
   }
 

@@ -1,5 +1,6 @@
 import { ApiError, type adminV1, standingOf } from '@commitlog/api';
 import { batchBytesMaxDefault } from '@commitlog/record';
+import { sleep } from '@commitlog/runtime';
 import { Argument, type Command, Option } from 'commander';
 import { Admin, type AdminClient } from '../cluster/admin.js';
 import { shownMember } from '../cluster/member.js';
@@ -169,7 +170,7 @@ async function status(options: StatusOptions, invocation: Invocation): Promise<v
       return invocation.print(result);
     }
     progress.show(() => `waiting: ${result.json.sentence}`);
-    await new Promise<void>((resolve) => void clock.after(askAgainMs, resolve));
+    await sleep(askAgainMs, clock);
   }
 }
 
@@ -198,7 +199,7 @@ async function drain(nodeId: string, { cancel = false, ...options }: DrainOption
     }
     const left = `${nodeId} still stores ${some(logsLeft, 'log')}`;
     progress.show(() => (logsLeft === 0 ? `waiting until all nodes know that ${nodeId} is drained` : left));
-    await new Promise<void>((resolve) => void clock.after(drainEveryMs, resolve));
+    await sleep(drainEveryMs, clock);
   }
 }
 

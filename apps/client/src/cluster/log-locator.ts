@@ -1,5 +1,5 @@
 import { ApiError, fromStatus, type logV1, type manyLogsV1, type ServiceClient } from '@commitlog/api/client';
-import type { Clock, Timer } from '@commitlog/runtime';
+import { type Clock, sleep, type Timer } from '@commitlog/runtime';
 import { serverKey } from './balancer.js';
 import { answerOf, type ClusterAnswer, type Directory } from './directory.js';
 
@@ -75,7 +75,7 @@ export class LogLocator {
       const isLed = answer.servers.some(({ isLeader }) => isLeader);
       const isEnough = minLeaderTerm === undefined || (isLed && answer.term >= minLeaderTerm);
       if (isEnough || clock.monotonicMs() + pauseMs > endMs) return answer;
-      await new Promise<void>((resolve) => void clock.after(pauseMs, resolve));
+      await sleep(pauseMs, clock);
     }
   }
 

@@ -1,5 +1,5 @@
 import type { RecordView } from '@commitlog/record';
-import type { Clock } from '@commitlog/runtime';
+import { type Clock, sleep } from '@commitlog/runtime';
 import type { Codec } from '../codec.js';
 import type { CommitlogError } from '../errors.js';
 import { wantedOf } from '../read/log-reading.js';
@@ -111,7 +111,7 @@ export class RecordIteration<T> implements AsyncIterator<ConsumedRecord<T>, unde
       if (value !== undefined) return { done: false, value };
       // Without a record this waits for one. Otherwise, let timers and other events run.
       if (isRested || this.#ready.size === 0) await this.#changes.next();
-      else await new Promise<void>((resolve) => void this.#clock.after(0, resolve));
+      else await sleep(0, this.#clock);
       this.#sliceEndMs = this.#clock.monotonicMs() + sliceMs;
     }
   }

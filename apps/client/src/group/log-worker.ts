@@ -1,4 +1,5 @@
 import type { groupsV1 } from '@commitlog/api/client';
+import { sleep } from '@commitlog/runtime';
 import type { StoredBatch } from '../read/stream.js';
 import { Changes } from './changes.js';
 import type { LogWork } from './member.js';
@@ -252,7 +253,7 @@ export class LogWorker implements LogWork {
   /** Lets timers and other events of the process run. */
   async #rest(): Promise<void> {
     const { clock } = this.#with.world;
-    await new Promise<void>((resolve) => void clock.after(0, resolve));
+    await sleep(0, clock);
     this.#sliceEndMs = clock.monotonicMs() + sliceMs;
   }
 }

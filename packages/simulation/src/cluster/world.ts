@@ -1,3 +1,4 @@
+import { sleep } from '@commitlog/runtime';
 import { SimulatedClock } from '../clock.js';
 import type { SeededRandom } from '../random.js';
 
@@ -155,7 +156,7 @@ export class World<Plan extends WorldPlan = WorldPlan> {
   async #rest(): Promise<void> {
     const leftMs = period.ms - (this.nowMs % period.ms);
     if (this.isHealed || leftMs > period.restMs) return;
-    await new Promise<void>((resolve) => void this.clock.after(leftMs, resolve));
+    await sleep(leftMs, this.clock);
   }
 
   get #dueMs(): number {
