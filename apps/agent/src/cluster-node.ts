@@ -426,11 +426,11 @@ export class ClusterNode implements ClientServices {
     const { log, system, logs } = this.#parts;
     this.#reconciler.stop();
     system.stop();
-    const pauseMs = leadsOthers(log) ? lingerMs : 0;
+    const pauseMs = leadsOthers(log) || logs.replicas.leadsOthers ? lingerMs : 0;
     const pause = () => sleep(pauseMs, this.#with.clock);
     await Promise.all([
-      this.#handOver(log).then(pause),
-      logs.handOver(),
+      // Clients learn the new leaders from this node before it closes.
+      Promise.all([this.#handOver(log), logs.handOver()]).then(pause),
       // The store comes later: its election would slow the first appends at the new leader.
       pause().then(() => system.opened && this.#handOver(system.opened)),
     ]);

@@ -146,6 +146,11 @@ export class Replicas {
     return this.openReplicaOf(log);
   }
 
+  /** Whether this node leads a log, besides `default`, that another node could take over. */
+  get leadsOthers(): boolean {
+    return [...this.#logs.values()].some(({ log }) => log !== undefined && leadsOthers(log));
+  }
+
   /**
    * Transfers the leadership of all logs, so that they need no election when this node stops.
    *

@@ -1,7 +1,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { ApiChannel, adminV1, ChannelCredentials, logV1, type ServiceDefinition } from '@commitlog/api';
+import { ApiChannel, adminV1, ChannelCredentials, logsV1, logV1, type ServiceDefinition } from '@commitlog/api';
 import { nodeOf } from '@commitlog/raft';
 import { nodeClock } from '@commitlog/runtime/node';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
@@ -104,12 +104,10 @@ describe('three agents in one process', () => {
     expect(await consume(after, offset)).toBe('before');
   });
 
-  it('a leader that stops tells clients where to go before it closes', async () => {
-    const before = await cluster.leader();
-    const { nodeId } = before.node.identity;
-    const log = client(before, logV1.LogDefinition);
-    const minLeaderTerm = (await log.getServers({})).term + 1n;
-    // On a busy machine, the calls below take longer than the node waits.
+  /** Stops a node, which lingers until `check` has ended, and starts it again. */
+  async function whileStopping({ node }: Agent, check: () => Promise<void>): Promise<void> {
+    const { nodeId } = node.identity;
+    // On a busy machine, the check takes longer than the node waits.
     const after = nodeClock.after.bind(nodeClock);
     const held: (() => void)[] = [];
     let isHolding = true;
@@ -118,13 +116,9 @@ describe('three agents in one process', () => {
     });
     const stopped = cluster.stopNode(nodeId);
     try {
-      const address = await vi.waitFor(async () => {
-        const { servers, term } = await log.getServers({ minLeaderTerm });
-        expect(term).toBeGreaterThanOrEqual(minLeaderTerm);
-        return servers.find(({ isLeader }) => isLeader)!.rpcAddr;
-      }, patience);
-      const record = logV1.Record.fromPartial({ value: Buffer.from('late') });
-      await expect(log.produce({ record, log: '' })).rejects.toMatchObject({ code: 'NOT_LEADER', leader: { address } });
+      // A node that does not linger has time to close meanwhile.
+      await vi.waitFor(() => expect(held).not.toEqual([]), patience);
+      await check();
     } finally {
       spy.mockRestore();
       isHolding = false;
@@ -132,6 +126,42 @@ describe('three agents in one process', () => {
       await stopped;
       await cluster.startNode(nodeId);
     }
+  }
+
+  /** Waits until a server names a leader of this term or a later one. Returns its address. */
+  function leaderNamedBy(agent: Agent, request: { log?: string; minLeaderTerm: bigint }): Promise<string> {
+    const log = client(agent, logV1.LogDefinition);
+    return vi.waitFor(async () => {
+      const { servers, term } = await log.getServers(request);
+      expect(term).toBeGreaterThanOrEqual(request.minLeaderTerm);
+      return servers.find(({ isLeader }) => isLeader)!.rpcAddr;
+    }, patience);
+  }
+
+  it('a leader that stops tells clients where to go before it closes', async () => {
+    const before = await cluster.leader();
+    const log = client(before, logV1.LogDefinition);
+    const minLeaderTerm = (await log.getServers({})).term + 1n;
+    await whileStopping(before, async () => {
+      const address = await leaderNamedBy(before, { minLeaderTerm });
+      const record = logV1.Record.fromPartial({ value: Buffer.from('late') });
+      await expect(log.produce({ record, log: '' })).rejects.toMatchObject({ code: 'NOT_LEADER', leader: { address } });
+    });
+  });
+
+  it('a node that stops also names the new leader if it has led only another log', async () => {
+    const log = 'orders';
+    const any = await cluster.leader();
+    await client(any, logsV1.LogsDefinition).createLog({ log, replicas: 3, retention: undefined });
+    const record = logV1.Record.fromPartial({ value: Buffer.from('first') });
+    await vi.waitFor(() => client(any, logV1.LogDefinition).produce({ record, log }), patience);
+    const address = await leaderNamedBy(any, { log, minLeaderTerm: 1n });
+    const before = [...cluster.agents.values()].find((agent) => agent.address === address)!;
+    if (before === (await cluster.leader())) await admin(before).transferLeadership({ toNodeId: '' });
+    const minLeaderTerm = (await client(before, logV1.LogDefinition).getServers({ log })).term + 1n;
+    await whileStopping(before, async () => {
+      expect(await leaderNamedBy(before, { log, minLeaderTerm })).not.toBe(address);
+    });
   });
 
   it('a trimmed log starts at the same offset on every node', async () => {
