@@ -16,7 +16,7 @@ import type { SenderObserver, SenderSettings } from './append/sender-components.
 import { ProducerWire, type ProducerWireInit } from './append/wire.js';
 import { answerOf, type ClusterAnswer, Directory } from './cluster/directory.js';
 import { LogLocator, type Wanted } from './cluster/log-locator.js';
-import { serveDirectory } from './cluster/resolver.js';
+import { type DirectoryTarget, serveDirectory } from './cluster/resolver.js';
 import { CommitlogError } from './errors.js';
 import { closed, isPassing, toCommitlogError } from './failures.js';
 import type { LogReading } from './read/log-reading.js';
@@ -85,7 +85,7 @@ export class Session {
   readonly #channel: ApiChannel;
   /** What all logs but the first share: appends and reads, and lookups of leaders. */
   readonly #shared: { readonly calls: SharedCalls; readonly locator: LogLocator };
-  readonly #forget: () => void;
+  readonly #target: DirectoryTarget;
   /** The session whose connections this one uses, if it has none of its own. */
   readonly #first: Session | undefined;
   /** The sessions that use the connections of this one, by the names of their logs. */
@@ -108,19 +108,20 @@ export class Session {
     if (first !== undefined) {
       this.#channel = first.#channel;
       this.#shared = first.#shared;
-      this.#forget = () => {};
+      this.#target = first.#target;
       const ask = (minLeaderTerm?: number) => this.#shared.locator.locate(() => this.#wanted, minLeaderTerm);
       this.directory = new Directory(init.servers, { ask, pause, askedMax: 1 });
+      this.#target.followLeader(this.directory);
       this.client = this.#shared.calls.clientOf(this.directory);
       return;
     }
     this.directory = new Directory(init.servers, { ask: (minLeaderTerm) => this.#ask(minLeaderTerm), pause });
     this.directory.onChange(() => components.onCluster?.(this.directory));
-    const { target, forget } = serveDirectory(this.directory);
-    this.#forget = forget;
+    this.#target = serveDirectory(this.directory);
+    this.#target.followLeader(this.directory);
     this.#channel = new ApiChannel(
       {
-        ...{ target, deadlineMs: init.deadlineMs, silentMsMax },
+        ...{ target: this.#target.target, deadlineMs: init.deadlineMs, silentMsMax },
         options: { 'grpc.enable_http_proxy': 0, 'grpc.max_reconnect_backoff_ms': reconnectMsMax },
       },
       { credentials: components.credentials, observers: components.callObservers ?? [] },
@@ -329,8 +330,10 @@ export class Session {
       while (sender.pending > 0) await new Promise<void>((resolve) => sender.onProgress(resolve));
       sender.abandon(closed('the log'));
     }
-    if (this.#first === undefined) this.#channel.close();
-    this.#forget();
+    if (this.#first === undefined) {
+      this.#channel.close();
+      this.#target.forget();
+    }
     this.components.onClosed?.();
   }
 

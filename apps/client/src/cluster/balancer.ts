@@ -39,6 +39,8 @@ class Balancing implements experimental.TypedLoadBalancingConfig {
   readonly onLeaderConnected: () => void;
   /** Called with the addresses to which there is a connection, when they may have changed. */
   readonly onConnected: (addresses: ReadonlySet<string>) => void;
+  /** Called with a function that connects to a server without waiting for the backoff. */
+  readonly onAttached: (connectNow: (address: string) => void) => void;
 
   constructor({
     leader,
@@ -46,12 +48,14 @@ class Balancing implements experimental.TypedLoadBalancingConfig {
     coordinator = () => undefined,
     onLeaderConnected = () => {},
     onConnected = () => {},
+    onAttached = () => {},
   }: Partial<Balancing>) {
     this.leader = leader;
     this.servers = servers;
     this.coordinator = coordinator;
     this.onLeaderConnected = onLeaderConnected;
     this.onConnected = onConnected;
+    this.onAttached = onAttached;
   }
 
   getLoadBalancerName(): string {
@@ -105,11 +109,7 @@ class ClusterBalancer implements LoadBalancer {
     note: string,
   ): boolean {
     if (!(balancing instanceof Balancing) || !endpoints.ok) return false;
-    const { leader } = balancing;
-    // A new leader is up, even if the last attempt to connect to it has failed.
-    if (leader !== undefined && leader !== this.#balancing.leader) {
-      this.#subchannels.get(leader)?.getRealSubchannel().resetBackoff();
-    }
+    balancing.onAttached((address) => this.#subchannels.get(address)?.getRealSubchannel().resetBackoff());
     this.#balancing = balancing;
     this.#isUpdating = true;
     const children = new Map<string, experimental.LeafLoadBalancer>();
@@ -143,6 +143,7 @@ class ClusterBalancer implements LoadBalancer {
     this.#isUpdating = true;
     for (const child of this.#children.values()) child.destroy();
     this.#children.clear();
+    this.#subchannels.clear();
   }
 
   getTypeName(): string {

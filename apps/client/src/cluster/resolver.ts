@@ -4,9 +4,26 @@ import type { Directory } from './directory.js';
 
 /** Scheme of channel targets: `commitlog:<number>` stands for a directory. */
 const scheme = 'commitlog';
-const directories = new Map<string, Directory>();
+const directories = new Map<string, Served>();
 let directoriesMade = 0;
 let isRegistered = false;
+
+/** The directory of a channel. */
+interface Served {
+  readonly directory: Directory;
+  /** Connects to a server without waiting for the backoff. Set by the channel's balancer. */
+  connectNow?: (address: string) => void;
+}
+
+/** The link between a directory and a channel. */
+export interface DirectoryTarget {
+  /** The target for the channel. */
+  readonly target: string;
+  /** Lets the channel connect at once to each new leader of a log. */
+  readonly followLeader: (log: Pick<Directory, 'leader' | 'onChange'>) => void;
+  /** Releases the target. */
+  readonly forget: () => void;
+}
 
 /** Target of each method. Other methods go to any server. */
 const roles: Readonly<Record<string, CallRole>> = {
@@ -30,12 +47,8 @@ const selector: experimental.ConfigSelector = {
   unref() {},
 };
 
-/**
- * Lets a channel find its servers through a directory.
- *
- * @returns the target for the channel, and a function that releases it
- */
-export function serveDirectory(directory: Directory): { readonly target: string; readonly forget: () => void } {
+/** Lets a channel find its servers through a directory. */
+export function serveDirectory(directory: Directory): DirectoryTarget {
   if (!isRegistered) {
     isRegistered = true;
     registerBalancer();
@@ -43,23 +56,33 @@ export function serveDirectory(directory: Directory): { readonly target: string;
   }
   directoriesMade += 1;
   const name = `${directoriesMade}`;
-  directories.set(name, directory);
-  return { target: `${scheme}:${name}`, forget: () => directories.delete(name) };
+  const served: Served = { directory };
+  directories.set(name, served);
+  const followLeader: DirectoryTarget['followLeader'] = (log) => {
+    let known = log.leader;
+    log.onChange(() => {
+      const { leader } = log;
+      // A new leader is up, even if the last attempt to connect to it has failed.
+      if (leader !== undefined && leader !== known) served.connectNow?.(leader);
+      known = leader;
+    });
+  };
+  return { target: `${scheme}:${name}`, followLeader, forget: () => directories.delete(name) };
 }
 
 /** Connects a directory to a channel: passes on its servers, and refreshes it on request. */
 class DirectoryResolver implements experimental.Resolver {
-  readonly #directory: Directory | undefined;
+  readonly #served: Served | undefined;
   readonly #listener: experimental.ResolverListener;
   #unwatch: (() => void) | undefined;
 
   constructor({ path }: experimental.GrpcUri, listener: experimental.ResolverListener) {
-    this.#directory = directories.get(path);
+    this.#served = directories.get(path);
     this.#listener = listener;
   }
 
   updateResolution(): void {
-    const directory = this.#directory;
+    const directory = this.#served?.directory;
     if (directory === undefined) return;
     const isFirst = this.#unwatch === undefined;
     this.#unwatch ??= directory.onChange(() => this.#tell());
@@ -81,14 +104,18 @@ class DirectoryResolver implements experimental.Resolver {
 
   #tell(): void {
     if (this.#unwatch === undefined) return;
-    const directory = this.#directory!;
+    const served = this.#served!;
+    const { directory } = served;
     const { addresses, leader, servers } = directory;
     const onLeaderConnected = (): void => directory.leaderConnected();
     const coordinator = (): string | undefined => directory.coordinator;
     const onConnected = (connected: ReadonlySet<string>): void => directory.connectedTo(connected);
+    const onAttached = (connectNow: (address: string) => void): void => {
+      served.connectNow = connectNow;
+    };
     const balancing = {
       ...{ leader, servers: servers.map(({ address }) => address), coordinator },
-      ...{ onLeaderConnected, onConnected },
+      ...{ onLeaderConnected, onConnected, onAttached },
     };
     this.#listener(
       experimental.statusOrFromValue(addresses.map(endpointOf)),

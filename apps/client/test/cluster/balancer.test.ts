@@ -1,9 +1,8 @@
-import { ApiChannel, ChannelCredentials, connectivityState, experimental, logV1, Metadata } from '@commitlog/api';
-import { freePorts } from '@commitlog/runtime/node';
-import { expect, test, vi } from 'vitest';
+import { ChannelCredentials, connectivityState, experimental, Metadata } from '@commitlog/api';
+import { freePorts, nodeClock, nodeRandom } from '@commitlog/runtime/node';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { type CallRole, ClusterPicker, roleKey } from '../../src/cluster/balancer.js';
-import { Directory } from '../../src/cluster/directory.js';
-import { serveDirectory } from '../../src/cluster/resolver.js';
+import { Session } from '../../src/session.js';
 import { FakeServer } from '../fake-server.js';
 
 const { READY, CONNECTING, TRANSIENT_FAILURE } = connectivityState;
@@ -76,21 +75,27 @@ test('waits for a connection that is being made, and fails if none is possible',
   expect(picked({ a: TRANSIENT_FAILURE, b: TRANSIENT_FAILURE }, 'reader')).toEqual([FAILED]);
 });
 
-test('connects to a new leader at once, although the last attempt has failed', async () => {
+test.each(['first', 'other'])('connects to a new leader of the %s log without a backoff', async (log) => {
   const [port] = await freePorts(1);
   const address = `127.0.0.1:${port}`;
-  const directory = new Directory([address], { ask: () => Promise.reject(new Error('down')), pause: async () => {} });
-  const { target, forget } = serveDirectory(directory);
-  const hourMs = 3_600_000;
-  const options = { 'grpc.initial_reconnect_backoff_ms': hourMs, 'grpc.max_reconnect_backoff_ms': hourMs };
-  using channel = new ApiChannel({ target, options }, { credentials: ChannelCredentials.createInsecure() });
-  await expect(channel.client(logV1.LogDefinition).getServers({})).rejects.toThrow('cannot reach any server');
+  // The backoff never ends, because its timer does not run.
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const first = new Session(
+    { log: 'first', servers: [address], deadlineMs: 10_000, pendingBytesMax: 1 << 21 },
+    {
+      ...{ credentials: ChannelCredentials.createInsecure(), clock: nodeClock, backgroundClock: nodeClock },
+      ...{ random: nodeRandom, host: 'test', defer: queueMicrotask },
+    },
+  );
+  await expect(first.client.getServers({})).rejects.toThrow('cannot reach any server');
   const server = await FakeServer.start(async () => {}, port);
-  try {
-    directory.hinted({ id: 'n1', address });
-    await vi.waitFor(() => expect([...directory.connected]).toEqual([address]), { timeout: 20_000 });
-  } finally {
-    forget();
+  onTestFinished(async () => {
+    vi.useRealTimers();
+    await first.close();
     await server.stop();
-  }
+  });
+  const connected = new Promise((resolve) => first.directory.onConnected(resolve));
+  (log === 'first' ? first : first.of(log)).directory.hinted({ id: 'n1', address });
+  expect(await connected).toEqual(new Set([address]));
 });
