@@ -65,8 +65,15 @@ export class CarriedBatches implements ReadableLog {
     let [next, bytes] = [found, 0];
     while (next <= last && (bytes === 0 || bytes < maxBytes)) {
       const some = await this.#readSome(next, { last, maxBytes: Math.max(1, maxBytes - bytes), signal });
+      if (some === undefined && bytes === 0) {
+        // If the batch was trimmed meanwhile, a read from a time begins at the new start. Other
+        // reads must not skip any batch.
+        const isFromTime = typeof from === 'object' && 'time' in from;
+        if (!isFromTime || next > this.start.index) throw this.#outOfRange(next);
+        next = this.start.index + 1;
+        continue;
+      }
       // The rest may have been trimmed meanwhile.
-      if (some === undefined && bytes === 0) throw this.#outOfRange(next);
       if (some === undefined || (bytes > 0 && bytes + some[0]!.length > maxBytes)) break;
       for (const batch of some) bytes += batch.length;
       read.push(...some);
@@ -120,10 +127,7 @@ export class CarriedBatches implements ReadableLog {
       // Otherwise the part was replaced during the read.
       if (batches.length === 0) continue;
       // The end of a part that was divided has the append time of the batch after it.
-      const found = batches.find((batch) => isWanted(batch))?.index ?? next;
-      // If the batch was trimmed meanwhile, a read from a time begins after it. One from an offset
-      // must not skip any.
-      return 'offset' in from ? found : Math.max(found, this.start.index + 1);
+      return batches.find((batch) => isWanted(batch))?.index ?? next;
     }
   }
 

@@ -206,6 +206,24 @@ test('a read from an offset that is trimmed meanwhile is refused, and one from a
   expect(await readDuringTrim({ time: 1002 })).toBe(2);
 });
 
+test('a read from a time begins after a trim at any moment of the read', async () => {
+  const offsets = new Set<number>();
+  for (let turns = 0; turns < 50; turns += 1) {
+    const group = new Group();
+    for (const value of ['a', 'b', 'c']) group.append('tea', data([value]));
+    // After a restart, the read has to search the entries for its batches.
+    group.carried.resume(group.carried.encode());
+    const applied = new Watermark(group.state.applied.index);
+    const read = group.batches('tea', applied).read({ from: { time: 1002 }, maxBytes: 1 });
+    for (let turn = 0; turn < turns; turn += 1) await Promise.resolve();
+    group.append('tea', encodeTrim({ index: 2, term: 3, nextOffset: 2, appendTime: 1002 }));
+    applied.set(group.state.applied.index);
+    offsets.add(baseOffsetOf((await read).bytes));
+  }
+  // The last trims come after the read has its batch.
+  expect([...offsets]).toEqual([2, 1]);
+});
+
 test.each([
   { from: { offset: 0 }, copied: 1 },
   { from: { time: 1001 }, copied: 1 },
