@@ -1,5 +1,7 @@
-import { afterEach, describe, expect, it } from 'vitest';
+import { RaftCore } from '@commitlog/raft/core';
+import { afterEach, describe, expect, it, vi } from 'vitest';
 import { type KvStore, type RequestId, readStoredKeys } from '../src/index.js';
+import { KvStorage } from '../src/storage/kv-storage.js';
 import { Stores } from './stores.js';
 
 const bytes = (text: string): Buffer => Buffer.from(text);
@@ -24,6 +26,29 @@ describe('KvStore', () => {
     expect(await stores.result(leader.delete('tea'))).toBe(true);
     expect(await stores.result(leader.delete('tea'))).toBe(false);
     expect(await stores.result(leader.get('tea'))).toBeUndefined();
+  });
+
+  it('rejects watches and reads if the member fails while it is opened', async () => {
+    const leader = await open('fails early');
+    const at = stores.stores.findIndex((store) => store !== leader);
+    await stores.cutPower(at);
+    const other = stores.stores.find((store) => store !== leader)!;
+    const cause = new Error('a broken invariant');
+    const openStorage = KvStorage.open.bind(KvStorage);
+    // A request for a vote arrives while the disk is opened. The member fails when it handles it.
+    vi.spyOn(KvStorage, 'open').mockImplementationOnce(async (...args) => {
+      await stores.result(leader.member.transfer(other.member.self));
+      await stores.pass(100);
+      vi.spyOn(RaftCore.prototype, 'step').mockImplementationOnce(() => {
+        throw cause;
+      });
+      return await openStorage(...args);
+    });
+    const store = await stores.start(at).finally(() => vi.restoreAllMocks());
+    expect(store.member.state).toBe('failed');
+    const failure = { code: 'failed', cause };
+    await expect(stores.result(store.watch().next())).rejects.toMatchObject(failure);
+    await expect(store.get('tea', { consistency: 'serializable' })).rejects.toMatchObject(failure);
   });
 
   it('answers a retry as the first time, also after restarts from snapshots', async () => {
