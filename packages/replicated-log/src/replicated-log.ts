@@ -209,6 +209,7 @@ export class ReplicatedLog extends ServedLog {
     const storage = await LogStorage.open(ofStorage, components);
     let opened: ReplicatedLog | undefined;
     let group: RaftGroup | undefined;
+    let earlyFailure: ReplicatedLogError | undefined;
     try {
       await beforeJoining?.();
       group = await host.open(
@@ -226,7 +227,8 @@ export class ReplicatedLog extends ServedLog {
             onRole?.(role, term, leader, cause);
           },
           onFailed: (error) => {
-            if (opened !== undefined) opened.#failed(error);
+            if (opened === undefined) earlyFailure = failed(error);
+            else opened.#end(failed(error));
             onFailed?.(error);
           },
           onIdle: () => {
@@ -237,8 +239,9 @@ export class ReplicatedLog extends ServedLog {
         },
       );
       opened = new ReplicatedLog(storage, group, settings, components);
-      // Handle the entries that were applied since the group was opened.
+      // The member already runs within `host.open`: it may have applied entries, or have failed.
       opened.#applied();
+      if (earlyFailure !== undefined) opened.#end(earlyFailure);
       return opened;
     } catch (error) {
       if (group !== undefined) await host.close(id);
@@ -354,10 +357,6 @@ export class ReplicatedLog extends ServedLog {
     if (this.#storage.carried.has(id)) return;
     log?.end(closed());
     this.#carried.delete(id);
-  }
-
-  #failed(cause: unknown): void {
-    this.#end(failed(cause));
   }
 
   #end(error: ReplicatedLogError): void {

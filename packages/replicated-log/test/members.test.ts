@@ -1,6 +1,7 @@
 import { MemoryNetwork, memberId, nodeOf, RaftHost } from '@commitlog/raft';
+import { RaftCore } from '@commitlog/raft/core';
 import { SeededRandom, SimulatedClock, SimulatedDisk } from '@commitlog/simulation';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { ReplicatedLog } from '../src/index.js';
 import { batchOf, Logs, valuesIn } from './logs.js';
 
@@ -94,4 +95,27 @@ test('takes part in its group only after the caller has noted the new directory'
   expect(found).toContain('MANIFEST');
   expect(log.member.status.configuration.configuration.voters).toEqual(founders.voters);
   await log.close();
+});
+
+test('ends the reads of a member that fails while it is opened', async () => {
+  const logs = await new Logs('fails early').startAll();
+  const leader = await logs.leader();
+  const [at, other] = [(leader + 1) % 3, (leader + 2) % 3];
+  await logs.cutPower(at);
+  const cause = new Error('a broken invariant');
+  const open = RaftHost.prototype.open;
+  vi.spyOn(RaftHost.prototype, 'open').mockImplementationOnce(async function (this: RaftHost, ...args) {
+    // A request for a vote arrives first. The member fails when it handles it.
+    this.start();
+    await logs.settled(logs.logs[leader]!.member.transfer(logs.logs[other]!.member.self));
+    vi.spyOn(RaftCore.prototype, 'step').mockImplementationOnce(() => {
+      throw cause;
+    });
+    return await open.apply(this, args);
+  });
+  const log = await logs.start(at).finally(() => vi.restoreAllMocks());
+  expect(log.member.state).toBe('failed');
+  const next = log.records({ from: 'end', follow: true })[Symbol.asyncIterator]().next();
+  await expect(logs.settled(next)).rejects.toMatchObject({ code: 'failed', cause });
+  await logs.stop();
 });
