@@ -97,6 +97,25 @@ test('takes part in its group only after the caller has noted the new directory'
   await log.close();
 });
 
+test('tells how long each member has responded without a pause', async () => {
+  const logs = await new Logs('steady').startAll();
+  const leader = await logs.leader();
+  const [restarted, other] = [(leader + 1) % 3, (leader + 2) % 3];
+  const [one, two] = [restarted, other].map((at) => logs.logs[at]!.member.self);
+  const steadyMsOf = (wanted: string | undefined) =>
+    logs.logs[leader]!.member.status.members.find(({ member }) => member === wanted)!.steadyMs;
+  await logs.pass(1000);
+  await logs.cutPower(restarted);
+  await logs.pass(600);
+  expect(steadyMsOf(one)).toBe(0);
+  await logs.start(restarted);
+  await logs.pass(500);
+  expect(steadyMsOf(one)).toBeGreaterThan(0);
+  expect(steadyMsOf(one)).toBeLessThanOrEqual(500);
+  expect(steadyMsOf(two)).toBeGreaterThan(2000);
+  await logs.stop();
+});
+
 test('ends the reads of a member that fails while it is opened', async () => {
   const logs = await new Logs('fails early').startAll();
   const leader = await logs.leader();

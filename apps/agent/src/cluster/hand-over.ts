@@ -52,7 +52,11 @@ export function abortedAfter(clock: Clock, ms: number): AbortSignal {
   return abort.signal;
 }
 
-/** The voter that becomes the leader: the named one, or the one with the longest log. */
+/**
+ * The voter that becomes the leader: the named one, or the one with the longest log. Among equals
+ * it is the one that has responded longest: a node that has just started is slow, and clients may
+ * have no connection to it yet.
+ */
 export function successorOf({ member }: Group, node: string): MemberId {
   const { self, members, configuration } = member.status;
   const { voters } = configuration.configuration;
@@ -64,7 +68,9 @@ export function successorOf({ member }: Group, node: string): MemberId {
     throw new ApiError(code, `"${node}" is no voter, and cannot lead`, { metadata: { node } });
   }
   const others = members.filter((each) => each.member !== self && voters.includes(each.member));
-  const [furthest] = others.sort((a, b) => Number(b.isCaughtUp) - Number(a.isCaughtUp) || b.match - a.match);
+  const [furthest] = others.sort(
+    (a, b) => Number(b.isCaughtUp) - Number(a.isCaughtUp) || b.match - a.match || b.steadyMs - a.steadyMs,
+  );
   if (furthest !== undefined) return furthest.member;
   throw new ApiError('FAILED_PRECONDITION', 'there is no other voter who could lead');
 }

@@ -1,13 +1,13 @@
 import { nodeClock } from '@commitlog/runtime/node';
 import { expect, it } from 'vitest';
-import { handOver } from '../../src/cluster/hand-over.js';
+import { handOver, successorOf } from '../../src/cluster/hand-over.js';
 import { Wakeup } from '../../src/cluster/wakeup.js';
 
 /** A leader with two followers, whose transfers succeed after some failures. */
 function leading(failures: number) {
   const asked: string[] = [];
   const voters = ['n1@d', 'n2@d', 'n3@d'];
-  const members = voters.map((member, match) => ({ member, match, isCaughtUp: true }));
+  const members = voters.map((member, match) => ({ member, match, isCaughtUp: true, steadyMs: 0 }));
   const member = {
     isLeader: true,
     leader: 'n1@d' as string | null,
@@ -20,7 +20,7 @@ function leading(failures: number) {
       return true;
     },
   };
-  return { asked, group: { member } as never, wakeup: new Wakeup({ clock: nodeClock }) };
+  return { asked, members, group: { member } as never, wakeup: new Wakeup({ clock: nodeClock }) };
 }
 
 it('transfers leadership again if an attempt has failed, and waits for the new leader', async () => {
@@ -33,4 +33,15 @@ it('gives up at the deadline', async () => {
   const { asked, ...components } = leading(Number.POSITIVE_INFINITY);
   await expect(handOver({ ...components, signal: AbortSignal.timeout(100) })).rejects.toThrow('timeout');
   expect(asked.length).toBeGreaterThan(1);
+});
+
+it.each([
+  ['n2@d', { steadyMs: 5000 }, { steadyMs: 100 }],
+  ['n3@d', { steadyMs: 100 }, { steadyMs: 5000 }],
+  ['n2@d', { steadyMs: 100, match: 8 }, { steadyMs: 5000 }],
+])('chooses %s if n2 has %o and n3 %o', (successor, n2, n3) => {
+  const { group, members } = leading(0);
+  Object.assign(members[1]!, { match: 7 }, n2);
+  Object.assign(members[2]!, { match: 7 }, n3);
+  expect(successorOf(group, '')).toBe(successor);
 });

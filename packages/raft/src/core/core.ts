@@ -33,6 +33,8 @@ export interface MemberStatus {
   readonly state: ProgressState;
   readonly match: Index;
   readonly isCaughtUp: boolean;
+  /** For how long it has responded to this leader without a pause; 0 if it is silent. */
+  readonly steadyMs: number;
 }
 
 /** State of a core. */
@@ -260,7 +262,9 @@ export class RaftCore {
     const raft = this.#raft;
     const members: MemberStatus[] = [];
     for (const [member, progress] of raft.progress) {
-      members.push({ member, state: progress.state, match: progress.match, isCaughtUp: isCaughtUp(raft, member) });
+      const { state, match } = progress;
+      const steadyMs = progress.steadyMs(raft.nowMs);
+      members.push({ member, state, match, isCaughtUp: isCaughtUp(raft, member), steadyMs });
     }
     return {
       self: raft.self,

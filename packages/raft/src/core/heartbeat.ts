@@ -30,7 +30,7 @@ export function handleHeartbeatAck(raft: Raft, message: HeartbeatAck): void {
     return;
   }
   noteAnswer(raft, message, progress);
-  progress.heardAtMs = raft.nowMs;
+  progress.heard(raft.nowMs);
   progress.ackedRound = Math.max(progress.ackedRound, message.round);
   answerReads(raft);
   // In an idle cluster no append would end a learner's round.

@@ -21,6 +21,9 @@ type ProgressSettings = Pick<
   'inflightCountMax' | 'inflightBytesMax' | 'heartbeatMs' | 'electionTimeoutMs'
 >;
 
+/** Silence for more heartbeats than this is a pause. A restart takes longer. */
+const pauseHeartbeats = 3;
+
 /**
  * The leader's view of one member, and the rate at which it sends to it (`tracker.Progress` in
  * etcd).
@@ -53,6 +56,9 @@ export class Progress {
   readonly inflight: Inflight;
   /** When this member last responded during this leadership. */
   heardAtMs: number;
+  /** When it began to respond without a pause. */
+  #steadySinceMs: number;
+  readonly #pauseMs: number;
   /** When this member last acknowledged more entries. */
   advancedAtMs: number = Number.NEGATIVE_INFINITY;
   /** How much it has fallen behind while it was working (`lag.ts`). */
@@ -86,6 +92,8 @@ export class Progress {
     this.inflight = new Inflight(settings.inflightCountMax, settings.inflightBytesMax);
     this.pace = new ResendPace(2 * settings.heartbeatMs, 10 * settings.electionTimeoutMs);
     this.heardAtMs = nowMs;
+    this.#steadySinceMs = nowMs;
+    this.#pauseMs = pauseHeartbeats * settings.heartbeatMs;
     this.roundTarget = lastIndex;
     this.roundStartedAtMs = nowMs;
   }
@@ -94,6 +102,17 @@ export class Progress {
     if (this.reading !== 0) return true;
     if (this.state === 'probe') return this.isProbeSent;
     return this.state === 'snapshot' || this.inflight.isFull;
+  }
+
+  /** The member has responded. */
+  heard(nowMs: number): void {
+    if (nowMs - this.heardAtMs > this.#pauseMs) this.#steadySinceMs = nowMs;
+    this.heardAtMs = nowMs;
+  }
+
+  /** For how long the member has responded without a pause; 0 during one. */
+  steadyMs(nowMs: number): number {
+    return nowMs - this.heardAtMs > this.#pauseMs ? 0 : nowMs - this.#steadySinceMs;
   }
 
   becomeProbe(): void {

@@ -16,7 +16,7 @@ import { maybeTimeoutNow } from './transfer.js';
 export function handleAppendRejected(raft: Raft, message: AppendRejected): void {
   const progress = raft.progress.get(message.from);
   if (progress === undefined) return;
-  progress.heardAtMs = raft.nowMs;
+  progress.heard(raft.nowMs);
   // The follower's hint skips its entries that cannot match (`reject` in `acceptance.ts`). Skip
   // ours, too: none above the follower's term at the hint can match.
   const hint = raft.terms.lastAtMost(message.hintIndex, message.hintTerm);
@@ -45,7 +45,7 @@ export function handleAppendAccepted(raft: Raft, message: AppendAccepted): void 
     message.match <= raft.lastIndex,
     () => `${message.from} acknowledged ${message.match}, which was never sent`,
   );
-  progress.heardAtMs = raft.nowMs;
+  progress.heard(raft.nowMs);
   progress.permit = message.permit ?? 0;
   const isNews = progress.maybeUpdate(message.match);
   // Do not send a full window to a member that has the entries before a probe but did not accept

@@ -32,7 +32,7 @@ function readChunk(raft: Raft, member: MemberId, progress: Progress, snapshot: S
 export function handleSnapshotWants(raft: Raft, message: SnapshotWants): void {
   const progress = raft.progress.get(message.from);
   if (progress === undefined) return;
-  progress.heardAtMs = raft.nowMs;
+  progress.heard(raft.nowMs);
   if (progress.state !== 'snapshot' || progress.snapshotId !== message.snapshotId || progress.reading !== 0) return;
   if (message.offset !== progress.snapshotOffset) progress.pace.answered(raft.nowMs);
   // The same offset was requested twice because a message was duplicated, and the chunk is already
