@@ -5,11 +5,11 @@ import { Backoff } from '../backoff.js';
 import { CommitlogError } from '../errors.js';
 import { aborted, closed, isWorthWaiting, refused, rejected, tooLarge, tooLate, unencodable } from '../failures.js';
 import type { Appended } from '../record.js';
+import { Callers } from './callers.js';
 import { Deadlines, type TimedAppends } from './deadlines.js';
 import { Openers } from './openers.js';
-import { type PendingAppend, type PendingBatch, pendingAppend } from './pending.js';
+import type { PendingAppend, PendingBatch } from './pending.js';
 import type { BatchPosition, ProducerIdentity, SenderComponents, SenderSettings } from './sender-components.js';
-import { Signals } from './signals.js';
 import { Unsent } from './unsent.js';
 
 /** Maximum number of batches in flight, even if the log allows more. It bounds memory. */
@@ -66,7 +66,6 @@ export class Sender {
   #phase: Phase = 'closed';
   #identity: ProducerIdentity | undefined;
   #nextSequence = 0;
-  #entriesOpen = 0;
   #isPumpDue = false;
   /**
    * Whether the producer must be given up once all responses have arrived, and the error that
@@ -75,12 +74,11 @@ export class Sender {
   #isAbandoning = false;
   #trouble: ApiError | undefined;
   readonly #backoff: Backoff;
-  readonly #signals = new Signals((signal, entries) => this.#aborted(signal, entries));
+  readonly #callers = new Callers(() => this.#afterExpiring());
   #retryTimer: Timer | undefined;
   /** Whether the stream has sent any response. An earlier error concerns the stream itself. */
   #hasAnswered = false;
   #end: CommitlogError | undefined;
-  #failure: CommitlogError | undefined;
   #watchers: (() => void)[] = [];
   readonly #openers: Openers;
 
@@ -93,7 +91,7 @@ export class Sender {
     this.#deadlines = new Deadlines({
       clock: components.clock,
       appends: () => this.#timedAppends(),
-      reject: (entry, error) => this.#rejectEntry(entry, error),
+      reject: (entry, error) => this.#callers.reject(entry, error),
       checked: (error) => {
         if (error !== undefined && settings.mode === 'stream') this.#fail(error);
         this.#afterExpiring();
@@ -108,12 +106,12 @@ export class Sender {
 
   /** Number of appends whose outcome is open. */
   get pending(): number {
-    return this.#entriesOpen;
+    return this.#callers.waiting;
   }
 
   /** Whether a producer should append more. */
   get hasRoom(): boolean {
-    return this.#unsent.hasSpace && this.#entriesOpen < entriesMax;
+    return this.#unsent.hasSpace && this.#callers.waiting < entriesMax;
   }
 
   /** The open producer; `undefined` before it is open. */
@@ -128,7 +126,7 @@ export class Sender {
 
   /** Why the first append has failed. Appends that were refused after `close` do not count. */
   get failure(): CommitlogError | undefined {
-    return this.#failure;
+    return this.#callers.failure;
   }
 
   /**
@@ -138,12 +136,10 @@ export class Sender {
   append(record: RecordInput, expectedOffset?: number, signal?: AbortSignal): Promise<Appended> {
     const refusal = this.#refusalOf(signal);
     if (refusal !== undefined) {
-      this.#remember(refusal);
+      this.#callers.remember(refusal);
       return rejected(refusal);
     }
-    const entry = pendingAppend(this.#with.clock.monotonicMs());
-    this.#entriesOpen += 1;
-    if (signal !== undefined) this.#signals.link(entry, signal);
+    const entry = this.#callers.add(this.#with.clock.monotonicMs(), signal);
     this.#unsent.add({ entry, record, expectedOffset });
     this.#schedulePump();
     this.#deadlines.watch();
@@ -191,7 +187,7 @@ export class Sender {
 
   /** A record could not be encoded. In `stream` mode, no later record may be appended. */
   failed(error: CommitlogError): void {
-    this.#remember(error);
+    this.#callers.remember(error);
     this.#fail(error);
     this.#afterSettling();
   }
@@ -289,15 +285,8 @@ export class Sender {
     return new CommitlogError('OVERLOADED', message, { outcome: 'not-applied', retryable: true });
   }
 
-  #aborted(signal: AbortSignal, entries: ReadonlySet<PendingAppend>): void {
-    for (const entry of entries) {
-      this.#rejectEntry(entry, aborted(signal, { outcome: entry.batch?.isSealed ? 'unknown' : 'not-applied' }));
-    }
-    this.#afterExpiring();
-  }
-
   #refuseInvalid(entry: PendingAppend, cause: unknown): void {
-    this.#rejectEntry(entry, unencodable(cause));
+    this.#callers.reject(entry, unencodable(cause));
     if (this.#settings.mode === 'stream') this.#fail(unencodable(cause));
   }
 
@@ -359,21 +348,12 @@ export class Sender {
     this.#with.observer?.sent?.(batch);
   }
 
-  #applied(batch: PendingBatch, { baseOffset, term, timeMs }: BatchPosition): void {
+  #applied(batch: PendingBatch, position: BatchPosition): void {
     if (this.#owed[0] === batch) this.#owed.shift();
     else this.#owed.splice(this.#owed.indexOf(batch), 1);
     if (this.#phase === 'ready') this.#backoff.reset();
     this.#unsent.release(batch);
-    let offset = baseOffset;
-    for (const entry of batch.entries) {
-      if (!entry.isOver) {
-        entry.isOver = true;
-        entry.unlink?.();
-        this.#entriesOpen -= 1;
-        entry.resolve({ offset, term, timeMs });
-      }
-      offset += 1;
-    }
+    this.#callers.resolve(batch.entries, position);
     this.#with.observer?.settled?.(batch, undefined);
   }
 
@@ -510,32 +490,14 @@ export class Sender {
   #rejectUnsent(errorOf: (outcome: 'not-applied') => CommitlogError): void {
     const { batches, outside } = this.#unsent.takeAll();
     for (const batch of batches) this.#reject(batch, errorOf('not-applied'));
-    for (const entry of outside) this.#rejectEntry(entry, errorOf('not-applied'));
+    for (const entry of outside) this.#callers.reject(entry, errorOf('not-applied'));
   }
 
   /** @param batch removed from all lists */
   #reject(batch: PendingBatch, error: CommitlogError): void {
-    for (const entry of batch.entries) this.#rejectEntry(entry, error);
+    for (const entry of batch.entries) this.#callers.reject(entry, error);
     this.#with.observer?.settled?.(batch, error);
     this.#unsent.release(batch);
-  }
-
-  #rejectEntry(entry: PendingAppend, error: CommitlogError): void {
-    if (entry.isOver) return;
-    entry.isOver = true;
-    entry.unlink?.();
-    this.#entriesOpen -= 1;
-    this.#remember(error);
-    // Avoid an unhandled rejection when the caller does not await this promise. Only now, because a
-    // handler costs as much as the promise.
-    entry.promise.catch(ignore);
-    entry.reject(error);
-  }
-
-  #remember(error: CommitlogError): void {
-    if (error.code === 'CLOSED') return;
-    const isRepeated = error.code === 'PRODUCER_FAILED' && error.cause instanceof CommitlogError;
-    this.#failure ??= isRepeated ? (error.cause as CommitlogError) : error;
   }
 
   /** All open appends. Sent ones have more time, to learn their outcome. */
@@ -587,7 +549,7 @@ export class Sender {
   #afterSettling(): void {
     this.#unsent.fill();
     this.#schedulePump();
-    if (this.#entriesOpen === 0) {
+    if (this.#callers.waiting === 0) {
       this.#deadlines.stop();
       // Delays that earlier appends caused must not use up the deadline of the next one.
       this.#backoff.reset();
@@ -614,5 +576,3 @@ function overloaded(bytesMax: number, deadlineMs: number, trouble: unknown): Com
 function moved(): ApiError {
   return new ApiError('UNAVAILABLE', 'another server is the leader now');
 }
-
-function ignore(): void {}
