@@ -330,6 +330,8 @@ export class Session {
       while (sender.pending > 0) await new Promise<void>((resolve) => sender.onProgress(resolve));
       sender.abandon(closed('the log'));
     }
+    // Only now: pending appends may need a new leader.
+    this.directory.stopSeeking();
     if (this.#first === undefined) {
       this.#channel.close();
       this.#target.forget();

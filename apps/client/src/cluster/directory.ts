@@ -74,6 +74,7 @@ export class Directory implements Cluster {
   #acceptsLz4 = false;
   #refreshing: Promise<boolean> | undefined;
   #isSeeking = false;
+  #maySeek = true;
   /** The term of the leader that the next round of the search waits for. */
   #soughtTerm: number | undefined;
   /** The last error of a server that was asked. */
@@ -187,7 +188,7 @@ export class Directory implements Cluster {
     if (this.#isSeeking) return;
     this.#isSeeking = true;
     let isLed = false;
-    while (this.#soughtTerm !== undefined && !this.#hasLeaderOf(this.#soughtTerm)) {
+    while (this.#maySeek && this.#soughtTerm !== undefined && !this.#hasLeaderOf(this.#soughtTerm)) {
       const term: number = this.#soughtTerm;
       this.#soughtTerm = undefined;
       isLed = false;
@@ -204,6 +205,11 @@ export class Directory implements Cluster {
       if (!isLed) this.#soughtTerm ??= term;
     }
     this.#isSeeking = false;
+  }
+
+  /** Ends the search for a leader after its current round, and prevents further searches. */
+  stopSeeking(): void {
+    this.#maySeek = false;
   }
 
   /**
