@@ -11,6 +11,7 @@ export const derTags = {
   bitString: 0x03,
   utcTime: 0x17,
   generalizedTime: 0x18,
+  universalString: 0x1c,
   sequence: 0x30,
 } as const;
 

@@ -12,9 +12,12 @@ const commonNameType = Buffer.from('0603550403', 'hex');
 /** Position of the subject among the signed fields (RFC 5280 §4.1). */
 const subjectAt = 5;
 
-/** A certificate with these encoded common names, and an invalid signature. */
-function certificateOf(...names: readonly Buffer[]): Buffer {
-  const parts = names.map((name) => derOf(setTag, derOf(derTags.sequence, commonNameType, name)));
+const commonName = (name: Buffer) => derOf(derTags.sequence, commonNameType, name);
+const certificateOf = (...names: readonly Buffer[]) => certificateWith(names.map(commonName));
+
+/** A certificate with these encoded attributes as its subject, and an invalid signature. */
+function certificateWith(attributes: readonly Buffer[]): Buffer {
+  const parts = attributes.map((attribute) => derOf(setTag, attribute));
   const fields = childrenOf(signed!).with(subjectAt, derOf(derTags.sequence, ...parts));
   return derOf(derTags.sequence, derOf(derTags.sequence, ...fields), ...signature);
 }
@@ -41,4 +44,19 @@ it.each(['UTF8String', 'UniversalString'] as const)('does not take another name 
 
 it('finds no common name in an empty subject', () => {
   expect(readHolder(certificateOf()).commonNames).toEqual([]);
+});
+
+it.each([
+  ['x500UniqueIdentifier', '060355042d', derOf(derTags.bitString, Buffer.of(0, 1, 2))],
+  ['postalAddress', '0603550410', derOf(derTags.sequence, encodings.UTF8String('1 Main Street'))],
+])('reads the common name of a subject with a %s, which is not a string', (_name, type, value) => {
+  const attributes = [
+    derOf(derTags.sequence, Buffer.from(type, 'hex'), value),
+    commonName(encodings.UTF8String('bob')),
+  ];
+  expect(readHolder(certificateWith(attributes)).commonNames).toEqual(['bob']);
+});
+
+it('reads a NumericString as hexadecimal DER, as earlier releases do', () => {
+  expect(readHolder(certificateOf(derOf(0x12, Buffer.from('123')))).commonNames).toEqual(['1203313233']);
 });
