@@ -1,6 +1,6 @@
 import { openLog } from '@commitlog/log';
 import { batches, batchTypes, typeOf } from '@commitlog/record';
-import { decodeState, type LogStorageComponents, SnapshotFile } from '@commitlog/replicated-log';
+import { decodeState, type LogStorageComponents, mayContain, SnapshotFile } from '@commitlog/replicated-log';
 import { applyBatch } from './command-batch.js';
 import { inSlices } from './slices.js';
 import { keyValueOf } from './state/entry.js';
@@ -40,7 +40,9 @@ export async function readStoredKeys(
       const found = `the snapshot is lost, and the log begins after entry ${log.start.index}`;
       throw new TypeError(`${dir} is damaged: ${found}. Use the directory of another member`);
     }
-    const from = log.tail.index > applied ? { index: applied + 1 } : 'end';
+    // A power cut during the installation of a snapshot leaves the log that it was to replace.
+    const isReplaced = newest !== null && !(await mayContain(log, newest.meta));
+    const from = log.tail.index > applied && !isReplaced ? { index: applied + 1 } : 'end';
     for await (const { bytes } of log.slices({ from })) {
       for (const batch of batches(bytes)) if (typeOf(batch) === batchTypes.data) applyBatch(state, batch);
     }

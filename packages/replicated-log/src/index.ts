@@ -68,3 +68,4 @@ export {
   storedCarriedLogs,
   storedCopy,
 } from './stored-log.js';
+export { mayContain } from './term-runs.js';
