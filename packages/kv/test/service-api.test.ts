@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import type { Server } from 'node:http';
+import { type IncomingMessage, request, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { ServiceClient } from '../examples/service/client.js';
@@ -52,4 +52,19 @@ test('opens a new session after the old one has expired', async () => {
   await expect(client.append('drinks', ', milk')).rejects.toThrow('410');
   await client.append('drinks', ', coffee');
   expect((await client.get('drinks'))?.value).toBe('tea, coffee');
+});
+
+test.each(['PUT', 'POST'])('refuses a %s with too large a body before the body has ended', async (method) => {
+  const sending = request(`${url}/keys/drinks`, { method });
+  sending.write(Buffer.alloc(2 ** 20 + 1));
+  const [response] = (await once(sending, 'response')) as [IncomingMessage];
+  sending.destroy();
+  expect(response.statusCode).toBe(413);
+});
+
+test('reports too large a value to the client, and serves its next request', async () => {
+  const client = new ServiceClient([url]);
+  await expect(client.put('drinks', 'x'.repeat(2 ** 23))).rejects.toThrow('413');
+  await client.put('drinks', 'tea');
+  expect((await client.get('drinks'))?.value).toBe('tea');
 });

@@ -9,6 +9,9 @@ interface Answer {
   readonly body?: Uint8Array | string;
 }
 
+/** Maximum size of a request body. A larger value does not fit into an entry of the log. */
+const bodyBytesMax = 1024 * 1024;
+
 /**
  * The HTTP API of one node:
  *
@@ -41,9 +44,12 @@ async function answerTo(store: KvStore, request: IncomingMessage): Promise<Answe
     case 'GET':
       return await read(store, key);
     case 'PUT':
-      return await write(store, request, { key, value: await bodyOf(request), condition: conditionOf(key, request) });
-    case 'POST':
-      return await append(store, request, key);
+    case 'POST': {
+      const value = await bodyOf(request);
+      if (value === undefined) return { status: 413, body: `expected a body of at most ${bodyBytesMax} bytes\n` };
+      if (request.method === 'POST') return await append(store, request, key, value);
+      return await write(store, request, { key, value, condition: conditionOf(key, request) });
+    }
     default:
       return { status: 405, body: 'expected GET, PUT or POST\n' };
   }
@@ -59,8 +65,7 @@ async function read(store: KvStore, key: string): Promise<Answer> {
  * Reads the value, and writes the longer one if it has not changed meanwhile. If this request was
  * executed before, the store returns its first answer and does not look at the new value.
  */
-async function append(store: KvStore, request: IncomingMessage, key: string): Promise<Answer> {
-  const more = await bodyOf(request);
+async function append(store: KvStore, request: IncomingMessage, key: string, more: Buffer): Promise<Answer> {
   const found = await store.get(key);
   const value = Buffer.concat([found?.value ?? Buffer.alloc(0), more]);
   return await write(store, request, { key, value, condition: { key, modRevision: found?.modRevision ?? 0 } });
@@ -93,10 +98,18 @@ function requestIdOf({ headers }: IncomingMessage): RequestId | undefined {
   return { session: Number(headers.session), sequence: Number(headers.sequence) };
 }
 
-async function bodyOf(request: IncomingMessage): Promise<Buffer> {
+/** @returns `undefined` if the body is too large */
+async function bodyOf(request: IncomingMessage): Promise<Buffer | undefined> {
   const chunks: Buffer[] = [];
-  for await (const chunk of request) chunks.push(chunk as Buffer);
-  return Buffer.concat(chunks);
+  let bytes = 0;
+  for await (const chunk of request.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
+    bytes += chunk.length;
+    if (bytes > bodyBytesMax) break;
+    chunks.push(chunk);
+  }
+  // Discard the rest. If the connection were closed, the client could miss the response.
+  request.resume();
+  return bytes > bodyBytesMax ? undefined : Buffer.concat(chunks);
 }
 
 /** 503 means: send the same request again, to any node. */
