@@ -109,6 +109,26 @@ describe('KvStore', () => {
     await expect(stores.result(reading.then(({ length }) => length))).rejects.toThrow('the snapshot is lost');
   });
 
+  it.each(['the same', 'another'])('ends sessions on %s leader after the clock was set back', async (which) => {
+    const yearMs = 365 * 24 * 3_600_000;
+    let leader = await open('clock', { sessionTtlMs: 5000 });
+    stores.clock.jumpWall(yearMs);
+    const session = await stores.result(leader.openSession());
+    stores.clock.jumpWall(-yearMs);
+    if (which === 'another') {
+      await stores.cutPower(stores.running.findIndex((each) => each?.store === leader));
+      leader = await stores.leader();
+    }
+    const write = (sequence: number) =>
+      stores.result(leader.transact({ do: [{ kind: 'put', key: 'tea', value: bytes('hot') }] }, { session, sequence }));
+    for (const sequence of [1, 2]) {
+      await stores.pass(4000);
+      await write(sequence);
+    }
+    await stores.pass(6000);
+    await expect(write(3)).rejects.toMatchObject({ code: 'session-expired' });
+  });
+
   it('reports each change once to a watch that moves to another member', async () => {
     const leader = await open('watch');
     const seen: string[] = [];

@@ -11,8 +11,9 @@ import {
   type StoredState,
   UnreadableError,
 } from '@commitlog/raft';
+import { batchBytesMaxDefault } from '@commitlog/record';
 import {
-  type BatchFormat,
+  BatchFormat,
   decodeState,
   encodeState,
   isNoSpace,
@@ -23,6 +24,7 @@ import {
 } from '@commitlog/replicated-log';
 import type { Clock, OpenFile } from '@commitlog/runtime';
 import { inSlices } from '../slices.js';
+import { AppendClock } from './append-clock.js';
 import { ReceivedState } from './received-state.js';
 import { Room } from './room.js';
 import { StateFiles, StateFileWriter } from './state-files.js';
@@ -39,6 +41,8 @@ export type KvStorageSettings = Omit<LogStorageSettings, 'producersMax' | 'isSna
  * writes only names this file.
  */
 export class KvStorage implements RaftStorage {
+  /** The format of the log's entries, which `RaftHost.open` needs. */
+  readonly format: BatchFormat;
   readonly #log: LogStorage;
   readonly #states: StateFiles;
   readonly #received: ReceivedState;
@@ -57,7 +61,9 @@ export class KvStorage implements RaftStorage {
   #logWrite: Promise<void> = Promise.resolve();
   #isClosed = false;
 
-  private constructor(log: LogStorage, states: StateFiles, room: Room, clock: Clock) {
+  private constructor(log: LogStorage, states: StateFiles, room: Room, clock: Clock, batchBytesMax: number) {
+    const tail = (): LogPosition => log.log.tail;
+    this.format = new BatchFormat({ batchBytesMax }, { clock: new AppendClock(clock, tail), tail });
     this.#log = log;
     this.#states = states;
     this.#received = new ReceivedState(states);
@@ -72,12 +78,13 @@ export class KvStorage implements RaftStorage {
    */
   static async open(settings: KvStorageSettings, components: LogStorageComponents): Promise<KvStorage> {
     const { files, clock } = components;
+    const { batchBytesMax = batchBytesMaxDefault } = settings;
     const dir = `${settings.dir}/raft`;
     const ofLog = { segmentBytes: segmentBytesDefault, ...settings, dir, isSnapshotDerivable: false };
     const log = await LogStorage.open(ofLog, components);
     const room = new Room(dir, files, ofLog.segmentBytes);
     try {
-      return new KvStorage(log, await StateFiles.open(`${settings.dir}/states`, files), room, clock);
+      return new KvStorage(log, await StateFiles.open(`${settings.dir}/states`, files), room, clock, batchBytesMax);
     } catch (error) {
       await log.close();
       throw error;
@@ -88,13 +95,9 @@ export class KvStorage implements RaftStorage {
     return this.#log.storageId;
   }
 
-  /** The format of the log's entries, which `RaftHost.open` needs. */
-  get format(): BatchFormat {
-    return this.#log.format;
-  }
-
   async load(): Promise<StoredState> {
     const stored = await this.#log.load();
+    this.format.replaced();
     if (stored.snapshot !== null && this.#newest === '') {
       const message = `the snapshot of entry ${stored.snapshot.index} is lost, and the log begins after it. Nothing was changed. Rebuild this replica from its peers under a new storage id`;
       throw new RaftError('ERR_RAFT_STORAGE', message);
