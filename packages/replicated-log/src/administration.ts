@@ -31,6 +31,8 @@ export interface AdministrationComponents {
   readonly state: LogState;
   readonly group: Pick<RaftGroup, 'read' | 'appliedIndex'>;
   readonly appender: LogAppender;
+  /** Throws if the applied entries forbid a trim. Default: they never do. */
+  readonly requireTrimmable?: () => void;
 }
 
 /** Limited because it is in memory and in every checkpoint and snapshot. */
@@ -68,12 +70,14 @@ export class Administration {
   }
 
   async trim(beforeOffset: number): Promise<number> {
-    const { appender, state } = this.#with;
+    const { appender, state, requireTrimmable } = this.#with;
     if (!Number.isSafeInteger(beforeOffset) || beforeOffset < 0) {
       const message = `beforeOffset: expected a whole number from 0 to 2^53-1, got ${beforeOffset}`;
       throw new ReplicatedLogError('invalid', message);
     }
     await this.confirm();
+    // The new start is not after the applied entries, so later ones are safe.
+    requireTrimmable?.();
     const { applied } = state;
     if (beforeOffset > applied.nextOffset) {
       const bounds = { first: state.start.nextOffset, end: applied.nextOffset };

@@ -152,7 +152,9 @@ export class ReplicatedLog extends ServedLog {
     const ofAll = new Appender({ group, format, pendingBytesMax, newProducerId, turns });
     const appender = new LogAppender(ofAll, own);
     const reader = new Reader({ log, state, group, committed, reportDamage });
-    super({ state, group, appender, reader, administration: new Administration({ log, state, group, appender }) });
+    const requireTrimmable = (): void => requireNoCarried(storage);
+    const administration = new Administration({ log, state, group, appender, requireTrimmable });
+    super({ state, group, appender, reader, administration });
     this.#storage = storage;
     this.#host = host;
     this.#group = group;
@@ -302,9 +304,7 @@ export class ReplicatedLog extends ServedLog {
    * group: retention removes what none of them needs.
    */
   override async trim(beforeOffset: number): Promise<number> {
-    if (Number.isFinite(this.#storage.carried.firstNeeded)) {
-      throw new ReplicatedLogError('invalid', 'other logs share the Raft group of this one: trim those instead');
-    }
+    requireNoCarried(this.#storage);
     return await super.trim(beforeOffset);
   }
 
@@ -374,4 +374,10 @@ export class ReplicatedLog extends ServedLog {
     await this.#scrub.stop();
     await this.#storage.close();
   }
+}
+
+/** A trim of the group's log would remove the batches of the logs that it carries. */
+function requireNoCarried({ carried }: LogStorage): void {
+  if (!Number.isFinite(carried.firstNeeded)) return;
+  throw new ReplicatedLogError('invalid', 'other logs share the Raft group of this one: trim those instead');
 }

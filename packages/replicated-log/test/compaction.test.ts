@@ -188,6 +188,28 @@ test('does not trim the log of a group that carries others', async () => {
   await logs.stop();
 });
 
+test('does not trim the log of a group before its carried batches are applied', async () => {
+  const logs = await new Logs('own, restarted', settings).startAll();
+  const first = await logs.leading();
+  await logs.settled(first.append(batchOf(['own'])));
+  await logs.settled(first.carried('tea').append(batchOf(['a'])));
+  for (const at of logs.logs.keys()) await logs.cutPower(at);
+  await logs.startAll();
+  let trimmed: Promise<unknown> | undefined;
+  logs.network.onPacket = () => {
+    trimmed ??= logs.logs
+      .find((log) => log!.member.isLeader)
+      ?.trim(1)
+      .catch((error: unknown) => error);
+  };
+  await logs.until('a leader trims', () => trimmed !== undefined);
+  await logs.settled(trimmed!);
+  await logs.settle();
+  for (const log of logs.logs) expect(await logs.settled(valuesIn(log!.carried('tea')))).toEqual(['0 a']);
+  expect(await trimmed).toMatchObject({ code: 'invalid' });
+  await logs.stop();
+});
+
 test('refuses to start without the state of the logs', async () => {
   const logs = await new Logs('lost', settings).startAll();
   await logs.settled((await logs.leading()).carried('old').append(batchOf(['a'])));
