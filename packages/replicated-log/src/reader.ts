@@ -1,7 +1,7 @@
 import { inspect } from 'node:util';
 import { LogError, type Watermark } from '@commitlog/log';
 import type { Index, RaftGroup } from '@commitlog/raft';
-import { indexOf } from '@commitlog/record';
+import { baseOffsetOf, indexOf } from '@commitlog/record';
 import type { ReadableLog } from './carried-batches.js';
 import { type DataSlice, dataSlices, type Unwanted } from './data-slices.js';
 import { closed, ReplicatedLogError } from './errors.js';
@@ -57,6 +57,8 @@ export interface ReaderComponents {
 /** The start of a read in the log, and the batches to skip. */
 interface Beginning extends Unwanted {
   readonly from: { readonly index: Index } | { readonly offset: number };
+  /** The first offset that the read may return, if it is after `beforeOffset`. */
+  readonly offset?: number;
 }
 
 const everything: Unwanted = { beforeOffset: 0, beforeTime: Number.NEGATIVE_INFINITY };
@@ -84,7 +86,7 @@ export class Reader {
     if (linearizable) await this.#confirm(signal);
     const { state, log, committed } = this.#with;
     const beginning = await this.#begin(from, follow, signal);
-    let wanted = Math.max(state.start.nextOffset, beginning.beforeOffset);
+    let wanted = Math.max(state.start.nextOffset, beginning.offset ?? beginning.beforeOffset);
     let cursor: Beginning['from'] = beginning.from;
     const limits = { ...(maxBytes !== undefined && { maxBytes }), ...(signal !== undefined && { signal }) };
     let isToBeTold = tellsBeginning;
@@ -127,7 +129,8 @@ export class Reader {
   async #begin(from: ReadFrom, follow: boolean, signal: AbortSignal | undefined): Promise<Beginning> {
     const { state } = this.#with;
     if (from === 'start') return { ...everything, from: { index: state.start.index + 1 } };
-    if (from === 'end') return { ...everything, from: { index: state.applied.index + 1 } };
+    const { index, nextOffset } = state.applied;
+    if (from === 'end') return { ...everything, from: { index: index + 1 }, offset: nextOffset };
     if (typeof from === 'object' && from !== null) {
       if ('offset' in from) return await this.#atOffset(from.offset, follow, signal);
       if ('time' in from) return await this.#atTime(from.time);
@@ -165,13 +168,14 @@ export class Reader {
   async #atTime(time: number): Promise<Beginning> {
     if (!Number.isFinite(time)) throw new ReplicatedLogError('invalid', `time: expected ms since 1970, got ${time}`);
     const { log, state } = this.#with;
-    const { index: throughIndex } = state.applied;
+    const { index: throughIndex, nextOffset } = state.applied;
     const { bytes } = await log.read({ from: { time }, maxBytes: 1, throughIndex }).catch((error: unknown) => {
       throw this.#translated(error, state.start.nextOffset);
     });
     const first = bytes.length > 0 ? indexOf(bytes) : throughIndex + 1;
+    const offset = bytes.length > 0 ? baseOffsetOf(bytes) : nextOffset;
     // Batches after the commit index may be replaced by others with an earlier time.
-    return { ...everything, beforeTime: time, from: { index: Math.max(first, state.start.index + 1) } };
+    return { ...everything, beforeTime: time, from: { index: Math.max(first, state.start.index + 1) }, offset };
   }
 
   /** Waits until this member has everything that is committed now. */

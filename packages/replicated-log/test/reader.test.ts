@@ -274,3 +274,27 @@ test('continues at the end after batches without records and a trim of everythin
   await reader.return();
   await logs.stop();
 });
+
+test.each([
+  { kind: 'own', from: 'end' },
+  { kind: 'own', from: 'time' },
+  { kind: 'carried', from: 'end' },
+  { kind: 'carried', from: 'time' },
+])('a read from $from continues after a trim of earlier records ($kind log)', async ({ kind, from }) => {
+  const logs = await new Logs('trimmed before the end').startAll();
+  const group = await logs.leading();
+  const log = kind === 'own' ? group : group.carried('tea');
+  const { appendTime } = await logs.settled(log.append(batchOf(['a'])));
+  const slices = log.read({
+    from: from === 'end' ? from : { time: appendTime + 1 },
+    follow: true,
+    tellsBeginning: true,
+  });
+  expect((await logs.settled(slices.next())).value).toMatchObject({ nextOffset: 1 });
+  // The trim also removes this batch, which is the reader's next one and has no records.
+  await logs.settled(log.openProducer());
+  await logs.settled(log.trim(1));
+  await logs.settled(log.append(batchOf(['b'])));
+  expect((await logs.settled(slices.next())).value).toMatchObject({ firstOffset: 1, nextOffset: 2 });
+  await logs.stop();
+});
