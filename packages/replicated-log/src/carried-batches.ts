@@ -102,7 +102,7 @@ export class CarriedBatches implements ReadableLog {
       : positionAfter((await this.read({ from: { index }, maxBytes: 1 })).bytes);
   }
 
-  /** The log gets no more copies. A read whose entries are gone fails with this error. */
+  /** The log gets no more copies. A read whose entries are missing fails with this error. */
   end(error: Error): void {
     this.#end ??= error;
   }
@@ -177,6 +177,7 @@ export class CarriedBatches implements ReadableLog {
     if (part.batches !== undefined) return part.batches;
     const { base } = part;
     // After a snapshot, some entries of the part may not have arrived yet.
+    if (this.#end !== undefined && applied.value < part.lastEntry) throw this.#end;
     await applied.reached(part.lastEntry, signal);
     // The first batches were copied meanwhile, and belong to another part now.
     if (part.base.index !== base.index) return [];

@@ -10,6 +10,7 @@ import { CarriedLogs } from '../src/carried-logs.js';
 import { encodeRegistration, encodeTrim } from '../src/control-batches.js';
 import { decodeState } from '../src/derived-state.js';
 import { positionAfter } from '../src/entries.js';
+import { closed } from '../src/errors.js';
 import type { LogAppender } from '../src/log-appender.js';
 import { encodeRequest } from '../src/log-request.js';
 import { LogState } from '../src/log-state.js';
@@ -244,6 +245,16 @@ test.each([
   for (const batch of batches.slice(0, copied)) group.apply({ kind: 'copy', log: 'tea', batch });
   applied.set(group.state.applied.index);
   expect([...batchesIn((await read).bytes)].map(described)).toEqual(batches.map(described));
+});
+
+test('a read does not wait for entries after its group has ended', async () => {
+  const group = twoLogs();
+  // After a snapshot, a member knows the parts, and waits for their entries.
+  group.carried.resume(group.carried.encode());
+  const tea = group.batches('tea', new Watermark(0));
+  const error = closed();
+  tea.end(error);
+  await expect(tea.read({ from: 'start' })).rejects.toBe(error);
 });
 
 /** Trims the first of three batches. The log changes while the trim searches for the new start. */
