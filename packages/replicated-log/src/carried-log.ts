@@ -7,7 +7,7 @@ import type { CarriedStep } from './carried-batch.js';
 import { CarriedBatches } from './carried-batches.js';
 import type { CarriedLogState } from './carried-logs.js';
 import type { DataSlice } from './data-slices.js';
-import { moved, outcomeError, type ReplicatedLogError } from './errors.js';
+import { moved, outcomeError, type ReplicatedLogError, removed } from './errors.js';
 import type { AppendedLog } from './leadership.js';
 import { LogAppender } from './log-appender.js';
 import { encodeRequest } from './log-request.js';
@@ -308,6 +308,9 @@ export class CarriedLog extends ServedLog {
 
   async #commit(step: CarriedStep): Promise<void> {
     const { group, entryFor } = this.#with;
+    // Any other step would create the log again. Raft refuses the proposal if the group has ended.
+    const isRemoved = this.#appended.isRemoved?.() === true && group.state === 'running';
+    if (isRemoved && step !== 'removal') throw removed(this.endOffset);
     const outcome = await group.propose(entryFor(step));
     if (outcome.kind !== 'committed') throw outcomeError(outcome);
   }

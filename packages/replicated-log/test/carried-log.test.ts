@@ -302,6 +302,43 @@ test.each([
   await logs.stop();
 });
 
+test('a freeze does not create a removed log again', async () => {
+  const logs = await new Logs('removed').startAll();
+  const group = await logs.leading();
+  const tea = group.carried('tea');
+  await logs.settled(tea.append(batchOf(['a'])));
+  const closing = group.member.status.lastIndex + 1;
+  let frozen: Promise<unknown> | undefined;
+  logs.network.onPacket = () => {
+    if (group.member.status.lastIndex === closing) frozen ??= tea.freeze().catch((error: unknown) => error);
+  };
+  await logs.settled(tea.remove());
+  const refusal = await logs.settled(frozen!);
+  await logs.settle();
+  for (const log of logs.logs) expect(log!.frozenLogs()).toEqual([]);
+  expect(refusal).toMatchObject({ code: 'log-closed' });
+  await logs.stop();
+});
+
+test('a release does not create a removed log again', async () => {
+  const logs = await new Logs('removed').startAll();
+  const group = await logs.leading();
+  const tea = group.carried('tea');
+  await logs.settled(tea.freeze());
+  const removal = group.member.status.lastIndex + 1;
+  let during: Promise<unknown> | undefined;
+  logs.network.onPacket = () => {
+    if (group.member.status.lastIndex === removal) during ??= tea.release().catch((error: unknown) => error);
+  };
+  await logs.settled(tea.remove());
+  const after = tea.release().catch((error: unknown) => error);
+  const refusals = await logs.settled(Promise.all([during, after]));
+  await logs.settle();
+  for (const log of logs.logs) expect(log!.frozenLogs()).toEqual([]);
+  expect(refusals).toMatchObject([{ code: 'log-closed' }, { code: 'log-closed' }]);
+  await logs.stop();
+});
+
 test('a trim does not create a removed log again', async () => {
   const logs = await new Logs('removed').startAll();
   const group = await logs.leading();
