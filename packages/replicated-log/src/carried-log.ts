@@ -137,6 +137,11 @@ export class CarriedLog extends ServedLog {
     return this.#successor?.isClosed ?? super.isClosed;
   }
 
+  /** After a release, it is empty until `confirm` or a read has found the new group. */
+  override get metadata(): string {
+    return this.#successor?.metadata ?? super.metadata;
+  }
+
   override async confirm(): Promise<void> {
     try {
       await super.confirm();

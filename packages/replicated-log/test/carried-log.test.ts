@@ -242,6 +242,20 @@ test('a closed log stays closed when it is released, also after a restart', asyn
   await logs.stop();
 });
 
+test('a released log has the metadata of its new group', async () => {
+  const logs = new Logs('moved metadata');
+  // The group's own log stands in for the new group.
+  logs.moves = { hasMoved: async () => true, successorOf: () => logs.leading() };
+  const group = await (await logs.startAll()).leading();
+  const tea = group.carried('tea');
+  for (const log of [tea, group]) await logs.settled(log.changeMetadata(() => 'green'));
+  await logs.settled(tea.freeze());
+  await logs.settled(tea.release());
+  await logs.settled(tea.confirm());
+  expect(tea.metadata).toBe('green');
+  await logs.stop();
+});
+
 test('accepts appends again if the freezing is lost with the leadership', async () => {
   const logs = await new Logs('not frozen').startAll();
   const leader = await logs.leader();

@@ -2,7 +2,13 @@ import { MemoryNetwork, memberId, RaftHost } from '@commitlog/raft';
 import { encodeBatch } from '@commitlog/record';
 import type { Clock } from '@commitlog/runtime';
 import { type Fault, SeededRandom, SimulatedClock, SimulatedDisk } from '@commitlog/simulation';
-import { type OpenedProducer, ReplicatedLog, type ReplicatedLogSettings, type ServedLog } from '../src/index.js';
+import {
+  type LogMoves,
+  type OpenedProducer,
+  ReplicatedLog,
+  type ReplicatedLogSettings,
+  type ServedLog,
+} from '../src/index.js';
 
 const nodes = ['a', 'b', 'c'] as const;
 /** Nodes that are not founders. */
@@ -19,6 +25,8 @@ export class Logs {
   readonly logs: (ReplicatedLog | null)[] = [null, null, null];
   readonly failures: unknown[] = [];
   readonly random: SeededRandom;
+  /** Set this before the members start. */
+  moves: LogMoves | undefined;
   readonly #hosts: RaftHost[] = [];
   readonly #paused: Set<number> = new Set();
   readonly #settings: Partial<ReplicatedLogSettings>;
@@ -49,6 +57,7 @@ export class Logs {
       clock,
       files: this.disks[at]!.files,
       random: this.random.fork(`start ${this.#starts}`),
+      ...(this.moves && { moves: this.moves }),
       onFailed: (error) => {
         if (this.logs[at] === opened) this.failures.push(error);
       },
