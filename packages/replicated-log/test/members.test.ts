@@ -122,7 +122,6 @@ test('ends the reads of a member that fails while it is opened', async () => {
   const [at, other] = [(leader + 1) % 3, (leader + 2) % 3];
   await logs.cutPower(at);
   const cause = new Error('a broken invariant');
-  const open = RaftHost.prototype.open;
   vi.spyOn(RaftHost.prototype, 'open').mockImplementationOnce(async function (this: RaftHost, ...args) {
     // A request for a vote arrives first. The member fails when it handles it.
     this.start();
@@ -130,7 +129,7 @@ test('ends the reads of a member that fails while it is opened', async () => {
     vi.spyOn(RaftCore.prototype, 'step').mockImplementationOnce(() => {
       throw cause;
     });
-    return await open.apply(this, args);
+    return await this.open(...args);
   });
   const log = await logs.start(at).finally(() => vi.restoreAllMocks());
   expect(log.member.state).toBe('failed');
