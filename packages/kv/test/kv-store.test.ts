@@ -129,6 +129,32 @@ describe('KvStore', () => {
     await expect(write(3)).rejects.toMatchObject({ code: 'session-expired' });
   });
 
+  it('keeps sessions when a former leader returns after the clock was set back', async () => {
+    const yearMs = 365 * 24 * 3_600_000;
+    const first = await open('clock', { sessionTtlMs: 5000 });
+    const second = stores.stores.find((store) => store !== first)!;
+    const transfer = async (from: KvStore, to: KvStore): Promise<void> => {
+      await stores.result(from.member.transfer(to.member.self));
+      await stores.until('the next leader', () => to.member.isLeader);
+    };
+    stores.clock.jumpWall(yearMs);
+    await stores.result(first.put('tea', bytes('green')));
+    stores.clock.jumpWall(-yearMs);
+    // The second leader continues from the last entry, so its time lacks this pause.
+    await stores.pass(6000);
+    await transfer(first, second);
+    await stores.pass(100);
+    await stores.result(second.put('tea', bytes('black')));
+    await stores.pass(100);
+    const session = await stores.result(second.openSession());
+    await transfer(second, first);
+    const written = first.transact(
+      { do: [{ kind: 'put', key: 'tea', value: bytes('hot') }] },
+      { session, sequence: 1 },
+    );
+    expect(await stores.result(written)).toMatchObject({ succeeded: true });
+  });
+
   it('reports each change once to a watch that moves to another member', async () => {
     const leader = await open('watch');
     const seen: string[] = [];

@@ -11,7 +11,6 @@ export class AppendClock implements Pick<Clock, 'wallMs'> {
   readonly #tail: () => LogPosition;
   /** Difference between the last result and the monotonic clock. */
   #offsetMs: number = Number.NEGATIVE_INFINITY;
-  #lastMs = 0;
   /** Term of the end of the log at the last call. */
   #term = 0;
 
@@ -22,12 +21,12 @@ export class AppendClock implements Pick<Clock, 'wallMs'> {
 
   wallMs(): number {
     const { term, appendTime } = this.#tail();
-    // Forget a time that the log does not have: another leader has replaced its entry.
-    if (term !== this.#term && appendTime < this.#lastMs) this.#offsetMs = Number.NEGATIVE_INFINITY;
+    // Continue from the log in each term. Another leader's times may be behind this clock, and a
+    // jump forward would end sessions early.
+    if (term !== this.#term) this.#offsetMs = Number.NEGATIVE_INFINITY;
     const monotonicMs = Math.floor(this.#clock.monotonicMs());
     const timeMs = Math.max(this.#clock.wallMs(), appendTime, monotonicMs + this.#offsetMs);
     this.#term = term;
-    this.#lastMs = timeMs;
     this.#offsetMs = timeMs - monotonicMs;
     return timeMs;
   }
