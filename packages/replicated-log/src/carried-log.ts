@@ -264,6 +264,11 @@ export class CarriedLog extends ServedLog {
     this.#reader.end(moved());
   }
 
+  /** Whether this object serves the state. A log that is created again has another state. */
+  serves(carried: CarriedLogState): boolean {
+    return this.#with.carried === carried;
+  }
+
   /** Called when batches of this log were applied. */
   onApplied(): void {
     const { appender, carried } = this.#with;

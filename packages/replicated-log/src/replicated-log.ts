@@ -354,7 +354,9 @@ export class ReplicatedLog extends ServedLog {
     const log = this.#carried.get(id);
     log?.onApplied();
     this.#onCarried(id);
-    if (this.#storage.carried.has(id)) return;
+    const { carried } = this.#storage;
+    // The entries after a removal may have created another log with this id.
+    if (carried.has(id) && (log === undefined || log.serves(carried.of(id)))) return;
     log?.end(closed());
     this.#carried.delete(id);
   }

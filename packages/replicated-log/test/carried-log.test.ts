@@ -353,6 +353,27 @@ test('a release does not create a removed log again', async () => {
   await logs.stop();
 });
 
+test('ends the reads of a removed log that the next entries create again', async () => {
+  const logs = await new Logs('created again').startAll();
+  const leader = await logs.leader();
+  const group = logs.logs[leader]!;
+  await logs.settled(group.carried('tea').append(batchOf(['a'])));
+  await logs.settle();
+  const away = (leader + 1) % 3;
+  const late = logs.logs[away]!;
+  const waiting = late.carried('tea').records({ from: 'end', follow: true }).next();
+  const ended = waiting.catch((error: unknown) => error);
+  // This member applies the following entries in one call.
+  logs.pause(away);
+  await logs.settled(group.carried('tea').remove());
+  await logs.settled(group.carried('tea').append(batchOf(['b'])));
+  logs.goOn(away);
+  await logs.settle();
+  expect(await logs.settled(ended)).toMatchObject({ code: 'closed' });
+  expect(await valuesIn(late.carried('tea'))).toEqual(['0 b']);
+  await logs.stop();
+});
+
 test('a trim does not create a removed log again', async () => {
   const logs = await new Logs('removed').startAll();
   const group = await logs.leading();
