@@ -342,8 +342,10 @@ export class CarriedLogs implements CarriedState {
     this.#lastDropped = ending.lastDropped ?? 0;
     for (const id of stages.keys()) this.of(id);
     for (const [id, log] of this.#logs) {
+      // An empty log is saved only if it is not open. Only a removal ends that stage.
+      const isExpected = !log.isNew || (log.stage !== 'open' && !stages.has(id));
       log.stage = stages.get(id) ?? 'open';
-      if (!found.has(id) && !log.isNew) this.#logs.delete(id);
+      if (!found.has(id) && isExpected) this.#logs.delete(id);
       this.#changed.add(id);
     }
   }

@@ -314,6 +314,16 @@ test('keeps the objects of known logs when a snapshot arrives', () => {
   expect([...late.carried.takeChanged()].sort()).toEqual(['milk', 'old', 'tea']);
 });
 
+test.each(['freezing', 'release'] as const)('a snapshot removes an empty log after its %s', (kind) => {
+  const [late, group] = [new Group(), new Group()];
+  for (const log of ['removed', 'kept']) for (const each of [late, group]) each.apply({ kind, log });
+  group.apply({ kind: 'removal', log: 'removed' });
+  late.carried.takeChanged();
+  late.carried.resume(group.carried.encode());
+  expect([late.carried.has('removed'), late.carried.has('kept')]).toEqual([false, true]);
+  expect(late.carried.takeChanged()).toContain('removed');
+});
+
 test('closes and removes one log without the others', () => {
   const group = twoLogs();
   group.append('milk', encodeRequest({ close: true }));
