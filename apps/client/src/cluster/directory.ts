@@ -187,22 +187,20 @@ export class Directory implements Cluster {
     this.#soughtTerm = this.leader === undefined ? this.#term : this.#term + 1;
     if (this.#isSeeking) return;
     this.#isSeeking = true;
-    let isLed = false;
     while (this.#maySeek && this.#soughtTerm !== undefined && !this.#hasLeaderOf(this.#soughtTerm)) {
       const term: number = this.#soughtTerm;
       this.#soughtTerm = undefined;
-      isLed = false;
-      // The first response ends the round: a server that is gone would never respond. A later
-      // response with a leader still ends the search.
+      let isLed = false;
+      // One response with a leader ends the round: a server that is gone would never respond.
       const isAnswered = await this.#askSome((answer) => {
         isLed ||= answer.servers.some(({ isLeader }) => isLeader);
-        return true;
+        return isLed;
       }, term);
       if (!isAnswered) break;
       if (isLed) continue;
+      this.#soughtTerm ??= term;
       // Servers of earlier releases answer at once.
       await this.#with.pause();
-      if (!isLed) this.#soughtTerm ??= term;
     }
     this.#isSeeking = false;
   }

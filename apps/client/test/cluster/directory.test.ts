@@ -122,23 +122,6 @@ describe('a search for a leader, while the leader is silent', () => {
     expect(directory.leader).toBe('n3:1');
   });
 
-  test('asks again if the followers know no leader yet', async () => {
-    const { directory, respond } = searching();
-    await respond(answer(2, undefined));
-    await respond(answer(3, 'n3'));
-    expect(directory.leader).toBe('n3:1');
-  });
-
-  test('ends if only the slower follower knows the leader', async () => {
-    const { waiting, respond } = searching();
-    const [faster, slower] = waiting.splice(0);
-    faster!(answer(2, undefined));
-    await setImmediate();
-    slower!(answer(2, 'n2'));
-    await respond(answer(2, undefined));
-    expect(waiting).toEqual([]);
-  });
-
   test.each([
     ['with the next leader', [answer(3, 'n3')]],
     ['if the leader stays', [answer(2, 'n2'), answer(2, 'n2')]],
