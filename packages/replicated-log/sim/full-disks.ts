@@ -1,6 +1,6 @@
 import { encodeBatch } from '@commitlog/record';
 import type { Sometimes } from '@commitlog/simulation';
-import { Violation, type World } from '@commitlog/simulation/cluster';
+import { type Cluster, Violation, type World } from '@commitlog/simulation/cluster';
 import { ask } from '../src/conformance/index.js';
 import { ReplicatedLogError, type ServedLog } from '../src/index.js';
 import type { Member } from './member.js';
@@ -13,9 +13,10 @@ const withinMs = 15_000;
  * reads, refuses records and accepts a trim. Once there is space, appends must succeed again.
  */
 export async function fillTogether(
-  members: readonly Member[],
+  cluster: Cluster<Member>,
   { world, sometimes }: { readonly world: World<Plan>; readonly sometimes: Sometimes },
 ): Promise<void> {
+  const { members } = cluster;
   world.trace('all disks full', {});
   const fill = (): void => {
     for (const { disk } of members) disk.capacityBytes = disk.usedBytes;
@@ -42,7 +43,7 @@ export async function fillTogether(
       },
       (error: unknown) => world.violated('no exception', String((error as Error).stack)),
     );
-    await world.until(() => isReturned, 2 * withinMs);
+    await cluster.until(() => isReturned, 2 * withinMs);
     if (!isOver) throw new Violation(what, `last answer: ${String(last)}; ${describe(members)}`);
   };
   // If only its leader has no space, the append may be in the log, and that leader cannot learn it.

@@ -93,7 +93,7 @@ class LogRun {
     await this.#readEverything();
     // This trims the group's own log, which is refused while other logs share the group.
     const canBeFull = !this.history.isClosed && !this.#world.plan.isCarried;
-    if (canBeFull) await fillTogether(this.#members, { world: this.#world, sometimes });
+    if (canBeFull) await fillTogether(this.#cluster, { world: this.#world, sometimes });
     for (const member of this.#members) await member.stop();
   }
 

@@ -14,3 +14,8 @@ test('two runs with the same seed produce identical traces', async () => {
   expect(await trace('0x21')).toBe(first);
   expect(await trace('0x22')).not.toBe(first);
 });
+
+test('restarts a member whose failed sync shows only when all disks are filled', async () => {
+  const { violation } = await runSeed('0xde65ff42', { drain });
+  expect(violation).toBeNull();
+});

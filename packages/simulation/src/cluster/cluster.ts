@@ -101,7 +101,7 @@ export class Cluster<Member extends SimulatedMember<Service>> {
     }
     await this.restartFailed();
     const all = [...callers, this.operator];
-    if (!(await this.#until(() => all.every(({ isDone }) => isDone), 60_000))) {
+    if (!(await this.until(() => all.every(({ isDone }) => isDone), 60_000))) {
       const waiting = all.filter(({ isDone }) => !isDone).map((caller) => caller.constructor.name);
       throw new Violation('every call is answered', `${waiting.join(', ')} still wait: ${this.describe()}`);
     }
@@ -114,7 +114,7 @@ export class Cluster<Member extends SimulatedMember<Service>> {
       const { status } = this.leader?.service?.member ?? {};
       return this.members.every(({ service }) => service?.member.appliedIndex === (status?.lastIndex ?? -1));
     };
-    if (!(await this.#until(isEqual, 30_000)))
+    if (!(await this.until(isEqual, 30_000)))
       throw new Violation('liveness', `members stay apart: ${this.describe()}`);
   }
 
@@ -236,7 +236,8 @@ export class Cluster<Member extends SimulatedMember<Service>> {
     }
   }
 
-  async #until(isDone: () => boolean, withinMs: number): Promise<boolean> {
+  /** Lets time pass until a condition holds, and restarts members that fail meanwhile. */
+  async until(isDone: () => boolean, withinMs: number): Promise<boolean> {
     for (let waitedMs = 0; waitedMs < withinMs && !isDone(); waitedMs += 100) {
       await this.#world.pass(100);
       await this.restartFailed();
