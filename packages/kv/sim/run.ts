@@ -80,7 +80,7 @@ class KvRun {
     const { members } = this.#cluster;
     await this.#cluster.disturb(this.#clients, { more: (happens) => this.#break(happens) });
     await this.#cluster.healAndConverge(this.#clients);
-    if (!(await this.#world.until(() => this.history.leasedKeys.length === 0, 10_000)))
+    if (!(await this.#cluster.until(() => this.history.leasedKeys.length === 0, 10_000)))
       throw new Violation('leases end', `there are still ${this.history.leasedKeys.join(', ')}`);
     await this.#cluster.converge();
     for (const watcher of this.#watchers) await this.#finished(watcher.catchUp());
