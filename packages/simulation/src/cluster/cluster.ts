@@ -114,8 +114,7 @@ export class Cluster<Member extends SimulatedMember<Service>> {
       const { status } = this.leader?.service?.member ?? {};
       return this.members.every(({ service }) => service?.member.appliedIndex === (status?.lastIndex ?? -1));
     };
-    if (!(await this.until(isEqual, 30_000)))
-      throw new Violation('liveness', `members stay apart: ${this.describe()}`);
+    if (!(await this.until(isEqual, 30_000))) throw new Violation('liveness', `members stay apart: ${this.describe()}`);
   }
 
   describe(): string {
