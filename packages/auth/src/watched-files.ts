@@ -1,4 +1,4 @@
-import type { Clock, Files, Timer } from '@commitlog/runtime';
+import { type Clock, type Files, sleep, type Timer } from '@commitlog/runtime';
 import { AuthError, wordsOf } from './errors.js';
 import { readSmallFile, type SmallFile } from './small-file.js';
 
@@ -84,7 +84,7 @@ export class WatchedFiles {
     // A network file system may report an old version.
     this.#versions = undefined;
     const unsettledMs = await this.#inTurn(async () => this.#unsettledMs(await this.#look()));
-    if (unsettledMs > 0) await new Promise<void>((resolve) => this.#components.clock.after(unsettledMs, resolve));
+    if (unsettledMs > 0) await sleep(unsettledMs, this.#components.clock);
     return this.#inTurn(async () => {
       const look = await this.#look();
       // Changed again: the next poll or reload takes care of it.

@@ -196,7 +196,7 @@ export class GroupAdministration {
       },
     });
     const waitMs = (last + 1) * 1000 - clock.wallMs();
-    if (waitMs > 0) await new Promise<void>((resolve) => clock.after(Math.min(waitMs, epochWaitMsMax), resolve));
+    if (waitMs > 0) await sleep(Math.min(waitMs, epochWaitMsMax), clock);
   }
 
   /** The records of all groups, ordered by name. Jumps over the cursors between them. */

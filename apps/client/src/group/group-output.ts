@@ -1,4 +1,5 @@
 import { inputOffsetAfter, type RecordInput, type RecordView, sourceHeaderOf } from '@commitlog/record';
+import { sleep } from '@commitlog/runtime';
 import { Backoff } from '../backoff.js';
 import { CommitlogError } from '../errors.js';
 import { isFinal } from '../failures.js';
@@ -138,7 +139,7 @@ export class GroupOutput {
           return undefined;
         }
         onError(error);
-        await new Promise<void>((resolve) => void world.clock.after(this.#backoff.nextMs(), resolve));
+        await sleep(this.#backoff.nextMs(), world.clock);
       }
     }
     return undefined;
