@@ -1,7 +1,6 @@
 /**
- * Runs all checks one after the other, and continues after a failure so that one run shows all
- * failures. The last line is `N passed, N failed`: each test counts, and each other step counts as
- * one.
+ * Runs all checks, and continues after a failure so that one run shows all failures. The last line
+ * is `N passed, N failed`: each test counts, and each other step counts as one.
  *
  * `pnpm ci:package NAME` runs the checks of one package only.
  */
@@ -21,12 +20,16 @@ const suiteOf = (/** @type {string} */ name) => `${pnpm} --filter ${name} --fail
  *
  * `of` names the package that the step belongs to: `pnpm ci:package` runs it, too.
  *
+ * `isSimulated` marks a step that needs no build, and whose result does not depend on real time.
+ * Such steps run in the background at the lowest priority, while the others wait for their servers.
+ *
  * @typedef {object} Step
  * @property {string} name
  * @property {string} what
  * @property {string} command
  * @property {'tests' | 'exit' | Verdict} judged
  * @property {string} [of]
+ * @property {boolean} [isSimulated]
  * @typedef {(report: any) => boolean} Verdict
  */
 
@@ -157,6 +160,7 @@ const steps = [
     what: 'the log recovers from every disk fault at every file operation',
     command: `${suiteOf('@commitlog/log')} test:crash --variants 1 --no-flips --json`,
     judged: nothingFailed,
+    isSimulated: true,
   },
   {
     name: 'scenarios',
@@ -164,6 +168,7 @@ const steps = [
     what: "named scenarios from Raft's paper and from other implementations",
     command: `${pnpm} raft:scenarios --json`,
     judged: everyScenarioPassed,
+    isSimulated: true,
   },
   {
     name: 'swarm',
@@ -171,6 +176,7 @@ const steps = [
     what: 'simulated Raft clusters',
     command: `${pnpm} sim raft --seeds ${swarmSeeds} --json`,
     judged: everySeedHeld(swarmSeeds),
+    isSimulated: true,
   },
   {
     name: 'driver',
@@ -178,6 +184,7 @@ const steps = [
     what: "Raft's driver on simulated disks, networks and clocks",
     command: `${pnpm} sim raft-driver --seeds ${driverSeeds} --json`,
     judged: everySeedHeld(driverSeeds),
+    isSimulated: true,
   },
   {
     name: 'logs',
@@ -185,6 +192,7 @@ const steps = [
     what: 'simulated clusters of replicated logs, with clients',
     command: `${pnpm} sim log --seeds ${logSeeds} --json`,
     judged: everySeedHeld(logSeeds),
+    isSimulated: true,
   },
   {
     name: 'stores',
@@ -192,6 +200,7 @@ const steps = [
     what: 'simulated clusters of key-value stores, with clients',
     command: `${pnpm} sim kv --seeds ${kvSeeds} --json`,
     judged: everySeedHeld(kvSeeds),
+    isSimulated: true,
   },
   {
     name: 'groups',
@@ -199,6 +208,7 @@ const steps = [
     what: 'simulated consumer groups, with members and coordinators that fail',
     command: `${pnpm} sim groups --seeds ${groupSeeds} --json`,
     judged: everySeedHeld(groupSeeds),
+    isSimulated: true,
   },
   {
     name: 'clusters',
@@ -206,12 +216,14 @@ const steps = [
     what: 'simulated clusters with many logs, whose nodes join, leave, are drained and fail',
     command: `${pnpm} sim cluster --seeds ${clusterSeeds} --json`,
     judged: everyRunHeld(clusterSeeds),
+    isSimulated: true,
   },
   {
     name: 'mutants',
     what: 'the simulations catch the planted bugs that take few seeds',
     command: `${pnpm} sim:mutants raft membership log --quick --json`,
     judged: everyMutantWasCaught,
+    isSimulated: true,
   },
   {
     name: 'gossip',
@@ -219,6 +231,7 @@ const steps = [
     what: 'simulated clusters of membership; Lifeguard compared with plain SWIM',
     command: `${pnpm} sim membership --seeds ${gossipSeeds} --json`,
     judged: everyClusterHeld,
+    isSimulated: true,
   },
   {
     name: 'packets',
@@ -393,41 +406,66 @@ function judge(step, exitCode, output) {
   return isGood ? { passed: 1, failed: 0, failures: [] } : oneFailure(`exit status ${exitCode}`);
 }
 
-/** @type {(step: Step) => Promise<{ exitCode: number | null, output: string }>} */
-function run({ command, judged }) {
+/**
+ * The standard output of a step in the background is printed when the step ends, in one piece.
+ *
+ * @type {(step: Step) => Promise<{ exitCode: number | null, output: string }>}
+ */
+function run({ name, what, command, judged, isSimulated = false }) {
   // Tests run again, although turbo has cached their results. Other steps share one build.
   const env = judged === 'tests' ? { ...environment, TURBO_FORCE: 'true' } : environment;
+  const title = `\n=== ${name}: ${what}\n$ ${command}\n`;
+  if (!isSimulated) process.stdout.write(title);
   return new Promise((resolve, reject) => {
-    const child = spawn(command, { cwd: root, env, shell: true, stdio: ['ignore', 'pipe', 'inherit'] });
+    const line = isSimulated ? `nice -n 19 ${command}` : command;
+    const child = spawn(line, { cwd: root, env, shell: true, stdio: ['ignore', 'pipe', 'inherit'] });
     let output = '';
     child.stdout.on('data', (/** @type {Buffer} */ chunk) => {
-      process.stdout.write(chunk);
-      // Only the last line matters, so the output's start is dropped.
+      if (!isSimulated) process.stdout.write(chunk);
+      // The end matters most, so the output's start is dropped.
       output = (output + chunk).slice(-65_536);
     });
     child.on('error', reject);
-    child.on('close', (exitCode) => resolve({ exitCode, output }));
+    child.on('close', (exitCode) => {
+      if (isSimulated) process.stdout.write(title + output);
+      resolve({ exitCode, output });
+    });
   });
 }
 
 const seconds = (/** @type {number} */ since) => `${((performance.now() - since) / 1000).toFixed(1)} s`;
 
-const started = performance.now();
-const summary = [];
-const counts = [];
-for (const step of only === undefined ? steps : stepsOf(only)) {
-  console.log(`\n=== ${step.name}: ${step.what}\n$ ${step.command}`);
-  const stepStarted = performance.now();
-  // Otherwise a suite that ends without a result would be counted by the result of an earlier run.
-  if (step.judged === 'tests') for (const { results } of suites()) rmSync(results, { force: true });
-  const { exitCode, output } = await run(step);
-  const count = judge(step, exitCode, output);
-  const line = `${count.failed === 0 ? 'ok    ' : 'FAILED'} ${step.name.padEnd(10)} ${seconds(stepStarted).padStart(8)}  ${count.passed} passed, ${count.failed} failed`;
-  console.log(line);
-  counts.push(count);
-  summary.push(line, ...count.failures.map((failure) => `       ${failure}`));
+/**
+ * Runs steps one after the other.
+ *
+ * @type {(steps: Step[]) => Promise<{ count: Count, line: string }[]>}
+ */
+async function runInTurn(steps) {
+  const results = [];
+  for (const step of steps) {
+    const stepStarted = performance.now();
+    // Otherwise a suite that ends without a result would be counted by that of an earlier run.
+    if (step.judged === 'tests') for (const suite of suites()) rmSync(suite.results, { force: true });
+    const { exitCode, output } = await run(step);
+    const count = judge(step, exitCode, output);
+    const line = `${count.failed === 0 ? 'ok    ' : 'FAILED'} ${step.name.padEnd(10)} ${seconds(stepStarted).padStart(8)}  ${count.passed} passed, ${count.failed} failed`;
+    console.log(line);
+    results.push({ count, line });
+  }
+  return results;
 }
-const total = sum(counts);
+
+const started = performance.now();
+const all = only === undefined ? steps : stepsOf(only);
+// The first step installs the dependencies.
+const first = await runInTurn(all.slice(0, 1));
+const others = await Promise.all([
+  runInTurn(all.slice(1).filter(({ isSimulated }) => !isSimulated)),
+  runInTurn(all.filter(({ isSimulated }) => isSimulated)),
+]);
+const results = [first, ...others].flat();
+const summary = results.flatMap(({ count, line }) => [line, ...count.failures.map((failure) => `       ${failure}`)]);
+const total = sum(results.map(({ count }) => count));
 console.log(`\n${summary.join('\n')}\ntotal ${seconds(started)}`);
 console.log(`${total.passed} passed, ${total.failed} failed`);
 process.exitCode = total.failed === 0 ? 0 : 1;
