@@ -1,5 +1,4 @@
 import {
-  ApiError,
   adminV1,
   type CallContext,
   type groupsV1,
@@ -21,9 +20,10 @@ import {
 import type { Tokens } from '@commitlog/auth';
 import { memberId, type Problem, RaftHost } from '@commitlog/raft';
 import { ReplicatedLog, type ScrubProblem } from '@commitlog/replicated-log';
-import { type Clock, type Datagrams, type Files, type Random, sleep } from '@commitlog/runtime';
+import type { Clock, Datagrams, Files, Random } from '@commitlog/runtime';
 import { CatchUp } from './cluster/catch-up.js';
 import { decodeClusterState } from './cluster/cluster-state.js';
+import { Departure } from './cluster/departure.js';
 import { Gossip, type NodeAddresses } from './cluster/gossip.js';
 import type { HostNames } from './cluster/gossip-address.js';
 import { GossipKeys } from './cluster/gossip-keys.js';
@@ -36,8 +36,6 @@ import {
   reconcilerInit,
   sharedLogSettings,
 } from './cluster/group-settings.js';
-import { abortedAfter, type Group, handOver, handOverMsMax, leadsOthers, lingerMs } from './cluster/hand-over.js';
-import { leaveCluster } from './cluster/leaving.js';
 import { PeerConnections } from './cluster/peer-connections.js';
 import { ProtocolUpgrade } from './cluster/protocol-upgrade.js';
 import { Reconciler } from './cluster/reconciler.js';
@@ -134,6 +132,7 @@ export class ClusterNode implements ClientServices {
   readonly #with: ClusterNodeComponents;
   readonly #removals: Removals;
   readonly #reconciler: Reconciler;
+  readonly #departure: Departure;
   readonly #connections: PeerConnections;
   readonly #upgrade: ProtocolUpgrade;
   readonly #catchUp: CatchUp;
@@ -161,6 +160,11 @@ export class ClusterNode implements ClientServices {
       ...{ group: log, log, roster, clock, logger, wakeup },
       zones: () => logs.nodeRecords.zones,
       leavesFirst: () => system.opened,
+    });
+    this.#departure = new Departure({
+      ...{ self, log, system, logs, gossip, peers, wakeup, clock, logger },
+      reconciler: this.#reconciler,
+      leaderAddress: () => view.leader?.address,
     });
     this.#connections = new PeerConnections({ log, transport, wakeup });
     this.#catchUp = new CatchUp({
@@ -201,6 +205,7 @@ export class ClusterNode implements ClientServices {
       protocol: () => self.protocolMin,
       batchBytesMax: () => batchBytesMaxUnder(log.metadata, founding),
       legacyClients: configuration['legacy-clients'],
+      isStopping: () => this.#departure.hasBegun,
       admin: {
         ...{ clusterId, nodeId, version, removals, wakeup, gossipKeys, upgrade: this.#upgrade },
         catchUp: this.#catchUp,
@@ -423,30 +428,12 @@ export class ClusterNode implements ClientServices {
    * if no node takes over in time.
    */
   async handOver(): Promise<void> {
-    const { log, system, logs } = this.#parts;
-    this.#reconciler.stop();
-    system.stop();
-    const pauseMs = leadsOthers(log) || logs.replicas.leadsOthers ? lingerMs : 0;
-    const pause = () => sleep(pauseMs, this.#with.clock);
-    await Promise.all([
-      // Clients learn the new leaders from this node before it closes.
-      Promise.all([this.#handOver(log), logs.handOver()]).then(pause),
-      // The store comes later: its election would slow the first appends at the new leader.
-      pause().then(() => system.opened && this.#handOver(system.opened)),
-    ]);
+    await this.#departure.handOver();
   }
 
   /** Removes this node from the cluster permanently. @throws if no leader does so in time */
   async leave(): Promise<void> {
-    const { self, wakeup, log, system, gossip } = this.#parts;
-    const { clock, peers } = this.#with;
-    await this.handOver();
-    if (log.member.isLeader || system.isLeader)
-      throw new ApiError('FAILED_PRECONDITION', 'this node is the leader, and no other node can take over');
-    const leaderAddress = () => (log.member.isLeader ? undefined : this.view.leader?.address);
-    const leaving = { self, leaderAddress, credentials: peers.ofAnyNode, wakeup };
-    await leaveCluster(leaving, abortedAfter(clock, 2 * handOverMsMax));
-    await gossip.leave();
+    await this.#departure.leave();
   }
 
   /** Resolves when everything is synced. */
@@ -465,19 +452,6 @@ export class ClusterNode implements ClientServices {
     await host.stop();
     transport.close();
     for (const other of others) if (other.status === 'rejected') throw other.reason;
-  }
-
-  async #handOver(group: Group): Promise<void> {
-    const { wakeup } = this.#parts;
-    const { logger, clock } = this.#with;
-    const { id } = group.member;
-    if (!leadsOthers(group)) return;
-    try {
-      const leader = await handOver({ group, wakeup, signal: abortedAfter(clock, handOverMsMax) });
-      logger.info({ group: id, leader }, 'transferred leadership');
-    } catch (error) {
-      logger.info({ group: id, error }, 'could not transfer leadership: the other nodes will elect a leader');
-    }
   }
 
   async #remove(node: string, signal: AbortSignal): Promise<void> {

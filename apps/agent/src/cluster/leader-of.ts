@@ -7,7 +7,7 @@ interface LeaderOfComponents {
   readonly clock: Clock;
   /** Rung when the leader changes. */
   readonly wakeup: Wakeup;
-  readonly signal: AbortSignal;
+  readonly signal?: AbortSignal;
 }
 
 /** A client that needs more time asks again. So a call whose client has gone does not stay long. */
@@ -17,7 +17,7 @@ const waitMsMax = 1000;
 export async function leaderOf(term: number, { log, clock, wakeup, signal }: LeaderOfComponents): Promise<void> {
   const endMs = clock.monotonicMs() + waitMsMax;
   const isKnown = (): boolean => log.member.leader !== null && log.member.status.term >= term;
-  for (let leftMs = waitMsMax; leftMs > 0 && !signal.aborted && !isKnown(); leftMs = endMs - clock.monotonicMs()) {
+  for (let leftMs = waitMsMax; leftMs > 0 && !signal?.aborted && !isKnown(); leftMs = endMs - clock.monotonicMs()) {
     await wakeup.next(leftMs, signal);
   }
 }

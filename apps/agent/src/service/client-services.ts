@@ -66,6 +66,8 @@ export interface ClientServicesComponents extends RoutingComponents {
   /** The largest batch that the cluster accepts, in bytes. */
   readonly batchBytesMax: () => number;
   readonly legacyClients: boolean;
+  /** Whether this node gives up its leaderships, because it stops. */
+  readonly isStopping: () => boolean;
   readonly admin: Omit<AdminServiceComponents, 'log' | 'logName' | 'router' | 'view'>;
 }
 
@@ -77,7 +79,7 @@ export function clientServices(
   components: ClientServicesComponents,
 ): LocalServices {
   const { self, log, logs, groups, tokens, forwarding, gossip, wakeup, clock, random } = components;
-  const { logOf, uses, protocol, batchBytesMax, legacyClients, admin } = components;
+  const { logOf, uses, protocol, batchBytesMax, legacyClients, isStopping, admin } = components;
   const viewOf = (of: ServedLog): ClusterView =>
     new ClusterView({ log: of, roster: { addressOf }, gossip: () => gossip.members() });
   const newService = (of: ServedLog): LogService => {
@@ -85,6 +87,12 @@ export function clientServices(
     return new LogService({
       logOf: () => of,
       leaderOf: (term, signal) => leaderOf(term, { log: of, clock, wakeup, signal }),
+      successor: async () => {
+        if (!isStopping()) return undefined;
+        const { member } = of;
+        await leaderOf(member.status.term + (member.isLeader ? 1 : 0), { log: of, clock, wakeup });
+        return member.isLeader ? undefined : view.leader;
+      },
       servers: () => ({
         ...view.servers(),
         batchBytesMax: batchBytesMax(),

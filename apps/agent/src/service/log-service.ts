@@ -4,6 +4,7 @@ import {
   type Handlers,
   type LeaderHint,
   logV1,
+  notLeader,
   type Outgoing,
   offsetOutOfRange,
   type Principal,
@@ -14,7 +15,7 @@ import {
 } from '@commitlog/api';
 import { subjectOf } from '@commitlog/auth';
 import { batchBytesMaxDefault, batchBytesMaxLargest, encodeBatch, type RecordView } from '@commitlog/record';
-import { producerBatchesMax, type ReadFrom, type ServedLog } from '@commitlog/replicated-log';
+import { producerBatchesMax, type ReadFrom, ReplicatedLogError, type ServedLog } from '@commitlog/replicated-log';
 import { toApiError } from './errors.js';
 import { pipeline } from './pipeline.js';
 import { plainSlices } from './plain-slices.js';
@@ -38,6 +39,8 @@ export interface LogServiceComponents {
   };
   /** Resolves when this node knows a leader of this term or a later one, or after a second. */
   readonly leaderOf?: (term: number, signal: AbortSignal) => Promise<void>;
+  /** While this node stops: waits for the node that takes over, for a second at most. */
+  readonly successor?: () => Promise<LeaderHint | undefined>;
   /**
    * Answers `Consume` and `ConsumeStream` as the older commit log service did: gRPC status 404 for
    * an offset outside the log, streams that start beyond the end wait for their offset, and records
@@ -249,6 +252,10 @@ export class LogService implements Handlers<LogDefinition> {
     try {
       return await work();
     } catch (error) {
+      // Without the new leader's name, each client would ask all nodes, and so delay the election.
+      const isLeaderless = error instanceof ReplicatedLogError && error.code === 'not-leader' && !error.leader;
+      const successor = isLeaderless ? await this.#with.successor?.() : undefined;
+      if (successor !== undefined) throw notLeader(successor);
       throw toApiError(error, (node) => this.#with.servers().servers.find(({ id }) => id === node));
     }
   }

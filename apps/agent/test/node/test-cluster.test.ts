@@ -149,6 +149,30 @@ describe('three agents in one process', () => {
     });
   });
 
+  it('an append during the transfer waits for the new leader, and is told its address', async () => {
+    const before = await cluster.leader();
+    const { member } = before.node.log;
+    const transfer = member.transfer.bind(member);
+    const record = logV1.Record.fromPartial({ value: Buffer.from('late') });
+    const context = { principal: { kind: 'client', subject: 'me' }, signal: new AbortController().signal } as never;
+    const refuse = async (): Promise<unknown> => {
+      const beganMs = nodeClock.monotonicMs();
+      const answer = await before.node.logService.produce({ record, log: '' }, context).catch((error) => error);
+      // On a busy machine, the transfer may take longer than an append waits.
+      return answer instanceof Error && nodeClock.monotonicMs() - beganMs < 1000 ? answer : await refuse();
+    };
+    let refusal: Promise<unknown> | undefined;
+    vi.spyOn(member, 'transfer').mockImplementation((to) => {
+      const isDone = transfer(to);
+      refusal ??= refuse();
+      return isDone;
+    });
+    await whileStopping(before, async () => {
+      const others = cluster.addresses.filter((address) => address !== before.address);
+      expect(await refusal).toMatchObject({ code: 'NOT_LEADER', leader: { address: expect.toBeOneOf(others) } });
+    });
+  });
+
   it('a node that stops also names the new leader if it has led only another log', async () => {
     const log = 'orders';
     const any = await cluster.leader();

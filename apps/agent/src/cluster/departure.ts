@@ -1,0 +1,87 @@
+import { ApiError } from '@commitlog/api';
+import type { peerV1 } from '@commitlog/api/peer';
+import { type Clock, sleep } from '@commitlog/runtime';
+import type { NodeLogs } from '../logs/node-logs.js';
+import type { Logger } from '../observability/logger.js';
+import type { PeerCredentials } from '../peers/peer-credentials.js';
+import type { SystemGroup } from '../system/system-group.js';
+import type { Gossip } from './gossip.js';
+import { abortedAfter, type Group, handOver, handOverMsMax, leadsOthers, lingerMs } from './hand-over.js';
+import { leaveCluster } from './leaving.js';
+import type { Reconciler } from './reconciler.js';
+import type { Wakeup } from './wakeup.js';
+
+export interface DepartureComponents {
+  /** This node's handshake. */
+  readonly self: peerV1.Handshake;
+  /** The log `default`. */
+  readonly log: Group;
+  /** The address of the leader of `default`, if known. */
+  readonly leaderAddress: () => string | undefined;
+  readonly system: SystemGroup;
+  readonly logs: NodeLogs;
+  readonly reconciler: Reconciler;
+  readonly gossip: Gossip;
+  readonly peers: PeerCredentials;
+  readonly wakeup: Wakeup;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/** What a node does before it closes, so that the cluster continues without a pause. */
+export class Departure {
+  readonly #with: DepartureComponents;
+  #hasBegun = false;
+
+  constructor(components: DepartureComponents) {
+    this.#with = components;
+  }
+
+  /** Whether this node is giving up its leaderships, or has done so. */
+  get hasBegun(): boolean {
+    return this.#hasBegun;
+  }
+
+  /**
+   * Transfers the leadership of all groups to other nodes, where this node leads. Returns normally
+   * if no node takes over in time.
+   */
+  async handOver(): Promise<void> {
+    const { log, system, logs, reconciler, clock } = this.#with;
+    this.#hasBegun = true;
+    reconciler.stop();
+    system.stop();
+    const pauseMs = leadsOthers(log) || logs.replicas.leadsOthers ? lingerMs : 0;
+    const pause = () => sleep(pauseMs, clock);
+    await Promise.all([
+      // Clients learn the new leaders from this node before it closes.
+      Promise.all([this.#handOver(log), logs.handOver()]).then(pause),
+      // The store comes later: its election would slow the first appends at the new leader.
+      pause().then(() => system.opened && this.#handOver(system.opened)),
+    ]);
+  }
+
+  /** Removes this node from the cluster permanently. @throws if no leader does so in time */
+  async leave(): Promise<void> {
+    const { self, wakeup, log, system, gossip, clock, peers } = this.#with;
+    await this.handOver();
+    if (log.member.isLeader || system.isLeader)
+      throw new ApiError('FAILED_PRECONDITION', 'this node is the leader, and no other node can take over');
+    const leaderAddress = () => (log.member.isLeader ? undefined : this.#with.leaderAddress());
+    const leaving = { self, leaderAddress, credentials: peers.ofAnyNode, wakeup };
+    await leaveCluster(leaving, abortedAfter(clock, 2 * handOverMsMax));
+    await gossip.leave();
+  }
+
+  async #handOver(group: Group): Promise<void> {
+    const { wakeup, logger, clock } = this.#with;
+    const { id } = group.member;
+    if (!leadsOthers(group)) return;
+    try {
+      const leader = await handOver({ group, wakeup, signal: abortedAfter(clock, handOverMsMax) });
+      logger.info({ group: id, leader }, 'transferred leadership');
+    } catch (error) {
+      logger.info({ group: id, error }, 'could not transfer leadership: the other nodes will elect a leader');
+    }
+  }
+}
