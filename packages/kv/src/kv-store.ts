@@ -106,7 +106,6 @@ export class KvStore implements Store {
     const storage = await KvStorage.open(resolved.storage, components);
     let opened: KvStore | undefined;
     let group: RaftGroup | undefined;
-    let earlyFailure: KvError | undefined;
     const events: KvMachineEvents = {
       answered: (entry, answers) => {
         if (opened !== undefined) opened.#writes.answered(entry, answers);
@@ -133,8 +132,7 @@ export class KvStore implements Store {
             onRole?.(role, term, leader, cause);
           },
           onFailed: (error) => {
-            if (opened === undefined) earlyFailure = failed(error);
-            else opened.#stop(failed(error));
+            if (opened !== undefined) opened.#stop(failed(error));
             onFailed?.(error);
           },
           ...(onProblem && { onProblem }),
@@ -142,7 +140,7 @@ export class KvStore implements Store {
       );
       opened = new KvStore({ storage, machine, group }, resolved, components);
       // The member already runs within `host.open`, and may have failed there.
-      if (earlyFailure !== undefined) opened.#stop(earlyFailure);
+      if (group.state === 'failed') opened.#stop(failed(group.failure));
       return opened;
     } catch (error) {
       if (group !== undefined) await host.close(id);

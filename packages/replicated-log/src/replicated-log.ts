@@ -211,7 +211,6 @@ export class ReplicatedLog extends ServedLog {
     const storage = await LogStorage.open(ofStorage, components);
     let opened: ReplicatedLog | undefined;
     let group: RaftGroup | undefined;
-    let earlyFailure: ReplicatedLogError | undefined;
     try {
       await beforeJoining?.();
       group = await host.open(
@@ -229,8 +228,7 @@ export class ReplicatedLog extends ServedLog {
             onRole?.(role, term, leader, cause);
           },
           onFailed: (error) => {
-            if (opened === undefined) earlyFailure = failed(error);
-            else opened.#end(failed(error));
+            if (opened !== undefined) opened.#end(failed(error));
             onFailed?.(error);
           },
           onIdle: () => {
@@ -243,7 +241,7 @@ export class ReplicatedLog extends ServedLog {
       opened = new ReplicatedLog(storage, group, settings, components);
       // The member already runs within `host.open`: it may have applied entries, or have failed.
       opened.#applied();
-      if (earlyFailure !== undefined) opened.#end(earlyFailure);
+      if (group.state === 'failed') opened.#end(failed(group.failure));
       return opened;
     } catch (error) {
       if (group !== undefined) await host.close(id);

@@ -164,6 +164,11 @@ export class RaftGroup {
     return this.#state;
   }
 
+  /** The error that was passed to `onFailed`; `null` unless `state` is `failed`. */
+  get failure(): unknown {
+    return this.#failure;
+  }
+
   /** The member's view of itself and its group. After its end it has no leader. */
   get status(): CoreStatus {
     const { status } = this.#core;

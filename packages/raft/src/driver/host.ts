@@ -163,7 +163,7 @@ export class RaftHost {
 
   /**
    * Opens this node's member of a group: loads its disk, restores its state machine, and starts to
-   * take part.
+   * take part. The member may fail before the caller has it: see its `state` and `failure`.
    *
    * @throws TypeError if the group is open or still closing, because a disk has one member at a
    * time; or if the machine has only one of `snapshot` and `restore`
