@@ -77,6 +77,11 @@ export interface LogStorageComponents {
   readonly files: Files;
   readonly clock: Clock;
   /**
+   * Creates the clock that a leader takes append times from. `tail` returns the end of the log on
+   * disk. Default: append times come from `clock`.
+   */
+  readonly newAppendClock?: (tail: () => LogPosition) => Pick<Clock, 'wallMs'>;
+  /**
    * Space for a full disk that this log shares with others on the same disk. Default: the log has
    * its own, in its directory.
    */
@@ -178,7 +183,7 @@ export class LogStorage implements RaftStorage {
    * @throws TypeError if the founders are not a valid group
    */
   static async open(settings: LogStorageSettings, components: LogStorageComponents): Promise<LogStorage> {
-    const { files, clock, reserve: shared } = components;
+    const { files, clock, newAppendClock, reserve: shared } = components;
     const { dir, founders, firstOffset = 0, producersMax, isSnapshotDerivable = true, ...others } = settings;
     const { carriesLogs = false, carriedRangeBytes, ...ofLog } = others;
     const { batchBytesMax = batchBytesMaxDefault, segmentBytes = roomBytesMax } = settings;
@@ -201,7 +206,8 @@ export class LogStorage implements RaftStorage {
       const staged = new StagedSnapshot(dir, files, reserve);
       await staged.clear();
       await reserve.fill();
-      const format = new BatchFormat({ batchBytesMax }, { clock, tail: () => log.tail });
+      const tail = (): LogPosition => log.tail;
+      const format = new BatchFormat({ batchBytesMax }, { clock: newAppendClock?.(tail) ?? clock, tail });
       const storage = new LogStorage(
         log,
         format,

@@ -11,9 +11,8 @@ import {
   type StoredState,
   UnreadableError,
 } from '@commitlog/raft';
-import { batchBytesMaxDefault } from '@commitlog/record';
 import {
-  BatchFormat,
+  type BatchFormat,
   decodeState,
   encodeState,
   isNoSpace,
@@ -61,9 +60,8 @@ export class KvStorage implements RaftStorage {
   #logWrite: Promise<void> = Promise.resolve();
   #isClosed = false;
 
-  private constructor(log: LogStorage, states: StateFiles, room: Room, clock: Clock, batchBytesMax: number) {
-    const tail = (): LogPosition => log.log.tail;
-    this.format = new BatchFormat({ batchBytesMax }, { clock: new AppendClock(clock, tail), tail });
+  private constructor(log: LogStorage, states: StateFiles, room: Room, clock: Clock) {
+    this.format = log.format;
     this.#log = log;
     this.#states = states;
     this.#received = new ReceivedState(states);
@@ -78,13 +76,12 @@ export class KvStorage implements RaftStorage {
    */
   static async open(settings: KvStorageSettings, components: LogStorageComponents): Promise<KvStorage> {
     const { files, clock } = components;
-    const { batchBytesMax = batchBytesMaxDefault } = settings;
     const dir = `${settings.dir}/raft`;
     const ofLog = { segmentBytes: segmentBytesDefault, ...settings, dir, isSnapshotDerivable: false };
-    const log = await LogStorage.open(ofLog, components);
+    const log = await LogStorage.open(ofLog, { ...components, newAppendClock: (tail) => new AppendClock(clock, tail) });
     const room = new Room(dir, files, ofLog.segmentBytes);
     try {
-      return new KvStorage(log, await StateFiles.open(`${settings.dir}/states`, files), room, clock, batchBytesMax);
+      return new KvStorage(log, await StateFiles.open(`${settings.dir}/states`, files), room, clock);
     } catch (error) {
       await log.close();
       throw error;
@@ -97,7 +94,6 @@ export class KvStorage implements RaftStorage {
 
   async load(): Promise<StoredState> {
     const stored = await this.#log.load();
-    this.format.replaced();
     if (stored.snapshot !== null && this.#newest === '') {
       const message = `the snapshot of entry ${stored.snapshot.index} is lost, and the log begins after it. Nothing was changed. Rebuild this replica from its peers under a new storage id`;
       throw new RaftError('ERR_RAFT_STORAGE', message);
