@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { Command } from '../../src/state/command.js';
 import { KvState } from '../../src/state/kv-state.js';
 import { encodeSnapshot } from '../../src/state/snapshot-codec.js';
+import { requireRequest } from '../../src/validation.js';
 import { encoded, joined, limits, restored, steps, timed } from './commands.js';
 import { Model } from './model.js';
 
@@ -84,6 +85,29 @@ describe('KvState', () => {
     const remove: Command<string> = { kind: 'transact', transaction: { do: [{ kind: 'delete-prefix', prefix: '' }] } };
     expect(state.apply(remove, { ...moment, stateBytesMax: 1 })).toMatchObject({ results: [{ changed: 1 }] });
     expect(state.bytes).toBe(0);
+  });
+
+  it.each([
+    [1, 176 * 1024],
+    [1024, 48.125 * 2 ** 20],
+  ])('exceeds the limit by at most 1,024 answers per session, of %i operations', (count, excessBytes) => {
+    const state = new KvState(limits);
+    state.apply(put('a', 'x'), moment);
+    state.apply({ kind: 'open-session', ttlMs: 1000 }, moment);
+    const full = { ...moment, stateBytesMax: state.bytes };
+    const read = (key: string, sequence: number, firstOpen: number): Command<string> => ({
+      kind: 'transact',
+      transaction: { do: new Array(count).fill({ kind: 'get', key }) },
+      request: requireRequest({ session: moment.id, sequence, firstOpen }),
+    });
+    for (let sequence = 1; sequence <= 1500; sequence += 1)
+      state.apply(read('missing', sequence, Math.max(1, sequence - 1023)), full);
+    expect(state.bytes - full.stateBytesMax).toBe(excessBytes);
+    expect(() => read('missing', 1501, 1501 - 1024)).toThrow('firstOpen');
+    expect(state.apply(read('a', 1501, 1501 - 1023), full)).toEqual({ kind: 'refused', reason: 'full' });
+    expect(state.apply({ kind: 'open-session', ttlMs: 1 }, full)).toEqual({ kind: 'refused', reason: 'full' });
+    state.apply({ kind: 'end-lease', lease: 1 }, { ...full, timeMs: 100_000 });
+    expect(state.bytes).toBeLessThan(full.stateBytesMax);
   });
 
   it.each([
