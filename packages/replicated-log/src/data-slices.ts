@@ -18,6 +18,13 @@ export interface Unwanted {
   readonly beforeTime: number;
 }
 
+/** Returns the offset after the last record of a slice, which has at least one batch. */
+export function endOffsetOf(bytes: Buffer): number {
+  let last = 0;
+  for (let at = 0; at < bytes.length; at += lengthOf(bytes, at)) last = at;
+  return nextOffsetOf(bytes, last);
+}
+
 /**
  * Splits a slice of a log at its control batches, and leaves them out. They are internal: they name
  * members and subjects, and contain no records.

@@ -3,7 +3,7 @@ import { LogError, type Watermark } from '@commitlog/log';
 import type { Index, RaftGroup } from '@commitlog/raft';
 import { baseOffsetOf, indexOf } from '@commitlog/record';
 import type { ReadableLog } from './carried-batches.js';
-import { type DataSlice, dataSlices, type Unwanted } from './data-slices.js';
+import { type DataSlice, dataSlices, endOffsetOf, type Unwanted } from './data-slices.js';
 import { closed, ReplicatedLogError } from './errors.js';
 import type { LogState } from './log-state.js';
 
@@ -100,7 +100,8 @@ export class Reader {
       try {
         if (!('index' in cursor) || cursor.index <= throughIndex) {
           for await (const { bytes, next } of log.slices({ from: cursor, throughIndex, ...limits })) {
-            this.#requireServed(indexOf(bytes), wanted);
+            this.#requireServed(indexOf(bytes), wanted, beginning);
+            const wantedBefore = wanted;
             for (const slice of dataSlices(bytes, beginning)) {
               wanted = slice.nextOffset;
               isToBeTold = false;
@@ -108,11 +109,13 @@ export class Reader {
               if (isLast) isClosingToBeTold = false;
               yield isLast ? { ...slice, isClosed } : slice;
             }
+            // All batches were skipped, so a later trim of them must not fail the read.
+            if (wanted === wantedBefore) wanted = Math.max(wanted, endOffsetOf(bytes));
             cursor = next;
           }
         }
       } catch (error) {
-        cursor = await this.#behindTrimmed(error, cursor, wanted, signal);
+        cursor = await this.#behindTrimmed(error, cursor, wanted, beginning, signal);
         continue;
       }
       const isClosing = isClosed && isClosingToBeTold;
@@ -195,9 +198,18 @@ export class Reader {
   }
 
   /** Trimmed batches are not served, even if they are still on disk. */
-  #requireServed(index: Index, wanted: number): void {
+  #requireServed(index: Index, wanted: number, unwanted: Unwanted): void {
     const { start } = this.#with.state;
-    if (index <= start.index && wanted < start.nextOffset) throw this.#outOfRange(wanted);
+    if (index <= start.index && this.#mayHaveMissed(wanted, unwanted)) throw this.#outOfRange(wanted);
+  }
+
+  /**
+   * Whether a trim may have removed records that the read would return. Append times never
+   * decrease, so no trimmed batch is newer than the log's start.
+   */
+  #mayHaveMissed(wanted: number, { beforeTime }: Unwanted): boolean {
+    const { start } = this.#with.state;
+    return wanted < start.nextOffset && start.appendTime >= beforeTime;
   }
 
   /**
@@ -208,6 +220,7 @@ export class Reader {
     error: unknown,
     cursor: Beginning['from'],
     wanted: number,
+    unwanted: Unwanted,
     signal: AbortSignal | undefined,
   ): Promise<Beginning['from']> {
     const { log, state, committed } = this.#with;
@@ -216,7 +229,7 @@ export class Reader {
       // A snapshot replaces the log a moment before its content is known here.
       await committed.reached(log.start.index, signal);
       const { start } = state;
-      if ('index' in cursor && cursor.index <= start.index && wanted >= start.nextOffset)
+      if ('index' in cursor && cursor.index <= start.index && !this.#mayHaveMissed(wanted, unwanted))
         return { index: start.index + 1 };
     }
     throw this.#translated(error, wanted);

@@ -1,6 +1,6 @@
 import { batchTypes, type RecordView, typeOf } from '@commitlog/record';
 import { describe, expect, test } from 'vitest';
-import type { ReadFrom, ReplicatedLog } from '../src/index.js';
+import type { ReadFrom, ReplicatedLog, ServedLog } from '../src/index.js';
 import { batchOf, Logs, valuesIn } from './logs.js';
 
 /** Ten batches of two records each, 100 ms apart. */
@@ -297,4 +297,62 @@ test.each([
   await logs.settled(log.append(batchOf(['b'])));
   expect((await logs.settled(slices.next())).value).toMatchObject({ firstOffset: 1, nextOffset: 2 });
   await logs.stop();
+});
+
+describe.each(['own', 'carried'])('a read from a time in the future (%s log)', (kind) => {
+  const aheadMs = 10_000;
+
+  /** Starts a read on a follower, and waits until it has reached the end of the log. */
+  async function waiting() {
+    const logs = await new Logs('future').startAll();
+    const leader = await logs.leader();
+    const at = (leader + 1) % 3;
+    const logOn = (member: number): ServedLog =>
+      kind === 'own' ? logs.logs[member]! : logs.logs[member]!.carried('tea');
+    const log = logOn(leader);
+    const { appendTime } = await logs.settled(log.append(batchOf(['a'])));
+    await logs.settle();
+    const slices = logOn(at).read({ from: { time: appendTime + aheadMs }, follow: true, tellsBeginning: true });
+    await logs.settled(slices.next());
+    const next = slices.next().catch((error: unknown) => error);
+    return { logs, log, at, next };
+  }
+
+  test('continues after a trim of earlier records that it has not seen', async () => {
+    const { logs, log, at, next } = await waiting();
+    logs.pause(at);
+    await logs.settled(log.append(batchOf(['early'])));
+    await logs.settled(log.trim(2));
+    logs.goOn(at);
+    await logs.settle();
+    await logs.pass(aheadMs);
+    await logs.settled(log.append(batchOf(['wanted'])));
+    expect(await logs.settled(next)).toMatchObject({ value: { firstOffset: 2, nextOffset: 3 } });
+    await logs.stop();
+  });
+
+  test('continues after a trim of records that it has skipped', async () => {
+    const { logs, log, at, next } = await waiting();
+    await logs.settled(log.append(batchOf(['early'])));
+    await logs.pass(aheadMs);
+    logs.pause(at);
+    // The trim also removes this batch, which is recent enough and has no records.
+    await logs.settled(log.openProducer());
+    await logs.settled(log.trim(2));
+    logs.goOn(at);
+    await logs.settled(log.append(batchOf(['wanted'])));
+    expect(await logs.settled(next)).toMatchObject({ value: { firstOffset: 2, nextOffset: 3 } });
+    await logs.stop();
+  });
+
+  test('gets out-of-range after a trim of a record that it would return', async () => {
+    const { logs, log, at, next } = await waiting();
+    await logs.pass(aheadMs);
+    logs.pause(at);
+    await logs.settled(log.append(batchOf(['wanted'])));
+    await logs.settled(log.trim(2));
+    logs.goOn(at);
+    expect(await logs.settled(next)).toMatchObject({ code: 'out-of-range', requested: 1, first: 2 });
+    await logs.stop();
+  });
 });
