@@ -347,10 +347,14 @@ export class Appender {
 
 function judgementOf({ log, wanted }: Waiting, reign: Reign): Judgement {
   if (log.isFrozen?.() === true) return { kind: 'refuse', error: frozen() };
-  // Any batch would create the log again. Records are refused below, because the log is closed.
-  if (wanted.kind !== 'data' && log.isRemoved?.() === true) {
-    return { kind: 'refuse', error: removed(log.state.applied.nextOffset) };
-  }
+  const judgement = judgementByContent(log, wanted, reign);
+  // Any batch would create the log again. The log need not be closed on this member: a snapshot
+  // may have replaced both the closing and the removal. A retry of records keeps its answer.
+  const isRefused = log.isRemoved?.() === true && (wanted.kind !== 'data' || judgement.kind === 'propose');
+  return isRefused ? { kind: 'refuse', error: removed(log.state.applied.nextOffset) } : judgement;
+}
+
+function judgementByContent(log: AppendedLog, wanted: Wanted, reign: Reign): Judgement {
   if (wanted.kind === 'open') return reign.judgeOpening(wanted.owner);
   if (wanted.kind !== 'data') return { kind: 'propose' };
   const { batch, subject, expectedOffset, isRequest } = wanted;

@@ -1,0 +1,32 @@
+import { expect, test } from 'vitest';
+import { batchOf, Logs } from './logs.js';
+
+const settings = { carriesLogs: true, retention: { bytesMax: 10_000, checkMs: 1000 } };
+
+/** Removes the log `tea` while a member is paused. That member then catches up by a snapshot. */
+async function removeWithout(logs: Logs, away: number): Promise<void> {
+  const group = await logs.leading();
+  logs.pause(away);
+  const tea = group.carried('tea');
+  for (let at = 0; at < 100; at += 1) await logs.settled(tea.append(batchOf(['x'.repeat(300)])));
+  await logs.settled(tea.remove());
+  await logs.until('segments are removed', () => group.describe().bytes < 25_000);
+  logs.goOn(away);
+  await logs.settle();
+}
+
+test('an append does not create a log again whose removal arrived in a snapshot', async () => {
+  const logs = await new Logs('removed by snapshot', settings).startAll();
+  const leader = await logs.leader();
+  const away = (leader + 1) % 3;
+  const [group, late] = [logs.logs[leader]!, logs.logs[away]!];
+  await logs.settled(group.carried('tea').append(batchOf(['a'])));
+  await logs.settle();
+  const tea = late.carried('tea');
+  await removeWithout(logs, away);
+  await logs.settled(group.member.transfer(late.member.self));
+  await logs.until('the late member leads', () => late.member.isLeader);
+  await expect(logs.settled(tea.append(batchOf(['b'])))).rejects.toMatchObject({ code: 'log-closed' });
+  expect(late.carriedSize('tea')).toBeUndefined();
+  await logs.stop();
+});
