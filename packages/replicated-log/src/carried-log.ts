@@ -88,7 +88,8 @@ export class CarriedLog extends ServedLog {
     const committed = new Watermark(state.applied.index);
     const isFrozen = (): boolean => this.isFrozen || this.#move.stage === 'freezing' || this.hasMoved;
     const isRemoved = (): boolean => this.#removals > 0 || this.#isEnded;
-    const appended = { state, bytesMax, entryOf, isFrozen, isRemoved };
+    const hasLeft = (): boolean => this.#isEnded || this.isReleased;
+    const appended = { state, bytesMax, entryOf, isFrozen, isRemoved, hasLeft };
     const appender = new LogAppender(components.appender, appended);
     const ofState = {
       read: () => this.#confirmHere(),

@@ -17,6 +17,8 @@ export interface AppendedLog {
   readonly isFrozen?: () => boolean;
   /** Whether the removal of the log is proposed or applied. Default: false. */
   readonly isRemoved?: () => boolean;
+  /** Whether the release or removal of the log is applied. Default: false. */
+  readonly hasLeft?: () => boolean;
 }
 
 /**
@@ -38,7 +40,8 @@ export class Leadership {
     let reign = this.#reigns.get(log);
     if (reign === undefined) {
       reign = new Reign(this.term, log.state);
-      this.#reigns.set(log, reign);
+      // A log that has left accepts no batch, and `forget` may not be called for it again.
+      if (log.hasLeft?.() !== true) this.#reigns.set(log, reign);
     }
     return reign;
   }

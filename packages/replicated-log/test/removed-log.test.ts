@@ -1,5 +1,12 @@
+import { setImmediate } from 'node:timers/promises';
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
 import { expect, test } from 'vitest';
+import type { CarriedLog } from '../src/index.js';
 import { batchOf, Logs } from './logs.js';
+
+setFlagsFromString('--expose-gc');
+const collectGarbage = runInNewContext('gc') as () => void;
 
 const settings = { carriesLogs: true, retention: { bytesMax: 10_000, checkMs: 1000 } };
 
@@ -14,6 +21,27 @@ async function removeWithout(logs: Logs, away: number): Promise<void> {
   logs.goOn(away);
   await logs.settle();
 }
+
+test.each([
+  { call: 'append', of: (log: CarriedLog) => log.append(batchOf(['late'])) },
+  { call: 'openProducer', of: (log: CarriedLog) => log.openProducer() },
+])('the leader frees a removed log after a refused $call', async ({ of }) => {
+  const logs = await new Logs('freed').startAll();
+  const group = await logs.leading();
+  const removeAndCall = async (): Promise<WeakRef<CarriedLog>> => {
+    const tea = group.carried('tea');
+    await logs.settled(tea.append(batchOf(['a'])));
+    await logs.settled(tea.remove());
+    expect(await logs.settled(of(tea).catch(({ code }) => code))).toBe('log-closed');
+    return new WeakRef(tea);
+  };
+  const removed = await removeAndCall();
+  // A WeakRef keeps its target until the end of the current turn of the event loop.
+  await setImmediate();
+  collectGarbage();
+  expect(removed.deref() === undefined).toBe(true);
+  await logs.stop();
+});
 
 test('an append does not create a log again whose removal arrived in a snapshot', async () => {
   const logs = await new Logs('removed by snapshot', settings).startAll();
