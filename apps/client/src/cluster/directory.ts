@@ -1,6 +1,7 @@
 import { ApiError, type logV1 } from '@commitlog/api/client';
 import { batchBytesMaxDefault } from '@commitlog/record';
 import { isPassing } from '../failures.js';
+import { LeaderSearch } from './leader-search.js';
 
 /** A server of the cluster. */
 export interface ClusterServer {
@@ -36,6 +37,10 @@ export function answerOf({ term, servers, batchBytesMax, acceptsLz4 }: logV1.Get
   };
 }
 
+export function hasLeader({ servers }: Pick<ClusterAnswer, 'servers'>): boolean {
+  return servers.some(({ isLeader }) => isLeader);
+}
+
 export interface DirectoryComponents {
   /**
    * Asks a server, a different one each time if possible.
@@ -60,6 +65,7 @@ export interface DirectoryComponents {
 export class Directory implements Cluster {
   readonly #with: DirectoryComponents;
   readonly #seeds: readonly string[];
+  readonly #search: LeaderSearch;
   readonly #listeners = new Set<() => void>();
   readonly #readyListeners = new Set<() => void>();
   readonly #connectedListeners = new Set<(added: ReadonlySet<string>) => void>();
@@ -73,10 +79,6 @@ export class Directory implements Cluster {
   #batchBytesMax = batchBytesMaxDefault;
   #acceptsLz4 = false;
   #refreshing: Promise<boolean> | undefined;
-  #isSeeking = false;
-  #maySeek = true;
-  /** The term of the leader that the next round of the search waits for. */
-  #soughtTerm: number | undefined;
   /** The last error of a server that was asked. */
   trouble: unknown;
   /** Id of the server that coordinates the consumer groups, if known. */
@@ -85,6 +87,7 @@ export class Directory implements Cluster {
   constructor(seeds: readonly string[], components: DirectoryComponents) {
     this.#seeds = seeds;
     this.#with = components;
+    this.#search = new LeaderSearch({ known: this, ask: (term) => this.#askForLeader(term), pause: components.pause });
   }
 
   get term(): number {
@@ -178,36 +181,14 @@ export class Directory implements Cluster {
     for (const listener of [...this.#readyListeners]) listener();
   }
 
-  /**
-   * The leader may be gone. Asks the servers to answer as soon as there is another one, and asks
-   * again while they know none. They wait for a second at most, so a call during a search adds a
-   * round to it. Never throws.
-   */
-  async seekLeader(): Promise<void> {
-    this.#soughtTerm = this.leader === undefined ? this.#term : this.#term + 1;
-    if (this.#isSeeking) return;
-    this.#isSeeking = true;
-    while (this.#maySeek && this.#soughtTerm !== undefined && !this.#hasLeaderOf(this.#soughtTerm)) {
-      const term: number = this.#soughtTerm;
-      this.#soughtTerm = undefined;
-      let isLed = false;
-      // One response with a leader ends the round: a server that is gone would never respond.
-      const isAnswered = await this.#askSome((answer) => {
-        isLed ||= answer.servers.some(({ isLeader }) => isLeader);
-        return isLed;
-      }, term);
-      if (!isAnswered) break;
-      if (isLed) continue;
-      this.#soughtTerm ??= term;
-      // Servers of earlier releases answer at once.
-      await this.#with.pause();
-    }
-    this.#isSeeking = false;
+  /** The leader may be gone. Learns of the next one as soon as it is elected. Never throws. */
+  seekLeader(): Promise<void> {
+    return this.#search.run();
   }
 
   /** Ends the search for a leader after its current round, and prevents further searches. */
   stopSeeking(): void {
-    this.#maySeek = false;
+    this.#search.stop();
   }
 
   /**
@@ -236,9 +217,15 @@ export class Directory implements Cluster {
     this.#change(this.#term, [...others, { ...leader, isLeader: true }]);
   }
 
-  /** Whether a leader of this term or a later one is known. */
-  #hasLeaderOf(term: number): boolean {
-    return this.leader !== undefined && this.#term >= term;
+  /** One response with a leader is enough: a server that is gone would never respond. */
+  async #askForLeader(minLeaderTerm: number): Promise<'led' | 'leaderless' | 'silent'> {
+    let isLed = false;
+    const isAnswered = await this.#askSome((answer) => {
+      isLed ||= hasLeader(answer);
+      return isLed;
+    }, minLeaderTerm);
+    if (!isAnswered) return 'silent';
+    return isLed ? 'led' : 'leaderless';
   }
 
   #refresh(): Promise<boolean> {
@@ -276,11 +263,10 @@ export class Directory implements Cluster {
 
   /** Applies a response that is newer than the known state, or completes it for the same term. */
   believe({ term, servers, batchBytesMax = batchBytesMaxDefault, acceptsLz4 = false }: ClusterAnswer): void {
-    const hasLeader = servers.some(({ isLeader }) => isLeader);
     if (servers.length === 0 || term < this.#term) return;
     this.#batchBytesMax = batchBytesMax;
     this.#acceptsLz4 = acceptsLz4;
-    if (term === this.#term && !hasLeader && this.leader !== undefined) return;
+    if (term === this.#term && !hasLeader({ servers }) && this.leader !== undefined) return;
     this.#change(term, servers);
   }
 
