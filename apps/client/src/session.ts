@@ -157,7 +157,7 @@ export class Session {
   /** What the search for the leader needs to know about the log. */
   get #wanted(): Wanted {
     const servers = this.directory.servers.map(({ address }) => address);
-    return { log: this.init.log, servers, isForAppend: this.#senders.size > 0 };
+    return { log: this.init.log, servers, leader: this.directory.leader, isForAppend: this.#senders.size > 0 };
   }
 
   /**

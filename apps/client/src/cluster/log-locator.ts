@@ -1,7 +1,7 @@
 import { ApiError, fromStatus, type logV1, type manyLogsV1, type ServiceClient } from '@commitlog/api/client';
 import { type Clock, sleep, type Timer } from '@commitlog/runtime';
 import { serverKey } from './balancer.js';
-import { answerOf, type ClusterAnswer, type Directory } from './directory.js';
+import { answerOf, type ClusterAnswer, type Directory, hasLeader } from './directory.js';
 
 export interface LogLocatorComponents {
   readonly log: Pick<ServiceClient<typeof logV1.LogDefinition>, 'getServers'>;
@@ -16,6 +16,8 @@ export interface Wanted {
   readonly log: string;
   /** Addresses of the servers that store it, as far as they are known. They know its leader. */
   readonly servers: readonly string[];
+  /** Address of its last known leader. */
+  readonly leader: string | undefined;
   /** Whether the client is about to append. */
   readonly isForAppend: boolean;
 }
@@ -47,6 +49,8 @@ const patienceMs = 250;
 const firstPauseMs = 100;
 /** Time for which the servers are asked for the next leader, in ms. */
 const seekMs = 1000;
+/** Maximum number of calls that wait for the next leader of a log. Further logs only have lookups. */
+const waitingMax = 16;
 
 /**
  * Finds the servers and the leaders of a client's logs. Logs that are looked for at about the same
@@ -56,6 +60,7 @@ export class LogLocator {
   readonly #with: LogLocatorComponents;
   #next: Asked[] = [];
   #turn = 0;
+  #waiting = 0;
 
   constructor(components: LogLocatorComponents) {
     this.#with = components;
@@ -63,19 +68,49 @@ export class LogLocator {
 
   /**
    * @param wanted called before each lookup
-   * @param minLeaderTerm ask again until there is a leader of this term or a later one, but for a
+   * @param minLeaderTerm wait until there is a leader of this term or a later one, but for a
    * second at most
    * @throws ApiError if no server answers, or if this client cannot use the log
    */
   async locate(wanted: () => Wanted, minLeaderTerm?: number): Promise<ClusterAnswer> {
+    if (minLeaderTerm === undefined) return await this.#find(wanted());
+    const found = new AbortController();
+    try {
+      return await new Promise((resolve, reject) => {
+        void this.#awaitLeader(wanted(), minLeaderTerm, found.signal).then((answer) => answer && resolve(answer));
+        // The server that waits may be paused, or may not store the log any more.
+        this.#findRepeatedly(wanted, minLeaderTerm, found.signal).then(resolve, reject);
+      });
+    } finally {
+      found.abort();
+    }
+  }
+
+  /**
+   * Asks a follower to answer when there is a leader of this term. Never throws.
+   *
+   * @returns `undefined` if it names none, or was not asked
+   */
+  async #awaitLeader(wanted: Wanted, term: number, signal: AbortSignal): Promise<ClusterAnswer | undefined> {
+    const { log: client, cluster } = this.#with;
+    const server = wanted.servers.find((address) => address !== wanted.leader && cluster.connected.has(address));
+    if (server === undefined || this.#waiting === waitingMax) return undefined;
+    this.#waiting += 1;
+    const settings = { signal, timeoutMs: seekMs + askMs, metadata: { [serverKey]: server } };
+    const request = { log: wanted.log, minLeaderTerm: BigInt(term) };
+    const answer = await client.getServers(request, settings).then(answerOf, () => undefined);
+    this.#waiting -= 1;
+    return answer !== undefined && isLed(answer, term) ? answer : undefined;
+  }
+
+  async #findRepeatedly(wanted: () => Wanted, term: number, signal: AbortSignal): Promise<ClusterAnswer> {
     const { clock } = this.#with;
     const endMs = clock.monotonicMs() + seekMs;
     for (let pauseMs = firstPauseMs; ; pauseMs *= 2) {
       const answer = await this.#find(wanted());
-      const isLed = answer.servers.some(({ isLeader }) => isLeader);
-      const isEnough = minLeaderTerm === undefined || (isLed && answer.term >= minLeaderTerm);
-      if (isEnough || clock.monotonicMs() + pauseMs > endMs) return answer;
+      if (isLed(answer, term) || clock.monotonicMs() + pauseMs > endMs) return answer;
       await sleep(pauseMs, clock);
+      if (signal.aborted) return answer;
     }
   }
 
@@ -180,6 +215,11 @@ export class LogLocator {
     cluster.setClusterServers(servers.map(({ rpcAddr }) => rpcAddr));
     return new Map(answers);
   }
+}
+
+/** Whether the answer names a leader of this term or a later one. */
+function isLed(answer: ClusterAnswer, term: number): boolean {
+  return hasLeader(answer) && answer.term >= term;
 }
 
 function locationOf(

@@ -1,9 +1,10 @@
-import { ApiError, type manyLogsV1, toStatus } from '@commitlog/api/client';
+import { ApiError, type logV1, type manyLogsV1, toStatus } from '@commitlog/api/client';
 import { expect, test } from 'vitest';
 import { LogLocator, type LogLocatorComponents, type Wanted } from '../../src/cluster/log-locator.js';
 import { VirtualClock } from '../append/network.js';
 
 type Request = manyLogsV1.LocateLogsRequest;
+type Settings = { readonly metadata?: Readonly<Record<string, string>> };
 type Location = manyLogsV1.LogLocation;
 
 const servers = ['n1', 'n2', 'n3'].map((id) => ({ id, rpcAddr: `${id}:1`, isLeader: id === 'n1' }));
@@ -15,6 +16,7 @@ function given(answer: (log: string, server: string | undefined) => Location | P
   const clock = new VirtualClock();
   const asked: { readonly logs: readonly string[]; readonly server: string | undefined }[] = [];
   const reported = new Set<string>();
+  const waiting: { readonly server: string | undefined; readonly elect: (term: bigint) => void }[] = [];
   const locator = new LogLocator({
     clock,
     cluster: {
@@ -24,7 +26,7 @@ function given(answer: (log: string, server: string | undefined) => Location | P
       },
     },
     manyLogs: {
-      locateLogs: async ({ logs }: Request, { metadata }: { readonly metadata?: Readonly<Record<string, string>> }) => {
+      locateLogs: async ({ logs }: Request, { metadata }: Settings) => {
         const server = metadata?.['commitlog-server'];
         asked.push({ logs, server });
         const locations = await Promise.all(logs.map(async (log) => await answer(log, server)));
@@ -32,18 +34,22 @@ function given(answer: (log: string, server: string | undefined) => Location | P
       },
     },
     log: {
-      getServers: async ({ log }: { readonly log?: string }) => {
+      getServers: async ({ log, minLeaderTerm }: logV1.GetServersRequest, { metadata }: Settings) => {
+        if (minLeaderTerm !== undefined) {
+          const term = await new Promise((elect) => waiting.push({ server: metadata?.['commitlog-server'], elect }));
+          return { servers, term };
+        }
         if (log === undefined) return { servers, term: 3n };
         asked.push({ logs: [log], server: 'alone' });
         return { servers: servers.slice(0, 1), term: 7n };
       },
     },
   } as unknown as LogLocatorComponents);
-  return { clock, asked, reported, locator };
+  return { clock, asked, waiting, reported, locator };
 }
 
 const wanted = (log: string, others: Partial<Wanted> = {}) => {
-  return (): Wanted => ({ log, servers: [], isForAppend: false, ...others });
+  return (): Wanted => ({ log, servers: [], leader: undefined, isForAppend: false, ...others });
 };
 const leaderOf = ({ servers }: { readonly servers: readonly { id: string; isLeader: boolean }[] }) =>
   servers.find(({ isLeader }) => isLeader)?.id;
@@ -88,6 +94,36 @@ test('asks again until there is a leader of a later term', async () => {
   term = 5n;
   await clock.pass(1000);
   expect([(await answer).term, asked.length]).toEqual([5, 3]);
+});
+
+test('learns of the next leader from a follower, without waiting for the next lookup', async () => {
+  const { clock, asked, waiting, locator } = given(() => ledBy('n1', 4n));
+  const answer = locator.locate(wanted('orders', { servers: ['n1:1', 'n2:1'], leader: 'n1:1' }), 5);
+  await clock.pass(20);
+  expect(waiting.map(({ server }) => server)).toEqual(['n2:1']);
+  waiting[0]!.elect(5n);
+  expect((await answer).term).toBe(5);
+  await clock.pass(1000);
+  expect(asked.length).toBe(1);
+});
+
+test('goes on with lookups if the follower answers without a new leader', async () => {
+  let term = 4n;
+  const { clock, waiting, locator } = given(() => ledBy('n1', term));
+  const answer = locator.locate(wanted('orders', { servers: ['n2:1'] }), 5);
+  waiting[0]!.elect(4n);
+  await clock.pass(20);
+  term = 5n;
+  await clock.pass(200);
+  expect((await answer).term).toBe(5);
+});
+
+test('many logs without a leader do not use up the calls of a connection', async () => {
+  const { clock, waiting, locator } = given(() => ledBy('n1', 5n));
+  const locate = (at: number) => locator.locate(wanted(`log ${at}`, { servers: ['n2:1'] }), 5);
+  const answers = Promise.all(Array.from({ length: 500 }, (_, at) => locate(at)));
+  await clock.pass(20);
+  expect([(await answers).length, waiting.length]).toEqual([500, 16]);
 });
 
 test('finds a log that has moved away from all servers that were known to store it', async () => {
