@@ -88,9 +88,13 @@ export class Roster {
   /**
    * Makes a handshake with each living node that gossip has announced and whose disk is not proved
    * yet. Nodes that do not answer are tried again by the next call.
+   *
+   * @param members members of a group. They proved their disks when they were added, and new
+   *   handshakes would delay the first appends of a new leader
    */
-  async refresh(): Promise<void> {
+  async refresh(members: Iterable<MemberId> = []): Promise<void> {
     this.#watchFailures();
+    for (const member of members) this.#acceptIfAnnounced(member);
     const { prove, logger, clock } = this.#with;
     const unproved = this.#with.gossip().filter((member) => member.status === 'alive' && this.#isToBeProved(member));
     await Promise.all(
@@ -130,6 +134,13 @@ export class Roster {
       if (isDown && !known.has(node)) known.set(node, { member, failedSinceMs: this.#failedSince(node) });
     }
     return known;
+  }
+
+  #acceptIfAnnounced(member: MemberId): void {
+    const gossiped = this.#with.gossipOf(nodeOf(member));
+    if (gossiped === undefined || !this.#isToBeProved(gossiped)) return;
+    const hint = storageHintOf(gossiped);
+    if (member === `${gossiped.name}@${hint}`) this.#proved.set(gossiped.name, { hint, member });
   }
 
   #isToBeProved(member: GossipMember): boolean {

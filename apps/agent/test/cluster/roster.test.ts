@@ -44,3 +44,22 @@ it('knows since when a member is down that failed before this node started', asy
     { member: c, failedSinceMs: sinceMs },
   ]);
 });
+
+it('makes handshakes only with new nodes, and with members that announce another disk', async () => {
+  const disks = { same: 'old', wiped: 'new', joined: 'new' };
+  const alive = Object.entries(disks).map(([name, disk]) => ({ name, status: 'alive', tags: { disk, rpc: 'host:1' } }));
+  const asked: string[] = [];
+  const roster = new Roster({ self: memberId('self', 'old') }, {
+    gossip: () => alive,
+    gossipOf: (node: string) => alive.find(({ name }) => name === node),
+    prove: async (node: string) => {
+      asked.push(node);
+      return { storageId: 'proved' };
+    },
+    clock: new SimulatedClock(),
+  } as never);
+  await roster.refresh([memberId('same', 'old'), memberId('wiped', 'old')]);
+  expect(asked).toEqual(['wiped', 'joined']);
+  const known = [...roster.known().values()].map(({ member }) => member);
+  expect(known).toEqual(['same@old', 'wiped@proved', 'joined@proved']);
+});
