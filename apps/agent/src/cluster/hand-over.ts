@@ -21,6 +21,8 @@ export const handOverMsMax = 5000;
 export const lingerMs = 200;
 /** Interval between checks whether another node leads. */
 const everyMs = 20;
+/** After this time, a node that has started counts as being as fast as the others. */
+const settledMs = 5000;
 
 /**
  * Transfers leadership to another node. An attempt ends after an election timeout, which a busy
@@ -53,9 +55,9 @@ export function abortedAfter(clock: Clock, ms: number): AbortSignal {
 }
 
 /**
- * The voter that becomes the leader: the named one, or the one with the longest log. Among equals
- * it is the one that has responded longest: a node that has just started is slow, and clients may
- * have no connection to it yet.
+ * The voter that becomes the leader: the named one, or the one with the longest log. A node that
+ * has just started is slow, and clients may have no connection to it yet. So among voters that keep
+ * up with the log, those that have responded for a while come first.
  */
 export function successorOf({ member }: Group, node: string): MemberId {
   const { self, members, configuration } = member.status;
@@ -68,9 +70,9 @@ export function successorOf({ member }: Group, node: string): MemberId {
     throw new ApiError(code, `"${node}" is no voter, and cannot lead`, { metadata: { node } });
   }
   const others = members.filter((each) => each.member !== self && voters.includes(each.member));
-  const [furthest] = others.sort(
-    (a, b) => Number(b.isCaughtUp) - Number(a.isCaughtUp) || b.match - a.match || b.steadyMs - a.steadyMs,
-  );
-  if (furthest !== undefined) return furthest.member;
+  const steadiness = ({ steadyMs, isCaughtUp }: (typeof others)[number]): number =>
+    isCaughtUp ? Math.min(steadyMs, settledMs) : -1;
+  const [best] = others.sort((a, b) => steadiness(b) - steadiness(a) || b.match - a.match);
+  if (best !== undefined) return best.member;
   throw new ApiError('FAILED_PRECONDITION', 'there is no other voter who could lead');
 }

@@ -38,7 +38,9 @@ it('gives up at the deadline', async () => {
 it.each([
   ['n2@d', { steadyMs: 5000 }, { steadyMs: 100 }],
   ['n3@d', { steadyMs: 100 }, { steadyMs: 5000 }],
-  ['n2@d', { steadyMs: 100, match: 8 }, { steadyMs: 5000 }],
+  ['n3@d', { steadyMs: 100, match: 8 }, { steadyMs: 5000 }],
+  ['n2@d', { steadyMs: 100 }, { steadyMs: 5000, isCaughtUp: false }],
+  ['n2@d', { steadyMs: 6000, match: 8 }, { steadyMs: 60_000 }],
 ])('chooses %s if n2 has %o and n3 %o', (successor, n2, n3) => {
   const { group, members } = leading(0);
   Object.assign(members[1]!, { match: 7 }, n2);
