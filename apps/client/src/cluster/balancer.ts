@@ -165,10 +165,10 @@ class ClusterBalancer implements LoadBalancer {
     const picker = new ClusterPicker(this.#children, this.#balancing, this.#turns, this.#lastError);
     const others = isConnecting ? connectivityState.CONNECTING : connectivityState.TRANSIENT_FAILURE;
     this.#helper.updateState(ready.size > 0 ? connectivityState.READY : others, picker, this.#lastError);
-    // The lost server may have been the leader. After a time without any, there may be another one.
-    if (hasLost || (wasReady.size === 0 && ready.size > 0)) this.#helper.requestReresolution();
     const { leader, onLeaderConnected } = this.#balancing;
     this.#balancing.onConnected(ready);
+    // The lost server may have been the leader. After a time without any, there may be another one.
+    if (hasLost || (wasReady.size === 0 && ready.size > 0)) this.#helper.requestReresolution();
     if (leader !== undefined && ready.has(leader) && !wasReady.has(leader)) onLeaderConnected();
     // Connect again to servers whose connection ended.
     for (const child of this.#children.values()) {

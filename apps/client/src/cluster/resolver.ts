@@ -88,7 +88,8 @@ class DirectoryResolver implements experimental.Resolver {
     this.#unwatch ??= directory.onChange(() => this.#tell());
     // The channel expects results only after this call has returned.
     queueMicrotask(() => this.#tell());
-    if (isFirst) return;
+    // Without a connection, each call would fail. The balancer asks again when it has one.
+    if (isFirst || directory.connected.size === 0) return;
     void directory.refresh();
     void directory.seekLeader();
   }
