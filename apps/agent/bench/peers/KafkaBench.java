@@ -28,6 +28,7 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 final class KafkaBench {
   private static final String TOPIC = "bench";
   private static final byte[] VALUE = "x".repeat(256).getBytes();
+  private static final int WARM_UP_APPENDS = 5000;
   private static final int READ_RECORDS_MAX = 200_000;
 
   private final Properties settings = new Properties();
@@ -50,7 +51,7 @@ final class KafkaBench {
     bench.createTopic();
     try (var single = bench.producer(Map.of("linger.ms", 0))) {
       append(single, 1000, 3 * bench.warmUpMs);
-      append(single, 1, 10 * bench.warmUpMs);
+      for (long count = 0; count < WARM_UP_APPENDS; ) count += append(single, 1, bench.warmUpMs).records;
       var one = bench.measure(single, 1);
       var inFlight64 = bench.measure(single, 64);
       var inFlight1000 = bench.measure(single, 1000);

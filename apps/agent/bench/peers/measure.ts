@@ -19,6 +19,8 @@ export interface PeerClient {
   close(): Promise<void>;
 }
 
+/** A number, not a time: on a slow machine, compilers need as many calls as on a fast one. */
+const warmUpAppends = 5000;
 /** One read has at most this number of records. */
 const readRecordsMax = 200_000;
 
@@ -36,7 +38,7 @@ export async function measureClient(client: PeerClient, durations: Durations): P
     // Compilers optimize the servers and the client while there is load.
     await run(append, 1000, 3 * durations.warmUpMs);
     // Most functions run once for each batch, and are optimized after thousands of calls.
-    await run(append, 1, 10 * durations.warmUpMs);
+    for (let count = 0; count < warmUpAppends; count += 1) await append();
     const appends = {
       one: await measure(append, 1, 1),
       inFlight64: await measure(append, 1, 64),
