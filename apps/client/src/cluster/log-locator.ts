@@ -49,7 +49,7 @@ const patienceMs = 250;
 const firstPauseMs = 100;
 /** Time for which the servers are asked for the next leader, in ms. */
 const seekMs = 1000;
-/** Maximum number of calls that wait for the next leader of a log. Further logs only have lookups. */
+/** Maximum number of calls that wait for the next leader of a log. Others use lookups. */
 const waitingMax = 16;
 
 /**
