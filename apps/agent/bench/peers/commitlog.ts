@@ -1,5 +1,6 @@
+import type { ProcessCluster } from '../../faults/cluster.js';
 import { connectSdk, type SdkConnection, type SdkLog } from '../../faults/sdk.js';
-import { measureClient, value } from './measure.js';
+import { measureClient, type PeerClient, value } from './measure.js';
 import type { System } from './system.js';
 
 type Log = SdkConnection & { producer(): Pick<SdkLog, 'append'> };
@@ -19,28 +20,30 @@ export const commitlog: System = {
   async measure(cluster, durations) {
     await cluster.start(...cluster.nodes);
     await cluster.leader(3);
-    const log = (await connectSdk(installedSdk, cluster)) as Log;
-    const producer = log.producer();
-    return await measureClient(
-      {
-        append: () => log.append(value),
-        batches: {
-          records: batchRecords,
-          inFlight: 16,
-          append: async () => {
-            // A producer keeps the order, so the last acknowledgement is for all.
-            for (let at = 1; at < batchRecords; at += 1) void producer.append(value);
-            await producer.append(value);
-          },
-        },
-        async read(limit) {
-          let found = 0;
-          for await (const _ of log.read({ from: 'start', limit })) found += 1;
-          if (found !== limit) throw new Error(`expected to read ${limit} records, got ${found}`);
-        },
-        close: () => log.close(),
-      },
-      durations,
-    );
+    return await measureClient(await connectCommitlog(cluster), durations);
   },
 };
+
+/** The SDK, connected to a running cluster. */
+export async function connectCommitlog(cluster: ProcessCluster): Promise<PeerClient> {
+  const log = (await connectSdk(installedSdk, cluster)) as Log;
+  const producer = log.producer();
+  return {
+    append: () => log.append(value),
+    batches: {
+      records: batchRecords,
+      inFlight: 16,
+      append: async () => {
+        // A producer keeps the order, so the last acknowledgement is for all.
+        for (let at = 1; at < batchRecords; at += 1) void producer.append(value);
+        await producer.append(value);
+      },
+    },
+    async read(limit) {
+      let found = 0;
+      for await (const _ of log.read({ from: 'start', limit })) found += 1;
+      if (found !== limit) throw new Error(`expected to read ${limit} records, got ${found}`);
+    },
+    close: () => log.close(),
+  };
+}

@@ -19,6 +19,13 @@ export interface PeerClient {
   close(): Promise<void>;
 }
 
+interface Run {
+  readonly acts: number;
+  readonly elapsedMs: number;
+  readonly p50Ms: number;
+  readonly p99Ms: number;
+}
+
 /** A number, not a time: on a slow machine, compilers need as many calls as on a fast one. */
 const warmUpAppends = 5000;
 /** One read has at most this number of records. */
@@ -35,10 +42,7 @@ export async function measureClient(client: PeerClient, durations: Durations): P
   };
   const append = (): Promise<unknown> => client.append();
   try {
-    // Compilers optimize the servers and the client while there is load.
-    await run(append, 1000, 3 * durations.warmUpMs);
-    // Most functions run once for each batch, and are optimized after thousands of calls.
-    for (let count = 0; count < warmUpAppends; count += 1) await append();
+    await warmUp(client, durations.warmUpMs);
     const appends = {
       one: await measure(append, 1, 1),
       inFlight64: await measure(append, 1, 64),
@@ -53,8 +57,15 @@ export async function measureClient(client: PeerClient, durations: Durations): P
   }
 }
 
+/** Compilers optimize the servers and the client while there is load. */
+export async function warmUp(client: PeerClient, warmUpMs: number): Promise<void> {
+  await run(() => client.append(), 1000, 3 * warmUpMs);
+  // Most functions run once for each batch, and are optimized after thousands of calls.
+  for (let count = 0; count < warmUpAppends; count += 1) await client.append();
+}
+
 /** Keeps this number of calls in flight. */
-async function run(act: () => Promise<unknown>, inFlight: number, ms: number) {
+export async function run(act: () => Promise<unknown>, inFlight: number, ms: number): Promise<Run> {
   const latencies = createHistogram();
   const beganMs = performance.now();
   let acts = 0;
