@@ -218,7 +218,8 @@ export class CarriedLog extends ServedLog {
     });
     if (this.#with.carried.isNew && !this.isFrozen) return;
     // No record may follow the removal, also on another leader: a closed log accepts none.
-    if (!this.isFrozen) await this.appendRequest(encodeRequest({ close: true }));
+    // A log that is removed already refuses the closing, if a snapshot has replaced the first one.
+    if (!this.isFrozen && !this.#isEnded) await this.appendRequest(encodeRequest({ close: true }));
     this.#removals += 1;
     await this.#commit('removal').catch((error: unknown) => {
       this.#removals -= 1;

@@ -340,12 +340,17 @@ export class CarriedLogs implements CarriedState {
     const ending: Partial<Ending> = at < bytes.length ? JSON.parse(bytes.toString('utf8', at + 1)) : {};
     const stages = new Map(ending.stages);
     this.#lastDropped = ending.lastDropped ?? 0;
-    for (const id of stages.keys()) this.of(id);
     for (const [id, log] of this.#logs) {
       // An empty log is saved only if it is not open. Only a removal ends that stage.
       const isExpected = !log.isNew || (log.stage !== 'open' && !stages.has(id));
-      log.stage = stages.get(id) ?? 'open';
+      // A removed log keeps its stage for the users that still hold it.
       if (!found.has(id) && isExpected) this.#logs.delete(id);
+      else log.stage = stages.get(id) ?? 'open';
+      this.#changed.add(id);
+    }
+    // An entry after a removal may have created an empty log with the same id.
+    for (const [id, stage] of stages) {
+      this.of(id).stage = stage;
       this.#changed.add(id);
     }
   }
