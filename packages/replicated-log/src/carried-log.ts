@@ -7,7 +7,7 @@ import type { CarriedStep } from './carried-batch.js';
 import { CarriedBatches } from './carried-batches.js';
 import type { CarriedLogState } from './carried-logs.js';
 import type { DataSlice } from './data-slices.js';
-import { moved, outcomeError, type ReplicatedLogError, removed } from './errors.js';
+import { moved, notLeader, outcomeError, type ReplicatedLogError, removed } from './errors.js';
 import type { AppendedLog } from './leadership.js';
 import { LogAppender } from './log-appender.js';
 import { encodeRequest } from './log-request.js';
@@ -257,6 +257,15 @@ export class CarriedLog extends ServedLog {
    * @throws ReplicatedLogError as `append` does
    */
   async release(): Promise<void> {
+    if (this.isReleased) return;
+    const { group } = this.#with;
+    // A new leader may not have applied the freezing yet, or a removal. After a removal, a release
+    // would create the log again. Raft refuses the proposal of any other member.
+    if (group.isLeader) {
+      await group.read().catch(() => {
+        throw notLeader(group.leader);
+      });
+    }
     if (this.isFrozen && !this.isReleased) await this.#commit('release');
   }
 

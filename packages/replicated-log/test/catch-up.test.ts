@@ -154,3 +154,51 @@ test.each<History>([
     await logs.stop();
   }
 });
+
+/**
+ * Cuts the leader off when the others have stored the entry of an operation, and calls `release` on
+ * the next leader before it has applied that entry.
+ */
+async function releaseEarly(logs: Logs, entries: number, operation: () => Promise<void>): Promise<ReplicatedLog> {
+  await logs.settle();
+  const old = await logs.leader();
+  const index = logs.logs[old]!.member.status.lastIndex + entries;
+  const others = logs.logs.filter((_, at) => at !== old).map((log) => log!);
+  let release: Promise<unknown> | undefined;
+  let appliedIndex = Number.POSITIVE_INFINITY;
+  logs.network.onPacket = () => {
+    if (others.every(({ member }) => member.status.lastIndex >= index)) logs.cutOff(old);
+    const next = others.find(({ member }) => member.isLeader);
+    if (next === undefined || release !== undefined) return;
+    appliedIndex = next.member.appliedIndex;
+    release = next
+      .carried('tea')
+      .release()
+      .catch(() => {});
+  };
+  operation().catch(() => {});
+  await logs.until('another member leads', () => release !== undefined);
+  expect(appliedIndex).toBeLessThan(index);
+  await logs.settled(release!);
+  logs.heal();
+  await logs.settle();
+  return await logs.leading(old);
+}
+
+test('a new leader does not release a log whose removal it has yet to apply', async () => {
+  const logs = await new Logs('early release').startAll();
+  const tea = (await logs.leading()).carried('tea');
+  await logs.settled(tea.freeze());
+  const next = await releaseEarly(logs, 1, () => tea.remove());
+  expect(next.frozenLogs()).toEqual([]);
+  await logs.stop();
+});
+
+test('a new leader releases a log whose freezing it has yet to apply', async () => {
+  const logs = await new Logs('early release').startAll();
+  const tea = (await logs.leading()).carried('tea');
+  await logs.settled(tea.append(batchOf(['a'])));
+  const next = await releaseEarly(logs, 2, () => tea.freeze());
+  expect(next.carried('tea').isReleased).toBe(true);
+  await logs.stop();
+});
