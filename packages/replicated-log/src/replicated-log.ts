@@ -177,6 +177,8 @@ export class ReplicatedLog extends ServedLog {
       beforeCheck: async () => {
         if (!group.isLeader) return;
         for (const [id] of [...carried]) {
+          // The log may have been removed meanwhile. Asking for it would create it again.
+          if (!carried.has(id)) continue;
           const policy = carriedRetention(id);
           const isLimited = policy.ageMsMax !== undefined || policy.bytesMax !== undefined;
           // A damaged batch of one log must not hold up the others. The next check tries again.

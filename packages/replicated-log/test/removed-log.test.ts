@@ -58,3 +58,26 @@ test('an append does not create a log again whose removal arrived in a snapshot'
   expect(late.carriedSize('tea')).toBeUndefined();
   await logs.stop();
 });
+
+test('retention does not create a log again that is removed during its check', async () => {
+  const checked: string[] = [];
+  let removal: Promise<void> | undefined;
+  let tea: CarriedLog | undefined;
+  const carriedRetention = (id: string) => {
+    checked.push(id);
+    removal ??= tea?.remove();
+    return tea === undefined ? {} : { ageMsMax: 1 };
+  };
+  const logs = await new Logs('removed in a check', { ...settings, carriedRetention }).startAll();
+  const group = await logs.leading();
+  // The check waits for a trim of each log before it reaches the last one.
+  for (const id of ['a', 'b', 'c', 'd', 'tea']) await logs.settled(group.carried(id).append(batchOf(['a'])));
+  tea = group.carried('tea');
+  await logs.until('a check begins', () => removal !== undefined);
+  await logs.settled(removal!);
+  await logs.pass(500);
+  checked.length = 0;
+  await logs.pass(1000);
+  expect(checked).toEqual(['a', 'b', 'c', 'd']);
+  await logs.stop();
+});
