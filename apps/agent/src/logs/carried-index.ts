@@ -19,10 +19,13 @@ export class CarriedIndex {
     this.#logs.delete(id);
   }
 
-  /** Forgets deleted logs that the catalog no longer has. */
+  /**
+   * Forgets the logs that the catalog no longer has. That includes active ones: a node that catches
+   * up by a snapshot of the catalog may have missed their deletion.
+   */
   async prune(store: SystemStore): Promise<void> {
-    for (const { id, state } of [...this.#logs.values()]) {
-      if (state !== 'active' && (await store.get(keys.log(id), ownCopy)) === undefined) this.forget(id);
+    for (const id of [...this.#logs.keys()]) {
+      if ((await store.get(keys.log(id), ownCopy)) === undefined) this.forget(id);
     }
   }
 
