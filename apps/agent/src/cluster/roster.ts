@@ -89,14 +89,16 @@ export class Roster {
    * Makes a handshake with each living node that gossip has announced and whose disk is not proved
    * yet. Nodes that do not answer are tried again by the next call.
    *
-   * @param members members of a group. They proved their disks when they were added, and new
-   *   handshakes would delay the first appends of a new leader
+   * @param members members of a group. Those that announce the disk with which they were added need
+   *   no handshake, which would delay the first appends of a new leader
    */
   async refresh(members: Iterable<MemberId> = []): Promise<void> {
     this.#watchFailures();
-    for (const member of members) this.#acceptIfAnnounced(member);
+    const accepted = new Set([...members].filter((member) => this.#isAccepted(member)).map(nodeOf));
     const { prove, logger, clock } = this.#with;
-    const unproved = this.#with.gossip().filter((member) => member.status === 'alive' && this.#isToBeProved(member));
+    const unproved = this.#with
+      .gossip()
+      .filter((member) => member.status === 'alive' && !accepted.has(member.name) && this.#isToBeProved(member));
     await Promise.all(
       unproved.map(async (member) => {
         const { name } = member;
@@ -118,8 +120,9 @@ export class Roster {
   /**
    * By node id: the nodes that have proved their identity and that gossip still knows.
    *
-   * @param members members of a group. Those that are down are known, too, although they may have
-   *   failed before this node started, so that gossip has never seen them
+   * @param members members of a group. Those that need no handshake are known, too. So are those
+   *   that are down, although they may have failed before this node started, so that gossip has
+   *   never seen them
    */
   known(members: Iterable<MemberId> = []): Map<string, KnownNode> {
     const known = new Map<string, KnownNode>();
@@ -130,17 +133,21 @@ export class Roster {
     }
     for (const member of members) {
       const node = nodeOf(member);
+      if (this.#isAccepted(member)) known.set(node, { member, failedSinceMs: this.#failedSinceMs.get(node) });
       const isDown = isGone(this.#with.gossipOf(node));
       if (isDown && !known.has(node)) known.set(node, { member, failedSinceMs: this.#failedSince(node) });
     }
     return known;
   }
 
-  #acceptIfAnnounced(member: MemberId): void {
-    const gossiped = this.#with.gossipOf(nodeOf(member));
-    if (gossiped === undefined || !this.#isToBeProved(gossiped)) return;
-    const hint = storageHintOf(gossiped);
-    if (member === `${gossiped.name}@${hint}`) this.#proved.set(gossiped.name, { hint, member });
+  /**
+   * Whether a member announces the disk with which it was added. Gossip may be outdated, so this
+   * never replaces the result of a handshake, and counts only for the member's own group.
+   */
+  #isAccepted(member: MemberId): boolean {
+    const node = nodeOf(member);
+    const gossiped = this.#with.gossipOf(node);
+    return gossiped !== undefined && !this.#proved.has(node) && member === `${node}@${storageHintOf(gossiped)}`;
   }
 
   #isToBeProved(member: GossipMember): boolean {

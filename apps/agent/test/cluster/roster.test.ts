@@ -1,6 +1,6 @@
 import { memberId } from '@commitlog/raft';
 import { SimulatedClock } from '@commitlog/simulation';
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { Roster, rpcAddressOf } from '../../src/cluster/roster.js';
 
 function addressOf(rpc: string | number, host = '10.0.0.1'): string {
@@ -58,8 +58,39 @@ it('makes handshakes only with new nodes, and with members that announce another
     },
     clock: new SimulatedClock(),
   } as never);
-  await roster.refresh([memberId('same', 'old'), memberId('wiped', 'old')]);
+  const members = [memberId('same', 'old'), memberId('wiped', 'old')];
+  await roster.refresh(members);
   expect(asked).toEqual(['wiped', 'joined']);
-  const known = [...roster.known().values()].map(({ member }) => member);
-  expect(known).toEqual(['same@old', 'wiped@proved', 'joined@proved']);
+  const known = [...roster.known(members).values()].map(({ member }) => member);
+  expect(known.sort()).toEqual(['joined@proved', 'same@old', 'wiped@proved']);
+});
+
+describe('outdated gossip about a node whose disk was replaced', () => {
+  const [old, replacement] = [memberId('wiped', 'old'), memberId('wiped', 'new')];
+  const rosterWith = (tags: { disk: string }): Roster => {
+    const wiped = { name: 'wiped', status: 'alive', tags, address: { host: 'wiped', port: 7654 } };
+    return new Roster({ self: memberId('self', 'disk') }, {
+      gossip: () => [wiped],
+      gossipOf: () => wiped,
+      prove: async () => ({ storageId: 'new' }),
+      clock: new SimulatedClock(),
+    } as never);
+  };
+
+  it('does not replace the disk that a handshake has proved', async () => {
+    const tags = { disk: 'new' };
+    const roster = rosterWith(tags);
+    await roster.refresh([old]);
+    tags.disk = 'old';
+    await roster.refresh([old, replacement]);
+    expect(roster.known([old, replacement]).get('wiped')?.member).toBe(replacement);
+  });
+
+  it('does not bring the old disk back to a group that has replaced it', async () => {
+    const roster = rosterWith({ disk: 'old' });
+    // The groups `default` and `system` share the roster.
+    await roster.refresh([old]);
+    await roster.refresh([replacement]);
+    expect(roster.known([replacement]).get('wiped')?.member).toBe(replacement);
+  });
 });
