@@ -79,6 +79,17 @@ describe('the public service of three nodes', () => {
     expect(Buffer.from(record!.value).toString()).toBe('s150');
   });
 
+  it('a stream of records ends with its error while responses are still unsent', async () => {
+    const stream = leader.produceStream({ timeoutMs: 20_000 });
+    const record = { value: Buffer.from('x'), offset: 0n, term: 0n, type: 0 };
+    for (let at = 0; at < 200; at += 1) void stream.write({ record, log: '' });
+    void stream.write({ record: undefined, log: '' });
+    const read = async (): Promise<void> => {
+      for await (const _response of stream);
+    };
+    await expect(read()).rejects.toMatchObject({ code: 'INVALID_REQUEST' });
+  });
+
   it('a follower streams existing and new records to a consumer', async () => {
     const [first] = await produced(leader, 'now');
     const stream = followers[0]!.consumeStream({ offset: BigInt(first!), log: '' });
