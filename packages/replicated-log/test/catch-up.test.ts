@@ -45,7 +45,7 @@ type Operation = (log: CarriedLog, producer: OpenedProducer) => Promise<unknown>
 
 const operations = {
   append: (log, producer) =>
-    log.append(batchOf(['c'], producer, 2)).then(({ offset, isDuplicate }) => [offset, isDuplicate]),
+    log.append(batchOf(['c'], producer, 2)).then(({ baseOffset, isDuplicate }) => [baseOffset, isDuplicate]),
   open: (log) => log.openProducer({ name: 'other' }),
   metadata: (log) => log.changeMetadata((current) => `${current}+`),
   trim: (log) => log.trim(1),
@@ -137,23 +137,26 @@ test.each<History>([
   expect(await answersAfter(history, 'snapshot and restart')).toEqual(expected);
 });
 
-// A snapshot has no record of a removed log, so the reason for a refusal may differ.
-test.each<History>([
+const removals: readonly History[] = [
   { seen: [], missed: ['remove'] },
   { seen: ['freeze'], missed: ['release', 'remove'] },
   { seen: ['freeze', 'release'], missed: ['remove'] },
-])('a log stays removed after $seen and a snapshot of $missed', async (history) => {
-  for (const way of ['entries', 'snapshot'] as const) {
+];
+
+// A snapshot has no record of a removed log, so the reason for a refusal may differ.
+test.each(removals.flatMap((history) => (['entries', 'snapshot'] as const).map((way) => ({ ...history, way }))))(
+  'a log stays removed after $seen, and $missed by $way',
+  async ({ way, ...history }) => {
     const { logs, late, tea, producer } = await catchUp(history, way);
-    expect(tea.isFrozen, way).toBe(history.seen.includes('freeze'));
+    expect(tea.isFrozen).toBe(history.seen.includes('freeze'));
     for (const operation of Object.values(operations)) {
       await logs.settled(operation(tea, producer).catch(() => {}));
-      expect([late.carriedSize('tea'), late.frozenLogs()], way).toEqual([undefined, []]);
+      expect([late.carriedSize('tea'), late.frozenLogs()]).toEqual([undefined, []]);
     }
-    await expect(logs.settled(tea.remove()), way).resolves.toBeUndefined();
+    await expect(logs.settled(tea.remove())).resolves.toBeUndefined();
     await logs.stop();
-  }
-});
+  },
+);
 
 /**
  * Cuts the leader off when the others have stored the entry of an operation, and calls `release` on

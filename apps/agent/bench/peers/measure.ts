@@ -7,12 +7,12 @@ export const value: Buffer = Buffer.alloc(256, 'x');
 /** What the cases need of a system's client library. */
 export interface PeerClient {
   /** Appends one record. Resolves with its acknowledgement. */
-  append(): Promise<unknown>;
+  readonly append: () => Promise<unknown>;
   /** How this system appends most records per second. */
   readonly batches: {
     readonly records: number;
     readonly inFlight: number;
-    append(): Promise<unknown>;
+    readonly append: () => Promise<unknown>;
   };
   /** Reads this number of records from the beginning. */
   read(records: number): Promise<void>;

@@ -12,7 +12,7 @@ test('failed attempts to connect cause no calls while there is no connection', a
     socket.destroy();
   }).listen(0, '127.0.0.1');
   await once(server, 'listening');
-  const ask = vi.fn(() => Promise.reject(new Error('no connection')));
+  const ask = vi.fn<() => Promise<never>>(() => Promise.reject(new Error('no connection')));
   const directory = new Directory([`127.0.0.1:${(server.address() as AddressInfo).port}`], {
     ask,
     pause: async () => {},
@@ -24,7 +24,7 @@ test('failed attempts to connect cause no calls while there is no connection', a
     forget();
     server.close();
   });
-  await expect(channel.client(logV1.LogDefinition).getServers({})).rejects.toThrow();
+  await expect(channel.client(logV1.LogDefinition).getServers({})).rejects.toThrow('cannot reach any server');
   await expect.poll(() => attempts).toBeGreaterThan(2);
   expect(ask).not.toHaveBeenCalled();
 });
