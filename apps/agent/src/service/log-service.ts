@@ -19,6 +19,7 @@ import { producerBatchesMax, type ReadFrom, ReplicatedLogError, type ServedLog }
 import { toApiError } from './errors.js';
 import { pipeline } from './pipeline.js';
 import { plainSlices } from './plain-slices.js';
+import { answerProduceStream } from './produce-stream.js';
 
 /** A server of the cluster, as `GetServers` returns it. */
 export interface ClusterServer extends LeaderHint {
@@ -75,7 +76,7 @@ export class LogService implements Handlers<LogDefinition> {
     responses: Outgoing<logV1.ProduceResponse>,
   ): Promise<void> {
     const produce = (request: logV1.ProduceRequest) => this.answerProduce(request, context);
-    await pipeline(requests, produce, (offset) => responses.write({ offset: BigInt(offset) }), inFlightMax);
+    await answerProduceStream(requests, produce, responses, inFlightMax);
   }
 
   async consume(request: logV1.ConsumeRequest, { signal }: CallContext): Promise<logV1.ConsumeResponse> {

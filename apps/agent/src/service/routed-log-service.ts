@@ -27,6 +27,7 @@ import { ForkRead, type ForkReadsComponents } from './fork-reads.js';
 import { requireContentType } from './json-records.js';
 import { inFlightMax, type LogService } from './log-service.js';
 import { pipeline } from './pipeline.js';
+import { answerProduceStream } from './produce-stream.js';
 import { RoutedAppends, type RoutedAppendsComponents } from './routed-appends.js';
 
 type Definition = typeof logV1.LogDefinition;
@@ -71,7 +72,7 @@ export class RoutedLogService implements Handlers<Definition> {
     const others = new RoutedAppends(context, this.#with);
     const produce = (request: logV1.ProduceRequest) =>
       isDefault(request.log) ? main.answerProduce(request, context) : others.produce(request);
-    await pipeline(requests, produce, (offset) => responses.write({ offset: BigInt(offset) }), inFlightMax);
+    await answerProduceStream(requests, produce, responses, inFlightMax);
     others.end();
   }
 
