@@ -14,8 +14,14 @@ import {
   toStatus,
 } from '@commitlog/api';
 import { subjectOf } from '@commitlog/auth';
-import { batchBytesMaxDefault, batchBytesMaxLargest, encodeBatch, type RecordView } from '@commitlog/record';
-import { producerBatchesMax, type ReadFrom, ReplicatedLogError, type ServedLog } from '@commitlog/replicated-log';
+import {
+  batchBytesMaxDefault,
+  batchBytesMaxLargest,
+  encodeBatch,
+  producerIdOf,
+  type RecordView,
+} from '@commitlog/record';
+import { producerBatchesMax, type ReadFrom, type ServedLog } from '@commitlog/replicated-log';
 import { toApiError } from './errors.js';
 import { pipeline } from './pipeline.js';
 import { plainSlices } from './plain-slices.js';
@@ -204,12 +210,12 @@ export class LogService implements Handlers<LogDefinition> {
    * continues.
    */
   async answerAppend(request: logV1.AppendRequest, { principal, signal }: CallContext): Promise<logV1.AppendResponse> {
+    // The log stamps the batch in place and keeps it until it is written. Nothing else uses the
+    // message's memory.
+    const batch = Buffer.from(request.batch.buffer, request.batch.byteOffset, request.batch.length);
     try {
       const log = this.#log(request.log);
       const { expectedOffset } = request;
-      // The log stamps the batch in place and keeps it until it is written. Nothing else uses the
-      // message's memory.
-      const batch = Buffer.from(request.batch.buffer, request.batch.byteOffset, request.batch.length);
       const { baseOffset, term, appendTime, isDuplicate } = await this.#told(() =>
         log.append(batch, {
           subject: ownerOf(request.group, principal),
@@ -225,7 +231,11 @@ export class LogService implements Handlers<LogDefinition> {
       return { result: { $case: 'appended', value: appended } };
     } catch (error) {
       if (!(error instanceof ApiError) || signal.aborted) throw error;
-      return { result: { $case: 'error', value: toStatus(error) } };
+      // Without the new leader's name, each client would ask all nodes, and so delay the election.
+      // Only a producer's batch may wait: its sequence keeps later batches from overtaking it.
+      const mayWait = error.code === 'NO_LEADER' && hasProducer(batch);
+      const successor = mayWait ? await this.#with.successor?.() : undefined;
+      return { result: { $case: 'error', value: toStatus(successor === undefined ? error : notLeader(successor)) } };
     }
   }
 
@@ -253,10 +263,6 @@ export class LogService implements Handlers<LogDefinition> {
     try {
       return await work();
     } catch (error) {
-      // Without the new leader's name, each client would ask all nodes, and so delay the election.
-      const isLeaderless = error instanceof ReplicatedLogError && error.code === 'not-leader' && !error.leader;
-      const successor = isLeaderless ? await this.#with.successor?.() : undefined;
-      if (successor !== undefined) throw notLeader(successor);
       throw toApiError(error, (node) => this.#with.servers().servers.find(({ id }) => id === node));
     }
   }
@@ -272,6 +278,15 @@ export class LogService implements Handlers<LogDefinition> {
  */
 function ownerOf(group: string | undefined, principal: Principal): string {
   return group === undefined ? subjectOf(principal) : `#group:${group}`;
+}
+
+/** @param batch not checked yet: a member that does not lead refuses it unread */
+function hasProducer(batch: Buffer): boolean {
+  try {
+    return producerIdOf(batch) !== 0;
+  } catch {
+    return false;
+  }
 }
 
 /** Encodes a record of a client that sends single records. @throws ApiError if it is too large */

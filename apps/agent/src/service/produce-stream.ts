@@ -2,8 +2,8 @@ import { ApiError, type logV1, type Outgoing } from '@commitlog/api';
 import { pipeline } from './pipeline.js';
 
 /**
- * Answers a `ProduceStream`, which ends at the first record that fails. Later records may be on
- * their way by then. So the error invites a retry only if none of them was appended.
+ * Answers a `ProduceStream`, which ends at the first record that fails. Later records may already
+ * be on their way. So the error invites a retry only if none of them was appended.
  *
  * @param produce appends a record, and returns its offset
  * @param inFlightMax maximum number of unanswered records

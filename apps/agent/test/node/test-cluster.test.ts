@@ -1,8 +1,19 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { ApiChannel, adminV1, ChannelCredentials, logsV1, logV1, type ServiceDefinition } from '@commitlog/api';
+import { setImmediate } from 'node:timers/promises';
+import {
+  ApiChannel,
+  type ApiError,
+  adminV1,
+  ChannelCredentials,
+  fromStatus,
+  logsV1,
+  logV1,
+  type ServiceDefinition,
+} from '@commitlog/api';
 import { nodeOf } from '@commitlog/raft';
+import { encodeBatch } from '@commitlog/record';
 import { nodeClock } from '@commitlog/runtime/node';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { lingerMs } from '../../src/cluster/hand-over.js';
@@ -149,17 +160,20 @@ describe('three agents in one process', () => {
     });
   });
 
-  it('an append during the transfer waits for the new leader, and is told its address', async () => {
+  it("a producer's batch during the transfer waits for the new leader, and gets its address", async () => {
     const before = await cluster.leader();
     const { member } = before.node.log;
     const transfer = member.transfer.bind(member);
-    const record = logV1.Record.fromPartial({ value: Buffer.from('late') });
     const context = { principal: { kind: 'client', subject: 'me' }, signal: new AbortController().signal } as never;
-    const refuse = async (): Promise<unknown> => {
+    const { append } = before.node.logService.openAppends(context);
+    const refuse = async (): Promise<ApiError> => {
       const beganMs = nodeClock.monotonicMs();
-      const answer = await before.node.logService.produce({ record, log: '' }, context).catch((error) => error);
-      // On a busy machine, the transfer may take longer than an append waits.
-      return answer instanceof Error && nodeClock.monotonicMs() - beganMs < 1000 ? answer : await refuse();
+      const batch = encodeBatch([{ value: Buffer.from('late') }], { producerId: 1, producerEpoch: 1, baseSequence: 0 });
+      const { result } = await append({ log: '', batch });
+      const error = fromStatus(result!.value as never);
+      // On a busy machine, the transfer may take longer than a batch waits, or fail at first.
+      const isSlow = nodeClock.monotonicMs() - beganMs >= 1000 || error.code === 'UNKNOWN_PRODUCER';
+      return isSlow ? await setImmediate().then(refuse) : error;
     };
     let refusal: Promise<unknown> | undefined;
     vi.spyOn(member, 'transfer').mockImplementation((to) => {
