@@ -126,9 +126,11 @@ export class Roster {
    */
   known(members: Iterable<MemberId> = []): Map<string, KnownNode> {
     const known = new Map<string, KnownNode>();
-    for (const { name } of this.#with.gossip()) {
+    for (const gossiped of this.#with.gossip()) {
+      const { name } = gossiped;
       const proved = this.#proved.get(name);
-      if (proved === undefined) continue;
+      // If the node announces another disk now, another leader may have replaced the proved one.
+      if (proved === undefined || this.#isToBeProved(gossiped)) continue;
       known.set(name, { member: proved.member, failedSinceMs: this.#failedSinceMs.get(name) });
     }
     for (const member of members) {

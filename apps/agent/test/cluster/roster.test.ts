@@ -94,3 +94,26 @@ describe('outdated gossip about a node whose disk was replaced', () => {
     expect(roster.known([replacement]).get('wiped')?.member).toBe(replacement);
   });
 });
+
+it.each(['alive', 'suspect'])(
+  'ignores the proof of a replaced disk while its node is %s and silent',
+  async (status) => {
+    const wiped = { name: 'wiped', status: 'alive', tags: { disk: 'old', rpc: 'host:1' } };
+    let prove = () => Promise.resolve({ storageId: 'old' });
+    const roster = new Roster({ self: memberId('self', 'disk') }, {
+      gossip: () => [wiped],
+      gossipOf: () => wiped,
+      prove: () => prove(),
+      clock: new SimulatedClock(),
+      logger: { warn: () => {} },
+    } as never);
+    await roster.refresh();
+    // Another leader replaces the disk. Then the node fails, and this one leads again.
+    wiped.tags.disk = 'new';
+    wiped.status = status;
+    prove = () => Promise.reject(new Error('no connection'));
+    const members = [memberId('wiped', 'new')];
+    await roster.refresh(members);
+    expect(roster.known(members).get('wiped')?.member).not.toBe(memberId('wiped', 'old'));
+  },
+);
