@@ -1,6 +1,13 @@
+import { type Clock, sleep } from '@commitlog/runtime';
 import type { SystemStore } from '../system/system-store.js';
 import { keys, ownCopy } from './catalog-records.js';
 import type { CatalogLog } from './catalog-types.js';
+
+/**
+ * Number of logs that are checked without a pause. Reads of this node's copy of the catalog never
+ * wait, so that thousands of them would delay the heartbeats of all logs.
+ */
+const logsPerTurn = 50;
 
 /** The logs that are in the Raft group of a carrier, as this node has last seen them. */
 export class CarriedIndex {
@@ -23,8 +30,9 @@ export class CarriedIndex {
    * Forgets the logs that the catalog no longer has. That includes active ones: a node that catches
    * up by a snapshot of the catalog may have missed their deletion.
    */
-  async prune(store: SystemStore): Promise<void> {
-    for (const id of [...this.#logs.keys()]) {
+  async prune(store: SystemStore, clock: Clock): Promise<void> {
+    for (const [at, id] of [...this.#logs.keys()].entries()) {
+      if (at % logsPerTurn === logsPerTurn - 1) await sleep(0, clock);
       if ((await store.get(keys.log(id), ownCopy)) === undefined) this.forget(id);
     }
   }

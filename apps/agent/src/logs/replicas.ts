@@ -247,7 +247,7 @@ export class Replicas {
     while (!signal.aborted) {
       await wakeup.next(pruneEveryMs, signal);
       // After an error, the next round tries again.
-      await this.#carried.prune(this.#with.store).catch(() => {});
+      await this.#carried.prune(this.#with.store, this.#with.clock).catch(() => {});
     }
   }
 
