@@ -9,7 +9,7 @@ const records = [{ value: Buffer.from('tea') }];
 it.each([
   ["a producer's batch", 'NOT_LEADER', encodeBatch(records, { producerId: 7 })],
   ['a batch without a producer', 'NO_LEADER', encodeBatch(records)],
-  ['bytes that are no batch', 'NO_LEADER', Buffer.alloc(3)],
+  ['bytes that are no batch', 'NO_LEADER', Buffer.alloc(100, 0xff)],
 ])('a node that stops refuses %s with %s', async (_what, code, batch) => {
   const transferring = new ReplicatedLogError('not-leader', 'leadership is being transferred', { leader: null });
   const service = new LogService({
