@@ -8,8 +8,8 @@
  * - V8 counts the buffers of batches as external memory. By default, it collects garbage after
  *   every 30 MB of them, many times a second, which took half of a busy leader's time. With this
  *   setting, the next collection starts when memory has grown to 2.5 times what the last one left.
- * - The size of the old generation at which the first full collection starts, in MiB. The program's
- *   code takes half of it. By default, V8 collects garbage while the node starts.
+ * - The size of the old generation at which the first full collection starts, in MiB. With the
+ *   default, that collection delays the start of the node.
  */
 export const engineOptions: readonly string[] = [
   '--max-semi-space-size=4',
