@@ -167,9 +167,23 @@ export class Cluster<Member extends SimulatedMember<Service>> {
   }
 
   async #downAndUp(member: Member, down: () => Promise<void>): Promise<void> {
+    const { id } = member;
+    const storedIndex = this.#storedIndexOf(id);
     await down();
     if (this.#world.random.chance(0.5)) await this.#world.pass(this.#world.random.below(800));
     await this.#start(member);
+    // The other members would hide such a loss, unless they had one at the same time.
+    const lastIndex = member.service?.member.status.lastIndex ?? storedIndex;
+    if (lastIndex < storedIndex && member.id === id && this.#init.isDecaying?.(member) !== true) {
+      const found = `${member.node} had acknowledged entry ${storedIndex}, and starts with ${lastIndex}`;
+      this.#world.violated('acknowledged entries survive a restart', found);
+    }
+  }
+
+  /** The last committed entry that a member has acknowledged, as far as the leader knows. */
+  #storedIndexOf(id: string): number {
+    const { members = [], commitIndex = 0 } = this.leader?.service?.member.status ?? {};
+    return Math.min(commitIndex, members.find(({ member }) => member === id)?.match ?? 0);
   }
 
   /**

@@ -21,7 +21,7 @@ export interface RaftMember {
         readonly learners: readonly string[];
       };
     };
-    readonly members: readonly { readonly member: string; readonly isCaughtUp: boolean }[];
+    readonly members: readonly { readonly member: string; readonly match: number; readonly isCaughtUp: boolean }[];
   };
   changeMembers(expects: number, voters: readonly string[], learners: readonly string[]): Promise<unknown>;
   transfer(to: string): Promise<boolean>;
