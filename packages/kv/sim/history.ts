@@ -214,9 +214,12 @@ export class History {
           next = change.revision + 1;
         }
       } catch (error) {
-        // A snapshot from another member has replaced the state.
+        // A snapshot from another member has replaced the state, or a restart has applied more
+        // entries at once than the history keeps. The newest of them may not be reported yet.
         if (!(error instanceof KvError && error.code === 'compacted')) throw error;
-        next = (await store.range({ consistency: 'serializable', limit: 1 })).revision + 1;
+        const { revision } = await store.range({ consistency: 'serializable', limit: 1 });
+        const unreported = this.revisions.last + 1;
+        next = unreported > next ? Math.min(unreported, revision + 1) : revision + 1;
       }
     }
   }
