@@ -4,10 +4,11 @@
  *
  *     pnpm bench:processor-time
  */
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type NodeProcess, ProcessCluster } from '../faults/cluster.js';
+import { cleanUpOf } from './clean-up.js';
 import { processUseOf } from './logs/process-use.js';
 import { connectCommitlog } from './peers/commitlog.js';
 import { run, warmUp } from './peers/measure.js';
@@ -25,13 +26,7 @@ const measuredMs = 10_000;
 const dir = await mkdtemp(join(tmpdir(), 'commitlog-processor-'));
 // Avoid elections when the machine is busy.
 const cluster = await ProcessCluster.create(dir, ['n1', 'n2', 'n3'], { flags: ['--raft-election-timeout', '10 s'] });
-const stop = async (): Promise<void> => {
-  await cluster.stop();
-  await rm(dir, { recursive: true, force: true });
-};
-for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
-  process.once(signal, () => void stop().finally(() => process.exit(1)));
-}
+const cleanUp = cleanUpOf(cluster, dir);
 try {
   await cluster.start(...cluster.nodes);
   const leader = await cluster.leader(3);
@@ -49,7 +44,7 @@ try {
   });
   await client.close();
 } finally {
-  await stop();
+  await cleanUp();
 }
 
 async function measure({ act, inFlight, actsPerUnit }: Load, leader: NodeProcess): Promise<Record<string, number>> {

@@ -8,7 +8,7 @@
  * exit status is 0 only if memory stays level and the replicas are identical.
  */
 import { createHash } from 'node:crypto';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -17,6 +17,7 @@ import { logV1 } from '@commitlog/api';
 import { integerFlag } from '../../../scripts/flags.mjs';
 import { type NodeProcess, ProcessCluster } from '../faults/cluster.js';
 import { connectSdk, sdkOfThisTree } from '../faults/sdk.js';
+import { cleanUpOf } from './clean-up.js';
 import { processUseOf } from './logs/process-use.js';
 
 interface Result {
@@ -59,20 +60,14 @@ const cluster = await ProcessCluster.create(dir, ['n1', 'n2', 'n3'], {
   flags: ['--retention-max-bytes', '1 GiB', '--segment-max-bytes', '128 MiB', '--raft-election-timeout', '10 s'],
   placeOf: async (name) => ({ host: '127.0.0.1', command: ['env', `SLOW=${slowFileOf(name)}`, nodeOptions] }),
 });
-const stop = async (): Promise<void> => {
-  await cluster.stop();
-  await rm(dir, { recursive: true, force: true });
-};
-for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
-  process.once(signal, () => void stop().finally(() => process.exit(1)));
-}
+const cleanUp = cleanUpOf(cluster, dir);
 try {
   const result = await measure();
   console.log(json ? JSON.stringify(result) : result);
   const { identical, rssMb } = result;
   process.exitCode = identical && rssMb.secondHalf <= growthMax * rssMb.firstHalf ? 0 : 1;
 } finally {
-  await stop();
+  await cleanUp();
 }
 
 async function measure(): Promise<Result> {

@@ -7,13 +7,14 @@
  * The short form is `--logs 100 --seconds 2`. With --json the last line of standard output is a
  * {@link Result}.
  */
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { integerFlag } from '../../../../scripts/flags.mjs';
 import { type NodeProcess, ProcessCluster } from '../../faults/cluster.js';
+import { cleanUpOf } from '../clean-up.js';
 import { measureAppends } from './appends.js';
 import { type Clients, clientsOf } from './clients.js';
 import { processUseOf } from './process-use.js';
@@ -58,18 +59,12 @@ const flags = readFlags();
 const say = flags.json ? console.error : console.log;
 const dir = await mkdtemp(join(tmpdir(), 'commitlog-logs-'));
 const cluster = await ProcessCluster.create(dir, ['n1', 'n2', 'n3', 'n4', 'n5']);
-const stop = async (): Promise<void> => {
-  await cluster.stop();
-  await rm(dir, { recursive: true, force: true });
-};
-for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
-  process.once(signal, () => void stop().finally(() => process.exit(1)));
-}
+const cleanUp = cleanUpOf(cluster, dir);
 try {
   const result = await measure(flags.logs, flags.seconds * 1000);
   console.log(flags.json ? JSON.stringify(result) : result);
 } finally {
-  await stop();
+  await cleanUp();
 }
 
 async function measure(count: number, measuredMs: number): Promise<Result> {
