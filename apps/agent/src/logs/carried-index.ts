@@ -1,13 +1,7 @@
 import { type Clock, sleep } from '@commitlog/runtime';
 import type { SystemStore } from '../system/system-store.js';
-import { keys, ownCopy } from './catalog-records.js';
+import { keys, logsPerTurn, ownCopy } from './catalog-records.js';
 import type { CatalogLog } from './catalog-types.js';
-
-/**
- * Number of logs that are checked without a pause. Reads of this node's copy of the catalog never
- * wait, so that thousands of them would delay the heartbeats of all logs.
- */
-const logsPerTurn = 50;
 
 /** The logs that are in the Raft group of a carrier, as this node has last seen them. */
 export class CarriedIndex {

@@ -193,3 +193,9 @@ export function textOf(value: Uint8Array): string {
 export function startOf({ stream }: CatalogLog): number {
   return stream?.fork?.offset ?? 0;
 }
+
+/**
+ * Number of logs that are read without a pause. Reads of this node's copy of the catalog never
+ * wait, so thousands of them would delay the heartbeats of all logs.
+ */
+export const logsPerTurn = 50;

@@ -15,6 +15,7 @@ import {
   isForksOnly,
   isPlaced,
   keys,
+  logsPerTurn,
   ownCopy,
   prefixes,
   readEntry,
@@ -47,11 +48,6 @@ type ListOptions = Parameters<Catalog['list']>[0];
 
 const pageDefault = 100;
 const pageMax = 1000;
-/**
- * Number of logs that are read without a pause. Reads of this node's own copy never wait, so that a
- * large catalog would delay the heartbeats of all logs.
- */
-const logsPerTurn = 50;
 
 /**
  * The catalog in the store of the system group. Each change is one transaction, which expects the

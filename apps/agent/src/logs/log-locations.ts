@@ -3,6 +3,7 @@ import { subjectOf } from '@commitlog/auth';
 import { nodeOf } from '@commitlog/raft';
 import { type Clock, sleep, type Timer } from '@commitlog/runtime';
 import { withCatalog } from '../service/catalog-errors.js';
+import { logsPerTurn } from './catalog-records.js';
 import type { CatalogEntry } from './catalog-types.js';
 import type { LogRouter, Logs } from './log-router.js';
 import { missingLog } from './missing-log.js';
@@ -25,11 +26,6 @@ export interface LogLocationsComponents {
   readonly clock: Clock;
 }
 
-/**
- * Number of logs that are looked up without a pause. Reads of this node's copy of the catalog never
- * wait, so that thousands of them would delay the heartbeats of all logs.
- */
-const logsPerTurn = 50;
 /** Time for which an answer waits for the leader of the catalog, in ms. */
 const catalogMsMax = 500;
 /** Number of missing logs per answer whose errors name similar logs. Finding those takes time. */
