@@ -42,7 +42,7 @@ export function drawPlan(seed: string): Plan {
     trailing: random.pick([0, 20, 1000]),
     stateBytesMax: random.pick([2500, 1_000_000, 1_000_000, 1_000_000]),
     sessionTtlMs: random.pick([1500, endlessMs, endlessMs]),
-    // Enough for the entries that a member applies at once: see `History.observe`.
+    // Enough for the changes that no observer has seen yet: see `History.#observe`.
     historyBytesMax: random.pick([40_000, 1_000_000]),
     valueBytesMax: random.pick([10, 300]),
     writers: random.pick([2, 3]),
