@@ -1,21 +1,13 @@
 import { Buffer } from 'node:buffer';
-import { createHash, X509Certificate as OpenSslCertificate } from 'node:crypto';
-import { type DerElement, derElements, derTags } from './der.js';
+import { X509Certificate } from 'node:crypto';
+import { type DerElement, derElement, derElements, derTags, objectIdentifierOf } from './der.js';
 import { AuthError, wordsOf } from './errors.js';
-import { Recent } from './recent.js';
-import {
-  BasicConstraintsExtension,
-  ExtendedKeyUsageExtension,
-  SubjectAlternativeNameExtension,
-  X509Certificate,
-} from './x509.js';
 
 /**
  * Identity in a certificate, read from DER. Its text form is ambiguous: a name can contain
  * separators.
  */
 export interface Holder {
-  readonly serialNumber: string;
   /** All common names, in their order. */
   readonly commonNames: readonly string[];
   /** All URIs among the subject alternative names. */
@@ -30,47 +22,40 @@ export interface Holder {
 export const serverAuth = '1.3.6.1.5.5.7.3.1';
 export const clientAuth = '1.3.6.1.5.5.7.3.2';
 
-/** The object identifier 2.5.4.3 in DER. */
-const commonNameType = Buffer.from('0603550403', 'hex');
-/** Tag of a certificate's version, which version 1 omits (RFC 5280 §4.1). */
-const versionTag = 0xa0;
+const commonNameType = '2.5.4.3';
+const extensionTypes = { alternativeNames: '2.5.29.17', basicConstraints: '2.5.29.19', usages: '2.5.29.37' } as const;
+/** Tags of the optional fields of a certificate, and of a URI among names (RFC 5280 §4.1). */
+const tags = { version: 0xa0, extensions: 0xa3, uri: 0x86 } as const;
 
 /**
- * Each connection of a peer shows the same certificate, and reading it takes over 10 ms in a
- * process that has just started.
- */
-const holders = new Recent<Holder>(256);
-
-/**
+ * Node.js does not offer these fields: `toLegacyObject` fails if an attribute of the subject is not
+ * a string. The library for certificates would take a tenth of a node's start.
+ *
  * @param der the certificate in DER
  * @throws AuthError `certificates` for an invalid certificate, or a repeated extension (RFC 5280
  *   §4.2)
  */
 export function readHolder(der: Uint8Array): Holder {
-  const key = createHash('sha256').update(der).digest('base64');
-  const holder = holders.get(key) ?? parseHolder(der);
-  holders.set(key, holder);
-  return holder;
-}
-
-function parseHolder(der: Uint8Array): Holder {
-  let certificate: X509Certificate;
   try {
-    // OpenSSL is stricter: it refuses invalid UTF-8 and names that are no text.
-    new OpenSslCertificate(der);
-    certificate = new X509Certificate(der);
-    const twice = certificate.extensions.find(
-      ({ type }, at, all) => all.findIndex((other) => other.type === type) !== at,
-    );
-    if (twice !== undefined) throw new AuthError('certificates', `the extension ${twice.type} is repeated`);
+    // OpenSSL checks the structure, and that names are valid text.
+    const { raw } = new X509Certificate(der);
+    const fields = childrenOf(childrenOf(derElement(raw, derTags.sequence))[0]!);
+    const subject = fields[fields[0]!.tag === tags.version ? 5 : 4]!;
+    const extensions = extensionsOf(fields.find(({ tag }) => tag === tags.extensions));
+    const itemsOf = (type: string): DerElement[] =>
+      extensions.has(type) ? childrenOf(derElement(extensions.get(type)!, derTags.sequence)) : [];
+    const [isAuthority] = itemsOf(extensionTypes.basicConstraints);
     return {
-      serialNumber: certificate.serialNumber,
-      commonNames: commonNamesOf(certificate, der),
-      uris: (certificate.getExtension(SubjectAlternativeNameExtension)?.names.items ?? [])
-        .filter(({ type }) => type === 'url')
-        .map(({ value }) => value),
-      extendedKeyUsages: (certificate.getExtension(ExtendedKeyUsageExtension)?.usages ?? []).map(String),
-      isAuthority: certificate.getExtension(BasicConstraintsExtension)?.ca ?? false,
+      commonNames: childrenOf(subject)
+        .flatMap(childrenOf)
+        .map(childrenOf)
+        .filter(([type]) => objectIdentifierOf(type!) === commonNameType)
+        .map(([, value]) => textOf(value!)),
+      uris: itemsOf(extensionTypes.alternativeNames)
+        .filter(({ tag }) => tag === tags.uri)
+        .map(({ content }) => content.toString('latin1')),
+      extendedKeyUsages: itemsOf(extensionTypes.usages).map(objectIdentifierOf),
+      isAuthority: isAuthority?.tag === derTags.boolean && isAuthority.content[0] !== 0,
     };
   } catch (error) {
     if (error instanceof AuthError) throw error;
@@ -78,22 +63,38 @@ function parseHolder(der: Uint8Array): Holder {
   }
 }
 
-/**
- * The library cuts the characters of a UniversalString to 16 bits, so these names are decoded here.
- * `toLegacyObject` of Node.js cannot replace this. If an attribute of the subject is not a string,
- * it returns no subject in Node.js 20, and aborts the process in Node.js 24.
- */
-function commonNamesOf(certificate: X509Certificate, der: Uint8Array): readonly string[] {
-  const childrenOf = ({ content }: DerElement): DerElement[] => [...derElements(content)];
-  const [whole] = derElements(Buffer.from(der));
-  const fields = childrenOf(childrenOf(whole!)[0]!);
-  const subject = fields[fields[0]!.tag === versionTag ? 5 : 4]!;
-  const names = certificate.subjectName.getField('CN');
-  return childrenOf(subject)
-    .flatMap(childrenOf)
-    .map(childrenOf)
-    .filter(([type]) => type!.whole.equals(commonNameType))
-    .map(([, value], at) => (value!.tag === derTags.universalString ? decodeUtf32(value!.content) : names[at]!));
+function childrenOf({ content }: DerElement): DerElement[] {
+  return [...derElements(content)];
+}
+
+/** The encoded values of a certificate's extensions, by their object identifiers. */
+function extensionsOf(field: DerElement | undefined): ReadonlyMap<string, Buffer> {
+  const values = new Map<string, Buffer>();
+  for (const extension of field === undefined ? [] : childrenOf(childrenOf(field)[0]!)) {
+    const parts = childrenOf(extension);
+    const type = objectIdentifierOf(parts[0]!);
+    if (values.has(type)) throw new AuthError('certificates', `the extension ${type} is repeated`);
+    values.set(type, parts.at(-1)!.content);
+  }
+  return values;
+}
+
+/** A value of another type than those of names is given as hexadecimal DER. */
+function textOf({ tag, content, whole }: DerElement): string {
+  switch (tag) {
+    case derTags.utf8String:
+      return content.toString('utf8');
+    case derTags.printableString:
+    case derTags.teletexString:
+    case derTags.ia5String:
+      return content.toString('latin1');
+    case derTags.bmpString:
+      return Buffer.from(content).swap16().toString('utf16le');
+    case derTags.universalString:
+      return decodeUtf32(content);
+    default:
+      return whole.toString('hex');
+  }
 }
 
 function decodeUtf32(bytes: Buffer): string {

@@ -7,11 +7,18 @@ export interface DerElement {
 }
 
 export const derTags = {
+  boolean: 0x01,
   integer: 0x02,
   bitString: 0x03,
+  objectIdentifier: 0x06,
+  utf8String: 0x0c,
+  printableString: 0x13,
+  teletexString: 0x14,
+  ia5String: 0x16,
   utcTime: 0x17,
   generalizedTime: 0x18,
   universalString: 0x1c,
+  bmpString: 0x1e,
   sequence: 0x30,
 } as const;
 
@@ -51,6 +58,24 @@ export function derElement(der: Buffer, tag: number): DerElement {
   const rest = der.length - element.whole.length;
   if (rest > 0) throw new Error(`${rest} bytes follow the end`);
   return element;
+}
+
+/** An object identifier with dots (X.690 §8.19). @throws Error for any other element */
+export function objectIdentifierOf({ tag, content }: DerElement): string {
+  if (tag !== derTags.objectIdentifier || (content.at(-1) ?? 0x80) >= 0x80)
+    throw new Error('expected an object identifier');
+  const numbers: bigint[] = [];
+  let number = 0n;
+  for (const byte of content) {
+    number = (number << 7n) | BigInt(byte & 0x7f);
+    if (byte >= 0x80) continue;
+    numbers.push(number);
+    number = 0n;
+  }
+  // The first number holds two.
+  const both = numbers.shift()!;
+  const first = both < 80n ? both / 40n : 2n;
+  return [first, both - first * 40n, ...numbers].join('.');
 }
 
 function elementAt(der: Buffer, at: number): DerElement {

@@ -1,7 +1,15 @@
 import { expect, it } from 'vitest';
-import { readHolder } from '../src/certificate.js';
+import { type Holder, readHolder } from '../src/certificate.js';
 import { derElement, derElements, derOf, derTags } from '../src/der.js';
-import { forge } from './forge.js';
+import { AuthError } from '../src/errors.js';
+import {
+  BasicConstraintsExtension,
+  ExtendedKeyUsageExtension,
+  Extension,
+  SubjectAlternativeNameExtension,
+  X509Certificate,
+} from '../src/x509.js';
+import { clientAuth, forge } from './forge.js';
 
 const childrenOf = (der: Buffer) =>
   [...derElements(derElement(der, derTags.sequence).content)].map(({ whole }) => whole);
@@ -25,6 +33,8 @@ function certificateWith(attributes: readonly Buffer[]): Buffer {
 const utf32 = (text: string) => Array.from(text, (one) => one.codePointAt(0)!.toString(16).padStart(8, '0')).join('');
 const encodings = {
   UTF8String: (text: string) => derOf(0x0c, Buffer.from(text)),
+  PrintableString: (text: string) => derOf(0x13, Buffer.from(text, 'latin1')),
+  IA5String: (text: string) => derOf(0x16, Buffer.from(text, 'latin1')),
   TeletexString: (text: string) => derOf(0x14, Buffer.from(text, 'latin1')),
   UniversalString: (text: string) => derOf(0x1c, Buffer.from(utf32(text), 'hex')),
   BMPString: (text: string) => derOf(0x1e, Buffer.from(text, 'utf16le').swap16()),
@@ -59,4 +69,54 @@ it.each([
 
 it('reads a NumericString as hexadecimal DER, as earlier releases do', () => {
   expect(readHolder(certificateOf(derOf(0x12, Buffer.from('123')))).commonNames).toEqual(['1203313233']);
+});
+
+it('names a repeated extension by its object identifier', async () => {
+  const type = '2.999.1.311.21.8.16777216';
+  const extensions = [type, type].map((each) => new Extension(each, false, Buffer.of(5, 0)));
+  const certificate = await forge({ extensions });
+  expect(() => readHolder(certificate)).toThrow(`the extension ${type} is repeated`);
+});
+
+/** What the library for certificates reads, unless it fails. */
+function libraryHolderOf(der: Buffer): Holder | undefined {
+  try {
+    const certificate = new X509Certificate(der);
+    const names = certificate.getExtension(SubjectAlternativeNameExtension)?.names.items ?? [];
+    return {
+      commonNames: certificate.subjectName.getField('CN'),
+      uris: names.filter(({ type }) => type === 'url').map(({ value }) => value),
+      extendedKeyUsages: (certificate.getExtension(ExtendedKeyUsageExtension)?.usages ?? []).map(String),
+      isAuthority: certificate.getExtension(BasicConstraintsExtension)?.ca ?? false,
+    };
+  } catch {
+    return undefined;
+  }
+}
+
+it('refuses a certificate, or reads the same as the library, after a change of any byte', async () => {
+  const names = new SubjectAlternativeNameExtension([
+    { type: 'dns', value: 'a.shop' },
+    { type: 'url', value: 'spiffe://shop/node/a' },
+    { type: 'ip', value: '127.0.0.1' },
+  ]);
+  const whole = await forge({ commonNames: ['a', 'ü'], usages: [clientAuth], isAuthority: true, extensions: [names] });
+  let compared = 0;
+  for (const [at, byte] of whole.entries()) {
+    for (const bit of [0x01, 0x80]) {
+      const changed = Buffer.from(whole).fill(byte ^ bit, at, at + 1);
+      let holder: Holder;
+      try {
+        holder = readHolder(changed);
+      } catch (error) {
+        expect(error).toBeInstanceOf(AuthError);
+        continue;
+      }
+      const expected = libraryHolderOf(changed);
+      if (expected === undefined) continue;
+      expect(holder, `byte ${at}`).toEqual(expected);
+      compared += 1;
+    }
+  }
+  expect(compared).toBeGreaterThan(whole.length / 2);
 });

@@ -1,7 +1,8 @@
 import { AuthError, wordsOf } from '../errors.js';
 import { X509Certificate } from '../x509.js';
+import { normalSerialNumber } from './certificate-name.js';
 import { listsOf } from './list-file.js';
-import { entriesOf, normalSerialNumber, takeApart } from './signed-list.js';
+import { entriesOf, takeApart } from './signed-list.js';
 
 /** The certificates on the revocation lists of a file. */
 export interface ListedCertificates {

@@ -8,7 +8,7 @@ import { readSmallFile } from '../small-file.js';
 import { pemOf } from '../tls/pem.js';
 import { type X509Certificate, X509CrlGenerator } from '../x509.js';
 import { listFileBytesMax, listsOf } from './list-file.js';
-import { numberOfList } from './revocations.js';
+import { numberOfList } from './read-list.js';
 import { entriesOf, joinSignature, type ListEntry, signerOf, takeApart, withEntries } from './signed-list.js';
 
 /** Validity of a list in days. An older list is reported, but still used. */

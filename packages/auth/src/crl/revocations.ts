@@ -1,35 +1,10 @@
-import { createHash, type X509Certificate } from 'node:crypto';
+import type { X509Certificate } from 'node:crypto';
 import { AuthError, wordsOf } from '../errors.js';
 import type { GiveWay } from '../give-way.js';
-import type { X509Crl } from '../x509.js';
+import type { CertificateName } from './certificate-name.js';
 import { listsOf } from './list-file.js';
-import { scopeOf } from './list-scope.js';
+import type { ReadingLists } from './read-list.js';
 import { type Revoked, succeed } from './revoked.js';
-import { entriesOf, signerOf, takeApart } from './signed-list.js';
-
-/** Identifies a certificate by the key that signed it and its serial number. */
-export interface CertificateName {
-  /** See {@link keyDigest}. */
-  readonly issuerKey: string;
-  /** Hexadecimal, in capital letters, without leading zeros. */
-  readonly serialNumber: string;
-}
-
-/**
- * SHA-256 of a public key. CAs are compared by key, because a name can be encoded in several ways.
- */
-export function keyDigest(certificate: X509Certificate): string {
-  const key = certificate.publicKey.export({ type: 'spki', format: 'der' });
-  return createHash('sha256').update(key).digest('base64');
-}
-
-/** Options for reading lists. */
-export interface ReadingLists {
-  /** Called between entries, of which a list may have hundreds of thousands. */
-  readonly giveWay: GiveWay;
-  /** Whether to ignore lists of unknown CAs instead of throwing an error. */
-  readonly passesOverOthers: boolean;
-}
 
 /**
  * The lists in use after reading new ones, with a warning for each that is missing or not newer.
@@ -80,7 +55,7 @@ export class Revocations {
   /**
    * When the first list is out of date, in ms since 1970. Lists stay in use after that.
    *
-   * @param accepted CAs to consider, by {@link keyDigest}: the lists of retired CAs are not renewed
+   * @param accepted CAs to consider, by `keyDigest`: the lists of retired CAs are not renewed
    */
   nextUpdateMs(accepted: { readonly has: (issuerKey: string) => boolean }): number | undefined {
     const due = this.#lists.filter(({ issuerKey }) => accepted.has(issuerKey)).map(({ nextUpdateMs }) => nextUpdateMs);
@@ -137,6 +112,8 @@ export class Revocations {
     authorities: readonly X509Certificate[],
     { giveWay = () => undefined, passesOverOthers = false }: Partial<ReadingLists> = {},
   ): Promise<Revocations> {
+    // A server without lists starts without the library for certificates.
+    const { readList } = await import('./read-list.js');
     const newest = new Map<string, Revoked>();
     for (const der of listsOf(content, path)) {
       try {
@@ -164,60 +141,4 @@ function keyOf({ issuerKey, scope }: Revoked): string {
 function lost({ issuer, scope }: Revoked): string {
   const which = scope === '' ? '' : ' with the same issuing distribution point';
   return `the revocation list of ${issuer}${which} is missing: the previous one stays in use until the server restarts. Add the list again`;
-}
-
-/** Object identifier of the extension with the number of a revocation list. */
-export const revocationListNumber = '2.5.29.20';
-
-/**
- * Returns the number of a list: non-negative, at most 20 bytes (RFC 5280 §5.2.3).
- *
- * @returns `undefined` if it has none
- * @throws Error for an invalid number
- */
-export function numberOfList(list: X509Crl): bigint | undefined {
-  const extension = list.getExtension(revocationListNumber);
-  if (extension === null) return undefined;
-  const der = Buffer.from(extension.value);
-  const value = der.subarray(2);
-  if (der[0] !== 2 || value.length !== der[1] || value.length < 1 || value.length > 20 || value[0]! >= 0x80)
-    throw new Error('the number of the list must be an integer of at most 20 bytes');
-  return BigInt(`0x${value.toString('hex')}`);
-}
-
-/**
- * @returns `undefined` for a list that is ignored
- * @throws errors of any type for invalid content
- */
-async function readList(
-  der: Buffer,
-  authorities: readonly X509Certificate[],
-  { giveWay, passesOverOthers }: ReadingLists,
-): Promise<Revoked | undefined> {
-  const list = takeApart(der);
-  const { head } = list;
-  const issuer = await signerOf(list, authorities);
-  if (issuer === undefined && passesOverOthers) return undefined;
-  if (issuer === undefined)
-    throw new Error(
-      `the revocation list of ${head.issuer} is signed by an unknown CA: add its certificate, or remove the list`,
-    );
-  const scope = scopeOf(head);
-  // Without this date it would go unnoticed that no new lists arrive.
-  if (head.nextUpdate === undefined)
-    throw new Error(`the revocation list of ${head.issuer} has no date for the next one (RFC 5280 §5.1.2.5)`);
-  const serialNumbers = new Set<string>();
-  for (const { serialNumber } of entriesOf(list)) {
-    await giveWay();
-    serialNumbers.add(serialNumber);
-  }
-  return {
-    issuer: head.issuer,
-    issuerKey: keyDigest(issuer),
-    scope,
-    number: numberOfList(head),
-    thisUpdateMs: head.thisUpdate.getTime(),
-    nextUpdateMs: head.nextUpdate.getTime(),
-    serialNumbers,
-  };
 }

@@ -2,6 +2,7 @@ import { constants, verify, type X509Certificate } from 'node:crypto';
 import { promisify } from 'node:util';
 import { type DerElement, derElement, derElements, derOf, derTags, derUnsigned } from '../der.js';
 import { X509Crl } from '../x509.js';
+import { normalSerialNumber } from './certificate-name.js';
 
 /** An entry of a revocation list. */
 export interface ListEntry {
@@ -24,10 +25,6 @@ export interface SignedList {
   /** The signed bytes, and their signature. */
   readonly signed: Buffer;
   readonly signature: Buffer;
-}
-
-export function normalSerialNumber(hexadecimal: string): string {
-  return hexadecimal.toUpperCase().replace(/^0+(?=.)/, '');
 }
 
 /** Parses a revocation list. @throws errors of any type for invalid content */

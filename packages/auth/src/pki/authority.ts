@@ -1,8 +1,9 @@
 import { createPrivateKey, X509Certificate as OpenSslCertificate } from 'node:crypto';
 import { join } from 'node:path';
 import type { Clock, Files, Random } from '@commitlog/runtime';
+import { normalSerialNumber } from '../crl/certificate-name.js';
 import { listGoodForDays, RevocationList } from '../crl/revocation-list.js';
-import { entryOf, type ListEntry, normalSerialNumber } from '../crl/signed-list.js';
+import { entryOf, type ListEntry } from '../crl/signed-list.js';
 import { AuthError, fileError, wordsOf } from '../errors.js';
 import { isVisible } from '../principal.js';
 import { readSmallFile } from '../small-file.js';

@@ -1,5 +1,5 @@
 import { clientAuth, serverAuth } from '../certificate.js';
-import { revocationListNumber } from '../crl/revocations.js';
+import { revocationListNumber } from '../crl/read-list.js';
 import { derUnsigned } from '../der.js';
 import { AuthError } from '../errors.js';
 import { nodeUri, parseNodeUri, subjectProblem } from '../principal.js';

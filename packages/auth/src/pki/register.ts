@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { type Files, hasErrorCode } from '@commitlog/runtime';
-import { normalSerialNumber } from '../crl/signed-list.js';
+import { normalSerialNumber } from '../crl/certificate-name.js';
 import { AuthError, fileError } from '../errors.js';
 import { readSmallFile } from '../small-file.js';
 import { pemOf } from '../tls/pem.js';

@@ -1,7 +1,6 @@
 import type { X509Certificate } from 'node:crypto';
 import { readHolder, serverAuth } from '../certificate.js';
-import { keyDigest } from '../crl/revocations.js';
-import { normalSerialNumber } from '../crl/signed-list.js';
+import { keyDigest, normalSerialNumber } from '../crl/certificate-name.js';
 import { AuthError } from '../errors.js';
 import type { Credentials } from './credential-files.js';
 import { isInDate, type Validity, validityOf } from './validity.js';

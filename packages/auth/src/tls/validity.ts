@@ -1,5 +1,5 @@
 import type { X509Certificate } from 'node:crypto';
-import { keyDigest } from '../crl/revocations.js';
+import { keyDigest } from '../crl/certificate-name.js';
 
 /** Validity period of a certificate, in ms since 1970. Both ends are included. */
 export interface Validity {

@@ -1,7 +1,8 @@
 import { X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { keyDigest, Revocations } from '../../src/crl/revocations.js';
+import { keyDigest } from '../../src/crl/certificate-name.js';
+import { Revocations } from '../../src/crl/revocations.js';
 import { entryOf, joinSignature, takeApart, withEntries } from '../../src/crl/signed-list.js';
 import { derElement, derElements, derOf, derTags } from '../../src/der.js';
 import { AuthError } from '../../src/index.js';

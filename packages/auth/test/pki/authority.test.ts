@@ -7,8 +7,9 @@ import type { Files } from '@commitlog/runtime';
 import { nodeClock, nodeFiles, nodeRandom } from '@commitlog/runtime/node';
 import { SeededRandom, type SimulatedDisk } from '@commitlog/simulation';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { keyDigest } from '../../src/crl/certificate-name.js';
 import { RevocationList } from '../../src/crl/revocation-list.js';
-import { keyDigest, Revocations } from '../../src/crl/revocations.js';
+import { Revocations } from '../../src/crl/revocations.js';
 import { entryOf } from '../../src/crl/signed-list.js';
 import {
   AuthError,
