@@ -17,7 +17,7 @@ import {
   type requestsV1,
   type systemV1,
 } from '@commitlog/api/peer';
-import type { Tokens } from '@commitlog/auth';
+import type { Tokens } from '@commitlog/auth/server';
 import { memberId, type Problem, RaftHost } from '@commitlog/raft';
 import { ReplicatedLog, type ScrubProblem } from '@commitlog/replicated-log';
 import type { Clock, Datagrams, Files, Random } from '@commitlog/runtime';

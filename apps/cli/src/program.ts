@@ -1,29 +1,5 @@
 import { Command, CommanderError, InvalidArgumentError, Option } from 'commander';
-import { aclCommands } from './commands/acl.js';
 import { agentCommand } from './commands/agent.js';
-import { backupCommand } from './commands/backup.js';
-import { benchCommands } from './commands/bench.js';
-import { certCommands } from './commands/cert.js';
-import { clusterCommands } from './commands/cluster.js';
-import { completionCommands } from './commands/completion.js';
-import { configCommands } from './commands/config.js';
-import { consumeCommand, tailCommand } from './commands/consume.js';
-import { contextCommands } from './commands/context.js';
-import { demoCommand } from './commands/demo.js';
-import { devCommand } from './commands/dev.js';
-import { errorsCommand } from './commands/errors.js';
-import { groupCommands } from './commands/group.js';
-import { healthCommand } from './commands/health.js';
-import { importCommand } from './commands/import.js';
-import { inspectCommand } from './commands/inspect.js';
-import { keyringCommands } from './commands/keyring.js';
-import { logInfoCommand, logTrimCommand } from './commands/log-online.js';
-import { logsCommands } from './commands/logs.js';
-import { produceCommand } from './commands/produce.js';
-import { restoreCommand } from './commands/restore.js';
-import { timelineCommand } from './commands/timeline.js';
-import { tokenCommands } from './commands/token.js';
-import { verifyCommand } from './commands/verify.js';
 import { type ConnectionOptions, misspelledVariables } from './connection.js';
 import { chosenContext } from './contexts/context-file.js';
 import { CommandError, exitStatus, isExpected, statusOf } from './errors.js';
@@ -78,7 +54,9 @@ export async function run(args: readonly string[], world: World): Promise<number
     invocation.format = formatOf(program.opts<GlobalOptions>(), world);
     if (invocation.format === 'yaml') toYaml = (await import('yaml')).stringify;
   });
-  addCommands(program, invocation);
+  // After a power loss, the cluster waits for its nodes to load.
+  if (args[0] === 'agent') agentCommand(program, invocation);
+  else (await import('./commands/all.js')).addCommands(program, invocation);
   refuseContradictions(program);
   pointToHelp(program, world.commandName);
 
@@ -107,40 +85,6 @@ function pointToHelp(command: Command, name: string): void {
 /** A shell leaves the `~` of `--tls-ca=~/ca.crt` to the command. */
 function inHome(path: string, { environment }: World): string {
   return environment.HOME && /^~(\/|$)/.test(path) ? `${environment.HOME}${path.slice(1)}` : path;
-}
-
-function addCommands(program: Command, invocation: Invocation): void {
-  devCommand(program, invocation);
-  agentCommand(program, invocation);
-  healthCommand(program, invocation);
-  demoCommand(program, invocation);
-  produceCommand(program, invocation);
-  consumeCommand(program, invocation);
-  tailCommand(program, invocation);
-  importCommand(program, invocation);
-  backupCommand(program, invocation);
-  restoreCommand(program, invocation);
-  benchCommands(program, invocation);
-  clusterCommands(program, invocation);
-  groupCommands(program, invocation);
-  contextCommands(program, invocation);
-  const log = program
-    .command('log')
-    .helpCommand(false)
-    .description('create, list, inspect and delete logs; inspect a log on the disk of a stopped node');
-  logsCommands(log, invocation);
-  logInfoCommand(log, invocation);
-  logTrimCommand(log, invocation);
-  inspectCommand(log, invocation);
-  verifyCommand(log, invocation);
-  certCommands(program, invocation);
-  keyringCommands(program, invocation);
-  aclCommands(program, invocation);
-  tokenCommands(program, invocation);
-  configCommands(program, invocation);
-  timelineCommand(program, invocation);
-  errorsCommand(program, invocation);
-  completionCommands(program, invocation);
 }
 
 function rootCommand({ out, err, version }: World): Command {

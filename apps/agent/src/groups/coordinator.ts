@@ -1,5 +1,5 @@
 import { ApiError, type groupsV1, type Principal, type Security, toStatus } from '@commitlog/api';
-import { subjectOf } from '@commitlog/auth';
+import { subjectOf } from '@commitlog/auth/server';
 import type { Clock } from '@commitlog/runtime';
 import type { Logger } from '../observability/logger.js';
 import type { SystemStore } from '../system/system-store.js';

@@ -1,5 +1,5 @@
 import { ApiError, type Principal, type Security } from '@commitlog/api';
-import { subjectOf } from '@commitlog/auth';
+import { subjectOf } from '@commitlog/auth/server';
 
 /** Decides who may do what. The names of groups and logs stand in the same column of the policy. */
 export class GroupAccess {

@@ -6,7 +6,7 @@ import {
   type TokenAnswer,
   type Tokens,
   type VerifiedToken,
-} from '@commitlog/auth';
+} from '@commitlog/auth/server';
 import type { Refusal, Visit, Visitor } from '@commitlog/http';
 import type { Clock } from '@commitlog/runtime';
 import { isIp, isLoopback } from '../configuration/kinds.js';

@@ -1,4 +1,4 @@
-import { type KeyPair, readKeyPair, WatchedFiles } from '@commitlog/auth';
+import { type KeyPair, readKeyPair, WatchedFiles } from '@commitlog/auth/server';
 import type { Clock, Files } from '@commitlog/runtime';
 import type { Configuration } from '../configuration/settings.js';
 import type { Logger } from '../observability/logger.js';

@@ -1,4 +1,4 @@
-import type { KeyPair } from '@commitlog/auth';
+import type { KeyPair } from '@commitlog/auth/server';
 import { createGateway, type Gateway, type GatewayComponents, type TlsIdentity } from '@commitlog/http';
 import type { Address } from '@commitlog/runtime';
 import type { Configuration } from '../configuration/settings.js';

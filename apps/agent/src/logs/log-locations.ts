@@ -1,5 +1,5 @@
 import { ApiError, type CallContext, requireLogName } from '@commitlog/api';
-import { subjectOf } from '@commitlog/auth';
+import { subjectOf } from '@commitlog/auth/server';
 import { nodeOf } from '@commitlog/raft';
 import { type Clock, sleep, type Timer } from '@commitlog/runtime';
 import { withCatalog } from '../service/catalog-errors.js';

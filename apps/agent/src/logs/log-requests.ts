@@ -1,6 +1,6 @@
 import { ApiError, type ApiErrorCode, type CallContext } from '@commitlog/api';
 import { protocolNumbers, requestsV1 } from '@commitlog/api/peer';
-import { subjectOf } from '@commitlog/auth';
+import { subjectOf } from '@commitlog/auth/server';
 import { BatchError, batchBytesMaxLargest } from '@commitlog/record';
 import {
   encodeRequest,

@@ -1,5 +1,5 @@
 import type { CallObserver } from '@commitlog/api';
-import type { AuditTrail, ServerTls } from '@commitlog/auth';
+import type { AuditTrail, ServerTls } from '@commitlog/auth/server';
 import type { KvStore } from '@commitlog/kv';
 import type { Member as GossipMember, Membership } from '@commitlog/membership';
 import type { ReplicatedLog, ScrubProgress } from '@commitlog/replicated-log';

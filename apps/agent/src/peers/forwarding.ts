@@ -1,6 +1,6 @@
 import { ApiChannel, ApiError, type CallContext, type CallSettings, type ChannelCredentials } from '@commitlog/api';
 import { forwardedHeaders } from '@commitlog/api/peer';
-import { subjectOf } from '@commitlog/auth';
+import { subjectOf } from '@commitlog/auth/server';
 import type { Clock } from '@commitlog/runtime';
 
 export interface ForwardingComponents {

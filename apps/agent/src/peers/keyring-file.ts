@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { ApiError } from '@commitlog/api';
-import { WatchedFiles } from '@commitlog/auth';
+import { WatchedFiles } from '@commitlog/auth/server';
 import { Keyring, keyBytes, MembershipError } from '@commitlog/membership';
 import { type Clock, decodeText, exposureOf, type Files, hasErrorCode, replaceFile } from '@commitlog/runtime';
 import { AgentError } from '../errors.js';

@@ -1,5 +1,5 @@
 import { ChannelCredentials, ClientTls, type Principal, pemFiles } from '@commitlog/api';
-import type { Authentication, PresentedCertificate, PresentedChain } from '@commitlog/auth';
+import type { Authentication, PresentedCertificate, PresentedChain } from '@commitlog/auth/server';
 
 /** Credentials for connections to other nodes. */
 export interface PeerCredentials {

@@ -9,7 +9,7 @@ import {
   type ServerTls,
   subjectOf,
   type Tokens,
-} from '@commitlog/auth';
+} from '@commitlog/auth/server';
 import { type Clock, decodeText, type Files, type Random } from '@commitlog/runtime';
 import type { Configuration } from '../configuration/settings.js';
 import { AgentError } from '../errors.js';

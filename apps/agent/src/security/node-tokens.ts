@@ -1,4 +1,4 @@
-import { TokenKeys, Tokens } from '@commitlog/auth';
+import { TokenKeys, Tokens } from '@commitlog/auth/server';
 import type { Clock, Files, Random } from '@commitlog/runtime';
 import type { Configuration } from '../configuration/settings.js';
 import type { Logger } from '../observability/logger.js';

@@ -1,6 +1,6 @@
 import type { adminV1, groupsV1, Handlers, logsV1, manyLogsV1 } from '@commitlog/api';
 import { protocolNumbers } from '@commitlog/api/peer';
-import type { Tokens } from '@commitlog/auth';
+import type { Tokens } from '@commitlog/auth/server';
 import type { ServedLog } from '@commitlog/replicated-log';
 import type { Clock, Random } from '@commitlog/runtime';
 import type { Gossip } from '../cluster/gossip.js';

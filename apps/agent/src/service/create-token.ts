@@ -1,5 +1,5 @@
 import { ApiError, type CallContext, type logsV1 } from '@commitlog/api';
-import { AuthError, subjectOf, type Tokens } from '@commitlog/auth';
+import { AuthError, subjectOf, type Tokens } from '@commitlog/auth/server';
 
 /**
  * Creates a token for the caller's subject, which allows some of what the policy allows to it.

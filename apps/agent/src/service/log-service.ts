@@ -13,7 +13,7 @@ import {
   requireOffset,
   toStatus,
 } from '@commitlog/api';
-import { subjectOf } from '@commitlog/auth';
+import { subjectOf } from '@commitlog/auth/server';
 import {
   batchBytesMaxDefault,
   batchBytesMaxLargest,

@@ -8,7 +8,7 @@ import {
   requireLogName,
 } from '@commitlog/api';
 import { protocolNumbers } from '@commitlog/api/peer';
-import { subjectOf, type Tokens } from '@commitlog/auth';
+import { subjectOf, type Tokens } from '@commitlog/auth/server';
 import { CatalogError } from '../logs/catalog-error.js';
 import { isForksOnly } from '../logs/catalog-records.js';
 import type { Catalog, CatalogEntry, CatalogLog, LogPurpose, LogSettings } from '../logs/catalog-types.js';

@@ -10,7 +10,7 @@ import {
   type rpc,
   toStatus,
 } from '@commitlog/api';
-import { subjectOf } from '@commitlog/auth';
+import { subjectOf } from '@commitlog/auth/server';
 import { batchBytesMaxDefault } from '@commitlog/record';
 import type { LogLocations } from '../logs/log-locations.js';
 import { untilAborted } from '../until-aborted.js';

@@ -16,7 +16,7 @@ import {
   toStatus,
 } from '@commitlog/api';
 import { protocolNumbers } from '@commitlog/api/peer';
-import { subjectOf } from '@commitlog/auth';
+import { subjectOf } from '@commitlog/auth/server';
 import { isCompressed } from '@commitlog/record';
 import { startOf } from '../logs/catalog-records.js';
 import type { CatalogLog } from '../logs/catalog-types.js';

@@ -1,0 +1,62 @@
+import type { Command } from 'commander';
+import type { Invocation } from '../invocation.js';
+import { aclCommands } from './acl.js';
+import { agentCommand } from './agent.js';
+import { backupCommand } from './backup.js';
+import { benchCommands } from './bench.js';
+import { certCommands } from './cert.js';
+import { clusterCommands } from './cluster.js';
+import { completionCommands } from './completion.js';
+import { configCommands } from './config.js';
+import { consumeCommand, tailCommand } from './consume.js';
+import { contextCommands } from './context.js';
+import { demoCommand } from './demo.js';
+import { devCommand } from './dev.js';
+import { errorsCommand } from './errors.js';
+import { groupCommands } from './group.js';
+import { healthCommand } from './health.js';
+import { importCommand } from './import.js';
+import { inspectCommand } from './inspect.js';
+import { keyringCommands } from './keyring.js';
+import { logInfoCommand, logTrimCommand } from './log-online.js';
+import { logsCommands } from './logs.js';
+import { produceCommand } from './produce.js';
+import { restoreCommand } from './restore.js';
+import { timelineCommand } from './timeline.js';
+import { tokenCommands } from './token.js';
+import { verifyCommand } from './verify.js';
+
+/** Adds every command, in the order of the help. */
+export function addCommands(program: Command, invocation: Invocation): void {
+  devCommand(program, invocation);
+  agentCommand(program, invocation);
+  healthCommand(program, invocation);
+  demoCommand(program, invocation);
+  produceCommand(program, invocation);
+  consumeCommand(program, invocation);
+  tailCommand(program, invocation);
+  importCommand(program, invocation);
+  backupCommand(program, invocation);
+  restoreCommand(program, invocation);
+  benchCommands(program, invocation);
+  clusterCommands(program, invocation);
+  groupCommands(program, invocation);
+  contextCommands(program, invocation);
+  const log = program
+    .command('log')
+    .helpCommand(false)
+    .description('create, list, inspect and delete logs; inspect a log on the disk of a stopped node');
+  logsCommands(log, invocation);
+  logInfoCommand(log, invocation);
+  logTrimCommand(log, invocation);
+  inspectCommand(log, invocation);
+  verifyCommand(log, invocation);
+  certCommands(program, invocation);
+  keyringCommands(program, invocation);
+  aclCommands(program, invocation);
+  tokenCommands(program, invocation);
+  configCommands(program, invocation);
+  timelineCommand(program, invocation);
+  errorsCommand(program, invocation);
+  completionCommands(program, invocation);
+}

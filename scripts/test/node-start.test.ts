@@ -1,0 +1,42 @@
+import { build } from 'esbuild';
+import { expect, it } from 'vitest';
+import { root } from '../workspace.mjs';
+
+/** The files and libraries that these files load at once, directly or not. */
+async function loadedBy(...entryPoints: string[]): Promise<string[]> {
+  const { metafile } = await build({
+    absWorkingDir: root,
+    entryPoints,
+    outdir: 'unused',
+    write: false,
+    metafile: true,
+    bundle: true,
+    format: 'esm',
+    platform: 'node',
+    conditions: ['@commitlog/source'],
+    plugins: [
+      {
+        name: 'libraries',
+        setup: (build) =>
+          build.onResolve({ filter: /^[^.]/ }, ({ path, kind }) =>
+            kind === 'entry-point' || path.startsWith('@commitlog/') ? undefined : { external: true },
+          ),
+      },
+    ],
+  });
+  const loaded = new Set(entryPoints);
+  for (const file of loaded) {
+    for (const { path, kind } of metafile.inputs[file]?.imports ?? []) if (kind !== 'dynamic-import') loaded.add(path);
+  }
+  return [...loaded];
+}
+
+it('a node starts without the large libraries that only some nodes need, and without other commands', async () => {
+  const loaded = await loadedBy('apps/cli/src/node/command-line.ts', 'apps/agent/src/program/main.ts');
+  expect(loaded).toContain('@grpc/grpc-js');
+  expect(loaded).not.toContain('@peculiar/x509');
+  expect(loaded).not.toContain('fastify');
+  expect(loaded.filter((file) => file.startsWith('apps/cli/src/commands/'))).toEqual([
+    'apps/cli/src/commands/agent.ts',
+  ]);
+});
