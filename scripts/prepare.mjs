@@ -55,6 +55,10 @@ async function buildPrograms() {
     chunkNames: 'chunks/[name]-[hash]',
     bundle: true,
     splitting: true,
+    // V8 reads less, and keeps the text in half the memory if no comment has a character beyond
+    // ASCII. Names stay, for stack traces. Node.js prints the line of an uncaught error.
+    minifyWhitespace: true,
+    lineLimit: 200,
     format: 'esm',
     platform: 'node',
     target: 'node20',
