@@ -81,7 +81,7 @@ export class KvStore implements Store {
     this.#with = components;
     this.#sessionTtlMs = sessionTtlMs;
     this.#revision = new Watermark(machine.state.revision);
-    this.#writes = new Writes(writes, { group, clock });
+    this.#writes = new Writes(writes, { group, clock, state: () => machine.state });
     this.#leases = new LeaseKeeper({
       clock,
       state: () => machine.state,

@@ -16,7 +16,7 @@ export interface KvStoreSettings extends KvStorageSettings {
   /**
    * Maximum size of the state in bytes, estimated from its keys, values, sessions and leases. The
    * value of the leader applies to all members. The answers that open sessions keep can exceed it,
-   * by up to about 48 MiB for each session (see the README). Default: 256 MiB.
+   * by up to 64 MiB in total (see the README). Default: 256 MiB.
    */
   readonly stateBytesMax?: number;
   /**

@@ -6,6 +6,8 @@ import type { Clock } from '@commitlog/runtime';
 import { encodeCommand, encodeCommands } from './command-batch.js';
 import { invalid, KvError, notLeader, refusedFor } from './errors.js';
 import type { Answer, Command } from './state/command.js';
+import type { KvState } from './state/kv-state.js';
+import { answerBytesOf } from './state/session-table.js';
 
 export interface WriteLimits {
   /** Maximum size of the state in bytes. The leader's value applies to all members. */
@@ -18,6 +20,12 @@ export interface WriteLimits {
   readonly writeTimeoutMs: number;
 }
 
+interface WriteComponents {
+  readonly group: RaftGroup;
+  readonly clock: Clock;
+  readonly state: () => KvState;
+}
+
 /** The answer to each kind of command, if it was not refused. */
 export interface Results {
   readonly transact: Extract<Answer, { readonly kind: 'done' }>;
@@ -28,6 +36,8 @@ export interface Results {
 
 interface Call {
   readonly command: Buffer;
+  /** Size of the answer that a session will keep; 0 without a session. */
+  readonly answerBytes: number;
   readonly startedMs: number;
   readonly resolve: (answer: Answer) => void;
   readonly reject: (error: KvError) => void;
@@ -46,18 +56,24 @@ const flightsMax = 4;
 const gatherBytesMax = 512 * 1024;
 /** Cost of a command in an entry, in addition to its bytes; also that of the entry itself. */
 const feeBytes = 128;
+/**
+ * The answers of sessions may exceed `stateBytesMax` by this much. One session keeps at most about
+ * 48 MiB, so it cannot block the others.
+ */
+const excessBytesMax = 64 * 2 ** 20;
 
 /** Proposes commands on the leader, many in one entry, and returns their answers. */
 export class Writes {
   readonly #limits: WriteLimits;
-  readonly #with: { readonly group: RaftGroup; readonly clock: Clock };
+  readonly #with: WriteComponents;
   #waiting: Call[] = [];
   #flights: Flight[] = [];
   #pendingBytes = 0;
+  #pendingAnswerBytes = 0;
   #isScheduled = false;
   #end: KvError | undefined;
 
-  constructor(limits: WriteLimits, components: { readonly group: RaftGroup; readonly clock: Clock }) {
+  constructor(limits: WriteLimits, components: WriteComponents) {
     this.#limits = limits;
     this.#with = components;
   }
@@ -74,8 +90,10 @@ export class Writes {
       this.#requireRoom(valueBytes(command));
       const encoded = encodeCommand(command);
       this.#requireRoom(encoded.length + feeBytes);
-      this.#waiting.push({ command: encoded, startedMs: clock.monotonicMs(), resolve, reject });
+      const answerBytes = this.#requireAnswerRoom(command);
+      this.#waiting.push({ command: encoded, answerBytes, startedMs: clock.monotonicMs(), resolve, reject });
       this.#pendingBytes += encoded.length + feeBytes;
+      this.#pendingAnswerBytes += answerBytes;
       this.#schedule();
     }) as Promise<Results[Kind]>;
   }
@@ -131,6 +149,27 @@ export class Writes {
       throw invalid(`the write has ${bytes} bytes, and at most ${batchBytesMax - feeBytes} fit into an entry`);
     if (this.#pendingBytes > 0 && this.#pendingBytes + bytes > pendingBytesMax)
       throw unavailable(`${this.#pendingBytes} bytes of writes are waiting`);
+  }
+
+  /**
+   * The state keeps every answer, also a refusal, so only the leader can limit them. The error is
+   * not `full`, which is a final answer: another copy of this write may still take effect.
+   *
+   * @returns the size of the answer that the command's session will keep
+   */
+  #requireAnswerRoom(command: Command<Uint8Array>): number {
+    if (command.kind !== 'transact' || command.request === undefined) return 0;
+    const { bytes: stateBytes, sessions } = this.#with.state();
+    const bytes = answerBytesOf(command.transaction);
+    // Keys exceed the limit too after it was lowered. They do not count here.
+    const excessBytes = Math.min(sessions.bytes, Math.max(0, stateBytes - this.#limits.stateBytesMax));
+    if (excessBytes + this.#pendingAnswerBytes + bytes <= excessBytesMax) return bytes;
+    if (!sessions.mayGrow(command.request, bytes)) return bytes;
+    // Expired sessions are removed only when a command is applied. The next refusal tries again.
+    if (this.#pendingBytes === 0) this.submit({ kind: 'transact', transaction: {} }).catch(() => {});
+    throw unavailable(
+      'the answers that sessions keep have reached their limit: acknowledge them with a write whose firstOpen is its sequence, delete keys without a session, or wait until unused sessions expire',
+    );
   }
 
   /** In a microtask: the writes of this turn share an entry, and no step of Raft is running. */
@@ -191,7 +230,10 @@ export class Writes {
   }
 
   #release(calls: readonly Call[]): void {
-    for (const { command } of calls) this.#pendingBytes -= command.length + feeBytes;
+    for (const { command, answerBytes } of calls) {
+      this.#pendingBytes -= command.length + feeBytes;
+      this.#pendingAnswerBytes -= answerBytes;
+    }
   }
 
   #errorOf(outcome: Exclude<ProposalOutcome, { kind: 'committed' }>): KvError {

@@ -82,6 +82,10 @@ export class KvState {
     return this.#leases;
   }
 
+  get sessions(): Pick<SessionTable, 'bytes' | 'mayGrow'> {
+    return this.#sessions;
+  }
+
   get(key: string): Entry | undefined {
     return this.#keys.get(key);
   }

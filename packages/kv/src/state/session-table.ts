@@ -1,5 +1,5 @@
 import type { RequestId } from '../types.js';
-import { refused, type TransactionAnswer } from './command.js';
+import { refused, type TransactionAnswer, type TransactionOf } from './command.js';
 import { sizeOf } from './entry.js';
 import { newTree, type Tree } from './tree.js';
 
@@ -30,6 +30,11 @@ export const sessionBytes = 160;
 const answerBytes = 128;
 /** Estimated memory for the result of an operation without the value that it contains. */
 const resultBytes = 48;
+
+/** Maximum size of the answer to a transaction, without the values that it contains. */
+export function answerBytesOf(transaction: TransactionOf<unknown>): number {
+  return answerBytes + Math.max(transaction.do?.length ?? 0, transaction.else?.length ?? 0) * resultBytes;
+}
 
 /** Interval at which expired sessions are removed, by the time of the log. */
 const sweepMs = 60_000;
@@ -69,6 +74,17 @@ export class SessionTable {
     if (session === undefined || isExpired(session, nowMs)) return refused('session-expired');
     if (sequence < session.firstOpen) return refused('already-answered');
     return session.answers.find((kept) => kept.sequence === sequence)?.answer;
+  }
+
+  /** Whether a write with an answer of `bytes` may leave its session larger than it is now. */
+  mayGrow({ session: id, sequence, firstOpen }: Required<RequestId>, bytes: number): boolean {
+    const session = this.#sessions.get(id);
+    if (session === undefined || sequence < session.firstOpen) return false;
+    if (session.answers.some((kept) => kept.sequence === sequence)) return false;
+    // Several writes in flight may acknowledge the same answers, which are freed only once. That is
+    // harmless if each write also discards the answers to all writes before it.
+    if (firstOpen < sequence) return true;
+    return bytes > session.answers.reduce((sum, kept) => sum + (kept.sequence < firstOpen ? kept.bytes : 0), 0);
   }
 
   /** Keeps the answer to a write, and forgets those that the client has. */
