@@ -24,10 +24,12 @@ export class CarriedIndex {
    * Forgets the logs that the catalog no longer has. That includes active ones: a node that catches
    * up by a snapshot of the catalog may have missed their deletion.
    */
-  async prune(store: SystemStore, clock: Clock): Promise<void> {
-    for (const [at, id] of [...this.#logs.keys()].entries()) {
+  async prune(store: SystemStore, clock: Clock, onForgotten?: (log: CatalogLog) => void): Promise<void> {
+    for (const [at, log] of [...this.#logs.values()].entries()) {
       if (at % logsPerTurn === logsPerTurn - 1) await sleep(0, clock);
-      if ((await store.get(keys.log(id), ownCopy)) === undefined) this.forget(id);
+      if ((await store.get(keys.log(log.id), ownCopy)) !== undefined) continue;
+      this.forget(log.id);
+      onForgotten?.(log);
     }
   }
 

@@ -244,10 +244,12 @@ export class Replicas {
   async #prune(): Promise<void> {
     const { signal } = this.#closed;
     const wakeup = new Wakeup(this.#with);
+    // The carrier's previous leader may have failed before it released the log.
+    const check = ({ id, carrier }: CatalogLog): void => this.#logs.get(carrier!)?.checkCarried(id);
     while (!signal.aborted) {
       await wakeup.next(pruneEveryMs, signal);
       // After an error, the next round tries again.
-      await this.#carried.prune(this.#with.store, this.#with.clock).catch(() => {});
+      await this.#carried.prune(this.#with.store, this.#with.clock, check).catch(() => {});
     }
   }
 

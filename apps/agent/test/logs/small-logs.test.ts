@@ -1,12 +1,14 @@
 import { encodeBatch } from '@commitlog/record';
-import { encodeRequest, ReplicatedLogError, type ServedLog } from '@commitlog/replicated-log';
+import { type CarriedLog, encodeRequest, ReplicatedLogError, type ServedLog } from '@commitlog/replicated-log';
 import { afterEach, expect, it } from 'vitest';
 import { LogIndex } from '../../src/groups/log-index.js';
 import type { CatalogLog } from '../../src/logs/catalog-types.js';
 import { healthOf } from '../../src/logs/logs-health.js';
+import type { SystemStore } from '../../src/system/system-store.js';
 import { LogNodes } from './log-nodes.js';
 
 const smallBytesMax = 2000;
+const hourMs = 3_600_000;
 const dayMs = 86_400_000;
 const onThree = ['a wanted', 'b wanted', 'c wanted'];
 let nodes: LogNodes;
@@ -235,4 +237,39 @@ it('erases the records of deleted logs from the disks within a day, and keeps th
   }
   expect((await system.result(system.catalog.list({ isDeleted: true }))).logs).toEqual([]);
   expect(await nodes.valuesOf(kept)).toEqual(['stays']);
+});
+
+it('releases a purged log although the next leader has missed its deletion', async () => {
+  nodes = await LogNodes.open('missed', 'abc', smallBytesMax);
+  const { system } = nodes;
+  const log = await createSmall('secret');
+  await nodes.append(log, 'the secret text');
+  // These nodes see no change of the log, as if a snapshot of the catalog had replaced them all.
+  const watch: SystemStore['watch'] = (options) => system.store.watch({ ...options, prefix: 'replicas/' });
+  for (const node of 'bc') {
+    await nodes.cutPower(node);
+    await nodes.start(node, { ...system.store, watch });
+    await system.until(
+      'all nodes have the log',
+      () => nodes.open(log).filter((each) => each.endOffset === 1).length === 3,
+    );
+  }
+  const [old, ...others] = nodes.open(log) as CarriedLog[];
+  await system.until('node a leads', () => old!.member.isLeader);
+  await system.result(system.catalog.delete('secret'));
+  await system.until('the catalog names no carrier', () => old!.hasMoved);
+  await nodes.cutPower('a');
+  await system.until('another node leads', () => others.some(({ member }) => member.isLeader));
+  expect(others.some(({ isReleased }) => isReleased)).toBe(false);
+  // An hour passes, in larger steps than those of `pass`.
+  for (let passedMs = 0; passedMs < hourMs; passedMs += 100) {
+    system.clock.advance(90);
+    await system.pass(10);
+  }
+  await system.until('the log is released', () => others.every(({ isReleased }) => isReleased));
+  system.clock.jumpWall(dayMs);
+  await nodes.start('a');
+  // Retention checks once a minute, and may need two checks.
+  await system.pass(61_000);
+  await system.until('the record is erased', () => !isOnDisk('the secret text'));
 });
