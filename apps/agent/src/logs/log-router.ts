@@ -240,13 +240,18 @@ export class LogRouter {
     return this.#with.serverOf(node)?.address;
   }
 
-  /** Waits until something is appended to an empty log. @throws the signal's reason */
+  /**
+   * Waits until something is appended to an empty log, or the log is deleted.
+   *
+   * @throws ApiError `LOG_NOT_FOUND` if another log has its name now; the signal's reason
+   */
   async untilAppended(empty: CatalogLog, { signal }: CallContext): Promise<void> {
     const { logs } = this.#with;
     const hasForksOnly = isForksOnly(empty);
     for (;;) {
       // This node's copy of the catalog is enough: thousands of readers must not load the leader.
       const log = await withCatalog(async () => (await logs()?.catalog.find(empty.name, { hasForksOnly }))?.log);
+      if (log !== undefined && log.id !== empty.id) throw lostName(empty.name);
       if (log?.state !== 'created') return;
       signal.throwIfAborted();
       await logs()?.changes.next(log.id, emptyCheckMs, signal);
@@ -266,11 +271,10 @@ export class LogRouter {
     const { logs, clock } = this.#with;
     const { id, name } = log;
     const renamed = new AbortController();
-    const message = `the log "${name}" was deleted or renamed`;
     let timer: Timer | undefined;
     const check = async (): Promise<void> => {
       const entry = await logs()?.catalog.find(name, { hasForksOnly });
-      if (entry?.log.id !== id) renamed.abort(new ApiError('LOG_NOT_FOUND', message, { metadata: { log: name } }));
+      if (entry?.log.id !== id) renamed.abort(lostName(name));
       else if (timer !== undefined) checkLater();
     };
     const checkLater = (): void => {
@@ -350,6 +354,10 @@ export class LogRouter {
 /** Whether a log leaves a shared group, or may have just arrived in its own. */
 function isOnTheMove({ log, replica }: LocatedLog): boolean {
   return replica !== undefined && (replica.isMoving || (log.founders?.length === 0 && replica.member.leader === null));
+}
+
+function lostName(name: string): ApiError {
+  return new ApiError('LOG_NOT_FOUND', `the log "${name}" was deleted or renamed`, { metadata: { log: name } });
 }
 
 function unstored(name: string): ApiError {

@@ -3,7 +3,6 @@ import type { ServedLog } from '@commitlog/replicated-log';
 import { SimulatedClock } from '@commitlog/simulation';
 import { expect, it } from 'vitest';
 import { Wakeup } from '../../src/cluster/wakeup.js';
-import type { CatalogLog } from '../../src/logs/catalog-types.js';
 import { LogChanges } from '../../src/logs/log-changes.js';
 import { LogRouter } from '../../src/logs/log-router.js';
 import { MemoryCatalog } from './memory-catalog.js';
@@ -77,7 +76,8 @@ it('an append waits for a move, also long after an earlier attempt to move has f
 
 it('readers that wait for the first record look into the catalog only when their log changes', async () => {
   const catalog = new MemoryCatalog(['n1']);
-  const { id } = await catalog.create('orders', {});
+  const log = await catalog.create('orders', {});
+  const { id } = log;
   const asked: unknown[] = [];
   const find = catalog.find.bind(catalog);
   catalog.find = (name: string, options?: unknown) => {
@@ -85,7 +85,7 @@ it('readers that wait for the first record look into the catalog only when their
     return find(name);
   };
   const { router, changes, pass } = routerOf(catalog);
-  const appended = router.untilAppended({ name: 'orders' } as CatalogLog, context);
+  const appended = router.untilAppended(log, context);
   await pass(1000);
   changes.ring('another log');
   await pass(1000);
@@ -94,4 +94,21 @@ it('readers that wait for the first record look into the catalog only when their
   await appended;
   // This node's copy is enough, so the leader of the catalog is not asked.
   expect(asked).toEqual([{ hasForksOnly: false }, { hasForksOnly: false }]);
+});
+
+it('a reader of an empty log fails if another empty log has taken its name', async () => {
+  const catalog = new MemoryCatalog(['n1']);
+  const log = await catalog.create('orders', {});
+  const { router, changes, pass } = routerOf(catalog);
+  let failure: unknown;
+  router.untilAppended(log, context).catch((error: unknown) => {
+    failure = error;
+  });
+  await pass(0);
+  // This node applies both changes before it wakes the reader.
+  await catalog.delete('orders');
+  await catalog.create('orders', {});
+  changes.ring(log.id);
+  await pass(60_000);
+  expect(failure).toMatchObject({ code: 'LOG_NOT_FOUND', metadata: { log: 'orders' } });
 });
