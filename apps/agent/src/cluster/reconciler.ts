@@ -105,7 +105,7 @@ export class Reconciler {
       this.#confirmedTerm = term;
     }
     const state = await this.#agreed();
-    await roster.refresh(membersOf(member.status.configuration.configuration));
+    await roster.refresh(membersOf(member.status.configuration.configuration), state.removed);
     const view = this.#view(state);
     const change = reconcile(view, this.#init);
     if (change === undefined || this.#stopped.signal.aborted) return false;

@@ -37,17 +37,15 @@ export interface RosterComponents {
 /** Interval at which the log repeats that a node cannot prove its identity. */
 const warnEveryMs = 30_000;
 
-/** The disk that a node has proved, and the gossip tag that led to the check. */
-interface Proved {
-  readonly hint: string;
-  readonly member: MemberId;
-}
-
-/** The known nodes: by gossip, and by the identities that they have proved over mutual TLS. */
+/**
+ * The known nodes. A node runs on the disk that it announces by gossip. A group accepts that disk
+ * if it is a member already, or if a handshake over mutual TLS has just confirmed it.
+ */
 export class Roster {
   readonly #self: string;
   readonly #with: RosterComponents;
-  readonly #proved: Map<string, Proved> = new Map();
+  /** The result of the last handshake with each node, unless it has failed. */
+  readonly #proved: Map<string, MemberId> = new Map();
   /** The valid address that each node last published. */
   readonly #addresses: Map<string, string> = new Map();
   readonly #failedSinceMs: Map<string, number> = new Map();
@@ -56,8 +54,7 @@ export class Roster {
 
   constructor({ self }: { readonly self: MemberId }, components: RosterComponents) {
     this.#with = components;
-    this.#self = self.slice(0, self.lastIndexOf('@'));
-    this.#proved.set(this.#self, { hint: '', member: self });
+    this.#self = nodeOf(self);
   }
 
   /**
@@ -86,27 +83,30 @@ export class Roster {
   }
 
   /**
-   * Makes a handshake with each living node that gossip has announced and whose disk is not proved
-   * yet. Nodes that do not answer are tried again by the next call.
+   * Makes a handshake with each living node that announces a disk which is not a member. An earlier
+   * handshake is not enough to add a disk: another leader may have replaced that disk since then.
    *
-   * @param members members of a group. Those that announce the disk with which they were added need
-   *   no handshake, which would delay the first appends of a new leader
+   * @param members members of a group. They need no handshake, which would delay the first appends
+   *   of a new leader
+   * @param removed ids of nodes that will not be added, so that one handshake is enough
    */
-  async refresh(members: Iterable<MemberId> = []): Promise<void> {
+  async refresh(members: Iterable<MemberId> = [], removed: ReadonlySet<string> = new Set()): Promise<void> {
     this.#watchFailures();
-    const accepted = new Set([...members].filter((member) => this.#isAccepted(member)).map(nodeOf));
-    const { prove, logger, clock } = this.#with;
-    const unproved = this.#with
-      .gossip()
-      .filter((member) => member.status === 'alive' && !accepted.has(member.name) && this.#isToBeProved(member));
+    const { gossip, prove, logger, clock } = this.#with;
+    const current = new Set(members);
+    const unproved = gossip().filter((member) => {
+      if (member.status !== 'alive' || member.name === this.#self || current.has(announcedBy(member))) return false;
+      return !(removed.has(member.name) && this.#isProved(member));
+    });
     await Promise.all(
       unproved.map(async (member) => {
         const { name } = member;
         try {
           const { storageId } = await prove(name, rpcAddressOf(member));
           this.#warnedMs.delete(name);
-          this.#proved.set(name, { hint: storageHintOf(member), member: memberId(name, storageId) });
+          this.#proved.set(name, memberId(name, storageId));
         } catch (error) {
+          this.#proved.delete(name);
           const nowMs = clock.monotonicMs();
           if (nowMs - (this.#warnedMs.get(name) ?? Number.NEGATIVE_INFINITY) < warnEveryMs) return;
           this.#warnedMs.set(name, nowMs);
@@ -118,42 +118,30 @@ export class Roster {
   }
 
   /**
-   * By node id: the nodes that have proved their identity and that gossip still knows.
+   * By node id: the nodes whose announced disk is a member, or was confirmed by {@link refresh}.
    *
-   * @param members members of a group. Those that need no handshake are known, too. So are those
-   *   that are down, although they may have failed before this node started, so that gossip has
-   *   never seen them
+   * @param members members of a group. Those that are down are known, too, although they may have
+   *   failed before this node started, so that gossip has never seen them
    */
   known(members: Iterable<MemberId> = []): Map<string, KnownNode> {
+    const current = new Set(members);
     const known = new Map<string, KnownNode>();
     for (const gossiped of this.#with.gossip()) {
-      const { name } = gossiped;
-      const proved = this.#proved.get(name);
-      // If the node announces another disk now, another leader may have replaced the proved one.
-      if (proved === undefined || this.#isToBeProved(gossiped)) continue;
-      known.set(name, { member: proved.member, failedSinceMs: this.#failedSinceMs.get(name) });
+      const member = announcedBy(gossiped);
+      if (!current.has(member) && !this.#isProved(gossiped)) continue;
+      known.set(gossiped.name, { member, failedSinceMs: this.#failedSinceMs.get(gossiped.name) });
     }
-    for (const member of members) {
+    for (const member of current) {
       const node = nodeOf(member);
-      if (this.#isAccepted(member)) known.set(node, { member, failedSinceMs: this.#failedSinceMs.get(node) });
       const isDown = isGone(this.#with.gossipOf(node));
       if (isDown && !known.has(node)) known.set(node, { member, failedSinceMs: this.#failedSince(node) });
     }
     return known;
   }
 
-  /**
-   * Whether a member announces the disk with which it was added. Gossip may be outdated, so this
-   * never replaces the result of a handshake, and counts only for the member's own group.
-   */
-  #isAccepted(member: MemberId): boolean {
-    const node = nodeOf(member);
-    const gossiped = this.#with.gossipOf(node);
-    return gossiped !== undefined && !this.#proved.has(node) && member === `${node}@${storageHintOf(gossiped)}`;
-  }
-
-  #isToBeProved(member: GossipMember): boolean {
-    return member.name !== this.#self && this.#proved.get(member.name)?.hint !== storageHintOf(member);
+  /** Only living nodes get handshakes, so the proofs of others may be outdated. */
+  #isProved(member: GossipMember): boolean {
+    return member.status === 'alive' && this.#proved.get(member.name) === announcedBy(member);
   }
 
   #watchFailures(): void {
@@ -169,6 +157,11 @@ export class Roster {
     this.#failedSinceMs.set(node, sinceMs);
     return sinceMs;
   }
+}
+
+/** The member that a node claims to be. Not checked by `memberId`: gossip may contain any text. */
+function announcedBy(member: GossipMember): MemberId {
+  return `${member.name}@${storageHintOf(member)}` as MemberId;
 }
 
 function isGone(member: GossipMember | undefined): boolean {

@@ -3,8 +3,8 @@ import { type Configuration, isJoint, type MemberId, type MemberSet, nodeOf } fr
 /** What the leader knows of a node. */
 export interface KnownNode {
   /**
-   * The disk that the node runs on, proved by a handshake over mutual TLS. A wiped disk has a new
-   * id.
+   * The disk that the node runs on, proved by a handshake over mutual TLS before it becomes a
+   * member. A wiped disk has a new id.
    */
   readonly member: MemberId;
   /**

@@ -1,6 +1,6 @@
-import { memberId } from '@commitlog/raft';
+import { type MemberId, memberId } from '@commitlog/raft';
 import { SimulatedClock } from '@commitlog/simulation';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { Roster, rpcAddressOf } from '../../src/cluster/roster.js';
 
 function addressOf(rpc: string | number, host = '10.0.0.1'): string {
@@ -26,7 +26,7 @@ it('knows since when a member is down that failed before this node started', asy
   const clock = new SimulatedClock();
   const [a, b, c] = ['a', 'b', 'c'].map((node) => memberId(node, 'disk'));
   // Gossip tells a new node only of those that are alive.
-  const alive = ['a', 'b'].map((name) => ({ name, status: 'alive', tags: {}, address: { host: name, port: 7654 } }));
+  const alive = ['a', 'b'].map((name) => ({ name, status: 'alive', tags: { disk: 'disk', rpc: 'host:1' } }));
   const roster = new Roster({ self: a! }, {
     gossip: () => alive,
     gossipOf: (node: string) => alive.find(({ name }) => name === node),
@@ -54,7 +54,7 @@ it('makes handshakes only with new nodes, and with members that announce another
     gossipOf: (node: string) => alive.find(({ name }) => name === node),
     prove: async (node: string) => {
       asked.push(node);
-      return { storageId: 'proved' };
+      return { storageId: 'new' };
     },
     clock: new SimulatedClock(),
   } as never);
@@ -62,58 +62,78 @@ it('makes handshakes only with new nodes, and with members that announce another
   await roster.refresh(members);
   expect(asked).toEqual(['wiped', 'joined']);
   const known = [...roster.known(members).values()].map(({ member }) => member);
-  expect(known.sort()).toEqual(['joined@proved', 'same@old', 'wiped@proved']);
+  expect(known.sort()).toEqual(['joined@new', 'same@old', 'wiped@new']);
 });
 
-describe('outdated gossip about a node whose disk was replaced', () => {
+describe('a node that changes its disk', () => {
   const [old, replacement] = [memberId('wiped', 'old'), memberId('wiped', 'new')];
-  const rosterWith = (tags: { disk: string }): Roster => {
-    const wiped = { name: 'wiped', status: 'alive', tags, address: { host: 'wiped', port: 7654 } };
-    return new Roster({ self: memberId('self', 'disk') }, {
-      gossip: () => [wiped],
-      gossipOf: () => wiped,
-      prove: async () => ({ storageId: 'new' }),
-      clock: new SimulatedClock(),
-    } as never);
-  };
 
-  it('does not replace the disk that a handshake has proved', async () => {
-    const tags = { disk: 'new' };
-    const roster = rosterWith(tags);
-    await roster.refresh([old]);
-    tags.disk = 'old';
-    await roster.refresh([old, replacement]);
-    expect(roster.known([old, replacement]).get('wiped')?.member).toBe(replacement);
-  });
-
-  it('does not bring the old disk back to a group that has replaced it', async () => {
-    const roster = rosterWith({ disk: 'old' });
-    // The groups `default` and `system` share the roster.
-    await roster.refresh([old]);
-    await roster.refresh([replacement]);
-    expect(roster.known([replacement]).get('wiped')?.member).toBe(replacement);
-  });
-});
-
-it.each(['alive', 'suspect'])(
-  'ignores the proof of a replaced disk while its node is %s and silent',
-  async (status) => {
-    const wiped = { name: 'wiped', status: 'alive', tags: { disk: 'old', rpc: 'host:1' } };
-    let prove = () => Promise.resolve({ storageId: 'old' });
+  /** The node announces its old disk, and runs on it. */
+  function setUp() {
+    const node = { name: 'wiped', status: 'alive', tags: { disk: 'old', rpc: 'host:1' } };
+    const prove = vi.fn<() => Promise<{ storageId: string }>>(async () => ({ storageId: 'old' }));
     const roster = new Roster({ self: memberId('self', 'disk') }, {
-      gossip: () => [wiped],
-      gossipOf: () => wiped,
-      prove: () => prove(),
+      gossip: () => [node],
+      gossipOf: () => node,
+      prove,
       clock: new SimulatedClock(),
       logger: { warn: () => {} },
     } as never);
-    await roster.refresh();
-    // Another leader replaces the disk. Then the node fails, and this one leads again.
-    wiped.tags.disk = 'new';
-    wiped.status = status;
-    prove = () => Promise.reject(new Error('no connection'));
-    const members = [memberId('wiped', 'new')];
-    await roster.refresh(members);
-    expect(roster.known(members).get('wiped')?.member).not.toBe(memberId('wiped', 'old'));
-  },
-);
+    /** The disk that the leader of a group with these members finds. */
+    const diskFor = async (members: MemberId[], removed?: Set<string>) => {
+      await roster.refresh(members, removed);
+      return roster.known(members).get('wiped')?.member;
+    };
+    return { node, prove, diskFor };
+  }
+
+  it('does not bring the old disk back to a group that has replaced it', async () => {
+    const { prove, diskFor } = setUp();
+    prove.mockResolvedValue({ storageId: 'new' });
+    // The groups `default` and `system` share the roster.
+    await diskFor([old]);
+    expect(await diskFor([replacement])).not.toBe(old);
+  });
+
+  it('replaces the old disk once gossip is up to date', async () => {
+    const { node, prove, diskFor } = setUp();
+    prove.mockResolvedValue({ storageId: 'new' });
+    await diskFor([old, replacement]);
+    node.tags.disk = 'new';
+    expect(await diskFor([old, replacement])).toBe(replacement);
+  });
+
+  it.each([
+    ['old', 'alive', 'answers'],
+    ['old', 'alive', 'is silent'],
+    ['old', 'suspect', 'is silent'],
+    ['new', 'alive', 'is silent'],
+    ['new', 'suspect', 'is silent'],
+  ])('ignores an earlier proof if gossip says "%s" and "%s", and the node %s', async (disk, status, reaction) => {
+    const { node, prove, diskFor } = setUp();
+    expect(await diskFor([])).toBe(old);
+    // Another leader replaces the disk. Then this one leads again.
+    node.tags.disk = disk;
+    node.status = status;
+    if (reaction === 'answers') prove.mockResolvedValue({ storageId: 'new' });
+    else prove.mockRejectedValue(new Error('no connection'));
+    expect(await diskFor([replacement])).not.toBe(old);
+  });
+
+  it('accepts the old disk again after a short start on an empty one', async () => {
+    const { prove, diskFor } = setUp();
+    // The volume was not mounted. Gossip never reports that start.
+    prove.mockResolvedValueOnce({ storageId: 'new' });
+    await diskFor([]);
+    expect(await diskFor([])).toBe(old);
+  });
+
+  it('makes one handshake with a removed node, and another when it is added again', async () => {
+    const { prove, diskFor } = setUp();
+    await diskFor([], new Set(['wiped']));
+    await diskFor([], new Set(['wiped']));
+    expect(prove).toHaveBeenCalledTimes(1);
+    await diskFor([]);
+    expect(prove).toHaveBeenCalledTimes(2);
+  });
+});
