@@ -99,6 +99,7 @@ export function clientServices(
         acceptsLz4: protocol() >= protocolNumbers.compression,
       }),
       legacyClients,
+      clock,
     });
   };
   const services = new WeakMap<ServedLog, LogService>();
@@ -116,6 +117,7 @@ export function clientServices(
     logOf,
     uses,
     protocol,
+    clock,
   });
   return {
     router,

@@ -22,6 +22,8 @@ import {
   type RecordView,
 } from '@commitlog/record';
 import { producerBatchesMax, type ReadFrom, type ServedLog } from '@commitlog/replicated-log';
+import type { Clock } from '@commitlog/runtime';
+import { nodeClock } from '@commitlog/runtime/node';
 import { toApiError } from './errors.js';
 import { pipeline } from './pipeline.js';
 import { plainSlices } from './plain-slices.js';
@@ -54,6 +56,8 @@ export interface LogServiceComponents {
    * have term 0. Default: false.
    */
   readonly legacyClients?: boolean;
+  /** Default: the clock of the system. */
+  readonly clock?: Clock;
 }
 
 type LogDefinition = typeof logV1.LogDefinition;
@@ -82,7 +86,7 @@ export class LogService implements Handlers<LogDefinition> {
     responses: Outgoing<logV1.ProduceResponse>,
   ): Promise<void> {
     const produce = (request: logV1.ProduceRequest) => this.answerProduce(request, context);
-    await answerProduceStream(requests, produce, responses, inFlightMax);
+    await answerProduceStream(requests, produce, responses, inFlightMax, this.#with.clock ?? nodeClock);
   }
 
   async consume(request: logV1.ConsumeRequest, { signal }: CallContext): Promise<logV1.ConsumeResponse> {

@@ -18,6 +18,7 @@ import {
 import { protocolNumbers } from '@commitlog/api/peer';
 import { subjectOf } from '@commitlog/auth/server';
 import { isCompressed } from '@commitlog/record';
+import type { Clock } from '@commitlog/runtime';
 import { startOf } from '../logs/catalog-records.js';
 import type { CatalogLog } from '../logs/catalog-types.js';
 import { isMissing, type WantedLog } from '../logs/log-router.js';
@@ -37,6 +38,7 @@ type ReadResponses = Pick<Outgoing<logV1.ReadResponse>, 'write'>;
 export interface RoutedLogServiceComponents extends RoutedAppendsComponents, Pick<ForkReadsComponents, 'logOf'> {
   /** Answers requests to `default`, which every node stores. */
   readonly main: LogService;
+  readonly clock: Clock;
 }
 
 /**
@@ -68,11 +70,11 @@ export class RoutedLogService implements Handlers<Definition> {
     context: CallContext,
     responses: Outgoing<logV1.ProduceResponse>,
   ): Promise<void> {
-    const { main } = this.#with;
+    const { main, clock } = this.#with;
     const others = new RoutedAppends(context, this.#with);
     const produce = (request: logV1.ProduceRequest) =>
       isDefault(request.log) ? main.answerProduce(request, context) : others.produce(request);
-    await answerProduceStream(requests, produce, responses, inFlightMax);
+    await answerProduceStream(requests, produce, responses, inFlightMax, clock);
     others.end();
   }
 

@@ -1,11 +1,15 @@
 import { ApiError, logV1 } from '@commitlog/api';
-import { expect, it } from 'vitest';
+import { SimulatedClock } from '@commitlog/simulation';
+import { expect, it, vi } from 'vitest';
 import { answerProduceStream } from '../../src/service/produce-stream.js';
 
-type Outcome = number | ApiError['code'];
+type Outcome = number | ApiError['code'] | 'no quorum';
 
 /** Sends a record for each outcome, which is an offset or an error. All are in flight together. */
-async function streamOf(outcomes: readonly Outcome[]): Promise<{ offsets: number[]; code: string | undefined }> {
+async function streamOf(
+  outcomes: readonly Outcome[],
+  clock = new SimulatedClock(),
+): Promise<{ offsets: number[]; code: string | undefined }> {
   let sent = 0;
   let onAllSent = (): void => {};
   const allSent = new Promise<void>((resolve) => {
@@ -18,12 +22,13 @@ async function streamOf(outcomes: readonly Outcome[]): Promise<{ offsets: number
   const produce = async (): Promise<number> => {
     const outcome = outcomes[sent++]!;
     await allSent;
+    if (outcome === 'no quorum') return await new Promise<never>(() => {});
     if (typeof outcome === 'string') throw new ApiError(outcome, 'refused');
     return outcome;
   };
   const offsets: number[] = [];
   const responses = { write: async ({ offset }: logV1.ProduceResponse) => void offsets.push(Number(offset)) };
-  const code = await answerProduceStream(requests(), produce, responses as never, 10).then(
+  const code = await answerProduceStream(requests(), produce, responses as never, 10, clock).then(
     () => undefined,
     (error: ApiError) => error.code,
   );
@@ -39,4 +44,13 @@ it.each<[Outcome[], string | undefined]>([
   [[7, 'INVALID_REQUEST', 8], 'INVALID_REQUEST'],
 ])('a stream whose records have the outcomes %j ends with %s', async (outcomes, code) => {
   expect(await streamOf(outcomes)).toEqual({ offsets: [7], code });
+});
+
+it('ends within a second although a later record waits for a quorum', async () => {
+  const clock = new SimulatedClock();
+  const after = vi.spyOn(clock, 'after');
+  const ended = streamOf([7, 'OVERLOADED', 'no quorum'], clock);
+  await vi.waitFor(() => expect(after).toHaveBeenCalled());
+  clock.advance(1000);
+  expect(await ended).toEqual({ offsets: [7], code: 'OUTCOME_UNKNOWN' });
 });
