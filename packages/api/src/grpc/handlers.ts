@@ -108,9 +108,6 @@ function serverStream(method: MethodDefinition, handler: AnyHandler, host: Handl
 
 function bidirectional(method: MethodDefinition, handler: AnyHandler, host: HandlerHost) {
   return (call: ServerDuplexStream<unknown, Buffer>): Promise<void> => {
-    // A handler's error also reaches a loop that waits for a request. Node would then destroy the
-    // stream, and grpc-js would send neither the remaining responses nor the status.
-    (call as unknown as { _readableState: { autoDestroy: boolean } })._readableState.autoDestroy = false;
     const requestsOf = ({ signal }: CallContext) =>
       once(() => incoming(call, () => signal.reason as ApiError | undefined));
     return stream(call, method, host, (context, responses) => handler(requestsOf(context), context, responses));

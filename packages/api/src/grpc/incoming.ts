@@ -1,4 +1,4 @@
-import type { Readable } from 'node:stream';
+import { finished, type Readable } from 'node:stream';
 import { ApiError } from '../errors.js';
 
 /**
@@ -33,11 +33,32 @@ export function once<T>(iterate: () => AsyncGenerator<T, void, void>): AsyncIter
  */
 export async function* incoming<T>(stream: Readable, reason: () => Error | undefined): AsyncGenerator<T, void, void> {
   aheadOf(stream).highWaterMark = messagesAheadMax;
+  // Node's own iterator destroys a stream that emits an error. A server reports a handler's error
+  // that way, and grpc-js would then send neither the remaining responses nor the status.
+  let end: { readonly error: Error | null | undefined } | undefined;
+  let wake = (): void => {};
+  const onReadable = (): void => wake();
+  stream.on('readable', onReadable);
+  const stopWatching = finished(stream, { writable: false }, (error) => {
+    end ??= { error };
+    wake();
+  });
   try {
-    for await (const message of stream.iterator({ destroyOnReturn: false })) yield message as T;
-  } catch (error) {
-    throw reason() ?? new ApiError('CANCELLED', 'the stream broke off', { cause: error });
+    for (;;) {
+      const message: T | null = stream.destroyed ? null : stream.read();
+      if (message !== null) yield message;
+      else if (end !== undefined) break;
+      else {
+        await new Promise<void>((resolve) => {
+          wake = resolve;
+        });
+      }
+    }
+  } finally {
+    stream.off('readable', onReadable);
+    stopWatching();
   }
+  if (end.error) throw reason() ?? new ApiError('CANCELLED', 'the stream broke off', { cause: end.error });
 }
 
 /** Node has no option for this after a stream is created. */
