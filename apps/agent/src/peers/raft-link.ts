@@ -62,6 +62,8 @@ export class RaftLink {
   #inTurn = 0;
   #inLastTurn = 0;
   #state: 'down' | 'connecting' | 'ready' = 'down';
+  /** Start id in the peer's first heartbeat since the connection became ready. */
+  #peerStart: number | undefined;
   #redialAt = Number.NEGATIVE_INFINITY;
   #isClosed = false;
 
@@ -112,6 +114,16 @@ export class RaftLink {
     if (!this.#isClosed && this.isDown) this.#dial();
   }
 
+  /** Called with the start id in each heartbeat of the peer. */
+  notePeerStart(start: number): void {
+    if (this.#state === 'ready') this.#peerStart ??= start;
+  }
+
+  /** Whether the connection leads to another process than the one with this start id. */
+  isToOtherProcess(start: number): boolean {
+    return this.#peerStart !== undefined && this.#peerStart !== start;
+  }
+
   close(): void {
     this.#isClosed = true;
     this.#stream.close();
@@ -143,6 +155,7 @@ export class RaftLink {
       if (!this.#isClosed) this.#components.onBroken(error);
     } finally {
       [this.#state, this.#waiting, this.#waitingBytes] = ['down', [], 0];
+      this.#peerStart = undefined;
       this.#redialAt = this.#components.clock.monotonicMs() + redialAfterMs;
       ended?.();
     }

@@ -46,6 +46,8 @@ interface Greeted {
   readonly answer: peerV1.Handshake;
   /** Call this when its stream has ended. */
   readonly ended: () => void;
+  /** Whether its stream has carried a heartbeat. */
+  isHeard: boolean;
 }
 
 /**
@@ -91,7 +93,7 @@ export class GrpcTransport implements RaftTransport {
         }
         const content = decodeFrame(frame, peer.node);
         if (Array.isArray(content)) this.#receive?.(content);
-        else this.#heard?.(peer.node, content);
+        else this.#takeHeartbeat(peer, content);
       });
     } finally {
       peer?.ended();
@@ -156,12 +158,16 @@ export class GrpcTransport implements RaftTransport {
     return link;
   }
 
-  /** Connects to a node at once, instead of after the delay that earlier failures have caused. */
-  #reconnect(node: string): void {
+  /**
+   * Connects to a node at once, instead of after the delay that earlier failures have caused.
+   *
+   * @param isUseless selects the links to replace. Default: those without a connection
+   */
+  #reconnect(node: string, isUseless = (link: RaftLink): boolean => link.isDown): void {
     for (const lane of ['control', 'bulk'] as const) {
       const name = `${lane} ${node}`;
       const link = this.#links.get(name);
-      if (link?.isDown !== true) continue;
+      if (link === undefined || !isUseless(link)) continue;
       link.close();
       this.#links.delete(name);
       this.#linkTo(node, lane, link.address).connect();
@@ -205,7 +211,20 @@ export class GrpcTransport implements RaftTransport {
     const node = handshake!.nodeId;
     // The node has just started, or its network is back.
     if (!this.#streams.has(node)) this.#reconnect(node);
-    return { node, answer: { ...this.#self, toNodeId: node }, ended: this.#opened(node) };
+    return { node, answer: { ...this.#self, toNodeId: node }, ended: this.#opened(node), isHeard: false };
+  }
+
+  /**
+   * A power loss closes no connections. If the peer restarts before they time out, this replaces
+   * them: they would lose all packets until TCP's next retransmission, which may take seconds.
+   */
+  #takeHeartbeat(peer: Greeted, heartbeat: NodeHeartbeat): void {
+    const { node, isHeard } = peer;
+    // Only once per stream: two processes with one name would take turns.
+    if (!isHeard) this.#reconnect(node, (link) => link.isToOtherProcess(heartbeat.start));
+    peer.isHeard = true;
+    for (const lane of ['control', 'bulk']) this.#links.get(`${lane} ${node}`)?.notePeerStart(heartbeat.start);
+    this.#heard?.(node, heartbeat);
   }
 
   async #serve(requests: Requests, { principal }: CallContext, responses: Responses): Promise<void> {
@@ -218,7 +237,7 @@ export class GrpcTransport implements RaftTransport {
         } else if (content?.$case === 'packet') {
           this.#receive?.(decodePacket(content.value, peer.node));
         } else if (content?.$case === 'heartbeat') {
-          this.#heard?.(peer.node, content.value);
+          this.#takeHeartbeat(peer, content.value);
         } else {
           throw new ApiError('INVALID_REQUEST', 'expected a packet or a heartbeat after the handshake', {
             metadata: { field: 'content' },

@@ -124,7 +124,9 @@ export class Node implements RaftTransport {
 /** Forwards TCP connections to a node, and can reset all of them, as a firewall does. */
 export async function relayTo({ address }: Node) {
   const sockets = new Set<Socket>();
+  let accepted = 0;
   const server = createServer((near) => {
+    accepted += 1;
     const far = connect(Number(address.split(':')[1]), '127.0.0.1');
     for (const socket of [near, far]) {
       sockets.add(socket);
@@ -145,6 +147,12 @@ export async function relayTo({ address }: Node) {
   return {
     address: `127.0.0.1:${(server.address() as AddressInfo).port}`,
     reset,
+    /** Number of connections so far. */
+    accepted: () => accepted,
+    /** Drops all further data of the open connections and keeps them open, as in a power loss. */
+    silence: () => {
+      for (const socket of sockets) socket.unpipe().resume();
+    },
     stop: async () => {
       const closed = new Promise((resolve) => void server.close(resolve));
       reset();

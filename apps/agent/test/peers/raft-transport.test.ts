@@ -97,6 +97,31 @@ describe.each(kinds)('a link to a peer over $kind', ({ isFramed }) => {
     expect([...a.lost, ...b.lost]).toEqual([]);
   });
 
+  it('replaces silent connections as soon as their peer has restarted', async () => {
+    const { addresses, a, b, relay } = await relayed(isFramed);
+    relay.silence();
+    await beat(await anotherProcess('b', addresses, isFramed), a, 2);
+    const got = heardBy(b);
+    await vi.waitFor(() => {
+      a.send('b', 'control', [heartbeat('a', 'b', 1)]);
+      a.send('b', 'bulk', [heartbeat('a', 'b', 2)]);
+      expect(new Set(got.map(({ message }) => message.id)).size).toBe(2);
+    }, patience);
+    // No connection has waited for its timeout.
+    expect([...a.broken, ...a.lost]).toEqual([]);
+  });
+
+  it('does not keep reconnecting while two processes use the name of a peer', async () => {
+    const { addresses, a, b, relay } = await relayed(isFramed);
+    const twin = await anotherProcess('b', addresses, isFramed);
+    for (let round = 0; round < 3; round += 1) {
+      await beat(twin, a, 2);
+      await a.flush(b);
+      await beat(b, a, 1);
+    }
+    expect(relay.accepted()).toBe(4);
+  });
+
   it('sends nothing to another node at its address, and reports why', async () => {
     const { addresses, a, b } = await started(isFramed);
     addresses.set('c', b.address);
@@ -174,6 +199,31 @@ async function started(isFramed: boolean): Promise<{ addresses: Map<string, stri
   const [a, b] = [await Node.start('a', addresses, { isFramed }), await Node.start('b', addresses, { isFramed })];
   onTestFinished(async () => void (await Promise.all([a.stop(), b.stop()])));
   return { addresses, a, b };
+}
+
+/** Node `a` reaches `b` through a relay, and has heard a heartbeat with the start id 1. */
+async function relayed(isFramed: boolean) {
+  const { addresses, a, b } = await started(isFramed);
+  const relay = await relayTo(b);
+  onTestFinished(() => relay.stop());
+  addresses.set('b', relay.address);
+  await a.flush(b);
+  await beat(b, a, 1);
+  return { addresses, a, b, relay };
+}
+
+/** Starts a second sender with the name of a node. The address of that node stays the same. */
+async function anotherProcess(name: string, addresses: Map<string, string>, isFramed: boolean): Promise<Node> {
+  const node = await Node.start(name, new Map(addresses), { isFramed });
+  onTestFinished(() => node.stop());
+  return node;
+}
+
+/** Resolves when a heartbeat with this start id has arrived. */
+async function beat(from: Node, to: Node, start: number): Promise<void> {
+  await from.flush(to);
+  from.transport.sendHeartbeat(to.name, { start, round: 1, heardStart: 0, heardRound: 0, left: [], isAnswer: false });
+  await from.flush(to);
 }
 
 function heardBy(node: Node): Envelope[] {
