@@ -37,8 +37,15 @@ export class NamedContacts implements Store {
   }
 
   save(state: SavedState): Promise<void> {
-    const contacts = new Map(state.contacts.map((each): [string, Contact] => [addressText(each), each]));
-    for (const member of this.#members()) {
+    const members = this.#members();
+    const contacts = new Map<string, Contact>();
+    for (const { host, port } of state.contacts) contacts.set(addressText({ host, port }), { host, port });
+    // A node keeps its loaded address until gossip has seen it.
+    for (const [node, text] of this.#saved) {
+      const contact = contacts.get(text);
+      if (contact !== undefined && !members.some(({ name }) => name === node)) contacts.set(text, { ...contact, node });
+    }
+    for (const member of members) {
       if (member.name === state.name || member.status === 'left') continue;
       const found = address.parse(rpcAddressOf(member));
       const text = addressText(found);

@@ -26,3 +26,43 @@ it('knows after a restart where each node was, by IP address and by name', async
   await restarted.load();
   expect(restarted.savedAddressOf('b')).toBe('10.0.0.2:7654');
 });
+
+it('keeps the node of an address that gossip saves without having seen that node', async () => {
+  const address = { host: '10.0.0.2', port: 7654 };
+  const named = { ...address, node: 'b' };
+  let saved: SavedState = { cluster: 'x', name: 'a', incarnation: 0, contacts: [named] };
+  const store = {
+    load: async () => saved,
+    save: async (state: SavedState) => {
+      saved = state;
+    },
+  };
+  const contacts = new NamedContacts(store, () => []);
+  await contacts.load();
+  // An address in `join` replaces the loaded contact.
+  await contacts.save({ ...saved, contacts: [address] });
+  const restarted = new NamedContacts(store, () => []);
+  await restarted.load();
+  expect(restarted.savedAddressOf('b')).toBe('10.0.0.2:7654');
+});
+
+it('does not keep the old address of a node that gossip has seen at another one', async () => {
+  const [before, now] = [
+    { host: '10.0.0.2', port: 7654 },
+    { host: '10.0.0.3', port: 7654 },
+  ];
+  const named = { ...before, node: 'b' };
+  let saved: SavedState = { cluster: 'x', name: 'a', incarnation: 0, contacts: [named] };
+  const store = {
+    load: async () => saved,
+    save: async (state: SavedState) => {
+      saved = state;
+    },
+  };
+  const contacts = new NamedContacts(store, () => [{ name: 'b', address: now, tags: {}, status: 'alive' } as never]);
+  // Gossip returns a former address as it was loaded, after those of live members.
+  await contacts.save({ ...saved, contacts: [now, ...(await contacts.load())!.contacts] });
+  const restarted = new NamedContacts(store, () => []);
+  await restarted.load();
+  expect(restarted.savedAddressOf('b')).toBe('10.0.0.3:7654');
+});
