@@ -23,7 +23,6 @@ import {
 } from '@commitlog/record';
 import { producerBatchesMax, type ReadFrom, type ServedLog } from '@commitlog/replicated-log';
 import type { Clock } from '@commitlog/runtime';
-import { nodeClock } from '@commitlog/runtime/node';
 import { toApiError } from './errors.js';
 import { pipeline } from './pipeline.js';
 import { plainSlices } from './plain-slices.js';
@@ -56,7 +55,7 @@ export interface LogServiceComponents {
    * have term 0. Default: false.
    */
   readonly legacyClients?: boolean;
-  /** Default: the clock of the system. */
+  /** Without it, a failed `ProduceStream` waits for the outcomes of all its later records. */
   readonly clock?: Clock;
 }
 
@@ -86,7 +85,7 @@ export class LogService implements Handlers<LogDefinition> {
     responses: Outgoing<logV1.ProduceResponse>,
   ): Promise<void> {
     const produce = (request: logV1.ProduceRequest) => this.answerProduce(request, context);
-    await answerProduceStream(requests, produce, responses, inFlightMax, this.#with.clock ?? nodeClock);
+    await answerProduceStream(requests, produce, responses, inFlightMax, this.#with.clock);
   }
 
   async consume(request: logV1.ConsumeRequest, { signal }: CallContext): Promise<logV1.ConsumeResponse> {
