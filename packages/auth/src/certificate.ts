@@ -25,7 +25,7 @@ export const clientAuth = '1.3.6.1.5.5.7.3.2';
 const commonNameType = '2.5.4.3';
 const extensionTypes = { alternativeNames: '2.5.29.17', basicConstraints: '2.5.29.19', usages: '2.5.29.37' } as const;
 /** Tags of the optional fields of a certificate, and of a URI among names (RFC 5280 §4.1). */
-const tags = { version: 0xa0, extensions: 0xa3, uri: 0x86 } as const;
+const tags = { version: 0xa0, extensions: 0xa3, uri: 0x86, constructedUri: 0xa6 } as const;
 
 /**
  * Node.js does not offer these fields: `toLegacyObject` fails if an attribute of the subject is not
@@ -45,15 +45,16 @@ export function readHolder(der: Uint8Array): Holder {
     const itemsOf = (type: string): DerElement[] =>
       extensions.has(type) ? childrenOf(derElement(extensions.get(type)!, derTags.sequence)) : [];
     const [isAuthority] = itemsOf(extensionTypes.basicConstraints);
+    const names = itemsOf(extensionTypes.alternativeNames);
+    // OpenSSL accepts this form. Ignoring the URI would turn a node's certificate into a client's.
+    if (names.some(({ tag }) => tag === tags.constructedUri)) throw new Error('a URI is not encoded as DER requires');
     return {
       commonNames: childrenOf(subject)
         .flatMap(childrenOf)
         .map(childrenOf)
         .filter(([type]) => objectIdentifierOf(type!) === commonNameType)
         .map(([, value]) => textOf(value!)),
-      uris: itemsOf(extensionTypes.alternativeNames)
-        .filter(({ tag }) => tag === tags.uri)
-        .map(({ content }) => content.toString('latin1')),
+      uris: names.filter(({ tag }) => tag === tags.uri).map(({ content }) => content.toString('latin1')),
       extendedKeyUsages: itemsOf(extensionTypes.usages).map(objectIdentifierOf),
       isAuthority: isAuthority?.tag === derTags.boolean && isAuthority.content[0] !== 0,
     };

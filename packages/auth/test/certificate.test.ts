@@ -78,6 +78,13 @@ it('names a repeated extension by its object identifier', async () => {
   expect(() => readHolder(certificate)).toThrow(`the extension ${type} is repeated`);
 });
 
+it('refuses a URI in the constructed encoding, which OpenSSL reads as a URI', async () => {
+  const uri = derOf(0xa6, derOf(0x04, Buffer.from('spiffe://other/node/a')));
+  const extensions = [new Extension('2.5.29.17', false, derOf(derTags.sequence, uri))];
+  const certificate = await forge({ commonNames: ['alice'], usages: [clientAuth], extensions });
+  expect(() => readHolder(certificate)).toThrow('a URI is not encoded as DER requires');
+});
+
 /** What the library for certificates reads, unless it fails. */
 function libraryHolderOf(der: Buffer): Holder | undefined {
   try {
