@@ -116,7 +116,7 @@ it('refuses a certificate, or reads the same as the library, after a change of a
       try {
         holder = readHolder(changed);
       } catch (error) {
-        expect(error).toBeInstanceOf(AuthError);
+        if (!(error instanceof AuthError)) throw error;
         continue;
       }
       const expected = libraryHolderOf(changed);
