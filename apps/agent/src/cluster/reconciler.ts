@@ -25,7 +25,7 @@ export interface ReconcilerComponents {
    * learns from the log that it was removed.
    */
   readonly leavesFirst?: () => Group | undefined;
-  readonly roster: Pick<Roster, 'refresh' | 'known'>;
+  readonly roster: Pick<Roster, 'refresh' | 'known' | 'forgetEndedFailures'>;
   /** The zones of the nodes. Default: all nodes are in the same zone. */
   readonly zones?: () => ClusterView['zones'];
   /** The node that alone votes for `default`, for other groups. */
@@ -96,6 +96,7 @@ export class Reconciler {
     const { member } = group;
     if (!member.isLeader) {
       this.#caughtUpSinceMs.clear();
+      roster.forgetEndedFailures();
       return false;
     }
     const { term } = member.status;

@@ -139,16 +139,24 @@ export class Roster {
     return known;
   }
 
+  /**
+   * Forgets since when nodes were down that are back. Call this regularly while {@link refresh} is
+   * not called: otherwise the next outage of a node counts from the start of the previous one.
+   */
+  forgetEndedFailures(): void {
+    for (const node of this.#failedSinceMs.keys()) {
+      if (!isGone(this.#with.gossipOf(node))) this.#failedSinceMs.delete(node);
+    }
+  }
+
   /** Only living nodes get handshakes, so the proofs of others may be outdated. */
   #isProved(member: GossipMember): boolean {
     return member.status === 'alive' && this.#proved.get(member.name) === announcedBy(member);
   }
 
   #watchFailures(): void {
-    for (const member of this.#with.gossip()) {
-      if (isGone(member)) this.#failedSince(member.name);
-      else this.#failedSinceMs.delete(member.name);
-    }
+    this.forgetEndedFailures();
+    for (const member of this.#with.gossip()) if (isGone(member)) this.#failedSince(member.name);
   }
 
   /** Since when this node knows that another one is down. */

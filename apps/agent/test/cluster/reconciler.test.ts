@@ -1,3 +1,4 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { KvStore } from '@commitlog/kv';
 import { type MemberId, MemoryNetwork, memberId, membersOf, nodeOf, RaftHost } from '@commitlog/raft';
 import { SeededRandom, SimulatedClock, SimulatedDisk } from '@commitlog/simulation';
@@ -5,6 +6,7 @@ import { expect, it } from 'vitest';
 import { encodeClusterState } from '../../src/cluster/cluster-state.js';
 import type { Group } from '../../src/cluster/hand-over.js';
 import { Reconciler, type ReconcilerComponents, type ReconcilerInit } from '../../src/cluster/reconciler.js';
+import { Roster } from '../../src/cluster/roster.js';
 import { Wakeup } from '../../src/cluster/wakeup.js';
 
 const silent = { debug() {}, info() {}, warn() {}, error() {} };
@@ -71,7 +73,7 @@ class TestNodes {
       confirm: async () => {},
     };
     const known = new Map(names.map((name) => [name, { member: memberId(name, disk), failedSinceMs: undefined }]));
-    const roster = { refresh: async () => {}, known: () => known };
+    const roster = { refresh: async () => {}, forgetEndedFailures() {}, known: () => known };
     const init = { stableMs: 100, graceMs: 60_000, everyMs: 100 } as ReconcilerInit;
     for (const node of names) {
       const common = { log, roster, clock, logger: silent, wakeup: new Wakeup({ clock }) };
@@ -124,4 +126,43 @@ it('a running node can be removed from `default` while the store has no quorum',
   nodes.reconcile();
   await nodes.until(() => nodes.membersOf('default').length === 2);
   expect(nodes.membersOf('default')).toEqual(names.filter((name) => name !== others[0]));
+});
+
+it('waits for the whole second outage of a voter that returned while this node did not lead', async () => {
+  const clock = new SimulatedClock();
+  const gossiped = ['n1', 'n2', 'n3', 'n4'].map((name) => ({ name, status: 'alive', tags: { disk } }));
+  const [self, second, third, learner] = gossiped.map(({ name }) => memberId(name, disk));
+  const roster = new Roster({ self: self! }, {
+    gossip: () => gossiped,
+    gossipOf: (node: string) => gossiped.find(({ name }) => name === node),
+    clock,
+  } as never);
+  const changes: (readonly MemberId[])[] = [];
+  const member = {
+    isLeader: true,
+    status: {
+      ...{ self, term: 1, members: [{ member: learner, isCaughtUp: true }] },
+      configuration: { index: 1, configuration: { voters: [self, second, third], outgoing: [], learners: [learner] } },
+    },
+    changeMembers: (_index: number, voters: readonly MemberId[]) => new Promise(() => changes.push(voters)),
+  };
+  const metadata = encodeClusterState({ clusterId: 'c', targetVoters: 3, protocol: 3, removed: new Set() });
+  const log = { metadata, confirm: async () => {} };
+  const components = { group: { member }, log, roster, clock, logger: silent, wakeup: new Wakeup({ clock }) };
+  const init = { stableMs: 100, graceMs: 60_000, everyMs: 1000 } as ReconcilerInit;
+  new Reconciler(init, components as unknown as ReconcilerComponents).start();
+  const pass = async (seconds: number, now: { readonly isLeader: boolean; readonly third: string }) => {
+    member.isLeader = now.isLeader;
+    gossiped[2]!.status = now.third;
+    for (let passed = 0; passed < seconds; passed += 1) {
+      clock.advance(1000);
+      await nextTurn();
+    }
+  };
+  await pass(5, { isLeader: true, third: 'failed' });
+  await pass(100, { isLeader: false, third: 'alive' });
+  await pass(55, { isLeader: true, third: 'failed' });
+  expect(changes).toEqual([]);
+  await pass(10, { isLeader: true, third: 'failed' });
+  expect(changes).toEqual([[self, second, learner]]);
 });
