@@ -146,6 +146,14 @@ export class RaftHost {
   }
 
   /**
+   * Whether the heartbeats of another node have stopped for at least `electionTimeoutMs`. False for
+   * a node that has never sent one, and so always without `sleep`.
+   */
+  isSilent(node: string): boolean {
+    return this.#neighbours?.isOverdue(node) ?? false;
+  }
+
+  /**
    * Closes all groups, including those being opened. Call `transfer` first to hand over leadership.
    */
   async stop(): Promise<void> {

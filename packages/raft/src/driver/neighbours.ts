@@ -45,6 +45,7 @@ interface Neighbour {
 export class Neighbours {
   readonly #start: number;
   readonly #silentTicksMax: number;
+  readonly #timeoutTicks: number;
   readonly #events: NeighbourEvents;
   readonly #nodes: Map<string, Neighbour> = new Map();
   #heard: ReadonlySet<string> = new Set();
@@ -55,6 +56,7 @@ export class Neighbours {
   ) {
     // The longest time for which a follower that is awake waits for its leader.
     this.#silentTicksMax = Math.ceil((1.5 * electionTimeoutMs) / tickMs);
+    this.#timeoutTicks = Math.ceil(electionTimeoutMs / tickMs);
     this.#events = events;
     this.#start = 1 + random.uint32() + (random.uint32() % 2 ** 20) * 2 ** 32;
   }
@@ -62,6 +64,12 @@ export class Neighbours {
   /** The nodes that are not silent. Never changes: there is another set after each change. */
   get heard(): ReadonlySet<string> {
     return this.#heard;
+  }
+
+  /** Whether the heartbeats of a node have stopped for at least one election timeout. */
+  isOverdue(node: string): boolean {
+    const neighbour = this.#nodes.get(node);
+    return neighbour !== undefined && neighbour.start !== 0 && neighbour.silentTicks >= this.#timeoutTicks;
   }
 
   /**

@@ -168,3 +168,16 @@ test('hundreds of groups that are awake keep their leaders with fewer heartbeats
   expect(perFollowerAndSecond).toBeLessThan(5);
   await rig.stop();
 });
+
+test('a node is silent after an election timeout without its heartbeats', async () => {
+  const rig = await sleeping();
+  const isSilent = () => rig.hosts[0]!.isSilent(nodeOf(rig.members[1]!));
+  await rig.pass(1000);
+  expect([isSilent(), rig.hosts[0]!.isSilent('never-heard')]).toEqual([false, false]);
+  await rig.hosts[1]!.stop();
+  await rig.pass(100);
+  expect(isSilent()).toBe(false);
+  await rig.pass(300);
+  expect(isSilent()).toBe(true);
+  await rig.stop();
+});
