@@ -185,6 +185,7 @@ export class ClusterNode implements ClientServices {
     const routing = {
       ...{ self: nodeId, forwarding: this.#forwarding, gossip, wakeup, clock },
       logs: () => (self.protocolMin < protocolNumbers.system ? undefined : logs),
+      isSilent: (node: string) => parts.host.isSilent(node),
       createsLogs: configuration['auto-create'],
     };
     this.#groups = new GroupCoordinator(nodeId, {

@@ -131,11 +131,12 @@ export class LogRequests {
   async appendOnce({ name: log, id: logId }: NamedLog, batch: Buffer, context: CallContext): Promise<RequestResult> {
     const { router } = this.#with;
     // The replicas of a new log may take longer than the client waits. Nothing is appended before.
-    const { replica, node } = await untilAborted(router.appenderOf(log, context, { logId }), context.signal);
-    if (replica !== undefined) return await this.#appendHere(replica, batch, context);
+    const appender = await untilAborted(router.appenderOf(log, context, { logId }), context.signal);
+    if (appender.replica !== undefined) return await this.#appendHere(appender.replica, batch, context);
     router.requireForwardable(context);
     const timesForwarded = context.timesForwarded + 1;
-    return await this.#streamTo(node).append({ log, logId, batch, timesForwarded }, context.signal);
+    const answer = this.#streamTo(appender.node).append({ log, logId, batch, timesForwarded }, context.signal);
+    return await router.unlessSilent(appender, answer);
   }
 
   /**

@@ -11,6 +11,7 @@ import type { ServedLog } from '@commitlog/replicated-log';
 import type { Clock, Timer } from '@commitlog/runtime';
 import type { Wakeup } from '../cluster/wakeup.js';
 import type { ForwardedCall, Forwarding } from '../peers/forwarding.js';
+import { type Follower, isReplaced, PendingAnswers } from '../peers/pending-answers.js';
 import { withCatalog } from '../service/catalog-errors.js';
 import { isForksOnly } from './catalog-records.js';
 import type { Catalog, CatalogEntry, CatalogLog, CatalogReplica } from './catalog-types.js';
@@ -39,6 +40,8 @@ export interface LogRouterComponents {
   readonly serverOf: (node: string) => LeaderHint | undefined;
   /** Whether a node is known not to respond. */
   readonly isDown: (node: string) => boolean;
+  /** Whether the heartbeats of a node have stopped for an election timeout. Default: never. */
+  readonly isSilent?: (node: string) => boolean;
   /** Rung when a log has a new leader. */
   readonly wakeup: Wakeup;
   readonly clock: Clock;
@@ -55,10 +58,17 @@ export interface LocatedLog {
   readonly nodes: readonly string[];
 }
 
+/** Another node that gets a call for the leader of a Raft group. */
+export interface Target {
+  readonly node: string;
+  /** This node's member, which names `node` as its leader. Absent if this node has no member. */
+  readonly follower?: Follower | undefined;
+}
+
 /** The replica on this node, or another node. */
 export type Appender =
   | { readonly replica: ServedLog; readonly log: CatalogLog; readonly node?: undefined }
-  | { readonly replica?: undefined; readonly node: string };
+  | (Target & { readonly replica?: undefined });
 
 /**
  * Which log with a name is meant. This node's copy of the catalog may still have a deleted one
@@ -104,10 +114,12 @@ export class LogRouter {
   readonly #with: LogRouterComponents;
   /** When an append first found that a log moves. */
   readonly #movingSinceMs: WeakMap<ServedLog, number> = new WeakMap();
+  readonly #pending: PendingAnswers;
   #turn = 0;
 
   constructor(components: LogRouterComponents) {
     this.#with = components;
+    this.#pending = new PendingAnswers(components);
   }
 
   /** @throws ApiError `LOG_NOT_FOUND`, with similar names */
@@ -192,8 +204,9 @@ export class LogRouter {
   async lead<T>(name: string, context: CallContext, { here, there, empty }: Answers<T>): Promise<T> {
     const found = await this.locate(name, context);
     if (found.log.state === 'created') return await empty(found.log);
-    const { replica, node } = this.#appender(found, context);
-    return await (replica === undefined ? this.passOn(node, context, there) : here(replica, found.log));
+    const appender = this.#appender(found, context);
+    if (appender.replica !== undefined) return await here(appender.replica, found.log);
+    return await this.passToLeader(appender, context, there);
   }
 
   /**
@@ -220,6 +233,52 @@ export class LogRouter {
     } finally {
       release();
     }
+  }
+
+  /**
+   * Passes on a call that only a leader answers.
+   *
+   * @throws ApiError the error of the other node; `UNAVAILABLE` as in {@link unlessReplaced}
+   */
+  async passToLeader<T>(target: Target, context: CallContext, call: Answers<T>['there']): Promise<T> {
+    return await this.unlessReplaced(
+      target,
+      this.passOn(target.node, contextFor(target, context), call),
+      'UNAVAILABLE',
+    );
+  }
+
+  /**
+   * Waits for the answer of a leader, until it is silent and this node knows another leader. A node
+   * that has transferred its leadership is not silent, and still answers.
+   *
+   * @throws ApiError with this code then. The call may have taken effect
+   */
+  unlessReplaced<T>(
+    { node, follower }: Target,
+    answer: Promise<T>,
+    code: 'OUTCOME_UNKNOWN' | 'UNAVAILABLE',
+  ): Promise<T> {
+    if (follower === undefined) return answer;
+    const isLost = (): boolean => isReplaced(node, follower) && this.#isSilent(node);
+    return this.#pending.wait(answer, isLost, () => unanswered(node, code));
+  }
+
+  /**
+   * Waits for the answer to a request with a producer, until another node should get the request.
+   * The producer's sequence makes it harmless if the first node passes it on later.
+   *
+   * @throws ApiError `OUTCOME_UNKNOWN` then
+   */
+  unlessSilent<T>(target: Target, answer: Promise<T>): Promise<T> {
+    const { node, follower } = target;
+    // A silent node is chosen only if no other one responds.
+    if (follower !== undefined || this.#isSilent(node)) return this.unlessReplaced(target, answer, 'OUTCOME_UNKNOWN');
+    return this.#pending.wait(
+      answer,
+      () => this.#isSilent(node),
+      () => unanswered(node, 'OUTCOME_UNKNOWN'),
+    );
   }
 
   /** @throws ApiError `NO_LEADER` for a call that was passed on often enough */
@@ -320,7 +379,7 @@ export class LogRouter {
     if (replica !== undefined) {
       const { leader, self } = replica.member;
       const isElsewhere = leader !== null && leader !== self && timesForwarded < forwardsMax;
-      return isElsewhere ? { node: nodeOf(leader) } : { replica, log };
+      return isElsewhere ? { node: nodeOf(leader), follower: replica.member } : { replica, log };
     }
     const [node] = this.#inTurn(nodes);
     if (node === undefined) throw unstored(log.name);
@@ -334,6 +393,10 @@ export class LogRouter {
     const rotated = [...nodes.slice(start), ...nodes.slice(0, start)];
     const { isDown } = this.#with;
     return [...rotated.filter((node) => !isDown(node)), ...rotated.filter(isDown)];
+  }
+
+  #isSilent(node: string): boolean {
+    return this.#with.isSilent?.(node) ?? false;
   }
 
   #mayWaitFor(moving: ServedLog): boolean {
@@ -351,6 +414,15 @@ export class LogRouter {
   }
 }
 
+/**
+ * The context in which a call is passed on. A known leader must not pass it on again: after a
+ * pause, it could send the next leader a call that this node has given up, behind later ones.
+ */
+export function contextFor({ follower }: Target, context: CallContext): CallContext {
+  if (follower === undefined) return context;
+  return { ...context, timesForwarded: Math.max(context.timesForwarded, forwardsMax - 1) };
+}
+
 /** Whether a log leaves a shared group, or may have just arrived in its own. */
 function isOnTheMove({ log, replica }: LocatedLog): boolean {
   return replica !== undefined && (replica.isMoving || (log.founders?.length === 0 && replica.member.leader === null));
@@ -358,6 +430,10 @@ function isOnTheMove({ log, replica }: LocatedLog): boolean {
 
 function lostName(name: string): ApiError {
   return new ApiError('LOG_NOT_FOUND', `the log "${name}" was deleted or renamed`, { metadata: { log: name } });
+}
+
+function unanswered(node: string, code: 'OUTCOME_UNKNOWN' | 'UNAVAILABLE'): ApiError {
+  return new ApiError(code, `node "${node}" has stopped responding: the call may or may not have taken effect`);
 }
 
 function unstored(name: string): ApiError {

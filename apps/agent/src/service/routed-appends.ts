@@ -3,7 +3,7 @@ import { protocolNumbers } from '@commitlog/api/peer';
 import { BatchError, records } from '@commitlog/record';
 import type { ServedLog } from '@commitlog/replicated-log';
 import type { StreamUses } from '../http/stream-uses.js';
-import type { Appender, LogRouter } from '../logs/log-router.js';
+import { type Appender, contextFor, type LogRouter, type Target } from '../logs/log-router.js';
 import type { Forwarding } from '../peers/forwarding.js';
 import { ForwardedAppends } from './forwarded-appends.js';
 import { requireContentType } from './json-records.js';
@@ -23,13 +23,13 @@ export interface RoutedAppendsComponents {
 export class RoutedAppends {
   readonly #with: RoutedAppendsComponents;
   readonly #context: CallContext;
-  /** By node. */
+  /** By {@link routeTo}. */
   readonly #streams = new Map<string, ForwardedAppends>();
   /** The node that gets the appends to a log, by the log's name. */
-  readonly #nodes = new Map<string, string>();
+  readonly #targets = new Map<string, Target>();
   /** Resolves when all appends to a log that were passed on are answered, by the log's name. */
   readonly #passedOn = new Map<string, Promise<unknown>>();
-  /** Logs whose node in {@link #nodes} has refused an append, because it does not lead them. */
+  /** Logs whose node in {@link #targets} has refused an append, because it does not lead them. */
   readonly #moved = new Set<string>();
   /** The last search for the node that appends to a log, by the log's name. */
   readonly #located = new Map<string, Promise<unknown>>();
@@ -85,18 +85,20 @@ export class RoutedAppends {
   }
 
   /**
-   * Appends that take another way must not overtake those that were passed on: when this node has
-   * become the leader, or when the node that got them cannot reach the leader.
+   * Appends that take another way must not overtake those that were passed on: when this node knows
+   * another leader, or when the node that got them cannot reach the leader.
    */
   async #appenderOf(log: string): Promise<Appender> {
-    if (this.#moved.has(log)) {
-      await this.#untilAnswered(log);
-      this.#moved.delete(log);
-      this.#nodes.delete(log);
+    const { router } = this.#with;
+    if (!this.#moved.has(log)) {
+      const appender = await router.appenderOf(log, this.#context);
+      const used = this.#targets.get(log);
+      if (used === undefined || mayKeep(used, appender)) return appender;
     }
-    const appender = await this.#with.router.appenderOf(log, this.#context);
-    if (appender.replica !== undefined && this.#nodes.has(log)) await this.#untilAnswered(log);
-    return appender;
+    await this.#untilAnswered(log);
+    this.#moved.delete(log);
+    this.#targets.delete(log);
+    return await router.appenderOf(log, this.#context);
   }
 
   async #untilAnswered(log: string): Promise<void> {
@@ -105,10 +107,10 @@ export class RoutedAppends {
     while (this.#passedOn.has(log));
   }
 
-  #passOn(request: logV1.AppendRequest, appender: Appender & { readonly node: string }): Promise<logV1.AppendResponse> {
+  #passOn(request: logV1.AppendRequest, found: Target): Promise<logV1.AppendResponse> {
     const { log } = request;
-    const response = this.#streamTo(log, appender)
-      .append(request)
+    const response = this.#with.router
+      .unlessReplaced(found, this.#streamTo(log, found).append(request), 'OUTCOME_UNKNOWN')
       .then((answer) => {
         if (isLeaderMissed(answer)) this.#moved.add(log);
         return answer;
@@ -121,18 +123,19 @@ export class RoutedAppends {
   }
 
   /** Stays with one node while its stream is open, because another one could overtake it. */
-  #streamTo(log: string, { node: found }: Appender & { readonly node: string }): ForwardedAppends {
+  #streamTo(log: string, found: Target): ForwardedAppends {
     const { router, forwarding, protocol } = this.#with;
-    const used = this.#nodes.get(log);
-    const current = used === undefined ? undefined : this.#streams.get(used);
+    const used = this.#targets.get(log);
+    const current = used === undefined ? undefined : this.#streams.get(routeTo(used));
     if (current !== undefined && !current.isOver) return current;
-    const open = this.#streams.get(found);
-    this.#nodes.set(log, found);
+    const open = this.#streams.get(routeTo(found));
+    this.#targets.set(log, found);
     if (open !== undefined && !open.isOver) return open;
     router.requireForwardable(this.#context);
     const isNumbered = protocol() >= protocolNumbers.manyLogs;
-    const stream = new ForwardedAppends(forwarding.open(found, this.#context), { isNumbered });
-    this.#streams.set(found, stream);
+    const call = forwarding.open(found.node, contextFor(found, this.#context));
+    const stream = new ForwardedAppends(call, { isNumbered });
+    this.#streams.set(routeTo(found), stream);
     return stream;
   }
 
@@ -143,6 +146,19 @@ export class RoutedAppends {
     const error = this.#with.router.translated(fromStatus(result.value));
     return { result: { $case: 'error', value: toStatus(error as ApiError) } };
   }
+}
+
+/** A node has two streams: for appends that it may pass on, and for those that it may not. */
+function routeTo({ node, follower }: Target): string {
+  return follower === undefined ? `through ${node}` : `to ${node}`;
+}
+
+/** Whether appends stay with the node that has got the earlier ones. */
+function mayKeep(used: Target, found: Appender): boolean {
+  if (found.replica !== undefined) return false;
+  // Without a replica, this node finds any node that stores the log.
+  if (found.follower === undefined) return used.follower === undefined;
+  return used.follower !== undefined && used.node === found.node;
 }
 
 function isLeaderMissed({ result }: logV1.AppendResponse): boolean {

@@ -1,0 +1,174 @@
+import { EventEmitter, on } from 'node:events';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { type ApiError, type CallContext, fromStatus, type logV1 } from '@commitlog/api';
+import { protocolNumbers } from '@commitlog/api/peer';
+import { SeededRandom, SimulatedClock } from '@commitlog/simulation';
+import { expect, it } from 'vitest';
+import { Wakeup } from '../../src/cluster/wakeup.js';
+import { LogRequests } from '../../src/logs/log-requests.js';
+import { routerWith } from '../../src/service/client-services.js';
+import { GroupsService } from '../../src/service/groups-service.js';
+import { RoutedLogService } from '../../src/service/routed-log-service.js';
+import { trimLog } from '../../src/service/trim-log.js';
+import { MemoryCatalog } from '../logs/memory-catalog.js';
+
+const context = {
+  ...{ timesForwarded: 0, deadlineMs: Number.POSITIVE_INFINITY },
+  signal: new AbortController().signal,
+} as CallContext;
+const appended = { $case: 'appended', value: { baseOffset: 0n, term: 1n, appendTimeMs: 0n, isDuplicate: false } };
+const record = { value: Buffer.from('v'), offset: 0n, term: 0n, type: 0 };
+
+/** A request that another node has got. */
+interface Sent {
+  readonly node: string;
+  /** How often it was passed on before it came to this node, as the other node is told. */
+  readonly timesForwarded: number;
+  readonly answer: () => void;
+}
+
+/** The node n1, in virtual time. n2 leads at first. The test decides when other nodes answer. */
+async function setUp({ isStoring = true } = {}) {
+  const clock = new SimulatedClock();
+  const catalog = new MemoryCatalog(isStoring ? ['n1', 'n2', 'n3'] : ['n2', 'n3', 'n4']);
+  const { id } = await catalog.create('orders', {});
+  await catalog.activate(id);
+  const member = { self: 'n1@disk', leader: 'n2@disk' as string | null, appliedIndex: 1 };
+  const silent = new Set<string>();
+  const sent: Sent[] = [];
+  const forwarding = {
+    open: (node: string, { timesForwarded }: CallContext) => {
+      const unary = () => new Promise((resolve) => sent.push({ node, timesForwarded, answer: () => resolve({}) }));
+      const stream = (response: object) => () => {
+        const responses = new EventEmitter();
+        return {
+          write: async ({ number }: { readonly number: unknown }) => {
+            sent.push({ node, timesForwarded, answer: () => responses.emit('response', { number, ...response }) });
+          },
+          async *[Symbol.asyncIterator]() {
+            for await (const [each] of on(responses, 'response')) yield each;
+          },
+        };
+      };
+      const client = {
+        ...{ produce: unary, openProducer: unary, trimLog: unary, sync: unary, consume: unary },
+        appendMany: stream({ result: appended }),
+        append: stream({ outcome: { $case: 'result', value: { outcome: 'appended' } } }),
+      };
+      return { channel: { client: () => client }, release() {} };
+    },
+  };
+  const components = {
+    ...{ self: 'n1', forwarding, clock, wakeup: new Wakeup({ clock }), random: new SeededRandom('n1') },
+    logs: () => ({ catalog, replicas: { replicaOf: async () => (isStoring ? { member } : undefined) } }),
+    gossip: { member: () => undefined },
+    isSilent: (node: string) => silent.has(node),
+    protocol: () => protocolNumbers.compression,
+    serviceOf: () => ({ answerAppend: async () => ({ result: appended }) }),
+    uses: { use() {} },
+    system: () => ({ member }),
+  };
+  const router = routerWith(() => undefined, components as never);
+  const all = { router, ...components } as never;
+  const logs = new RoutedLogService(all);
+  const stream = logs.openAppends(context);
+  /** The outcomes of the calls, in the order in which they ended. */
+  const outcomes: string[] = [];
+  const pass = async (ms: number): Promise<void> => {
+    await nextTurn();
+    for (let passedMs = 0; passedMs < ms; passedMs += 50) {
+      clock.advance(50);
+      await nextTurn();
+    }
+  };
+  const begin = async (call: Promise<unknown>): Promise<void> => {
+    void call.then(
+      () => outcomes.push('ok'),
+      ({ code }: ApiError) => outcomes.push(code),
+    );
+    await pass(0);
+  };
+  const append = () => begin(stream.append({ log: 'orders', batch: Buffer.alloc(64) }).then(requireAppended));
+  const post = () => begin(new LogRequests(all).append({ name: 'orders', id }, { records: [record] }, context));
+  return { member, silent, sent, outcomes, pass, begin, append, post, router, logs, groups: new GroupsService(all) };
+}
+
+function requireAppended({ result }: logV1.AppendResponse): void {
+  if (result?.$case === 'error') throw fromStatus(result.value);
+}
+
+it.each(['n1', 'n3'])('a stream continues when %s has replaced a silent leader', async (next) => {
+  const { member, silent, sent, outcomes, pass, append } = await setUp();
+  await append();
+  silent.add('n2');
+  member.leader = null;
+  await append();
+  await pass(500);
+  expect(outcomes).toEqual([]);
+  member.leader = `${next}@disk`;
+  await pass(50);
+  sent[1]?.answer();
+  await pass(0);
+  expect(outcomes).toEqual(['OUTCOME_UNKNOWN', 'ok']);
+  expect(sent.map(({ node }) => node)).toEqual(next === 'n1' ? ['n2'] : ['n2', 'n3']);
+});
+
+it('waits for a former leader that is not silent, and keeps the order', async () => {
+  const { member, sent, outcomes, pass, append } = await setUp();
+  await append();
+  member.leader = 'n3@disk';
+  await append();
+  await pass(3000);
+  expect([outcomes, sent.length]).toEqual([[], 1]);
+  sent[0]!.answer();
+  await pass(0);
+  sent[1]!.answer();
+  await pass(0);
+  expect(outcomes).toEqual(['ok', 'ok']);
+  expect(sent.map(({ node }) => node)).toEqual(['n2', 'n3']);
+});
+
+// Otherwise a leader that was paused could add a record behind later ones.
+it('does not let the leader pass an append on', async () => {
+  const { sent, append, begin, logs } = await setUp();
+  await append();
+  await begin(logs.produce({ log: 'orders', record }, context));
+  expect(sent.map(({ timesForwarded }) => timesForwarded + 1)).toEqual([2, 2]);
+});
+
+type Node = Awaited<ReturnType<typeof setUp>>;
+
+it.each<[string, (node: Node) => Promise<unknown>]>([
+  ['Produce', ({ logs }) => logs.produce({ log: 'orders', record }, context)],
+  ['OpenProducer', ({ logs }) => logs.openProducer({ log: 'orders', name: '' }, context)],
+  ['TrimLog', ({ router }) => trimLog({ log: 'orders', before: 0 }, context, router)],
+  ['Sync', ({ groups }) => groups.sync({ members: [] }, context)],
+])('%s fails when its leader is both replaced and silent', async (_, call) => {
+  const node = await setUp();
+  await node.begin(call(node));
+  node.member.leader = 'n3@disk';
+  await node.pass(1000);
+  expect(node.outcomes).toEqual([]);
+  node.silent.add('n2');
+  await node.pass(50);
+  expect(node.outcomes).toEqual(['UNAVAILABLE']);
+});
+
+it.each([true, false])('repeats an HTTP request on another node; stores the log: %s', async (isStoring) => {
+  const { member, silent, sent, outcomes, pass, post } = await setUp({ isStoring });
+  await post();
+  silent.add(sent[0]!.node);
+  member.leader = 'n3@disk';
+  await pass(100);
+  expect(new Set(sent.map(({ node }) => node)).size).toBe(2);
+  sent[1]!.answer();
+  await pass(0);
+  expect(outcomes).toEqual(['ok']);
+});
+
+it('a node that does not store the log passes new calls on to nodes that are not silent', async () => {
+  const { silent, sent, begin, logs } = await setUp({ isStoring: false });
+  silent.add('n2');
+  for (let call = 0; call < 3; call += 1) await begin(logs.consume({ log: 'orders', offset: 0n }, context));
+  expect(new Set(sent.map(({ node }) => node))).toEqual(new Set(['n3', 'n4']));
+});
