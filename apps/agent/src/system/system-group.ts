@@ -67,7 +67,7 @@ export class SystemGroup {
     const store = (): KvStore | undefined => this.#member;
     this.uses = new LastUses({ clock });
     this.service = systemService({ self, store, uses: this.uses });
-    this.#leader = new CurrentSystemLeader({ store, peers, uses: this.uses });
+    this.#leader = new CurrentSystemLeader({ store, peers, uses: this.uses, clock });
     this.store = new SystemClient({ store, leader: this.#leader, clock, wakeup });
   }
 

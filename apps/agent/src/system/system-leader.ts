@@ -1,5 +1,7 @@
 import { KvError, type KvStore, type RequestId, type Transaction, type TransactionResult } from '@commitlog/kv';
 import { nodeOf } from '@commitlog/raft';
+import type { Clock } from '@commitlog/runtime';
+import { isReplaced, PendingAnswers } from '../peers/pending-answers.js';
 import type { LastUses } from './last-uses.js';
 
 /**
@@ -29,19 +31,23 @@ export interface SystemLeaderComponents {
   readonly store: () => Pick<KvStore, 'member' | 'openSession' | 'transact'> | undefined;
   readonly peers: SystemPeers;
   readonly uses: LastUses;
+  readonly clock: Clock;
 }
 
 /** Asks this node's member if it leads, and otherwise the node that does. */
 export class CurrentSystemLeader implements SystemPeer {
   readonly #with: SystemLeaderComponents;
+  readonly #pending: PendingAnswers;
 
   constructor(components: SystemLeaderComponents) {
     this.#with = components;
+    this.#pending = new PendingAnswers(components);
   }
 
   async openSession(signal?: AbortSignal): Promise<number> {
     const store = requireOpen(this.#with.store());
-    return await (store.member.isLeader ? store.openSession() : this.#leader(store.member).openSession(signal));
+    if (store.member.isLeader) return await store.openSession();
+    return await this.#ask(store.member, (leader) => leader.openSession(signal));
   }
 
   async transact(
@@ -51,24 +57,29 @@ export class CurrentSystemLeader implements SystemPeer {
   ): Promise<TransactionResult> {
     const store = requireOpen(this.#with.store());
     if (store.member.isLeader) return await store.transact(transaction, request);
-    return await this.#leader(store.member).transact(transaction, request, signal);
+    return await this.#ask(store.member, (leader) => leader.transact(transaction, request, signal));
   }
 
   async reportUse(logIds: readonly string[]): Promise<void> {
     const store = requireOpen(this.#with.store());
     if (store.member.isLeader) this.#with.uses.add(logIds);
-    else await this.#leader(store.member).reportUse(logIds);
+    else await this.#ask(store.member, (leader) => leader.reportUse(logIds));
   }
 
   close(): void {
     this.#with.peers.close();
   }
 
-  #leader({ leader, state }: Pick<KvStore['member'], 'leader' | 'state'>): SystemPeer {
+  /** Stops waiting when another leader is known: these calls are safe to repeat there. */
+  #ask<T>(member: Pick<KvStore['member'], 'leader' | 'state'>, call: (leader: SystemPeer) => Promise<T>): Promise<T> {
+    const { leader, state } = member;
     if (state !== 'running') throw new KvError('closed', 'this node is stopping, so nothing was written');
     const peer = leader === null ? undefined : this.#with.peers.of(nodeOf(leader));
-    if (peer !== undefined) return peer;
-    throw new KvError('not-leader', 'no leader of the key-value store is known, so nothing was written', { leader });
+    if (leader === null || peer === undefined) {
+      throw new KvError('not-leader', 'no leader of the key-value store is known, so nothing was written', { leader });
+    }
+    const lostError = () => new KvError('unknown', 'the leader of the key-value store was replaced before it answered');
+    return this.#pending.wait(call(peer), () => isReplaced(nodeOf(leader), member), lostError);
   }
 }
 
