@@ -45,7 +45,7 @@ export class Administrator {
       const isLeaving = node.fate === 'removed' && node.service !== undefined;
       if (!isLeaving || !fleet.quorums.canLose(isOn(node.node))) continue;
       await node.stop();
-      fleet.quorums.lose(isOn(node.node));
+      fleet.quorums.end(node.node);
       sometimes.reached('a node left');
     }
   }

@@ -130,12 +130,11 @@ export class Faults {
   /** The node never returns. */
   async #end(node: SimulatedNode): Promise<void> {
     const { world, sometimes, fleet } = this.#with;
-    const isLost = isOn(node.node);
-    if (fleet.expected.length <= nodesMin || !fleet.quorums.canLose(isLost)) return;
+    if (fleet.expected.length <= nodesMin || !fleet.quorums.canLose(isOn(node.node))) return;
     world.trace('dead', { node: node.node });
     sometimes.reached('a node died for good');
     await node.kill();
-    fleet.quorums.lose(isLost);
+    fleet.quorums.end(node.node);
     node.fate = 'dead';
   }
 

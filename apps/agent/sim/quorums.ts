@@ -19,6 +19,8 @@ export class Quorums {
   /** The members that have taken part in each group, and still have their data. */
   readonly #groups: Map<string, Set<MemberId>> = new Map();
   readonly #lost: Set<MemberId> = new Set();
+  /** Nodes that never return. A group may have a founder there that has never taken part. */
+  readonly #ended: Set<string> = new Set();
 
   constructor(components: QuorumsComponents) {
     this.#with = components;
@@ -58,7 +60,9 @@ export class Quorums {
       const { voters, outgoing } = configuration.configuration;
       if (![...voters, ...outgoing].some(isLost)) continue;
       if (outgoing.length > 0 || configuration.index > commitIndex) return false;
-      const left = voters.filter((voter) => !this.#lost.has(voter) && !isLost(voter));
+      const left = voters.filter(
+        (voter) => !this.#lost.has(voter) && !this.#ended.has(nodeOf(voter)) && !isLost(voter),
+      );
       if (left.length * 2 <= voters.length) return false;
     }
     return true;
@@ -72,6 +76,12 @@ export class Quorums {
         this.#lost.add(member);
       }
     }
+  }
+
+  /** A node never returns. */
+  end(node: string): void {
+    this.#ended.add(node);
+    this.lose(isOn(node));
   }
 
   /**
