@@ -94,6 +94,8 @@ export class Roster {
     this.#watchFailures();
     const { gossip, prove, logger, clock } = this.#with;
     const current = new Set(members);
+    // These nodes get no handshake now, but may be alive again when `known` is called.
+    for (const { name, status } of gossip()) if (status !== 'alive') this.#proved.delete(name);
     const unproved = gossip().filter((member) => {
       if (member.status !== 'alive' || member.name === this.#self || current.has(announcedBy(member))) return false;
       return !(removed.has(member.name) && this.#isProved(member));

@@ -84,7 +84,7 @@ describe('a node that changes its disk', () => {
       await roster.refresh(members, removed);
       return roster.known(members).get('wiped')?.member;
     };
-    return { node, prove, diskFor };
+    return { node, prove, roster, diskFor };
   }
 
   it('does not bring the old disk back to a group that has replaced it', async () => {
@@ -118,6 +118,16 @@ describe('a node that changes its disk', () => {
     if (reaction === 'answers') prove.mockResolvedValue({ storageId: 'new' });
     else prove.mockRejectedValue(new Error('no connection'));
     expect(await diskFor([replacement])).not.toBe(old);
+  });
+
+  it('ignores an earlier proof if a suspect node becomes alive during a refresh', async () => {
+    const { node, roster, diskFor } = setUp();
+    expect(await diskFor([])).toBe(old);
+    node.status = 'suspect';
+    const refreshed = roster.refresh([replacement]);
+    node.status = 'alive';
+    await refreshed;
+    expect(roster.known([replacement]).get('wiped')?.member).not.toBe(old);
   });
 
   it('accepts the old disk again after a short start on an empty one', async () => {
