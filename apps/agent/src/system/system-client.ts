@@ -131,7 +131,7 @@ export class SystemClient implements SystemStore {
         signal?.throwIfAborted();
         if (!(error instanceof KvError)) throw error;
         const isEnded = !passing.has(error.code) || clock.monotonicMs() >= endMs;
-        const saysNothing = passing.has(error.code) || error.code === 'session-expired';
+        const saysNothing = passing.has(error.code) || error.code === 'session-expired' || error.code === 'closed';
         if (isEnded) throw isPerhapsWritten && saysNothing ? unknown(error) : error;
         isPerhapsWritten ||= error.code === 'unknown';
       }

@@ -53,11 +53,11 @@ it.each([
   expect(system.clock.monotonicMs()).toBeGreaterThan(15_000);
 });
 
-it('says that the outcome is unknown if the first attempt may have taken effect', async () => {
+it.each(['unavailable', 'closed'] as const)('an unknown outcome stays unknown after "%s"', async (later) => {
   let asked = 0;
   const { system, client } = await clientOf(() => {
     asked += 1;
-    return Promise.reject(new KvError(asked === 1 ? 'unknown' : 'unavailable', 'no answer'));
+    return Promise.reject(new KvError(asked === 1 ? 'unknown' : later, 'no answer'));
   });
   await expect(system.result(client.transact(put('a')))).rejects.toMatchObject({ code: 'unknown' });
 });
