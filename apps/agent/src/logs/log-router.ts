@@ -236,49 +236,33 @@ export class LogRouter {
   }
 
   /**
-   * Passes on a call that only a leader answers.
+   * Passes on a call that only a leader answers, and that does no harm if it arrives late.
    *
-   * @throws ApiError the error of the other node; `UNAVAILABLE` as in {@link unlessReplaced}
+   * @throws ApiError the error of the other node; `UNAVAILABLE` as in {@link unlessSilent}
    */
   async passToLeader<T>(target: Target, context: CallContext, call: Answers<T>['there']): Promise<T> {
-    return await this.unlessReplaced(
-      target,
-      this.passOn(target.node, contextFor(target, context), call),
-      'UNAVAILABLE',
-    );
+    return await this.unlessSilent(target, this.passOn(target.node, context, call), 'UNAVAILABLE');
   }
 
   /**
-   * Waits for the answer of a leader, until it is silent and this node knows another leader. A node
-   * that has transferred its leadership is not silent, and still answers.
+   * Waits for an answer until its node is silent, and another node should get the call. A node that
+   * has transferred its leadership is not silent, and still answers.
+   *
+   * A node that was only paused may carry out the call later. So this is not for records without a
+   * producer: they could be stored behind later ones.
    *
    * @throws ApiError with this code then. The call may have taken effect
    */
-  unlessReplaced<T>(
-    { node, follower }: Target,
-    answer: Promise<T>,
-    code: 'OUTCOME_UNKNOWN' | 'UNAVAILABLE',
-  ): Promise<T> {
-    if (follower === undefined) return answer;
-    const isLost = (): boolean => isReplaced(node, follower) && this.#isSilent(node);
+  unlessSilent<T>({ node, follower }: Target, answer: Promise<T>, code: 'OUTCOME_UNKNOWN' | 'UNAVAILABLE'): Promise<T> {
+    // Without a replica, this node chooses a silent node only if no other one responds.
+    if (follower === undefined && this.isSilent(node)) return answer;
+    const isLost = (): boolean => this.isSilent(node) && (follower === undefined || isReplaced(node, follower));
     return this.#pending.wait(answer, isLost, () => unanswered(node, code));
   }
 
-  /**
-   * Waits for the answer to a request with a producer, until another node should get the request.
-   * The producer's sequence makes it harmless if the first node passes it on later.
-   *
-   * @throws ApiError `OUTCOME_UNKNOWN` then
-   */
-  unlessSilent<T>(target: Target, answer: Promise<T>): Promise<T> {
-    const { node, follower } = target;
-    // A silent node is chosen only if no other one responds.
-    if (follower !== undefined || this.#isSilent(node)) return this.unlessReplaced(target, answer, 'OUTCOME_UNKNOWN');
-    return this.#pending.wait(
-      answer,
-      () => this.#isSilent(node),
-      () => unanswered(node, 'OUTCOME_UNKNOWN'),
-    );
+  /** Whether the heartbeats of a node have stopped for an election timeout. */
+  isSilent(node: string): boolean {
+    return this.#with.isSilent?.(node) ?? false;
   }
 
   /** @throws ApiError `NO_LEADER` for a call that was passed on often enough */
@@ -395,10 +379,6 @@ export class LogRouter {
     return [...rotated.filter((node) => !isDown(node)), ...rotated.filter(isDown)];
   }
 
-  #isSilent(node: string): boolean {
-    return this.#with.isSilent?.(node) ?? false;
-  }
-
   #mayWaitFor(moving: ServedLog): boolean {
     const nowMs = this.#with.clock.monotonicMs();
     if (!this.#movingSinceMs.has(moving)) this.#movingSinceMs.set(moving, nowMs);
@@ -412,15 +392,6 @@ export class LogRouter {
       await wakeup.next(10, signal);
     }
   }
-}
-
-/**
- * The context in which a call is passed on. A known leader must not pass it on again: after a
- * pause, it could send the next leader a call that this node has given up, behind later ones.
- */
-export function contextFor({ follower }: Target, context: CallContext): CallContext {
-  if (follower === undefined) return context;
-  return { ...context, timesForwarded: Math.max(context.timesForwarded, forwardsMax - 1) };
 }
 
 /** Whether a log leaves a shared group, or may have just arrived in its own. */

@@ -284,7 +284,7 @@ function ownerOf(group: string | undefined, principal: Principal): string {
 }
 
 /** @param batch not checked yet: a member that does not lead refuses it unread */
-function hasProducer(batch: Buffer): boolean {
+export function hasProducer(batch: Buffer): boolean {
   try {
     return producerIdOf(batch) !== 0;
   } catch {

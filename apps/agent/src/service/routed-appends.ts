@@ -3,11 +3,11 @@ import { protocolNumbers } from '@commitlog/api/peer';
 import { BatchError, records } from '@commitlog/record';
 import type { ServedLog } from '@commitlog/replicated-log';
 import type { StreamUses } from '../http/stream-uses.js';
-import { type Appender, contextFor, type LogRouter, type Target } from '../logs/log-router.js';
+import type { Appender, LogRouter, Target } from '../logs/log-router.js';
 import type { Forwarding } from '../peers/forwarding.js';
 import { ForwardedAppends } from './forwarded-appends.js';
 import { requireContentType } from './json-records.js';
-import { batchOf, type LogService } from './log-service.js';
+import { batchOf, hasProducer, type LogService } from './log-service.js';
 
 export interface RoutedAppendsComponents {
   readonly router: LogRouter;
@@ -23,13 +23,13 @@ export interface RoutedAppendsComponents {
 export class RoutedAppends {
   readonly #with: RoutedAppendsComponents;
   readonly #context: CallContext;
-  /** By {@link routeTo}. */
+  /** By node. */
   readonly #streams = new Map<string, ForwardedAppends>();
   /** The node that gets the appends to a log, by the log's name. */
-  readonly #targets = new Map<string, Target>();
+  readonly #nodes = new Map<string, string>();
   /** Resolves when all appends to a log that were passed on are answered, by the log's name. */
   readonly #passedOn = new Map<string, Promise<unknown>>();
-  /** Logs whose node in {@link #targets} has refused an append, because it does not lead them. */
+  /** Logs whose node in {@link #nodes} has refused an append, because it does not lead them. */
   readonly #moved = new Set<string>();
   /** The last search for the node that appends to a log, by the log's name. */
   readonly #located = new Map<string, Promise<unknown>>();
@@ -85,20 +85,20 @@ export class RoutedAppends {
   }
 
   /**
-   * Appends that take another way must not overtake those that were passed on: when this node knows
-   * another leader, or when the node that got them cannot reach the leader.
+   * Appends that take another way must not overtake those that were passed on: when this node has
+   * become the leader, or when the node that got them is silent or cannot reach the leader.
    */
   async #appenderOf(log: string): Promise<Appender> {
     const { router } = this.#with;
-    if (!this.#moved.has(log)) {
-      const appender = await router.appenderOf(log, this.#context);
-      const used = this.#targets.get(log);
-      if (used === undefined || mayKeep(used, appender)) return appender;
+    const used = this.#nodes.get(log);
+    if (this.#moved.has(log) || (used !== undefined && router.isSilent(used))) {
+      await this.#untilAnswered(log);
+      this.#moved.delete(log);
+      this.#nodes.delete(log);
     }
-    await this.#untilAnswered(log);
-    this.#moved.delete(log);
-    this.#targets.delete(log);
-    return await router.appenderOf(log, this.#context);
+    const appender = await router.appenderOf(log, this.#context);
+    if (appender.replica !== undefined && this.#nodes.has(log)) await this.#untilAnswered(log);
+    return appender;
   }
 
   async #untilAnswered(log: string): Promise<void> {
@@ -107,14 +107,17 @@ export class RoutedAppends {
     while (this.#passedOn.has(log));
   }
 
-  #passOn(request: logV1.AppendRequest, found: Target): Promise<logV1.AppendResponse> {
-    const { log } = request;
-    const response = this.#with.router
-      .unlessReplaced(found, this.#streamTo(log, found).append(request), 'OUTCOME_UNKNOWN')
-      .then((answer) => {
-        if (isLeaderMissed(answer)) this.#moved.add(log);
-        return answer;
-      });
+  #passOn(request: logV1.AppendRequest, appender: Target): Promise<logV1.AppendResponse> {
+    const { log, batch } = request;
+    const sent = this.#streamTo(log, appender).append(request);
+    const target = { node: this.#nodes.get(log)!, follower: appender.follower };
+    const awaited = hasProducer(bufferOf(batch))
+      ? this.#with.router.unlessSilent(target, sent, 'OUTCOME_UNKNOWN')
+      : sent;
+    const response = awaited.then((answer) => {
+      if (isLeaderMissed(answer)) this.#moved.add(log);
+      return answer;
+    });
     const answered = Promise.allSettled([this.#passedOn.get(log), response]).then(() => {
       if (this.#passedOn.get(log) === answered) this.#passedOn.delete(log);
     });
@@ -123,19 +126,18 @@ export class RoutedAppends {
   }
 
   /** Stays with one node while its stream is open, because another one could overtake it. */
-  #streamTo(log: string, found: Target): ForwardedAppends {
+  #streamTo(log: string, { node: found }: Target): ForwardedAppends {
     const { router, forwarding, protocol } = this.#with;
-    const used = this.#targets.get(log);
-    const current = used === undefined ? undefined : this.#streams.get(routeTo(used));
+    const used = this.#nodes.get(log);
+    const current = used === undefined ? undefined : this.#streams.get(used);
     if (current !== undefined && !current.isOver) return current;
-    const open = this.#streams.get(routeTo(found));
-    this.#targets.set(log, found);
+    const open = this.#streams.get(found);
+    this.#nodes.set(log, found);
     if (open !== undefined && !open.isOver) return open;
     router.requireForwardable(this.#context);
     const isNumbered = protocol() >= protocolNumbers.manyLogs;
-    const call = forwarding.open(found.node, contextFor(found, this.#context));
-    const stream = new ForwardedAppends(call, { isNumbered });
-    this.#streams.set(routeTo(found), stream);
+    const stream = new ForwardedAppends(forwarding.open(found, this.#context), { isNumbered });
+    this.#streams.set(found, stream);
     return stream;
   }
 
@@ -148,19 +150,6 @@ export class RoutedAppends {
   }
 }
 
-/** A node has two streams: for appends that it may pass on, and for those that it may not. */
-function routeTo({ node, follower }: Target): string {
-  return follower === undefined ? `through ${node}` : `to ${node}`;
-}
-
-/** Whether appends stay with the node that has got the earlier ones. */
-function mayKeep(used: Target, found: Appender): boolean {
-  if (found.replica !== undefined) return false;
-  // Without a replica, this node finds any node that stores the log.
-  if (found.follower === undefined) return used.follower === undefined;
-  return used.follower !== undefined && used.node === found.node;
-}
-
 function isLeaderMissed({ result }: logV1.AppendResponse): boolean {
   return result?.$case === 'error' && ['NOT_LEADER', 'NO_LEADER'].includes(fromStatus(result.value).code);
 }
@@ -168,8 +157,12 @@ function isLeaderMissed({ result }: logV1.AppendResponse): boolean {
 /** The values in a batch. A batch that cannot be read has none: the log refuses it. */
 function* valuesOf(batch: Uint8Array): Generator<Uint8Array> {
   try {
-    for (const { value } of records(Buffer.from(batch.buffer, batch.byteOffset, batch.length))) yield value;
+    for (const { value } of records(bufferOf(batch))) yield value;
   } catch (error) {
     if (!(error instanceof BatchError)) throw error;
   }
+}
+
+function bufferOf(bytes: Uint8Array): Buffer {
+  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
 }

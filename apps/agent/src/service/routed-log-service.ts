@@ -60,7 +60,7 @@ export class RoutedLogService implements Handlers<Definition> {
       this.#with.uses.use(appender.log);
       return await this.#with.serviceOf(appender.replica).produce(request, context);
     }
-    return await this.#with.router.passToLeader(appender, context, (other, settings) =>
+    return await this.#with.router.passOn(appender.node, context, (other, settings) =>
       clientOf(other).produce(request, settings),
     );
   }
@@ -245,10 +245,9 @@ export class RoutedLogService implements Handlers<Definition> {
     if (refusal !== undefined) throw refusal;
     if (isDefault(request.log)) return await this.#with.main.openProducer(request, context);
     // The id of the producer is valid in one log only. It must not be a deleted log with this name.
-    const appender = await this.#with.router.appenderOf(request.log, context, { isCurrent: true });
-    if (appender.replica !== undefined)
-      return await this.#with.serviceOf(appender.replica).openProducer(request, context);
-    return await this.#with.router.passToLeader(appender, context, (other, settings) =>
+    const { replica, node } = await this.#with.router.appenderOf(request.log, context, { isCurrent: true });
+    if (replica !== undefined) return await this.#with.serviceOf(replica).openProducer(request, context);
+    return await this.#with.router.passOn(node, context, (other, settings) =>
       clientOf(other).openProducer(request, settings),
     );
   }

@@ -24,7 +24,7 @@ class Node {
       router: {
         appenderOf: async () => (this.leader === 'n1' ? { replica: {}, log: {} } : { node: this.leader }),
         requireForwardable() {},
-        unlessReplaced: (_target: unknown, answer: unknown) => answer,
+        isSilent: () => false,
         translated: (error: unknown) => error,
       },
       forwarding: { open: (node: string) => this.#callTo(node) },

@@ -2,6 +2,7 @@ import { EventEmitter, on } from 'node:events';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { type ApiError, type CallContext, fromStatus, type logV1 } from '@commitlog/api';
 import { protocolNumbers } from '@commitlog/api/peer';
+import { encodeBatch } from '@commitlog/record';
 import { SeededRandom, SimulatedClock } from '@commitlog/simulation';
 import { expect, it } from 'vitest';
 import { Wakeup } from '../../src/cluster/wakeup.js';
@@ -22,8 +23,6 @@ const record = { value: Buffer.from('v'), offset: 0n, term: 0n, type: 0 };
 /** A request that another node has got. */
 interface Sent {
   readonly node: string;
-  /** How often it was passed on before it came to this node, as the other node is told. */
-  readonly timesForwarded: number;
   readonly answer: () => void;
 }
 
@@ -37,13 +36,13 @@ async function setUp({ isStoring = true } = {}) {
   const silent = new Set<string>();
   const sent: Sent[] = [];
   const forwarding = {
-    open: (node: string, { timesForwarded }: CallContext) => {
-      const unary = () => new Promise((resolve) => sent.push({ node, timesForwarded, answer: () => resolve({}) }));
+    open: (node: string) => {
+      const unary = () => new Promise((resolve) => sent.push({ node, answer: () => resolve({}) }));
       const stream = (response: object) => () => {
         const responses = new EventEmitter();
         return {
           write: async ({ number }: { readonly number: unknown }) => {
-            sent.push({ node, timesForwarded, answer: () => responses.emit('response', { number, ...response }) });
+            sent.push({ node, answer: () => responses.emit('response', { number, ...response }) });
           },
           async *[Symbol.asyncIterator]() {
             for await (const [each] of on(responses, 'response')) yield each;
@@ -51,7 +50,7 @@ async function setUp({ isStoring = true } = {}) {
         };
       };
       const client = {
-        ...{ produce: unary, openProducer: unary, trimLog: unary, sync: unary, consume: unary },
+        ...{ produce: unary, trimLog: unary, sync: unary, consume: unary },
         appendMany: stream({ result: appended }),
         append: stream({ outcome: { $case: 'result', value: { outcome: 'appended' } } }),
       };
@@ -88,7 +87,10 @@ async function setUp({ isStoring = true } = {}) {
     );
     await pass(0);
   };
-  const append = () => begin(stream.append({ log: 'orders', batch: Buffer.alloc(64) }).then(requireAppended));
+  const append = (producerId = 1) => {
+    const batch = encodeBatch([record], { producerId });
+    return begin(stream.append({ log: 'orders', batch }).then(requireAppended));
+  };
   const post = () => begin(new LogRequests(all).append({ name: 'orders', id }, { records: [record] }, context));
   return { member, silent, sent, outcomes, pass, begin, append, post, router, logs, groups: new GroupsService(all) };
 }
@@ -113,34 +115,43 @@ it.each(['n1', 'n3'])('a stream continues when %s has replaced a silent leader',
   expect(sent.map(({ node }) => node)).toEqual(next === 'n1' ? ['n2'] : ['n2', 'n3']);
 });
 
-it('waits for a former leader that is not silent, and keeps the order', async () => {
+it('a stream through a node without a replica continues on another node', async () => {
+  const { silent, sent, outcomes, pass, append } = await setUp({ isStoring: false });
+  await append();
+  silent.add(sent[0]!.node);
+  await append();
+  await pass(50);
+  sent[1]!.answer();
+  await pass(0);
+  expect(outcomes).toEqual(['OUTCOME_UNKNOWN', 'ok']);
+  expect(sent[1]!.node).not.toBe(sent[0]!.node);
+});
+
+it('waits for a former leader that is not silent', async () => {
   const { member, sent, outcomes, pass, append } = await setUp();
   await append();
   member.leader = 'n3@disk';
-  await append();
   await pass(3000);
-  expect([outcomes, sent.length]).toEqual([[], 1]);
   sent[0]!.answer();
   await pass(0);
-  sent[1]!.answer();
-  await pass(0);
-  expect(outcomes).toEqual(['ok', 'ok']);
-  expect(sent.map(({ node }) => node)).toEqual(['n2', 'n3']);
+  expect(outcomes).toEqual(['ok']);
 });
 
-// Otherwise a leader that was paused could add a record behind later ones.
-it('does not let the leader pass an append on', async () => {
-  const { sent, append, begin, logs } = await setUp();
-  await append();
+// A leader that was only paused could add such a record behind later ones.
+it('does not give up records without a producer, and lets no later one overtake them', async () => {
+  const { member, silent, sent, outcomes, pass, append, begin, logs } = await setUp();
+  await append(0);
   await begin(logs.produce({ log: 'orders', record }, context));
-  expect(sent.map(({ timesForwarded }) => timesForwarded + 1)).toEqual([2, 2]);
+  silent.add('n2');
+  member.leader = 'n3@disk';
+  await append(0);
+  await pass(3000);
+  expect([outcomes, sent.map(({ node }) => node)]).toEqual([[], ['n2', 'n2']]);
 });
 
 type Node = Awaited<ReturnType<typeof setUp>>;
 
 it.each<[string, (node: Node) => Promise<unknown>]>([
-  ['Produce', ({ logs }) => logs.produce({ log: 'orders', record }, context)],
-  ['OpenProducer', ({ logs }) => logs.openProducer({ log: 'orders', name: '' }, context)],
   ['TrimLog', ({ router }) => trimLog({ log: 'orders', before: 0 }, context, router)],
   ['Sync', ({ groups }) => groups.sync({ members: [] }, context)],
 ])('%s fails when its leader is both replaced and silent', async (_, call) => {
