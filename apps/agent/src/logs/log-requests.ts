@@ -136,7 +136,7 @@ export class LogRequests {
     router.requireForwardable(context);
     const timesForwarded = context.timesForwarded + 1;
     const answer = this.#streamTo(appender.node).append({ log, logId, batch, timesForwarded }, context.signal);
-    return await router.unlessSilent(appender, answer, 'OUTCOME_UNKNOWN');
+    return await router.unlessSilent(appender, answer);
   }
 
   /**

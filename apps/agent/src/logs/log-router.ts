@@ -38,7 +38,7 @@ export interface LogRouterComponents {
   readonly forwarding: Pick<Forwarding, 'open'>;
   /** A node, with the address that clients of this node can reach. */
   readonly serverOf: (node: string) => LeaderHint | undefined;
-  /** Whether a node is known not to respond. */
+  /** Whether a node is known not to respond: it has failed, has left, or is silent. */
   readonly isDown: (node: string) => boolean;
   /** Whether the heartbeats of a node have stopped for an election timeout. Default: never. */
   readonly isSilent?: (node: string) => boolean;
@@ -58,11 +58,13 @@ export interface LocatedLog {
   readonly nodes: readonly string[];
 }
 
-/** Another node that gets a call for the leader of a Raft group. */
+/** Another node that gets the appends to a log. */
 export interface Target {
   readonly node: string;
-  /** This node's member, which names `node` as its leader. Absent if this node has no member. */
-  readonly follower?: Follower | undefined;
+  /** This node's member, which names `node` as its leader. Absent without a replica. */
+  readonly follower?: Follower;
+  /** All other nodes that store the log. */
+  readonly nodes: readonly string[];
 }
 
 /** The replica on this node, or another node. */
@@ -204,9 +206,8 @@ export class LogRouter {
   async lead<T>(name: string, context: CallContext, { here, there, empty }: Answers<T>): Promise<T> {
     const found = await this.locate(name, context);
     if (found.log.state === 'created') return await empty(found.log);
-    const appender = this.#appender(found, context);
-    if (appender.replica !== undefined) return await here(appender.replica, found.log);
-    return await this.passToLeader(appender, context, there);
+    const { replica, node } = this.#appender(found, context);
+    return await (replica === undefined ? this.passOn(node, context, there) : here(replica, found.log));
   }
 
   /**
@@ -236,28 +237,21 @@ export class LogRouter {
   }
 
   /**
-   * Passes on a call that only a leader answers, and that does no harm if it arrives late.
+   * Waits for the answer to an append. Gives up when its node is silent and another node can take
+   * the append. A node that has transferred its leadership is not silent, and still answers.
    *
-   * @throws ApiError the error of the other node; `UNAVAILABLE` as in {@link unlessSilent}
+   * Only for appends with a producer: a node that was only paused may still carry them out.
+   *
+   * @throws ApiError `OUTCOME_UNKNOWN` when it gives up
    */
-  async passToLeader<T>(target: Target, context: CallContext, call: Answers<T>['there']): Promise<T> {
-    return await this.unlessSilent(target, this.passOn(target.node, context, call), 'UNAVAILABLE');
-  }
-
-  /**
-   * Waits for an answer until its node is silent, and another node should get the call. A node that
-   * has transferred its leadership is not silent, and still answers.
-   *
-   * A node that was only paused may carry out the call later. So this is not for records without a
-   * producer: they could be stored behind later ones.
-   *
-   * @throws ApiError with this code then. The call may have taken effect
-   */
-  unlessSilent<T>({ node, follower }: Target, answer: Promise<T>, code: 'OUTCOME_UNKNOWN' | 'UNAVAILABLE'): Promise<T> {
-    // Without a replica, this node chooses a silent node only if no other one responds.
-    if (follower === undefined && this.isSilent(node)) return answer;
-    const isLost = (): boolean => this.isSilent(node) && (follower === undefined || isReplaced(node, follower));
-    return this.#pending.wait(answer, isLost, () => unanswered(node, code));
+  unlessSilent<T>({ node, follower, nodes }: Target, answer: Promise<T>): Promise<T> {
+    const hasOther = (): boolean =>
+      follower === undefined ? nodes.some((each) => !this.#with.isDown(each)) : isReplaced(node, follower);
+    return this.#pending.wait(
+      answer,
+      () => this.isSilent(node) && hasOther(),
+      () => new ApiError('OUTCOME_UNKNOWN', `node "${node}" has stopped answering: the append may be in the log`),
+    );
   }
 
   /** Whether the heartbeats of a node have stopped for an election timeout. */
@@ -363,11 +357,11 @@ export class LogRouter {
     if (replica !== undefined) {
       const { leader, self } = replica.member;
       const isElsewhere = leader !== null && leader !== self && timesForwarded < forwardsMax;
-      return isElsewhere ? { node: nodeOf(leader), follower: replica.member } : { replica, log };
+      return isElsewhere ? { node: nodeOf(leader), follower: replica.member, nodes } : { replica, log };
     }
     const [node] = this.#inTurn(nodes);
     if (node === undefined) throw unstored(log.name);
-    return { node };
+    return { node, nodes };
   }
 
   /** Nodes that respond come first, beginning with another one at each call. */
@@ -401,10 +395,6 @@ function isOnTheMove({ log, replica }: LocatedLog): boolean {
 
 function lostName(name: string): ApiError {
   return new ApiError('LOG_NOT_FOUND', `the log "${name}" was deleted or renamed`, { metadata: { log: name } });
-}
-
-function unanswered(node: string, code: 'OUTCOME_UNKNOWN' | 'UNAVAILABLE'): ApiError {
-  return new ApiError(code, `node "${node}" has stopped responding: the call may or may not have taken effect`);
 }
 
 function unstored(name: string): ApiError {

@@ -26,7 +26,7 @@ export interface GroupsServiceComponents {
   /** `undefined` until every node knows consumer groups. */
   readonly logs: () => Pick<Logs, 'catalog'> | undefined;
   readonly coordinator: GroupCoordinator;
-  readonly router: Pick<LogRouter, 'passToLeader'>;
+  readonly router: Pick<LogRouter, 'passOn'>;
   readonly append: DeadLettersComponents['append'];
 }
 
@@ -121,13 +121,13 @@ export class GroupsService implements Handlers<Definition> {
       readonly there: (client: ServiceClient<Definition>, settings: CallSettings) => Promise<Response>;
     },
   ): Promise<Response> {
-    const { self, router, system } = this.#with;
+    const { self, router } = this.#with;
     const leader = this.#leader();
     if (leader === self) return await told(answers.here(this.#with));
     // A call that was passed on came for the leader. If another node leads now, the client tries
     // again.
     if (leader === undefined || context.timesForwarded > 0) throw notLeader(undefined, retryAfterMs);
-    return await router.passToLeader({ node: leader, follower: system()?.member }, context, (node, settings) =>
+    return await router.passOn(leader, context, (node, settings) =>
       answers.there(node.client(groupsV1.GroupsDefinition), settings),
     );
   }

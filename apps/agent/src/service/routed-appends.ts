@@ -110,10 +110,8 @@ export class RoutedAppends {
   #passOn(request: logV1.AppendRequest, appender: Target): Promise<logV1.AppendResponse> {
     const { log, batch } = request;
     const sent = this.#streamTo(log, appender).append(request);
-    const target = { node: this.#nodes.get(log)!, follower: appender.follower };
-    const awaited = hasProducer(bufferOf(batch))
-      ? this.#with.router.unlessSilent(target, sent, 'OUTCOME_UNKNOWN')
-      : sent;
+    const target = { ...appender, node: this.#nodes.get(log)! };
+    const awaited = hasProducer(bufferOf(batch)) ? this.#with.router.unlessSilent(target, sent) : sent;
     const response = awaited.then((answer) => {
       if (isLeaderMissed(answer)) this.#moved.add(log);
       return answer;

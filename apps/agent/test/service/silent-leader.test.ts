@@ -8,9 +8,7 @@ import { expect, it } from 'vitest';
 import { Wakeup } from '../../src/cluster/wakeup.js';
 import { LogRequests } from '../../src/logs/log-requests.js';
 import { routerWith } from '../../src/service/client-services.js';
-import { GroupsService } from '../../src/service/groups-service.js';
 import { RoutedLogService } from '../../src/service/routed-log-service.js';
-import { trimLog } from '../../src/service/trim-log.js';
 import { MemoryCatalog } from '../logs/memory-catalog.js';
 
 const context = {
@@ -50,7 +48,7 @@ async function setUp({ isStoring = true } = {}) {
         };
       };
       const client = {
-        ...{ produce: unary, trimLog: unary, sync: unary, consume: unary },
+        ...{ produce: unary, consume: unary },
         appendMany: stream({ result: appended }),
         append: stream({ outcome: { $case: 'result', value: { outcome: 'appended' } } }),
       };
@@ -65,7 +63,6 @@ async function setUp({ isStoring = true } = {}) {
     protocol: () => protocolNumbers.compression,
     serviceOf: () => ({ answerAppend: async () => ({ result: appended }) }),
     uses: { use() {} },
-    system: () => ({ member }),
   };
   const router = routerWith(() => undefined, components as never);
   const all = { router, ...components } as never;
@@ -92,7 +89,7 @@ async function setUp({ isStoring = true } = {}) {
     return begin(stream.append({ log: 'orders', batch }).then(requireAppended));
   };
   const post = () => begin(new LogRequests(all).append({ name: 'orders', id }, { records: [record] }, context));
-  return { member, silent, sent, outcomes, pass, begin, append, post, router, logs, groups: new GroupsService(all) };
+  return { member, silent, sent, outcomes, pass, begin, append, post, logs };
 }
 
 function requireAppended({ result }: logV1.AppendResponse): void {
@@ -149,20 +146,14 @@ it('does not give up records without a producer, and lets no later one overtake 
   expect([outcomes, sent.map(({ node }) => node)]).toEqual([[], ['n2', 'n2']]);
 });
 
-type Node = Awaited<ReturnType<typeof setUp>>;
-
-it.each<[string, (node: Node) => Promise<unknown>]>([
-  ['TrimLog', ({ router }) => trimLog({ log: 'orders', before: 0 }, context, router)],
-  ['Sync', ({ groups }) => groups.sync({ members: [] }, context)],
-])('%s fails when its leader is both replaced and silent', async (_, call) => {
-  const node = await setUp();
-  await node.begin(call(node));
-  node.member.leader = 'n3@disk';
-  await node.pass(1000);
-  expect(node.outcomes).toEqual([]);
-  node.silent.add('n2');
-  await node.pass(50);
-  expect(node.outcomes).toEqual(['UNAVAILABLE']);
+it('a node without a replica waits as long as no other node can take the append', async () => {
+  const { silent, sent, outcomes, pass, append } = await setUp({ isStoring: false });
+  await append();
+  for (const node of ['n2', 'n3', 'n4']) silent.add(node);
+  await pass(3000);
+  sent[0]!.answer();
+  await pass(0);
+  expect(outcomes).toEqual(['ok']);
 });
 
 it.each([true, false])('repeats an HTTP request on another node; stores the log: %s', async (isStoring) => {
