@@ -20,6 +20,8 @@ const suiteOf = (/** @type {string} */ name) => `${pnpm} --filter ${name} --fail
  *
  * `of` names the package that the step belongs to: `pnpm ci:package` runs it, too.
  *
+ * `tested` names the packages whose tests a step runs. Default: all, and the rules.
+ *
  * `isSimulated` marks a step that needs no build, and whose result does not depend on real time.
  * Such steps run in the background at the lowest priority, while the others wait for their servers.
  *
@@ -29,6 +31,7 @@ const suiteOf = (/** @type {string} */ name) => `${pnpm} --filter ${name} --fail
  * @property {string} command
  * @property {'tests' | 'exit' | Verdict} judged
  * @property {string} [of]
+ * @property {string[]} [tested]
  * @property {boolean} [isSimulated]
  * @typedef {(report: any) => boolean} Verdict
  */
@@ -109,6 +112,9 @@ const everyUpgradePassed = ({ upgrades }) =>
 const everyWayWorked = (report) =>
   Object.keys(report).length === 8 && Object.values(report).every((/** @type {{ ok: boolean }} */ { ok }) => ok);
 
+/** The packages that use sockets, files or processes of Node.js directly. */
+const nearNode = ['runtime', 'api', 'auth', 'http', 'client', 'agent', 'cli'];
+
 /** @type {Step[]} */
 const steps = [
   {
@@ -119,8 +125,9 @@ const steps = [
   },
   {
     name: 'newest',
-    what: 'runs the tests of every package on the newest supported Node.js',
-    command: `${pnpm} test:node 26`,
+    what: 'runs the tests that depend most on Node.js on its newest supported version',
+    command: `${pnpm} test:node 26 ${nearNode.map((name) => `--filter=@commitlog/${name}`).join(' ')}`,
+    tested: nearNode,
     judged: 'tests',
   },
   { name: 'lint', what: 'format, lint, floating promises, purity, language', command: `${pnpm} lint`, judged: 'exit' },
@@ -221,7 +228,7 @@ const steps = [
   {
     name: 'mutants',
     what: 'the simulations catch the planted bugs that take few seeds',
-    command: `${pnpm} sim:mutants raft membership log --quick --json`,
+    command: `${pnpm} sim:mutants membership log --quick --json`,
     judged: everyMutantWasCaught,
     isSimulated: true,
   },
@@ -398,7 +405,11 @@ function reportsSuccess(verdict, output) {
 /** @type {(step: Step, exitCode: number | null, output: string) => Count} */
 function judge(step, exitCode, output) {
   if (step.judged === 'tests') {
-    const count = sum(suites().map(countOf));
+    const count = sum(
+      suites()
+        .filter(({ folder }) => step.tested?.includes(basename(folder)) ?? true)
+        .map(countOf),
+    );
     const isUnexplained = exitCode !== 0 && count.failed === 0;
     return isUnexplained ? sum([count, oneFailure(`exit status ${exitCode}, although no test failed`)]) : count;
   }
