@@ -1,6 +1,7 @@
 import { ApiError, type CallContext, logV1, type Principal } from '@commitlog/api';
 import { appendTimeOf, baseOffsetOf } from '@commitlog/record';
 import type { Clock } from '@commitlog/runtime';
+import { bufferOf } from '../buffer-of.js';
 import { startOf } from '../logs/catalog-records.js';
 import type { LogBounds, LogRequests } from '../logs/log-requests.js';
 import type { LogRouter } from '../logs/log-router.js';
@@ -119,7 +120,7 @@ export class RoutedPositions implements LogPositions {
         there: async (node, settings) => {
           const responses = node.client(logV1.LogDefinition).read(requestOf(name, from), settings);
           for await (const { batches, nextOffset, endOffset } of responses) {
-            const bytes = Buffer.from(batches.buffer, batches.byteOffset, batches.length);
+            const bytes = bufferOf(batches);
             const slice = { bytes, nextOffset: Number(nextOffset), endOffset: Number(endOffset) };
             if (accept(slice)) return slice;
           }

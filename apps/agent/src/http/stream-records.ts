@@ -1,6 +1,7 @@
 import { type ApiChannel, type CallSettings, logV1 } from '@commitlog/api';
 import { recordsFrom } from '@commitlog/record';
 import type { ServedLog } from '@commitlog/replicated-log';
+import { bufferOf } from '../buffer-of.js';
 
 /** Records that follow each other. */
 export interface StreamSlice {
@@ -89,7 +90,7 @@ export async function* slicesFrom(
   for await (const response of node.client(logV1.LogDefinition).read(request, settings)) {
     const { batches, isClosed = false } = response;
     const [nextOffset, end] = [Number(response.nextOffset), Number(response.endOffset)];
-    const bytes = Buffer.from(batches.buffer, batches.byteOffset, batches.length);
+    const bytes = bufferOf(batches);
     while (bytes.length > 0 && last.next < nextOffset) {
       const slice = valuesOf(bytes, { from: last.next, bytesMax, ...(before !== undefined && { before }) });
       last = { ...slice, end, isClosed: isClosed && slice.next === end };

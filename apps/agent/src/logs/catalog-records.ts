@@ -1,6 +1,7 @@
 import type { KeyValue, Operation, ReadOptions } from '@commitlog/kv';
 import { type MemberId, memberId } from '@commitlog/raft';
 import * as z from 'zod';
+import { bufferOf } from '../buffer-of.js';
 import type { SystemStore } from '../system/system-store.js';
 import type { CatalogEntry, CatalogLog, CatalogReplica } from './catalog-types.js';
 
@@ -186,7 +187,7 @@ export function memberOf({ node, id }: Pick<CatalogReplica, 'node' | 'id'>): Mem
 export const ownCopy: Pick<ReadOptions, 'consistency'> = { consistency: 'serializable' };
 
 export function textOf(value: Uint8Array): string {
-  return Buffer.from(value.buffer, value.byteOffset, value.byteLength).toString();
+  return bufferOf(value).toString();
 }
 
 /** The offset of the first record that is appended to a log. Only a fork does not begin at 0. */

@@ -9,6 +9,7 @@ import {
   records,
   stampBatch,
 } from '@commitlog/record';
+import { bufferOf } from '../buffer-of.js';
 import { startOf } from '../logs/catalog-records.js';
 import type { CatalogLog, LogFork } from '../logs/catalog-types.js';
 
@@ -153,10 +154,6 @@ function firstOffsetOf(from: From, bounds: Bounds): number {
 
 function isOutOfRange(error: unknown): error is ApiError {
   return error instanceof ApiError && error.code === 'OFFSET_OUT_OF_RANGE';
-}
-
-function bufferOf(bytes: Uint8Array): Buffer {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
 }
 
 function offset(value: number): From {

@@ -23,6 +23,7 @@ import {
 } from '@commitlog/record';
 import { producerBatchesMax, type ReadFrom, type ServedLog } from '@commitlog/replicated-log';
 import type { Clock } from '@commitlog/runtime';
+import { bufferOf } from '../buffer-of.js';
 import { toApiError } from './errors.js';
 import { pipeline } from './pipeline.js';
 import { plainSlices } from './plain-slices.js';
@@ -215,7 +216,7 @@ export class LogService implements Handlers<LogDefinition> {
   async answerAppend(request: logV1.AppendRequest, { principal, signal }: CallContext): Promise<logV1.AppendResponse> {
     // The log stamps the batch in place and keeps it until it is written. Nothing else uses the
     // message's memory.
-    const batch = Buffer.from(request.batch.buffer, request.batch.byteOffset, request.batch.length);
+    const batch = bufferOf(request.batch);
     try {
       const log = this.#log(request.log);
       const { expectedOffset } = request;

@@ -1,6 +1,7 @@
 import { setMaxListeners } from 'node:events';
 import { ApiError, type CallContext, type Handlers, type Outgoing, toStatus } from '@commitlog/api';
 import type { requestsV1 } from '@commitlog/api/peer';
+import { bufferOf } from '../buffer-of.js';
 import type { LogRequests } from '../logs/log-requests.js';
 
 type Definition = typeof requestsV1.RequestServiceDefinition;
@@ -29,7 +30,7 @@ async function answer(
   { requests, responses }: { readonly requests: LogRequests; readonly responses: Outgoing<requestsV1.AppendResponse> },
 ): Promise<void> {
   // Nothing else uses the memory of the message.
-  const batch = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+  const batch = bufferOf(bytes);
   const outcome = await requests.appendOnce({ name: log, id: logId }, batch, { ...context, timesForwarded }).then(
     (value) => ({ $case: 'result', value }) as const,
     (error: unknown) => ({ $case: 'error', value: toStatus(asApiError(error)) }) as const,

@@ -2,6 +2,7 @@ import { ApiError, type CallContext, fromStatus, type logV1, toStatus } from '@c
 import { protocolNumbers } from '@commitlog/api/peer';
 import { BatchError, records } from '@commitlog/record';
 import type { ServedLog } from '@commitlog/replicated-log';
+import { bufferOf } from '../buffer-of.js';
 import type { StreamUses } from '../http/stream-uses.js';
 import type { Appender, LogRouter, Target } from '../logs/log-router.js';
 import type { Forwarding } from '../peers/forwarding.js';
@@ -159,8 +160,4 @@ function* valuesOf(batch: Uint8Array): Generator<Uint8Array> {
   } catch (error) {
     if (!(error instanceof BatchError)) throw error;
   }
-}
-
-function bufferOf(bytes: Uint8Array): Buffer {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
 }

@@ -19,6 +19,7 @@ import { protocolNumbers } from '@commitlog/api/peer';
 import { subjectOf } from '@commitlog/auth/server';
 import { isCompressed } from '@commitlog/record';
 import type { Clock } from '@commitlog/runtime';
+import { bufferOf } from '../buffer-of.js';
 import { startOf } from '../logs/catalog-records.js';
 import type { CatalogLog } from '../logs/catalog-types.js';
 import { isMissing, type WantedLog } from '../logs/log-router.js';
@@ -270,7 +271,7 @@ export class RoutedLogService implements Handlers<Definition> {
    */
   #refusalOfBatch({ batch }: logV1.AppendRequest): ApiError | undefined {
     if (this.#with.protocol() >= protocolNumbers.compression) return undefined;
-    if (!isCompressed(Buffer.from(batch.buffer, batch.byteOffset, batch.length))) return undefined;
+    if (!isCompressed(bufferOf(batch))) return undefined;
     return new ApiError('UNAVAILABLE', needsUpgrade('compressed batches').message, { retryAfterMs: 100 });
   }
 
