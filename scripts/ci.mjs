@@ -113,7 +113,7 @@ const everyWayWorked = (report) =>
   Object.keys(report).length === 8 && Object.values(report).every((/** @type {{ ok: boolean }} */ { ok }) => ok);
 
 /** The packages that use sockets, files or processes of Node.js directly. */
-const nearNode = ['runtime', 'api', 'auth', 'http', 'client', 'agent', 'cli'];
+const testedOnNewest = ['runtime', 'api', 'auth', 'http', 'client', 'agent', 'cli'];
 
 /** @type {Step[]} */
 const steps = [
@@ -126,8 +126,8 @@ const steps = [
   {
     name: 'newest',
     what: 'runs the tests that depend most on Node.js on its newest supported version',
-    command: `${pnpm} test:node 26 ${nearNode.map((name) => `--filter=@commitlog/${name}`).join(' ')}`,
-    tested: nearNode,
+    command: `${pnpm} test:node 26 ${testedOnNewest.map((name) => `--filter=@commitlog/${name}`).join(' ')}`,
+    tested: testedOnNewest,
     judged: 'tests',
   },
   { name: 'lint', what: 'format, lint, floating promises, purity, language', command: `${pnpm} lint`, judged: 'exit' },

@@ -55,9 +55,9 @@ async function buildPrograms() {
     chunkNames: 'chunks/[name]-[hash]',
     bundle: true,
     splitting: true,
-    // V8 reads less, and keeps the text in half the memory if no comment has a character beyond
-    // ASCII. Names stay, for stack traces. Node.js prints the line of an uncaught error.
+    // A node starts faster without comments and indentation. Names stay, for stack traces.
     minifyWhitespace: true,
+    // Node.js prints the whole line of an uncaught error.
     lineLimit: 200,
     format: 'esm',
     platform: 'node',

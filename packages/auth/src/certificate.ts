@@ -28,8 +28,9 @@ const extensionTypes = { alternativeNames: '2.5.29.17', basicConstraints: '2.5.2
 const tags = { version: 0xa0, extensions: 0xa3, uri: 0x86, constructedUri: 0xa6 } as const;
 
 /**
- * Node.js does not offer these fields: `toLegacyObject` fails if an attribute of the subject is not
- * a string. The library for certificates would take a tenth of a node's start.
+ * Reads the identity in a certificate. It parses the DER itself, because the library for
+ * certificates would take a tenth of a node's start, and `toLegacyObject` of Node.js fails if an
+ * attribute of the subject is not a string.
  *
  * @param der the certificate in DER
  * @throws AuthError `certificates` for an invalid certificate, or a repeated extension (RFC 5280

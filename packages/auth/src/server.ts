@@ -1,6 +1,6 @@
 /**
- * What a server needs: everything of `@commitlog/auth` but the certificate authority, whose library
- * takes long to load.
+ * What a server needs: everything of `@commitlog/auth` but the certificate authority and
+ * `readListedCertificates`. Their library for certificates takes long to load.
  *
  * @packageDocumentation
  */
