@@ -1,4 +1,5 @@
 import type { BinaryWriter } from '@bufbuild/protobuf/wire';
+import { bufferOf } from '@commitlog/runtime';
 import { type ApiErrorCode, isApiErrorCode } from './error-table.js';
 import { ApiError } from './errors.js';
 import type { Any } from './generated/google/protobuf/any.js';
@@ -88,11 +89,6 @@ export function decodeStatus(bytes: Uint8Array): Status | undefined {
 
 export function encodeStatus(status: Status): Buffer {
   return bufferOf(Status.encode(status).finish());
-}
-
-/** Returns a Buffer with the same memory. */
-export function bufferOf(bytes: Uint8Array): Buffer {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
 /**

@@ -1,8 +1,7 @@
-import { Buffer } from 'node:buffer';
 import { type LogPosition, origin } from '@commitlog/log';
 import { type Entry, type Index, type MachineSnapshot, RaftError, type StateMachine } from '@commitlog/raft';
 import { appendTimeOf, indexOf, nextOffsetOf, termOf } from '@commitlog/record';
-import type { Clock } from '@commitlog/runtime';
+import { bufferOf, type Clock } from '@commitlog/runtime';
 import { applyBatch } from './command-batch.js';
 import { inSlices } from './slices.js';
 import type { Answer } from './state/command.js';
@@ -51,7 +50,7 @@ export class KvMachine implements StateMachine {
   apply(entries: readonly Entry[]): void {
     let bytes = 0;
     for (const { data } of entries) {
-      const batch = Buffer.isBuffer(data) ? data : Buffer.from(data.buffer, data.byteOffset, data.byteLength);
+      const batch = bufferOf(data);
       const answers = applyBatch(this.#state, batch);
       this.#applied = {
         index: indexOf(batch),
@@ -74,7 +73,7 @@ export class KvMachine implements StateMachine {
 
   /** Reads show the old state until the new one is complete. */
   async restore(snapshot: Uint8Array): Promise<void> {
-    const file = Buffer.from(snapshot.buffer, snapshot.byteOffset, snapshot.byteLength);
+    const file = bufferOf(snapshot);
     const { position, encoded } = stateIn(file);
     this.#state = await inSlices(decodeSnapshot(encoded, this.#limits), this.#with.clock);
     this.#applied = position;

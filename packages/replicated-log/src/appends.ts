@@ -2,7 +2,8 @@ import type { Buffer } from 'node:buffer';
 import { type Log, LogError } from '@commitlog/log';
 import type { Entry, Index } from '@commitlog/raft';
 import { indexOf, termOf } from '@commitlog/record';
-import { bufferOf, isEssential } from './entries.js';
+import { bufferOf } from '@commitlog/runtime';
+import { isEssential } from './entries.js';
 import type { Reserve } from './reserve.js';
 import { isNoSpace } from './side-file.js';
 

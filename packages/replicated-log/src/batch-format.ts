@@ -15,9 +15,9 @@ import {
   stampBatch,
   termOf,
 } from '@commitlog/record';
-import type { Clock } from '@commitlog/runtime';
+import { bufferOf, type Clock } from '@commitlog/runtime';
 import { type CarriedRecord, encodeCarried } from './carried-batch.js';
-import { bufferOf, entryTypeOf, isEssential, positionAfter } from './entries.js';
+import { entryTypeOf, isEssential, positionAfter } from './entries.js';
 
 export interface BatchFormatComponents {
   /** Provides append times. */

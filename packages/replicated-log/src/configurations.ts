@@ -11,8 +11,8 @@ import {
   type Term,
 } from '@commitlog/raft';
 import { headerBytes } from '@commitlog/record';
-import type { Files } from '@commitlog/runtime';
-import { bufferOf, entriesOf } from './entries.js';
+import { bufferOf, type Files } from '@commitlog/runtime';
+import { entriesOf } from './entries.js';
 import { SideFile } from './side-file.js';
 import { type TermRun, termIn } from './term-runs.js';
 

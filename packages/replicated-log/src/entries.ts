@@ -1,13 +1,9 @@
-import { Buffer } from 'node:buffer';
+import type { Buffer } from 'node:buffer';
 import type { LogPosition } from '@commitlog/log';
 import type { Entry, EntryType } from '@commitlog/raft';
 import { appendTimeOf, batches, batchTypes, indexOf, nextOffsetOf, termOf, typeOf } from '@commitlog/record';
+import { bufferOf } from '@commitlog/runtime';
 import { decodeCarried } from './carried-batch.js';
-
-/** Returns a Buffer with the same memory. */
-export function bufferOf(bytes: Uint8Array): Buffer {
-  return Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-}
 
 /** Type of a batch for Raft. All types that Raft does not create itself are data. */
 export function entryTypeOf(batch: Buffer): EntryType {

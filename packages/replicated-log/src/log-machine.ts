@@ -1,5 +1,5 @@
 import { type Entry, type Index, RaftError, type StateMachine } from '@commitlog/raft';
-import { bufferOf } from './entries.js';
+import { bufferOf } from '@commitlog/runtime';
 import type { LogStorage } from './log-storage.js';
 
 /**

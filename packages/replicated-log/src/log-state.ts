@@ -1,6 +1,7 @@
-import { Buffer } from 'node:buffer';
+import type { Buffer } from 'node:buffer';
 import { type LogPosition, origin } from '@commitlog/log';
 import { baseSequenceOf, countOf, hasRequest, producerEpochOf, producerIdOf } from '@commitlog/record';
+import { bufferOf } from '@commitlog/runtime';
 import type { CarriedRecord } from './carried-batch.js';
 import { controlRecordOf } from './control-batches.js';
 import { type DerivedState, decodeState, encodeState } from './derived-state.js';
@@ -136,7 +137,7 @@ export class LogState {
    * @throws TypeError if these bytes are not a snapshot of a log
    */
   restore(snapshot: Uint8Array): void {
-    const state = decodeState(Buffer.from(snapshot.buffer, snapshot.byteOffset, snapshot.byteLength));
+    const state = decodeState(bufferOf(snapshot));
     // At a start, the state saved next to the log may belong to a later point.
     if (state.start.index <= this.#applied.index) return;
     this.resume({ ...state, applied: state.start });

@@ -14,14 +14,14 @@ import {
   UnreadableError,
 } from '@commitlog/raft';
 import { batchBytesMaxDefault, indexOf, termOf } from '@commitlog/record';
-import type { Clock, Files } from '@commitlog/runtime';
+import { bufferOf, type Clock, type Files } from '@commitlog/runtime';
 import { Appends } from './appends.js';
 import { BatchFormat } from './batch-format.js';
 import { beginAfter } from './beginning.js';
 import { CarriedLogs } from './carried-logs.js';
 import { Configurations } from './configurations.js';
 import { decodeState, encodeState } from './derived-state.js';
-import { bufferOf, entriesOf, entryOf, isTrim } from './entries.js';
+import { entriesOf, entryOf, isTrim } from './entries.js';
 import { foundingBatch } from './founding.js';
 import { LogState } from './log-state.js';
 import { Repairs } from './repairs.js';

@@ -2,8 +2,7 @@ import { Buffer } from 'node:buffer';
 import { type Damage, type Log, LogError } from '@commitlog/log';
 import type { Entry, Index } from '@commitlog/raft';
 import { BatchError, checkBatch, indexOf, termOf } from '@commitlog/record';
-import type { Files, OpenFile } from '@commitlog/runtime';
-import { bufferOf } from './entries.js';
+import { bufferOf, type Files, type OpenFile } from '@commitlog/runtime';
 import { readWhole, removeIfThere } from './side-file.js';
 import { type TermRun, termIn } from './term-runs.js';
 

@@ -1,7 +1,6 @@
 import { Buffer } from 'node:buffer';
 import { RaftError, type SnapshotMeta } from '@commitlog/raft';
-import type { Files, OpenFile } from '@commitlog/runtime';
-import { bufferOf } from './entries.js';
+import { bufferOf, type Files, type OpenFile } from '@commitlog/runtime';
 import type { Reserve } from './reserve.js';
 import { removeIfThere } from './side-file.js';
 

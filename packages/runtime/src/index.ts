@@ -5,6 +5,7 @@
  *
  * @packageDocumentation
  */
+export { bufferOf } from './buffer-of.js';
 export { type Clock, sleep, type Timer } from './clock.js';
 export { type FileReplacement, replaceFile, type StagedFile, stageFile } from './file-replacement.js';
 export {

@@ -1,7 +1,6 @@
 import { ApiError, type CallContext, logV1, type Principal } from '@commitlog/api';
 import { appendTimeOf, baseOffsetOf } from '@commitlog/record';
-import type { Clock } from '@commitlog/runtime';
-import { bufferOf } from '../buffer-of.js';
+import { bufferOf, type Clock } from '@commitlog/runtime';
 import { startOf } from '../logs/catalog-records.js';
 import type { LogBounds, LogRequests } from '../logs/log-requests.js';
 import type { LogRouter } from '../logs/log-router.js';

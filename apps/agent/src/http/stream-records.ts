@@ -1,7 +1,7 @@
 import { type ApiChannel, type CallSettings, logV1 } from '@commitlog/api';
 import { recordsFrom } from '@commitlog/record';
 import type { ServedLog } from '@commitlog/replicated-log';
-import { bufferOf } from '../buffer-of.js';
+import { bufferOf } from '@commitlog/runtime';
 
 /** Records that follow each other. */
 export interface StreamSlice {

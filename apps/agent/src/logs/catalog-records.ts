@@ -1,7 +1,7 @@
 import type { KeyValue, Operation, ReadOptions } from '@commitlog/kv';
 import { type MemberId, memberId } from '@commitlog/raft';
+import { bufferOf } from '@commitlog/runtime';
 import * as z from 'zod';
-import { bufferOf } from '../buffer-of.js';
 import type { SystemStore } from '../system/system-store.js';
 import type { CatalogEntry, CatalogLog, CatalogReplica } from './catalog-types.js';
 

@@ -9,7 +9,7 @@ import {
   records,
   stampBatch,
 } from '@commitlog/record';
-import { bufferOf } from '../buffer-of.js';
+import { bufferOf } from '@commitlog/runtime';
 import { startOf } from '../logs/catalog-records.js';
 import type { CatalogLog, LogFork } from '../logs/catalog-types.js';
 

@@ -22,8 +22,7 @@ import {
   type RecordView,
 } from '@commitlog/record';
 import { producerBatchesMax, type ReadFrom, type ServedLog } from '@commitlog/replicated-log';
-import type { Clock } from '@commitlog/runtime';
-import { bufferOf } from '../buffer-of.js';
+import { bufferOf, type Clock } from '@commitlog/runtime';
 import { toApiError } from './errors.js';
 import { pipeline } from './pipeline.js';
 import { plainSlices } from './plain-slices.js';

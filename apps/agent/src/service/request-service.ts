@@ -1,7 +1,7 @@
 import { setMaxListeners } from 'node:events';
 import { ApiError, type CallContext, type Handlers, type Outgoing, toStatus } from '@commitlog/api';
 import type { requestsV1 } from '@commitlog/api/peer';
-import { bufferOf } from '../buffer-of.js';
+import { bufferOf } from '@commitlog/runtime';
 import type { LogRequests } from '../logs/log-requests.js';
 
 type Definition = typeof requestsV1.RequestServiceDefinition;

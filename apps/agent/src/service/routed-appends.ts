@@ -2,7 +2,7 @@ import { ApiError, type CallContext, fromStatus, type logV1, toStatus } from '@c
 import { protocolNumbers } from '@commitlog/api/peer';
 import { BatchError, records } from '@commitlog/record';
 import type { ServedLog } from '@commitlog/replicated-log';
-import { bufferOf } from '../buffer-of.js';
+import { bufferOf } from '@commitlog/runtime';
 import type { StreamUses } from '../http/stream-uses.js';
 import type { Appender, LogRouter, Target } from '../logs/log-router.js';
 import type { Forwarding } from '../peers/forwarding.js';

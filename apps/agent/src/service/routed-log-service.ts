@@ -18,8 +18,7 @@ import {
 import { protocolNumbers } from '@commitlog/api/peer';
 import { subjectOf } from '@commitlog/auth/server';
 import { isCompressed } from '@commitlog/record';
-import type { Clock } from '@commitlog/runtime';
-import { bufferOf } from '../buffer-of.js';
+import { bufferOf, type Clock } from '@commitlog/runtime';
 import { startOf } from '../logs/catalog-records.js';
 import type { CatalogLog } from '../logs/catalog-types.js';
 import { isMissing, type WantedLog } from '../logs/log-router.js';

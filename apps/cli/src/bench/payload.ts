@@ -1,5 +1,5 @@
 import { Buffer } from 'node:buffer';
-import type { Random } from '@commitlog/runtime';
+import { bufferOf, type Random } from '@commitlog/runtime';
 
 /** The first bytes of a value identify its run; the record's number follows. */
 const nameBytes = 8;
@@ -33,7 +33,7 @@ export class Payload {
    * records of other runs
    */
   numberOf(value: Uint8Array): number | undefined {
-    const bytes = Buffer.from(value.buffer, value.byteOffset, value.byteLength);
+    const bytes = bufferOf(value);
     if (!bytes.subarray(0, nameBytes).equals(this.#template.subarray(0, nameBytes))) return undefined;
     const isWhole = bytes.length === this.size && bytes.subarray(sizeMin).equals(this.#template.subarray(sizeMin));
     return isWhole ? bytes.readDoubleBE(nameBytes) : -1;

@@ -1,6 +1,7 @@
 import { Buffer } from 'node:buffer';
 import { ApiChannel, ClientTls, logV1, pemFiles } from '@commitlog/api';
 import { batchBytesMaxLargest, batches, records } from '@commitlog/record';
+import { bufferOf } from '@commitlog/runtime';
 import type { Connection } from '../connection.js';
 
 /**
@@ -22,7 +23,7 @@ export async function readFrom(address: string, tls: NonNullable<Connection['tls
       consistency: logV1.Consistency.LINEARIZABLE,
     });
     for await (const { batches: bytes } of responses) {
-      const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+      const buffer = bufferOf(bytes);
       for (const batch of batches(buffer, { batchBytesMax: batchBytesMaxLargest })) {
         for (const { value } of records(batch)) values.push(value);
       }

@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
 import { logV1 } from '@commitlog/api';
-import type { Files, OpenFile } from '@commitlog/runtime';
+import { bufferOf, type Files, type OpenFile } from '@commitlog/runtime';
 import { CommandError } from '../errors.js';
 import { unreadable } from '../small-file.js';
 
@@ -60,7 +60,7 @@ export async function* recordsInStore(
 function decoded(bytes: Buffer, path: string, at: number): OlderRecord {
   try {
     const { value, offset } = logV1.Record.decode(bytes);
-    return { value: Buffer.from(value.buffer, value.byteOffset, value.length), offset: Number(offset) };
+    return { value: bufferOf(value), offset: Number(offset) };
   } catch (cause) {
     throw wrong(path, at, 'expected a protobuf message log.v1.Record, found other data', cause);
   }

@@ -1,5 +1,6 @@
 import { Buffer, isUtf8 } from 'node:buffer';
 import type { LogRecord, RecordOptions } from '@commitlog/client';
+import { bufferOf } from '@commitlog/runtime';
 import { CommandError } from '../errors.js';
 
 /** Bytes in JSON: `value` as text if they are valid UTF-8, otherwise `valueBase64`. */
@@ -136,6 +137,6 @@ function decodedBase64(text: unknown, name: string): Buffer {
 }
 
 function bytesJson(name: string, bytes: Uint8Array): object {
-  const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+  const buffer = bufferOf(bytes);
   return isUtf8(buffer) ? { [name]: buffer.toString() } : { [`${name}Base64`]: buffer.toString('base64') };
 }

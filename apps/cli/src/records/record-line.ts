@@ -1,5 +1,5 @@
-import { Buffer } from 'node:buffer';
 import type { LogRecord } from '@commitlog/client';
+import { bufferOf } from '@commitlog/runtime';
 import { moment } from '../presentation/quantity.js';
 
 /**
@@ -12,7 +12,7 @@ export function recordLine({ offset, timeMs, key, value }: LogRecord<Uint8Array>
 }
 
 function visible(bytes: Uint8Array): string {
-  const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString();
+  const text = bufferOf(bytes).toString();
   return text.replaceAll(/[\p{Cc}\p{Cf}\u2028\u2029]/gu, (character) => {
     const code = character.codePointAt(0)!;
     if (character === '\t') return '\\t';

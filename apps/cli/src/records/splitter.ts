@@ -1,4 +1,5 @@
 import { Buffer } from 'node:buffer';
+import { bufferOf } from '@commitlog/runtime';
 import { CommandError } from '../errors.js';
 
 /** The part of the input between two delimiters. */
@@ -37,7 +38,7 @@ export class Splitter {
   *push(chunk: Uint8Array): Generator<Piece> {
     const { delimiter, pieceBytesMax } = this.#settings;
     const begun = this.#rest.length;
-    const bytes = this.#joined(Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength));
+    const bytes = this.#joined(bufferOf(chunk));
     // The delimiter may have begun in an earlier chunk.
     let search = Math.max(0, begun - delimiter.length + 1);
     let start = 0;

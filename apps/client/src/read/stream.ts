@@ -8,7 +8,7 @@ import {
   nextOffsetOf,
   termOf,
 } from '@commitlog/record';
-import type { Clock, Random } from '@commitlog/runtime';
+import { bufferOf, type Clock, type Random } from '@commitlog/runtime';
 import { Backoff } from '../backoff.js';
 import type { Directory } from '../cluster/directory.js';
 import { CommitlogError } from '../errors.js';
@@ -179,7 +179,7 @@ export class BatchStream {
     if (response.isClosed) this.isLogClosed = true;
     const { from, limit } = this.#init;
     const notBefore = typeof from === 'object' && 'time' in from ? from.time : Number.NEGATIVE_INFINITY;
-    const stored = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+    const stored = bufferOf(bytes);
     for (const batch of batches(stored, { batchBytesMax: Math.max(batchBytesMaxDefault, stored.length) })) {
       const timeMs = appendTimeOf(batch);
       const firstOffset = this.#continued(batch);

@@ -1,6 +1,6 @@
 import { BinaryReader, BinaryWriter } from '@bufbuild/protobuf/wire';
+import { bufferOf } from '@commitlog/runtime';
 import type { Codec } from '../service.js';
-import { bufferOf } from '../status.js';
 
 /**
  * Maximum number of tags and lengths in one message. Two bytes can decode to an object a hundred

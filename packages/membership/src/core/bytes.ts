@@ -1,4 +1,5 @@
 import { Buffer } from 'node:buffer';
+import { bufferOf } from '@commitlog/runtime';
 
 /**
  * Reads untrusted bytes. It never throws and never reads past the end: a read that does not fit
@@ -10,7 +11,7 @@ export class ByteReader {
   #at = 0;
 
   constructor(bytes: Uint8Array) {
-    this.#bytes = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+    this.#bytes = bufferOf(bytes);
   }
 
   get left(): number {

@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
 import { createHmac, timingSafeEqual } from 'node:crypto';
-import type { Address, Clock, Random } from '@commitlog/runtime';
+import { type Address, bufferOf, type Clock, type Random } from '@commitlog/runtime';
 import { addressText, packetBytesMax } from '../core/index.js';
 import { nonceMax, open, seal, tagBytes } from './aead.js';
 import { type Envelope, type EnvelopeCounters, forms, type Opened, zeroEnvelopeCounters } from './envelope.js';
@@ -111,7 +111,7 @@ export class SealedEnvelope implements Envelope {
       this.counters.foreign += 1;
       return { kind: 'refused' };
     }
-    const bytes = Buffer.from(packet.buffer, packet.byteOffset, packet.byteLength);
+    const bytes = bufferOf(packet);
     if (bytes.subarray(saltAt, numberAt).equals(this.#salt)) {
       // This process's own packet, sent back to it.
       this.counters.replayed += 1;
