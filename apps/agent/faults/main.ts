@@ -18,6 +18,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { integerFlag } from '../../../scripts/flags.mjs';
 import { LoopDisk } from './disk.js';
+import { stopOnInterrupt } from './interrupt.js';
 import { isIsolated, rerunIsolated, whyNotIsolated } from './isolation.js';
 import { interrupt, type Outcome, runScenario } from './run.js';
 import { scenarios } from './scenarios/index.js';
@@ -32,9 +33,7 @@ if (unknown.length > 0) {
 const whyNoNetwork = isIsolated ? undefined : await whyNotIsolated();
 if (!isIsolated && whyNoNetwork === undefined) process.exit(await rerunIsolated());
 
-for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
-  process.on(signal, () => void interrupt().finally(() => process.exit(1)));
-}
+stopOnInterrupt(interrupt);
 const wanted = scenarios.filter(({ name }) => names.length === 0 || names.includes(name));
 const missing = {
   network: whyNoNetwork,

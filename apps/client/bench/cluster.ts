@@ -26,7 +26,11 @@ export class BenchCluster {
     this.tls = { ca: `${dir}/ca/ca.crt`, cert: `${dir}/bench.crt`, key: `${dir}/bench.key` };
   }
 
-  /** @throws Error when an agent does not become ready */
+  /**
+   * A signal that ends this process stops the agents first.
+   *
+   * @throws Error when an agent does not become ready
+   */
   static async start(): Promise<BenchCluster> {
     const dir = await mkdtemp(join(tmpdir(), 'commitlog-client-bench-'));
     const world = { files: nodeFiles, clock: nodeClock, random: nodeRandom, crypto };
@@ -39,6 +43,9 @@ export class BenchCluster {
     const servers: string[] = [];
     const processes: ChildProcess[] = [];
     const cluster = new BenchCluster(dir, servers, processes);
+    for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
+      process.on(signal, () => void cluster.stop().finally(() => process.exit(130)));
+    }
     try {
       for (const name of ['n1', 'n2', 'n3']) {
         const hosts = ['127.0.0.1', 'localhost'];

@@ -27,8 +27,6 @@ const say = (text: string): void => {
 };
 
 const cluster = await BenchCluster.start();
-const stop = async (): Promise<void> => await cluster.stop();
-process.once('SIGINT', () => void stop().finally(() => process.exit(130)));
 let failed = false;
 try {
   const log = await connected();
@@ -82,7 +80,7 @@ try {
   failed = true;
   console.error(error);
 } finally {
-  await stop();
+  await cluster.stop();
 }
 process.exit(failed ? 1 : 0);
 

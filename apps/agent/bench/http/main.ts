@@ -11,10 +11,11 @@
  * With --json the last line of standard output is `{ "commitlog", "reference", "ursula" }`; see
  * {@link HttpResult}. A server that was not measured is `null`.
  */
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { cleanUpOf } from '../clean-up.js';
 import { type HttpResult, measureServer } from './measure.js';
 import { type HttpServers, startCommitlog, startReference } from './servers.js';
 
@@ -30,14 +31,8 @@ if (!(measuredMs > 0)) throw new Error(`--seconds must be a positive number, got
 
 const stopped = new AbortController();
 let current: HttpServers | undefined;
-for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
-  process.once(signal, () => {
-    stopped.abort(new Error(`stopped by ${signal}`));
-    void current?.stop().finally(() => process.exit(1));
-  });
-}
-
 const dir = await mkdtemp(join(tmpdir(), 'commitlog-http-'));
+const cleanUp = cleanUpOf({ stop: stopServers }, dir);
 try {
   const commitlog = await measure('Commitlog, three nodes', () => startCommitlog(join(dir, 'commitlog')));
   const reference = await measure('reference server, one process', () =>
@@ -50,7 +45,12 @@ try {
       : await measure('Ursula', async () => ({ bases: addresses, stop: () => Promise.resolve() }));
   if (flags.json) console.log(JSON.stringify({ commitlog, reference, ursula }));
 } finally {
-  await rm(dir, { recursive: true, force: true });
+  await cleanUp();
+}
+
+async function stopServers(): Promise<void> {
+  stopped.abort();
+  await current?.stop();
 }
 
 async function measure(title: string, start: () => Promise<HttpServers>): Promise<HttpResult> {

@@ -8,7 +8,7 @@
  * "idleCorePercent" }`: how much the node's process has grown, what it uses then, and how busy it
  * is while nothing is appended.
  */
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -16,6 +16,7 @@ import { parseArgs } from 'node:util';
 import { integerFlag } from '../../../../scripts/flags.mjs';
 import { HttpNodes } from '../../faults/http/nodes.js';
 import { until } from '../../faults/until.js';
+import { cleanUpOf } from '../clean-up.js';
 import { HttpConnection } from './connection.js';
 import { listen } from './listen.js';
 
@@ -41,17 +42,14 @@ const body = Buffer.from(JSON.stringify(mark.padEnd(254)));
 
 const dir = await mkdtemp(join(tmpdir(), 'commitlog-http-'));
 const nodes = await HttpNodes.start(dir);
-for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
-  process.once(signal, () => void nodes.stop().finally(() => process.exit(1)));
-}
+const cleanUp = cleanUpOf(nodes, dir);
 const connections: Pick<HttpConnection, 'close'>[] = [];
 try {
   const outcome = await measure(nodes.urls[0]!);
   console.log(flags.json ? JSON.stringify(outcome) : outcome);
 } finally {
   for (const connection of connections) connection.close();
-  await nodes.stop();
-  await rm(dir, { recursive: true, force: true });
+  await cleanUp();
 }
 
 async function measure(url: URL): Promise<object> {

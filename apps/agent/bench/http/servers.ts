@@ -29,14 +29,14 @@ export async function startReference(dir: string, signal: AbortSignal): Promise<
   const server = spawn(process.execPath, [referenceServer, module, dir], {
     stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
   });
+  const exited = once(server, 'exit');
   const [url] = (await Promise.race([
     once(server, 'message'),
-    once(server, 'exit').then(() => Promise.reject(new Error('the reference server has ended'))),
+    exited.then(() => Promise.reject(new Error('the reference server has ended'))),
   ])) as [string];
   return {
     bases: [new URL('/v1/stream/', url)],
     async stop() {
-      const exited = once(server, 'exit');
       server.kill('SIGKILL');
       await exited;
     },

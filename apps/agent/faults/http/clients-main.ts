@@ -13,6 +13,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { integerFlag } from '../../../../scripts/flags.mjs';
+import { stopOnInterrupt } from '../interrupt.js';
 import { whyNoBrowser } from './browser-page.js';
 import { HttpNodes } from './nodes.js';
 import { Relay } from './relay.js';
@@ -29,9 +30,7 @@ if (whyNoBrowser !== undefined) console.log(`without a page in a browser: ${whyN
 
 const dir = await mkdtemp(join(tmpdir(), 'commitlog-http-'));
 const nodes = await HttpNodes.start(dir);
-for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
-  process.once(signal, () => void nodes.stop().finally(() => process.exit(1)));
-}
+stopOnInterrupt(() => nodes.stop());
 const relay = await Relay.open(nodes.urls);
 let clients: StreamClients | undefined;
 let passed = false;

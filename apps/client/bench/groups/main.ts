@@ -39,7 +39,6 @@ const say = (text: string): void => {
 };
 
 const cluster = await BenchCluster.start();
-process.once('SIGINT', () => void cluster.stop().finally(() => process.exit(130)));
 let failed = false;
 try {
   // Wait until all nodes are voters.
