@@ -40,8 +40,8 @@ export interface LogRouterComponents {
   readonly serverOf: (node: string) => LeaderHint | undefined;
   /** Whether a node is known not to respond: it has failed, has left, or is silent. */
   readonly isDown: (node: string) => boolean;
-  /** Whether the heartbeats of a node have stopped for an election timeout. Default: never. */
-  readonly isSilent?: (node: string) => boolean;
+  /** Whether the heartbeats of a node have stopped for an election timeout. */
+  readonly isSilent: (node: string) => boolean;
   /** Rung when a log has a new leader. */
   readonly wakeup: Wakeup;
   readonly clock: Clock;
@@ -256,7 +256,7 @@ export class LogRouter {
 
   /** Whether the heartbeats of a node have stopped for an election timeout. */
   isSilent(node: string): boolean {
-    return this.#with.isSilent?.(node) ?? false;
+    return this.#with.isSilent(node);
   }
 
   /** @throws ApiError `NO_LEADER` for a call that was passed on often enough */

@@ -44,8 +44,8 @@ export interface RoutingComponents {
   readonly logs: () => Logs | undefined;
   readonly forwarding: Forwarding;
   readonly gossip: Pick<Gossip, 'members' | 'member'>;
-  /** Whether the heartbeats of a node have stopped for an election timeout. Default: never. */
-  readonly isSilent?: (node: string) => boolean;
+  /** Whether the heartbeats of a node have stopped for an election timeout. */
+  readonly isSilent: (node: string) => boolean;
   /** Rung when a log has a new leader. */
   readonly wakeup: Wakeup;
   readonly clock: Clock;
@@ -146,7 +146,7 @@ export function routerWith(
 ): LogRouter {
   return new LogRouter({
     ...components,
-    isDown: (node) => components.isSilent?.(node) || ['failed', 'left'].includes(gossip.member(node)?.status ?? ''),
+    isDown: (node) => components.isSilent(node) || ['failed', 'left'].includes(gossip.member(node)?.status ?? ''),
     serverOf: (id) => {
       const address = addressOf(id);
       return address === undefined ? undefined : { id, address };

@@ -29,7 +29,7 @@ async function open(seed: string) {
     ...{ self: 'a', clock, wakeup: new Wakeup({ clock }), logs: () => logs },
     forwarding: { open: () => expect.unreachable() },
   };
-  const router = new LogRouter({ ...shared, serverOf: () => undefined, isDown: () => false });
+  const router = new LogRouter({ ...shared, serverOf: () => undefined, isDown: () => false, isSilent: () => false });
   const requests = new LogRequests({ ...shared, router, random, protocol: () => protocolNumbers.sharedGroups });
   const uses = new StreamUses({ clock, report: async () => {} });
   const gateway = new ClusterStreams({ ...shared, router, requests, uses });

@@ -14,7 +14,7 @@ function routerOf(catalog: MemoryCatalog, replica?: ServedLog) {
     ...{ self: 'n1', clock, wakeup: new Wakeup({ clock }) },
     logs: () => ({ catalog, replicas: { replicaOf: async () => replica, openReplicaOf: () => replica }, changes }),
     forwarding: { open: () => expect.unreachable() },
-    ...{ serverOf: () => undefined, isDown: () => false },
+    ...{ serverOf: () => undefined, isDown: () => false, isSilent: () => false },
   });
   const pass = async (ms: number): Promise<void> => {
     clock.advance(ms);

@@ -61,6 +61,7 @@ class Front {
       gossip: { members: () => [], member: () => undefined },
       protocol: () => protocolNumbers.manyLogs,
       createsLogs,
+      isSilent: () => false,
       isStopping: () => false,
       batchBytesMax: () => 1_048_576,
       tokens: {} as never,

@@ -358,7 +358,7 @@ export class RaftGroup {
   }
 
   /**
-   * Called by the host when a node is back, has restarted, is silent, or has left this group.
+   * Called by the host when a node is back, has restarted, is lost, or has left this group.
    *
    * @param heard the nodes that are heard now, if they have changed
    */

@@ -150,7 +150,7 @@ export class RaftHost {
    * a node that has never sent one, and so always without `sleep`.
    */
   isSilent(node: string): boolean {
-    return this.#neighbours?.isOverdue(node) ?? false;
+    return this.#neighbours?.isSilent(node) ?? false;
   }
 
   /**

@@ -20,11 +20,11 @@ export interface NodeHeartbeat {
 
 /** Called when a neighbour changes. `heard` is up to date then. */
 export interface NeighbourEvents {
-  /** The node is silent: it leads no group any more, as far as is known. */
+  /** The node was silent for 1.5 election timeouts: it leads no group, as far as is known. */
   readonly lost: (node: string) => void;
   /** The node has restarted. It may lead groups again already. */
   readonly restarted: (node: string) => void;
-  /** The node is silent, has restarted, or is back. */
+  /** The node is lost, has restarted, or is back. */
   readonly changed: (node: string) => void;
   /** The node no longer leads this group, or no longer takes part in it. */
   readonly left: (node: string, group: string) => void;
@@ -61,13 +61,13 @@ export class Neighbours {
     this.#start = 1 + random.uint32() + (random.uint32() % 2 ** 20) * 2 ** 32;
   }
 
-  /** The nodes that are not silent. Never changes: there is another set after each change. */
+  /** The nodes that are not lost. Never changes: there is another set after each change. */
   get heard(): ReadonlySet<string> {
     return this.#heard;
   }
 
   /** Whether the heartbeats of a node have stopped for at least one election timeout. */
-  isOverdue(node: string): boolean {
+  isSilent(node: string): boolean {
     const neighbour = this.#nodes.get(node);
     return neighbour !== undefined && neighbour.start !== 0 && neighbour.silentTicks >= this.#timeoutTicks;
   }
