@@ -111,6 +111,9 @@ const emptyCheckMs = 10_000;
 /** Interval at which a read that follows a log checks whether the log still has its name. */
 const nameCheckMs = 5000;
 
+/** The reason for which this node has cancelled a read that it had passed on. */
+class SilentReplica extends Error {}
+
 /** Finds logs through the catalog, and passes calls on to the nodes that store them. */
 export class LogRouter {
   readonly #with: LogRouterComponents;
@@ -191,9 +194,10 @@ export class LogRouter {
     if (log.state === 'created') return await empty(log);
     if (replica !== undefined) return await here(replica, log);
     let failure = unstored(name);
-    for (const node of this.#inTurn(nodes)) {
+    const inTurn = this.#inTurn(nodes);
+    for (const [at, node] of inTurn.entries()) {
       try {
-        return await this.passOn(node, context, there);
+        return await this.#readFrom(node, inTurn.slice(at + 1), context, there);
       } catch (error) {
         if (!isNoAnswer(error) || context.signal.aborted) throw error;
         failure = error;
@@ -268,8 +272,9 @@ export class LogRouter {
 
   /** An error of another node. The client may need another address of the leader. */
   translated(error: unknown): unknown {
-    if (!(error instanceof ApiError) || error.leader === undefined) return error;
-    return notLeader(this.#with.serverOf(error.leader.id), retryAfterMs);
+    if (!(error instanceof ApiError)) return error;
+    if (error.cause instanceof SilentReplica) return new ApiError('UNAVAILABLE', error.cause.message);
+    return error.leader === undefined ? error : notLeader(this.#with.serverOf(error.leader.id), retryAfterMs);
   }
 
   /** Where clients of this node reach a node. */
@@ -343,6 +348,24 @@ export class LogRouter {
     const result = await read({ ...context, signal }).finally(named.stop);
     named.signal.throwIfAborted();
     return result;
+  }
+
+  /**
+   * Passes a read on, and cancels it when its node is silent and one of `others` responds. Waits
+   * for the call to end, because only the call knows whether the client has got records.
+   */
+  async #readFrom<T>(node: string, others: string[], context: CallContext, call: Answers<T>['there']): Promise<T> {
+    const { signal } = context;
+    signal.throwIfAborted();
+    // Not `AbortSignal.any`: Node.js 20 would remember all reads for as long as `signal` lives.
+    const read = new AbortController();
+    const abort = (): void => read.abort(signal.reason);
+    signal.addEventListener('abort', abort, { once: true });
+    const answer = this.passOn(node, { ...context, signal: read.signal }, call);
+    const isLost = (): boolean => this.isSilent(node) && others.some((each) => !this.#with.isDown(each));
+    const lostError = () => new SilentReplica(`node "${node}" has stopped answering: read again`);
+    this.#pending.wait(answer, isLost, lostError).catch((reason: unknown) => read.abort(reason));
+    return await answer.finally(() => signal.removeEventListener('abort', abort));
   }
 
   async #located({ log, replicas }: CatalogEntry, logs: Logs): Promise<LocatedLog> {

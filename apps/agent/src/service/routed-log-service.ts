@@ -333,7 +333,7 @@ export class RoutedLogService implements Handlers<Definition> {
         return undefined;
       },
     });
-    if (interrupted !== undefined) throw interrupted.error;
+    if (interrupted !== undefined) throw this.#with.router.translated(interrupted.error);
   }
 }
 
