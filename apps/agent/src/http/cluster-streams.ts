@@ -154,7 +154,7 @@ export class ClusterStreams implements StreamStore {
   async *follow(name: string, request: Follow, caller: Caller): AsyncGenerator<Page, void, undefined> {
     const { router, uses } = this.#with;
     const log = await withStreamErrors(() => this.#find(name, { isCurrent: false }));
-    const named = router.watchName(log);
+    const named = router.names.watch(log);
     const release = uses.hold(log);
     const signal = AbortSignal.any([caller.signal, named.signal]);
     try {

@@ -109,7 +109,7 @@ export class StreamReader {
   ): AsyncGenerator<Required<StreamSlice>, void, undefined> {
     let active = log;
     if (log.state === 'created') {
-      await this.#with.router.untilAppended(log, context);
+      await this.#with.router.names.untilAppended(log, context);
       active = (await this.#with.logs().streams.read(log.id))?.log ?? log;
     }
     const replica = await this.#replicaOf(active);

@@ -8,15 +8,15 @@ import {
 } from '@commitlog/api';
 import { nodeOf } from '@commitlog/raft';
 import type { ServedLog } from '@commitlog/replicated-log';
-import type { Clock, Timer } from '@commitlog/runtime';
+import type { Clock } from '@commitlog/runtime';
 import type { Wakeup } from '../cluster/wakeup.js';
 import type { ForwardedCall, Forwarding } from '../peers/forwarding.js';
 import { type Follower, isReplaced, PendingAnswers } from '../peers/pending-answers.js';
 import { withCatalog } from '../service/catalog-errors.js';
-import { isForksOnly } from './catalog-records.js';
 import type { Catalog, CatalogEntry, CatalogLog, CatalogReplica } from './catalog-types.js';
 import type { LogChanges } from './log-changes.js';
 import { missingLog } from './missing-log.js';
+import { NameWatch } from './name-watch.js';
 
 /** All logs of the cluster, besides `default`. */
 export interface Logs {
@@ -106,16 +106,14 @@ const firstLeaderMsMax = 2000;
 /** How long appends wait for a log that moves out of a shared group. Then they are refused. */
 const moveMsMax = 2000;
 const moveCheckMs = 20;
-/** A reader of an empty log is woken by the first append. This is in case it was missed. */
-const emptyCheckMs = 10_000;
-/** Interval at which a read that follows a log checks whether the log still has its name. */
-const nameCheckMs = 5000;
 
 /** The reason for which this node has cancelled a read that it had passed on. */
 class SilentReplica extends Error {}
 
 /** Finds logs through the catalog, and passes calls on to the nodes that store them. */
 export class LogRouter {
+  /** Tells readers that wait when a name no longer means their log. */
+  readonly names: NameWatch;
   readonly #with: LogRouterComponents;
   /** When an append first found that a log moves. */
   readonly #movingSinceMs: WeakMap<ServedLog, number> = new WeakMap();
@@ -124,6 +122,7 @@ export class LogRouter {
 
   constructor(components: LogRouterComponents) {
     this.#with = components;
+    this.names = new NameWatch(components);
     this.#pending = new PendingAnswers(components);
   }
 
@@ -283,74 +282,6 @@ export class LogRouter {
   }
 
   /**
-   * Waits until something is appended to an empty log, or the log is deleted.
-   *
-   * @throws ApiError `LOG_NOT_FOUND` if another log has its name now; the signal's reason
-   */
-  async untilAppended(empty: CatalogLog, { signal }: CallContext): Promise<void> {
-    const { logs } = this.#with;
-    const hasForksOnly = isForksOnly(empty);
-    for (;;) {
-      // This node's copy of the catalog is enough: thousands of readers must not load the leader.
-      const log = await withCatalog(async () => (await logs()?.catalog.find(empty.name, { hasForksOnly }))?.log);
-      if (log !== undefined && log.id !== empty.id) throw lostName(empty.name);
-      if (log?.state !== 'created') return;
-      signal.throwIfAborted();
-      await logs()?.changes.next(log.id, emptyCheckMs, signal);
-    }
-  }
-
-  /**
-   * A signal that is aborted with `LOG_NOT_FOUND` soon after the log was deleted or renamed. Call
-   * `stop` in the end.
-   *
-   * @param hasForksOnly whether the log may be deleted as long as forks read it
-   */
-  watchName(
-    log: CatalogLog,
-    hasForksOnly: boolean = isForksOnly(log),
-  ): { readonly signal: AbortSignal; readonly stop: () => void } {
-    const { logs, clock } = this.#with;
-    const { id, name } = log;
-    const renamed = new AbortController();
-    let timer: Timer | undefined;
-    const check = async (): Promise<void> => {
-      const entry = await logs()?.catalog.find(name, { hasForksOnly });
-      if (entry?.log.id !== id) renamed.abort(lostName(name));
-      else if (timer !== undefined) checkLater();
-    };
-    const checkLater = (): void => {
-      // Without its copy of the catalog, this node is about to stop.
-      timer = clock.after(nameCheckMs, () => void check().catch(() => {}));
-    };
-    checkLater();
-    const stop = (): void => {
-      timer?.cancel();
-      timer = undefined;
-    };
-    return { signal: renamed.signal, stop };
-  }
-
-  /**
-   * Runs a read that may follow the log. It ends when the log is deleted or renamed: there may be
-   * another log with the name, and the reader may have no right to the new name.
-   *
-   * @throws ApiError `LOG_NOT_FOUND` then; errors of the read
-   */
-  async whileNamed<T>(
-    log: CatalogLog,
-    context: CallContext,
-    read: (context: CallContext) => Promise<T>,
-    { hasForksOnly }: WantedLog = {},
-  ): Promise<T> {
-    const named = this.watchName(log, hasForksOnly || isForksOnly(log));
-    const signal = AbortSignal.any([context.signal, named.signal]);
-    const result = await read({ ...context, signal }).finally(named.stop);
-    named.signal.throwIfAborted();
-    return result;
-  }
-
-  /**
    * Passes a read on, and cancels it when its node is silent and one of `others` responds. Waits
    * for the call to end, because only the call knows whether the client has got records.
    */
@@ -414,10 +345,6 @@ export class LogRouter {
 /** Whether a log leaves a shared group, or may have just arrived in its own. */
 function isOnTheMove({ log, replica }: LocatedLog): boolean {
   return replica !== undefined && (replica.isMoving || (log.founders?.length === 0 && replica.member.leader === null));
-}
-
-function lostName(name: string): ApiError {
-  return new ApiError('LOG_NOT_FOUND', `the log "${name}" was deleted or renamed`, { metadata: { log: name } });
 }
 
 function unstored(name: string): ApiError {

@@ -100,7 +100,7 @@ export class RoutedLogService implements Handlers<Definition> {
       there: (client, settings) => client.consumeStream(request, settings),
       empty: async (log) => {
         requireStart(requireOffset(request.offset), startOf(log));
-        await this.#with.router.untilAppended(log, context);
+        await this.#with.router.names.untilAppended(log, context);
         await this.consumeStream(request, context, responses);
       },
     });
@@ -219,7 +219,7 @@ export class RoutedLogService implements Handlers<Definition> {
       logOf: (id) => withCatalog(() => logOf(id)),
       readOwn: (...args) => this.#readOwn(...args),
     };
-    return await router.whileNamed(log, context, (limited) =>
+    return await router.names.whileNamed(log, context, (limited) =>
       new ForkRead(request, limited, components).sendInherited(log, fork, responses),
     );
   }
@@ -286,7 +286,7 @@ export class RoutedLogService implements Handlers<Definition> {
     if (from?.$case === 'offset') requireStart(requireOffset(from.value), start);
     await responses.write({ batches: Buffer.alloc(0), nextOffset: BigInt(start), endOffset: BigInt(start), logId });
     if (!follow) return;
-    await router.untilAppended(found, context);
+    await router.names.untilAppended(found, context);
     if (isRepeated && (await router.locate(log, context)).replica === undefined) {
       throw new ApiError('UNAVAILABLE', `log "${log}" has its first record, on other nodes: read it there`);
     }
@@ -312,7 +312,12 @@ export class RoutedLogService implements Handlers<Definition> {
       logId: answers.logId,
       here: async (replica, found) => {
         const service = this.#with.serviceOf(replica);
-        await this.#with.router.whileNamed(found, context, (limited) => answers.here(service, limited, found), answers);
+        await this.#with.router.names.whileNamed(
+          found,
+          context,
+          (limited) => answers.here(service, limited, found),
+          answers,
+        );
         return undefined;
       },
       there: async (node: ApiChannel, settings) => {

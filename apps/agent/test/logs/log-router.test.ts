@@ -30,7 +30,7 @@ it('a read that follows a log ends when the log is deleted, also if it returns u
   const log = await catalog.create('orders', {});
   const { router, pass } = routerOf(catalog);
   let isReading = true;
-  const following = router.whileNamed(log, context, async ({ signal }) => {
+  const following = router.names.whileNamed(log, context, async ({ signal }) => {
     await new Promise((resolve) => signal.addEventListener('abort', resolve));
     isReading = false;
   });
@@ -54,7 +54,7 @@ it("a read of a fork's source continues when that is deleted and kept for its fo
   catalog.find = async (name: string, options?: { readonly hasForksOnly?: boolean }) =>
     options?.hasForksOnly ? await find(name) : undefined;
   const read = (): Promise<string> => pass(60_000).then(() => 'all records');
-  expect(await router.whileNamed(log, context, read, { hasForksOnly: true })).toBe('all records');
+  expect(await router.names.whileNamed(log, context, read, { hasForksOnly: true })).toBe('all records');
 });
 
 it('an append waits for a move, also long after an earlier attempt to move has failed', async () => {
@@ -85,7 +85,7 @@ it('readers that wait for the first record look into the catalog only when their
     return find(name);
   };
   const { router, changes, pass } = routerOf(catalog);
-  const appended = router.untilAppended(log, context);
+  const appended = router.names.untilAppended(log, context);
   await pass(1000);
   changes.ring('another log');
   await pass(1000);
@@ -101,7 +101,7 @@ it('a reader of an empty log fails if another empty log has taken its name', asy
   const log = await catalog.create('orders', {});
   const { router, changes, pass } = routerOf(catalog);
   let failure: unknown;
-  router.untilAppended(log, context).catch((error: unknown) => {
+  router.names.untilAppended(log, context).catch((error: unknown) => {
     failure = error;
   });
   await pass(0);
