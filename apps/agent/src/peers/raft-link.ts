@@ -15,6 +15,12 @@ const unsentBytesMax: { readonly [L in Lane]: number } = { control: 2 ** 20, bul
 /** Up to this size, packets of one turn of the event loop share a message. */
 const joinedBytesMax = 2 ** 18;
 
+/**
+ * A peer that runs answers the handshake and sends a heartbeat within this time, in ms. A restart
+ * after a power loss takes longer.
+ */
+const confirmMs = 1000;
+
 /** The peer and the lane of a link. */
 export interface LinkInit {
   /** The node at the other end. */
@@ -64,6 +70,7 @@ export class RaftLink {
   #state: 'down' | 'connecting' | 'ready' = 'down';
   /** Start id in the peer's first heartbeat since the connection became ready. */
   #peerStart: number | undefined;
+  #dialedAtMs = 0;
   #redialAt = Number.NEGATIVE_INFINITY;
   #isClosed = false;
 
@@ -78,6 +85,12 @@ export class RaftLink {
   /** Whether there is neither a connection nor an attempt to open one. */
   get isDown(): boolean {
     return this.#state === 'down';
+  }
+
+  /** Whether the link began to connect a while ago, and has not learned the peer's start id. */
+  get isUnconfirmed(): boolean {
+    const ageMs = this.#components.clock.monotonicMs() - this.#dialedAtMs;
+    return !this.isDown && this.#peerStart === undefined && ageMs >= confirmMs;
   }
 
   /**
@@ -143,6 +156,7 @@ export class RaftLink {
     const { self, node } = this.#init;
     let ended: (() => void) | undefined;
     this.#state = 'connecting';
+    this.#dialedAtMs = this.#components.clock.monotonicMs();
     try {
       await this.#stream.run({ ...self, toNodeId: node }, (handshake) => {
         // Refuse to talk to any node but the expected one.

@@ -65,6 +65,8 @@ export class GrpcTransport implements RaftTransport {
   readonly #suspects = new Set<string>();
   /** When the streams of each node last ended. */
   readonly #suspectedAtMs = new Map<string, number>();
+  /** The start id on the newest stream from each node. */
+  readonly #starts = new Map<string, number>();
   #receive: ((packet: readonly Envelope[]) => void) | null = null;
   #lost: ((node: string) => void) | undefined;
   #heard: ((node: string, heartbeat: NodeHeartbeat) => void) | undefined;
@@ -221,7 +223,14 @@ export class GrpcTransport implements RaftTransport {
   #takeHeartbeat(peer: Greeted, heartbeat: NodeHeartbeat): void {
     const { node, isHeard } = peer;
     // Only once per stream: two processes with one name would take turns.
-    if (!isHeard) this.#reconnect(node, (link) => link.isToOtherProcess(heartbeat.start));
+    if (!isHeard) {
+      const { start } = heartbeat;
+      // The former process may have ended before it confirmed a link. Only once per process: two
+      // nodes with slow handshakes would keep replacing their links.
+      const isNew = this.#starts.get(node) !== start;
+      this.#starts.set(node, start);
+      this.#reconnect(node, (link) => link.isToOtherProcess(start) || (isNew && link.isUnconfirmed));
+    }
     peer.isHeard = true;
     for (const lane of ['control', 'bulk']) this.#links.get(`${lane} ${node}`)?.notePeerStart(heartbeat.start);
     this.#heard?.(node, heartbeat);

@@ -29,6 +29,8 @@ export class Node implements RaftTransport {
   readonly transport: GrpcTransport;
   /** Whether it opens framed connections. It accepts both kinds. */
   isFramed: boolean;
+  /** The time that its transport reads. Default: the real time. */
+  nowMs: number | undefined;
   readonly broken: { readonly node: string; readonly lane: Lane; readonly error: unknown }[] = [];
   /** Errors that the server could not explain. */
   readonly defects: unknown[] = [];
@@ -53,7 +55,7 @@ export class Node implements RaftTransport {
         addressOf: (node) => addresses.get(node),
         credentials: ChannelCredentials.createInsecure(),
         isFramed: () => this.isFramed,
-        clock: nodeClock,
+        clock: { ...nodeClock, monotonicMs: () => this.nowMs ?? nodeClock.monotonicMs() },
         onBroken: (node, lane, error) => this.broken.push({ node, lane, error }),
       },
     );
@@ -125,6 +127,7 @@ export class Node implements RaftTransport {
 export async function relayTo({ address }: Node) {
   const sockets = new Set<Socket>();
   let accepted = 0;
+  let stalls = 0;
   const server = createServer((near) => {
     accepted += 1;
     const far = connect(Number(address.split(':')[1]), '127.0.0.1');
@@ -138,7 +141,8 @@ export async function relayTo({ address }: Node) {
           far.destroy();
         });
     }
-    near.pipe(far).pipe(near);
+    if (stalls > 0) stalls -= 1;
+    else near.pipe(far).pipe(near);
   });
   const reset = (): void => {
     for (const socket of sockets) socket.resetAndDestroy();
@@ -149,6 +153,10 @@ export async function relayTo({ address }: Node) {
     reset,
     /** Number of connections so far. */
     accepted: () => accepted,
+    /** Accepts the next connections and never answers, as if the power failed in the handshake. */
+    stall: (count: number) => {
+      stalls = count;
+    },
     /** Drops all further data of the open connections and keeps them open, as in a power loss. */
     silence: () => {
       for (const socket of sockets) socket.unpipe().resume();

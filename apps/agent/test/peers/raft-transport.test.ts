@@ -101,14 +101,51 @@ describe.each(kinds)('a link to a peer over $kind', ({ isFramed }) => {
     const { addresses, a, b, relay } = await relayed(isFramed);
     relay.silence();
     await beat(await anotherProcess('b', addresses, isFramed), a, 2);
-    const got = heardBy(b);
-    await vi.waitFor(() => {
-      a.send('b', 'control', [heartbeat('a', 'b', 1)]);
-      a.send('b', 'bulk', [heartbeat('a', 'b', 2)]);
-      expect(new Set(got.map(({ message }) => message.id)).size).toBe(2);
-    }, patience);
-    // No connection has waited for its timeout.
-    expect([...a.broken, ...a.lost]).toEqual([]);
+    await expectDeliveryWithoutTimeout(a, b);
+  });
+
+  it('replaces connections whose peer lost power before its first heartbeat', async () => {
+    const { addresses, a, b, relay } = await behindRelay(isFramed);
+    await a.flush(b);
+    relay.silence();
+    a.nowMs = 1000;
+    await beat(await anotherProcess('b', addresses, isFramed), a, 2);
+    await expectDeliveryWithoutTimeout(a, b);
+  });
+
+  it('replaces connections whose peer lost power during their handshake', async () => {
+    const { addresses, a, b, relay } = await behindRelay(isFramed);
+    relay.stall(2);
+    a.transport.connect('b');
+    await vi.waitFor(() => expect(relay.accepted()).toBe(2), patience);
+    a.nowMs = 1000;
+    await beat(await anotherProcess('b', addresses, isFramed), a, 2);
+    await expectDeliveryWithoutTimeout(a, b);
+  });
+
+  it('keeps connections that were opened just before the first heartbeat', async () => {
+    const { a, b, relay } = await behindRelay(isFramed);
+    await a.flush(b);
+    a.nowMs = 999;
+    await beat(b, a, 1);
+    await a.flush(b);
+    expect(relay.accepted()).toBe(2);
+  });
+
+  it('replaces slow connections only once for each process of the peer', async () => {
+    const { addresses, a, b, relay } = await behindRelay(isFramed);
+    relay.stall(4);
+    a.transport.connect('b');
+    await vi.waitFor(() => expect(relay.accepted()).toBe(2), patience);
+    a.nowMs = 1000;
+    await beat(b, a, 1);
+    await vi.waitFor(() => expect(relay.accepted()).toBe(4), patience);
+    a.nowMs = 2000;
+    // The same start id on a new stream.
+    const again = await anotherProcess('b', addresses, isFramed);
+    await beat(again, a, 1);
+    await again.flush(a);
+    expect(relay.accepted()).toBe(4);
   });
 
   it('does not keep reconnecting while two processes use the name of a peer', async () => {
@@ -201,15 +238,34 @@ async function started(isFramed: boolean): Promise<{ addresses: Map<string, stri
   return { addresses, a, b };
 }
 
-/** Node `a` reaches `b` through a relay, and has heard a heartbeat with the start id 1. */
-async function relayed(isFramed: boolean) {
+/** Node `a` reaches `b` through a relay. Its clock stands at 0. */
+async function behindRelay(isFramed: boolean) {
   const { addresses, a, b } = await started(isFramed);
   const relay = await relayTo(b);
   onTestFinished(() => relay.stop());
   addresses.set('b', relay.address);
-  await a.flush(b);
-  await beat(b, a, 1);
+  a.nowMs = 0;
   return { addresses, a, b, relay };
+}
+
+/** As `behindRelay`, but `a` is connected and has heard a heartbeat with the start id 1. */
+async function relayed(isFramed: boolean) {
+  const nodes = await behindRelay(isFramed);
+  await nodes.a.flush(nodes.b);
+  await beat(nodes.b, nodes.a, 1);
+  return nodes;
+}
+
+/** Both lanes deliver packets, and no connection has waited for its timeout. */
+async function expectDeliveryWithoutTimeout(from: Node, to: Node): Promise<void> {
+  const got = heardBy(to);
+  await vi.waitFor(() => {
+    from.send(to.name, 'control', [heartbeat(from.name, to.name, 1)]);
+    from.send(to.name, 'bulk', [heartbeat(from.name, to.name, 2)]);
+    const lanes = new Set(got.map(({ message }) => message.id)).size;
+    expect(lanes === 2 || from.broken.length > 0).toBe(true);
+  }, patience);
+  expect([...from.broken, ...from.lost]).toEqual([]);
 }
 
 /** Starts a second sender with the name of a node. The address of that node stays the same. */
