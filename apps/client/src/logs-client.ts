@@ -1,3 +1,4 @@
+import { inspect } from 'node:util';
 import { isLogName, logNameProblem, logsV1, type ServiceClient } from '@commitlog/api/client';
 import { type AnyServerOptions, askAnyServer } from './any-server.js';
 import { CommitlogError } from './errors.js';
@@ -122,6 +123,10 @@ function wireSettings({ replicas, retention }: LogSettings): Pick<logsV1.CreateL
     throw invalid(`replicas: expected 1, 3 or 5, got ${String(replicas)}`);
   }
   if (retention === undefined) return { replicas, retention };
+  // Any other value would mean "no limits", and `change` would remove the limits of the log.
+  if (typeof retention !== 'object' || retention === null) {
+    throw invalid(`retention: expected an object such as { maxAge: '30d' }, got ${inspect(retention)}`);
+  }
   const {
     maxAge,
     maxAgeMs = maxAge === undefined ? undefined : msOf('retention.maxAge', maxAge),

@@ -114,6 +114,8 @@ export function recordOf(value: Uint8Array, options: RecordOptions | undefined, 
 function headersOf(input: HeadersInput): RecordHeader[] {
   try {
     if (isList(input)) return input.map(({ key, value }) => ({ key, value: bytesOf(value) }));
+    // `Object.entries` returns no entries of a Map, and the characters of a text.
+    if (Symbol.iterator in Object(input)) throw new TypeError('the headers are iterable, but not an array');
     return Object.entries(input).map(([key, value]) => ({ key, value: bytesOf(value) }));
   } catch (cause) {
     const message = 'headers: expected { name: value }, or a list of { key, value }';

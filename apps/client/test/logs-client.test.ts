@@ -17,6 +17,7 @@ test('an older server gets a clear error', async () => {
 test.each<[string, unknown, string]>([
   ['a number of replicas', { replicas: 2 }, 'replicas: expected 1, 3 or 5, got 2'],
   ['an age without a unit', { retention: { maxAge: '30' } }, "expected a duration such as '30d'"],
+  ['a retention', { retention: '30d' }, "retention: expected an object such as { maxAge: '30d' }, got '30d'"],
   ['a size', { retention: { maxBytes: -1 } }, 'retention.maxBytes'],
 ])('refuses %s that is not possible', async (_what, settings, message) => {
   const log = await connect({ servers: '127.0.0.1:1', insecure: true, lazy: true });

@@ -5,6 +5,8 @@ test.each([
   ['an invalid signal', { signal: {} }],
   ['invalid headers', { headers: null }],
   ['an invalid list of headers', { headers: [null] }],
+  ['headers in a Map', { headers: new Map([['a', 'b']]) }],
+  ['headers as text', { headers: 'a=b' }],
   ['an invalid time', { producerTimeMs: 'now' }],
   ['an invalid key', { key: 5 }],
 ])('refuses an append with %s, and keeps no open append', async (_name, options) => {
