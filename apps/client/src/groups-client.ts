@@ -45,7 +45,8 @@ export class GroupsClient implements Groups {
   }
 
   async reset(name: string, { to, logs = [], dryRun = false }: ResetOptions): Promise<readonly MovedCursor[]> {
-    const request = { group: named(name), logs: [...logs], to: wireFrom(to, 'to'), isDryRun: dryRun };
+    const names = typeof logs === 'string' ? [logs] : [...logs];
+    const request = { group: named(name), logs: names, to: wireFrom(to, 'to'), isDryRun: dryRun };
     const { logs: moved } = await this.#call((client, how) => client.resetGroup(request, how));
     return moved.map(({ log, oldCursor, newCursor }) => ({
       log,

@@ -57,3 +57,15 @@ test.each<[string, string, unknown, string]>([
     message: expect.stringContaining(message),
   });
 });
+
+test('resets one log that is given as a name instead of a list', async () => {
+  let logs: readonly string[] = [];
+  const client = await clientOf({
+    resetGroup: (request) => {
+      logs = request.logs;
+      return groupsV1.ResetGroupResponse.fromPartial({});
+    },
+  });
+  await client.groups.reset('billing', { to: 'start', logs: 'orders' as never });
+  expect(logs).toEqual(['orders']);
+});
