@@ -1,4 +1,5 @@
 import { Buffer } from 'node:buffer';
+import { inspect } from 'node:util';
 import { CommitlogError } from './errors.js';
 
 /**
@@ -49,6 +50,19 @@ const textCodec: Codec<string> = {
   },
   decode: (bytes) => utf8.decode(bytes),
 };
+
+/**
+ * Without this check, a read would report intact records as damaged, and a consumer would make each
+ * one a dead letter.
+ *
+ * @param methods the codec must have at least one of them
+ * @throws CommitlogError `INVALID_ARGUMENT`
+ */
+export function requireCodec(codec: Partial<Codec<unknown>> | undefined, ...methods: (keyof Codec<unknown>)[]): void {
+  if (methods.some((method) => typeof codec?.[method] === 'function')) return;
+  const message = `codec: expected json(), text(), bytes() or a codec of your own, got ${inspect(codec)}`;
+  throw new CommitlogError('INVALID_ARGUMENT', message);
+}
 
 /** @throws CommitlogError `INVALID_ARGUMENT` with the message of the codec */
 export function encodeValue<T>(codec: Codec<T>, value: T): Uint8Array {

@@ -4,6 +4,7 @@ import { CommitlogError } from './errors.js';
 import { requireGroupName, wireFrom } from './group/settings.js';
 import type { GroupDetails, GroupLogDescription, GroupSummary, Groups, MovedCursor, ResetOptions } from './groups.js';
 import type { Session } from './session.js';
+import { requireSettings } from './settings.js';
 
 type Client = ServiceClient<typeof groupsV1.GroupsDefinition>;
 type Settings = Parameters<Client['listGroups']>[1];
@@ -44,7 +45,9 @@ export class GroupsClient implements Groups {
     }
   }
 
-  async reset(name: string, { to, logs = [], dryRun = false }: ResetOptions): Promise<readonly MovedCursor[]> {
+  async reset(name: string, options: ResetOptions): Promise<readonly MovedCursor[]> {
+    requireSettings(options, "{ to: 'start' }");
+    const { to, logs = [], dryRun = false } = options;
     const names = typeof logs === 'string' ? [logs] : [...logs];
     const request = { group: named(name), logs: names, to: wireFrom(to, 'to'), isDryRun: dryRun };
     const { logs: moved } = await this.#call((client, how) => client.resetGroup(request, how));

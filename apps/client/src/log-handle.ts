@@ -3,7 +3,7 @@ import { inspect } from 'node:util';
 import { isLogName, logNameProblem } from '@commitlog/api/client';
 import { LogProducer } from './append/log-producer.js';
 import type { Cluster } from './cluster/directory.js';
-import { type Codec, encodeValue } from './codec.js';
+import { type Codec, encodeValue, requireCodec } from './codec.js';
 import type { AppendOptions, Commitlog, GetOptions, PartitionedLog } from './commitlog.js';
 import type { Consumer, ConsumerSettings } from './consumer.js';
 import { CommitlogError } from './errors.js';
@@ -155,6 +155,7 @@ export class LogHandle<T> implements Commitlog<T> {
   }
 
   withCodec<U>(codec: Codec<U>): Commitlog<U> {
+    requireCodec(codec, 'encode', 'decode');
     return new LogHandle(this.#session, codec);
   }
 
@@ -217,6 +218,7 @@ function requireFrom(from: ReadFrom): void {
 
 /** The log accepts names of at most 256 bytes without NUL. */
 function requireName(name: string): void {
+  if (typeof name !== 'string') throw invalid(`name: expected text, got ${inspect(name)}`);
   const bytes = Buffer.byteLength(name);
   if (bytes >= 1 && bytes <= 256 && !name.includes('\0')) return;
   throw invalid(

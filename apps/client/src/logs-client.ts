@@ -14,6 +14,7 @@ import type {
   Retention,
 } from './logs.js';
 import type { Session } from './session.js';
+import { requireSettings } from './settings.js';
 import type { Token, TokenSettings } from './tokens.js';
 
 type Client = ServiceClient<typeof logsV1.LogsDefinition>;
@@ -73,6 +74,7 @@ export class LogsClient implements Logs {
   }
 
   async change(name: string, settings: LogSettings): Promise<LogDescription> {
+    requireSettings(settings, "{ retention: { maxAge: '30d' } }");
     const request = { log: named(name), ...wireSettings(settings) };
     return described((await this.#call((client, how) => client.changeLog(request, how))).log);
   }
@@ -100,7 +102,9 @@ export class LogsClient implements Logs {
     );
   }
 
-  async createToken({ logs, allow, ttl = '1h' }: TokenSettings): Promise<Token> {
+  async createToken(settings: TokenSettings): Promise<Token> {
+    requireSettings(settings, "{ logs: 'chat/*', allow: 'consume' }");
+    const { logs, allow, ttl = '1h' } = settings;
     const request = { logs: [logs].flat(), actions: [allow].flat(), ttlMs: BigInt(msOf('ttl', ttl)) };
     const { token, expireTimeMs } = await this.#call((client, how) => client.createToken(request, how));
     return { token, expireTimeMs: Number(expireTimeMs) };

@@ -1,4 +1,5 @@
 import type { Buffer } from 'node:buffer';
+import { inspect } from 'node:util';
 import type { Codec } from './codec.js';
 import { CommitlogError } from './errors.js';
 
@@ -55,11 +56,20 @@ export interface TlsSettings {
   readonly key: string | Buffer;
 }
 
+/**
+ * @param example valid settings, for the message
+ * @throws CommitlogError `INVALID_ARGUMENT`
+ */
+export function requireSettings(settings: unknown, example: string): void {
+  if (typeof settings === 'object' && settings !== null) return;
+  throw new CommitlogError('INVALID_ARGUMENT', `expected settings such as ${example}, got ${inspect(settings)}`);
+}
+
 /** @throws CommitlogError `INVALID_ARGUMENT` */
 export function serversOf(servers: ConnectSettings['servers']): readonly string[] {
-  const listed = (typeof servers === 'string' ? servers.split(',') : [...(servers ?? [])]).map((server) =>
-    server.trim(),
-  );
+  const isList = typeof servers === 'object' && servers !== null && Symbol.iterator in servers;
+  const given = isList ? [...servers] : (servers?.toString().split(',') ?? []);
+  const listed = given.map((server) => String(server).trim());
   const wrong = listed.find((server) => !isAddress(server));
   if (listed.length > 0 && wrong === undefined) return [...new Set(listed)];
   const got = wrong === undefined ? 'none' : JSON.stringify(wrong);

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { connect, text } from '../src/index.js';
+import { type Commitlog, connect, json, text } from '../src/index.js';
 
 test.each([
   ['an invalid signal', { signal: {} }],
@@ -28,5 +28,31 @@ test('a producer fails when a record has invalid headers', async () => {
   const refused = producer.append('a', { headers: null as never });
   await expect(refused).rejects.toMatchObject({ code: 'INVALID_ARGUMENT', outcome: 'not-applied' });
   await expect(producer.close()).rejects.toMatchObject({ code: 'INVALID_ARGUMENT' });
+  await log.close();
+});
+
+const unconnected = { servers: '127.0.0.1:1', insecure: true, lazy: true };
+
+test.each<[string, unknown, string]>([
+  ['no settings', undefined, 'expected settings such as'],
+  ['a port for the servers', { ...unconnected, servers: 7654 }, 'servers: expected `host:port`'],
+  ['a list of ports', { ...unconnected, servers: [7654] }, 'servers: expected `host:port`'],
+  ['a number for the log', { ...unconnected, log: 5 }, 'log: expected a name as text, got 5'],
+  ['json instead of json()', { ...unconnected, codec: json }, 'codec: expected json()'],
+])('refuses to connect with %s', async (_name, settings, message) => {
+  const invalid = { code: 'INVALID_ARGUMENT', message: expect.stringContaining(message) };
+  await expect(connect(settings as never)).rejects.toMatchObject(invalid);
+});
+
+test.each<[string, (log: Commitlog) => unknown, string]>([
+  ['json instead of json()', (log) => log.withCodec(json as never), 'codec: expected json()'],
+  ['a number as a producer name', (log) => log.producer({ name: 5 as never }), 'name: expected text, got 5'],
+  ['a change without settings', (log) => log.logs.change('a', undefined as never), 'expected settings such as'],
+  ['a token without settings', (log) => log.logs.createToken(undefined as never), 'expected settings such as'],
+  ['a reset without settings', (log) => log.groups.reset('a', undefined as never), 'expected settings such as'],
+])('refuses %s', async (_name, call, message) => {
+  const log = await connect(unconnected);
+  const invalid = { code: 'INVALID_ARGUMENT', message: expect.stringContaining(message) };
+  await expect((async () => call(log))()).rejects.toMatchObject(invalid);
   await log.close();
 });

@@ -1,8 +1,9 @@
 import { inspect } from 'node:util';
 import { type groupsV1, isLogName, logNameProblem } from '@commitlog/api/client';
-import type { Codec } from '../codec.js';
+import { type Codec, requireCodec } from '../codec.js';
 import type { ConsumeFrom, ConsumerCallbacks, ConsumerSettings, TransformTarget } from '../consumer.js';
 import { CommitlogError } from '../errors.js';
+import { requireSettings } from '../settings.js';
 
 /** The settings of a consumer, checked and complete. */
 export interface CheckedSettings<T> {
@@ -30,9 +31,7 @@ const byKeyMax = 64;
 
 /** @throws CommitlogError `INVALID_ARGUMENT` */
 export function checkedSettings<T>(settings: ConsumerSettings<T>, defaultCodec: Codec<T>): CheckedSettings<T> {
-  if (typeof settings !== 'object' || settings === null) {
-    throw invalid(`expected settings such as { group: 'billing', logs: 'orders/*' }, got ${inspect(settings)}`);
-  }
+  requireSettings(settings, "{ group: 'billing', logs: 'orders/*' }");
   const { group, from = 'start', concurrency = 1, deadLetterLog, on = {}, codec = defaultCodec } = settings;
   const { maxAttempts = 10, prefetchBytes = 16 * mebibyte, retryMs = { first: 100, max: 10_000 } } = settings;
   requireGroupName('group', group);
@@ -97,16 +96,6 @@ function requireUnread(setting: string, log: string, { logs, readsDeadLetters }:
   const pattern = logs.find((name) => name.endsWith('*') && log.startsWith(name.slice(0, -1)));
   if (pattern === undefined || readsDeadLetters) return;
   throw invalid(`${setting}: expected a log that this consumer does not read, but '${pattern}' includes '${log}'`);
-}
-
-/**
- * Without this check, each record would become a dead letter.
- *
- * @throws CommitlogError `INVALID_ARGUMENT`
- */
-function requireCodec(codec: Partial<Codec<unknown>> | undefined, method: keyof Codec<unknown>): void {
-  if (typeof codec?.[method] === 'function') return;
-  throw invalid(`codec: expected json(), text(), bytes() or a codec of your own, got ${inspect(codec)}`);
 }
 
 /** A name of a log, or the beginning of one and `*`. */

@@ -9,12 +9,12 @@ import {
   tracing,
 } from '@commitlog/api/client';
 import { nodeClock, nodeRandom } from '@commitlog/runtime/node';
-import { bytes, type Codec } from '../codec.js';
+import { bytes, type Codec, requireCodec } from '../codec.js';
 import type { Commitlog } from '../commitlog.js';
 import { CommitlogError } from '../errors.js';
 import { LogHandle } from '../log-handle.js';
 import { Session } from '../session.js';
-import { type ConnectSettings, serversOf, type TlsSettings } from '../settings.js';
+import { type ConnectSettings, requireSettings, serversOf, type TlsSettings } from '../settings.js';
 import { callerClock } from './clock.js';
 import { observeAppends, observeCluster, observeReads } from './observation.js';
 
@@ -32,9 +32,11 @@ import { observeAppends, observeCluster, observeReads } from './observation.js';
  * that this client may use
  */
 export async function connect<T = Uint8Array>(settings: ConnectSettings<T>): Promise<Commitlog<T>> {
+  requireSettings(settings, "{ servers: 'n1.example:7654', tls }");
   const { log = 'default', deadlineMs = 10_000, pendingBytesMax = 16 * mebibyte, lazy = false } = settings;
   const { compression = 'none' } = settings;
   const servers = serversOf(settings.servers);
+  if (typeof log !== 'string') throw invalid(`log: expected a name as text, got ${String(log)}`);
   if (!isLogName(log)) throw invalid(`log: ${logNameProblem(log)}`);
   requireWithin('deadlineMs', deadlineMs, 1, 2 ** 31 - 1);
   requireWithin('pendingBytesMax', pendingBytesMax, 2 * mebibyte, 2 ** 40);
@@ -42,6 +44,9 @@ export async function connect<T = Uint8Array>(settings: ConnectSettings<T>): Pro
     const message = `compression: expected "none" or "lz4", got ${JSON.stringify(compression)}`;
     throw new CommitlogError('INVALID_ARGUMENT', message);
   }
+  // Without a codec, `T` is bytes.
+  const codec = settings.codec ?? (bytes() as unknown as Codec<T>);
+  requireCodec(codec, 'encode', 'decode');
   const { credentials, close } = await credentialsOf(settings);
   const session = new Session(
     { log, servers, deadlineMs, pendingBytesMax, compression },
@@ -66,8 +71,7 @@ export async function connect<T = Uint8Array>(settings: ConnectSettings<T>): Pro
     await session.close();
     throw error;
   }
-  // Without a codec, `T` is bytes.
-  return new LogHandle<T>(session, settings.codec ?? (bytes() as unknown as Codec<T>));
+  return new LogHandle<T>(session, codec);
 }
 
 const mebibyte = 1024 * 1024;
