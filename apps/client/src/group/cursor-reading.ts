@@ -165,7 +165,7 @@ export class CursorReading<T> implements Reading<T> {
     const { world, syncs } = this.#with;
     let trouble: CommitlogError | undefined;
     const changed = (): void => this.#changes.notify();
-    const timer = world.clock.after(deadlineMs, () => this.#stop(unavailable(group, trouble)));
+    const timer = world.clock.after(deadlineMs, () => this.#stop(unavailable(group, log, trouble)));
     signal?.addEventListener('abort', changed, { once: true });
     const id = Buffer.from(world.random.bytes(16)).toString('hex');
     this.#member = new Member(
@@ -224,8 +224,9 @@ export class CursorReading<T> implements Reading<T> {
   }
 }
 
-function unavailable(cursor: string, cause: CommitlogError | undefined): CommitlogError {
-  const why = cause === undefined ? 'another reader has it' : cause.message;
+function unavailable(cursor: string, log: string, cause: CommitlogError | undefined): CommitlogError {
+  // The cluster assigns no log in both cases.
+  const why = cause?.message ?? `another reader has it, or there is no log "${log}"`;
   const message = `the cursor "${cursor}" is not available: ${why}`;
   return new CommitlogError('UNAVAILABLE', message, { retryable: true, cause });
 }

@@ -98,3 +98,10 @@ test('a read with a cursor fails when the client is closed, as other reads do', 
   await third.close();
   await expect(next).rejects.toMatchObject({ code: 'CLOSED' });
 });
+
+test('a read with a cursor names a missing log as a possible cause', async () => {
+  const log = await connect({ servers: cluster.addresses, insecure: true, lazy: true, deadlineMs: 3000 });
+  const records = log.log('typo').read({ cursor: 'export' })[Symbol.asyncIterator]();
+  await expect(records.next()).rejects.toThrow('another reader has it, or there is no log "typo"');
+  await log.close();
+});
