@@ -2,7 +2,7 @@ import { ApiError } from '@commitlog/api/client';
 import { sleep } from '@commitlog/runtime';
 import { Backoff } from './backoff.js';
 import { CommitlogError } from './errors.js';
-import { closed, isPassing, toCommitlogError } from './failures.js';
+import { closed, isOfEarlierRelease, isPassing, toCommitlogError } from './failures.js';
 import type { Session } from './session.js';
 
 export interface AnyServerOptions {
@@ -41,7 +41,11 @@ export async function askAnyServer<T>(
 }
 
 function explained(error: ApiError, feature: string): CommitlogError {
-  if (error.code !== 'UNIMPLEMENTED') return toCommitlogError(error, { retryable: isPassing(error) });
+  if (error.code === 'DEADLINE_EXCEEDED') {
+    const message = `${error.message}: check that a majority of the nodes is running`;
+    return new CommitlogError('DEADLINE_EXCEEDED', message, { retryable: isPassing(error), cause: error });
+  }
+  if (!isOfEarlierRelease(error)) return toCommitlogError(error, { retryable: isPassing(error) });
   const message = `the servers run an earlier release, which cannot ${feature}: upgrade them`;
   return new CommitlogError('UNSUPPORTED', message, { cause: error });
 }

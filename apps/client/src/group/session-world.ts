@@ -2,7 +2,7 @@ import { ApiError, type groupsV1 } from '@commitlog/api/client';
 import { type RecordInput, type RecordView, records } from '@commitlog/record';
 import type { Clock, Random } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
-import { isPassing, toCommitlogError } from '../failures.js';
+import { isOfEarlierRelease, isPassing, toCommitlogError } from '../failures.js';
 import { BatchStream, type BatchStreamInit } from '../read/stream.js';
 import type { Session } from '../session.js';
 import { SyncStream } from './sync-stream.js';
@@ -142,7 +142,7 @@ function isElsewhere(error: unknown): boolean {
 
 function rethrow(error: unknown): never {
   if (!(error instanceof ApiError)) throw error;
-  if (error.code !== 'UNIMPLEMENTED') throw toCommitlogError(error, { retryable: isPassing(error) });
+  if (!isOfEarlierRelease(error)) throw toCommitlogError(error, { retryable: isPassing(error) });
   const message = 'the servers run a release without consumer groups: upgrade them first';
   throw new CommitlogError('UNSUPPORTED', message, { cause: error });
 }

@@ -204,7 +204,23 @@ function end(observation: Observation, failed: { code: number; details: string; 
 
 /** The error of a call. If our signal has cancelled it, the signal's reason is the cause. */
 function errorOf(trailer: Trailer, signal: AbortSignal | undefined): ApiError {
-  return signal?.aborted && trailer.code === grpcCodes.CANCELLED ? aborted(signal) : fromTrailer(trailer);
+  return signal?.aborted && trailer.code === grpcCodes.CANCELLED ? aborted(signal) : reworded(fromTrailer(trailer));
+}
+
+/** Replaces the messages of grpc-js that do not help a user. The original error is the cause. */
+function reworded(cause: ApiError): ApiError {
+  const { code, message } = cause;
+  if (code === 'UNIMPLEMENTED' && message === 'Received HTTP status code 404') {
+    const advice = 'check the port, which must be that of --listen and not that of --http-addr';
+    const values = { metadata: { http_status: 404 }, cause };
+    return new ApiError(code, `expected a gRPC response, got HTTP status 404: ${advice}`, values);
+  }
+  if (code === 'DEADLINE_EXCEEDED' && message.startsWith('Deadline exceeded')) {
+    const address = /remote_addr=([^,]+)/.exec(message)?.[1];
+    const from = address === undefined ? '' : ` from ${address}`;
+    return new ApiError(code, `no response${from} before the deadline`, { cause });
+  }
+  return cause;
 }
 
 function aborted({ reason }: AbortSignal): ApiError {
