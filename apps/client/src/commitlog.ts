@@ -90,7 +90,7 @@ export interface Commitlog<T = Uint8Array> {
    *
    * ```ts
    * const orders = await client.partitioned('orders', 8); // orders/0 to orders/7
-   * await orders.append('tea', { key: 'table 4' });
+   * await orders.append(Buffer.from('tea'), { key: 'table 4' });
    * ```
    *
    * @param partitions 1 to 256
