@@ -64,7 +64,7 @@ export function bodyOf({ contentType, values }: Page): Buffer {
 }
 
 /** The response to a POST. @throws HttpError if it did not take effect */
-export function appendResponse({ values, producer, close }: Append, result: AppendResult): Response {
+export function appendResponse({ values, contentType, producer, close }: Append, result: AppendResult): Response {
   switch (result.outcome) {
     case 'appended':
     case 'duplicate': {
@@ -79,8 +79,10 @@ export function appendResponse({ values, producer, close }: Append, result: Appe
       const hint = close ? 'by another request' : 'create a new one to write more';
       throw new HttpError(409, `the stream is closed: ${hint}`, endHeaders(result.end, true));
     }
-    case 'content-type':
-      throw new HttpError(409, `the stream has the content type ${result.contentType}: send data of this type`);
+    case 'content-type': {
+      const found = `the stream has the content type ${result.contentType}, but the request has ${contentType ?? 'none'}`;
+      throw new HttpError(409, `${found}: send the header "Content-Type: ${result.contentType}"`);
+    }
     case 'fenced':
       throw new HttpError(403, `the producer has the newer epoch ${result.epoch}: another process uses its id`, {
         'producer-epoch': String(result.epoch),

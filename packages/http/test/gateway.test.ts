@@ -23,6 +23,16 @@ async function open(settings: Partial<GatewaySettings> = {}, components: Partial
 }
 
 describe('JSON streams', () => {
+  it('name both types when a body has another one', async () => {
+    const { put, post } = await open();
+    await put('chat', 'application/json');
+    const response = await post('chat', 'application/x-www-form-urlencoded', '{}');
+    expect(response.status).toBe(409);
+    expect(await response.text()).toContain(
+      'the request has application/x-www-form-urlencoded: send the header "Content-Type: application/json"',
+    );
+  });
+
   it('return numbers and spaces inside of strings as they came', async () => {
     const { send, put, post } = await open();
     await put('sums', 'application/json');
