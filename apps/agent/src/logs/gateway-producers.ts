@@ -13,7 +13,8 @@ export class GatewayProducers {
   readonly #run: string;
   #made = 0;
   /**
-   * Producers that no request uses, by log. The logs are in the order in which they were last used.
+   * Producers that no request uses, by the id of their log. The logs are in the order in which they
+   * were last used.
    */
   readonly #free: Map<string, RequestProducer[]> = new Map();
 

@@ -97,10 +97,11 @@ export class LogRequests {
       return await this.#append(log, { ...request, producer: this.#owned(producer, context) }, context, leader);
     // Closing a log twice has the effect of closing it once.
     if (records.length === 0) return await this.#append(log, request, context, leader);
+    const key = log.id ?? log.name;
     for (;;) {
-      const own = this.#producers.take(log.name);
+      const own = this.#producers.take(key);
       const result = await this.#append(log, { ...request, producer: own }, context, leader);
-      const answer = this.#answerOf(log.name, own, result);
+      const answer = this.#answerOf(key, own, result);
       if (answer !== undefined) return answer;
     }
   }
@@ -159,7 +160,7 @@ export class LogRequests {
     leader?: LocalLeader,
   ): Promise<RequestResult> {
     let local = leader;
-    return await this.#persist(context, async (limited) => {
+    const attempt = async (limited: CallContext): Promise<RequestResult> => {
       // Encoded for each attempt, because a log changes the batch.
       const batch = encoded(request);
       const first = local;
@@ -170,34 +171,37 @@ export class LogRequests {
         throw new ApiError('LOG_NOT_FOUND', `there is no log "${log.name}" any more`, { metadata: { log: log.name } });
       }
       return await this.appendOnce(log, batch, limited);
-    });
+    };
+    // A log that has forgotten the producer cannot tell whether it has an earlier attempt. The
+    // caller would continue with another producer, and could append the records twice.
+    const isOwn = request.producer !== undefined && isGatewayProducer(request.producer);
+    return await this.#persist(context, attempt, (result) => isOwn && isForgotten(result));
   }
 
   /** The result of a request with a producer of this node; `undefined` if it needs another one. */
   #answerOf(log: string, own: RequestProducer, result: RequestResult): RequestResult | undefined {
-    switch (result.outcome) {
-      // The log has forgotten the producer, or it is another log with the same name.
-      case 'gap':
-      case 'fenced':
-      case 'epoch-start':
-        return undefined;
-      case 'duplicate': {
-        this.#producers.release(log, own, true);
-        const { end, isClosed } = result;
-        return { outcome: 'appended', end, isClosed };
-      }
-      default:
-        this.#producers.release(log, own, result.outcome === 'appended');
-        return result;
-    }
+    if (isForgotten(result)) return undefined;
+    const answer: RequestResult =
+      result.outcome === 'duplicate' ? { outcome: 'appended', end: result.end, isClosed: result.isClosed } : result;
+    this.#producers.release(log, own, answer.outcome === 'appended');
+    return answer;
   }
 
   async #appendHere(replica: ServedLog, batch: Buffer, { signal }: CallContext): Promise<RequestResult> {
     return await this.#told(replica.appendRequest(batch, { signal }));
   }
 
-  /** Repeats an attempt while the log has no leader, at most until the deadline. */
-  async #persist<T>(context: CallContext, attempt: (limited: CallContext) => Promise<T>): Promise<T> {
+  /**
+   * Repeats an attempt while the log has no leader, at most until the deadline.
+   *
+   * @param isInconclusive whether a result leaves open if an earlier attempt took effect. If there
+   *   was such an attempt, its error is thrown instead
+   */
+  async #persist<T>(
+    context: CallContext,
+    attempt: (limited: CallContext) => Promise<T>,
+    isInconclusive: (result: T) => boolean = () => false,
+  ): Promise<T> {
     const { clock, wakeup } = this.#with;
     const { signal, deadlineMs } = context;
     const limit = this.#unused.pop() ?? new AbortController();
@@ -214,6 +218,7 @@ export class LogRequests {
         signal.throwIfAborted();
         try {
           const result = await attempt(limited);
+          if (doubt !== undefined && isInconclusive(result)) break;
           isUnused = !limit.signal.aborted;
           return result;
         } catch (error) {
@@ -223,6 +228,7 @@ export class LogRequests {
         }
         await wakeup.next(retryMs, limit.signal);
       }
+      throw doubt;
     } finally {
       timer.cancel();
       signal.removeEventListener('abort', abort);
@@ -262,6 +268,11 @@ const ofThisNode: CallContext = {
   mayUse: () => true,
   timesForwarded: 0,
 };
+
+/** Whether the result of a request with a producer of this node shows that the log forgot it. */
+function isForgotten({ outcome }: RequestResult): boolean {
+  return outcome === 'gap' || outcome === 'fenced' || outcome === 'epoch-start';
+}
 
 /** @throws ApiError `MESSAGE_TOO_LARGE`, `INVALID_REQUEST` */
 function encoded(request: LogRequest): Buffer {

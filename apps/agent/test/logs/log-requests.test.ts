@@ -58,6 +58,23 @@ it('uses another producer when the log has forgotten the first one', async () =>
   expect(producers[1]).not.toBe(producers[0]);
 });
 
+it('does not append again with another producer if an earlier attempt may be in the log', async () => {
+  const { result, producers } = await append(unknown, { outcome: 'gap', expected: 0 }, appended);
+  expect(result).toBe('OUTCOME_UNKNOWN');
+  expect(producers).toHaveLength(2);
+});
+
+it('does not continue a producer in a new log with the same name', async () => {
+  const batches: Buffer[] = [];
+  const appendRequest = async (batch: Buffer): Promise<RequestResult> => {
+    batches.push(batch);
+    return appended;
+  };
+  const requests = requestsTo({ appendRequest } as unknown as ReplicatedLog);
+  for (const id of ['id0', 'id0', 'id1']) await requests.append({ ...chat, id }, request, context);
+  expect(batches.map((batch) => /"producer":\[.*?,(\d+)\]/.exec(batch.toString())![1])).toEqual(['0', '1', '0']);
+});
+
 it('answers at the deadline, although the replicas of a new log are not open yet', async () => {
   const requests = new LogRequests({
     ...{ router: { appenderOf: () => new Promise(() => {}) } as never, forwarding: {} as never, protocol: () => 4 },
