@@ -107,7 +107,7 @@ export class SharedCalls {
   ): AsyncGenerator<logV1.ReadResponse, void, undefined> {
     // Every server passes on a read of a log that it does not store, which takes a call between the
     // servers. So look for the log first, also if it was empty the last time.
-    if (servers.term === 0) await Promise.race([servers.refresh(), abortOf(signal)]);
+    if (servers.term === 0) await untilAborted(servers.refresh(), signal);
     if (signal.aborted) throw new ApiError('CANCELLED', 'the read was cancelled');
     let server = this.#readerOf(servers);
     while (!this.#old.has(server)) {
@@ -193,9 +193,14 @@ function isUnknownMethod(error: unknown): boolean {
   return error instanceof ApiError && error.code === 'UNIMPLEMENTED';
 }
 
-function abortOf(signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    if (signal.aborted) resolve();
-    signal.addEventListener('abort', () => resolve(), { once: true });
+/** Waits for the work, or until the signal is aborted. */
+async function untilAborted(work: Promise<unknown>, signal: AbortSignal): Promise<void> {
+  let stop = (): void => {};
+  const aborted = new Promise<void>((resolve) => {
+    stop = resolve;
   });
+  if (signal.aborted) stop();
+  signal.addEventListener('abort', stop);
+  // Node.js 20 never frees a signal from `AbortSignal.any` that has a listener.
+  await Promise.race([work, aborted]).finally(() => signal.removeEventListener('abort', stop));
 }

@@ -1,5 +1,6 @@
+import { getEventListeners } from 'node:events';
 import { ApiError, type logV1, type manyLogsV1 } from '@commitlog/api/client';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { SharedCalls, type SharedCallsComponents } from '../../src/shared/shared-calls.js';
 import { VirtualClock } from '../append/network.js';
 
@@ -47,8 +48,9 @@ function duplex<Request, Response>() {
   };
 }
 
-function given({ leader = 'a:1' }: { readonly leader?: string } = {}) {
+function given({ leader = 'a:1', term = 1 }: { readonly leader?: string; readonly term?: number } = {}) {
   const clock = new VirtualClock();
+  const reads = duplex<manyLogsV1.ReadManyRequest, object>();
   const shared = duplex<manyLogsV1.AppendManyRequest, object>();
   const alone = duplex<logV1.AppendRequest, logV1.AppendResponse>();
   const opened: string[] = [];
@@ -65,11 +67,12 @@ function given({ leader = 'a:1' }: { readonly leader?: string } = {}) {
         opened.push(metadata!['commitlog-server']!);
         return shared.stream;
       },
+      readMany: () => reads.stream,
     },
     cluster: { connected: new Set(['a:1']), onConnected() {} },
   } as unknown as SharedCallsComponents);
-  const servers = { leader, servers: [], term: 1, refresh: async () => true };
-  return { clock, shared, alone, opened, openedAlone, client: calls.clientOf(servers) };
+  const servers = { leader, servers: [], term, refresh: async () => true };
+  return { clock, shared, reads, alone, opened, openedAlone, client: calls.clientOf(servers) };
 }
 
 const request = (log: string, length = 1) => ({ log, batch: { length } }) as unknown as logV1.AppendRequest;
@@ -162,4 +165,17 @@ test('a server of an earlier release gets the appends again over a call for each
   // From now on, it is not asked for a shared call any more.
   await client.openProducer({ log: 'three', name: 'till' });
   expect([openedAlone, opened]).toEqual([['three'], ['a:1']]);
+});
+
+// Node.js 20 never frees a signal from `AbortSignal.any` that has a listener.
+test('a read that has searched for its log leaves no listener on its signal', async () => {
+  const { reads, client } = given({ term: 0 });
+  const any = vi.spyOn(AbortSignal, 'any');
+  onTestFinished(() => any.mockRestore());
+  const responses = client.read({ log: 'empty' } as logV1.ReadRequest, { signal: new AbortController().signal });
+  const first = responses[Symbol.asyncIterator]().next();
+  await vi.waitUntil(() => reads.written.length > 0);
+  await reads.answer({ number: 1n, result: { $case: 'end', value: { code: 0 } } });
+  expect((await first).done).toBe(true);
+  expect(any.mock.results.flatMap(({ value }) => getEventListeners(value, 'abort'))).toEqual([]);
 });
