@@ -44,6 +44,29 @@ export interface BodyLimits {
 }
 
 /**
+ * The gateway does not decompress a body, and would store the compressed bytes as the content.
+ *
+ * @throws HttpError 415 for a content coding (RFC 9110 §8.4, §12.5.3), 501 for a transfer coding
+ *   that Node.js does not decode (RFC 9112 §6.1)
+ */
+export function requireUnencoded(headers: FastifyRequest['headers']): void {
+  const { 'content-encoding': content, 'transfer-encoding': transfer } = headers;
+  if (hasOtherCoding(content, 'identity')) {
+    const message = `the body has "Content-Encoding: ${content}": send it uncompressed, without this header`;
+    throw new HttpError(415, message, { 'accept-encoding': 'identity' });
+  }
+  if (hasOtherCoding(transfer, 'chunked')) {
+    const message = `the body has "Transfer-Encoding: ${transfer}": send it uncompressed, with "chunked" only`;
+    throw new HttpError(501, message);
+  }
+}
+
+function hasOtherCoding(header: string | undefined, accepted: string): boolean {
+  if (header === undefined) return false;
+  return header.split(',').some((coding) => !['', 'identity', accepted].includes(coding.trim().toLowerCase()));
+}
+
+/**
  * Reads the body of a request.
  *
  * @throws HttpError 413 if it is too large, 503 if other bodies take the memory, 408 if it takes

@@ -97,6 +97,7 @@ const commonHeaders = {
 
 /** Headers that scripts of other origins may read. */
 const exposedHeaders = [
+  'accept-encoding',
   'etag',
   'location',
   'retry-after',

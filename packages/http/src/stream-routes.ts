@@ -3,7 +3,7 @@ import { setMaxListeners } from 'node:events';
 import type { Clock } from '@commitlog/runtime';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import type { StreamAction, Visitor } from './access.js';
-import { BodyMemory, readBody } from './body.js';
+import { BodyMemory, readBody, requireUnencoded } from './body.js';
 import { isText } from './content-type.js';
 import { EventReader } from './event-reader.js';
 import { HttpError } from './http-error.js';
@@ -153,12 +153,14 @@ export class StreamRoutes {
     return appendResponse(append, await this.#store.append(name, append, caller));
   }
 
-  async #body({ request: { body, raw }, reply, atEnd }: Call): Promise<Buffer> {
+  async #body({ request: { body, headers, raw }, reply, atEnd }: Call): Promise<Buffer> {
     if (body === undefined) return emptyBody;
     const limits = { bytesMax: this.#settings.bodyBytesMax, memory: this.#bodyMemory, clock: this.#clock };
     try {
       const { bytes, release } = await readBody(raw, limits);
       atEnd(release);
+      // Check after reading, because a client that is still sending does not read the response.
+      if (bytes.length > 0) requireUnencoded(headers);
       return bytes;
     } catch (error) {
       // The client is still sending, and may never end its request.

@@ -1,5 +1,6 @@
-import type { ServerResponse } from 'node:http';
+import { request, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
+import { gzipSync } from 'node:zlib';
 import { nodeClock as clock } from '@commitlog/runtime/node';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { type GatewayComponents, type GatewaySettings, MemoryStreamStore } from '../src/index.js';
@@ -52,6 +53,44 @@ describe('JSON streams', () => {
     await put('sums', 'application/json');
     const response = await post('sums', 'application/json', Uint8Array.of(0x22, 0xff, 0x22));
     expect([response.status, await response.text()]).toEqual([400, expect.stringContaining('UTF-8')]);
+  });
+});
+
+describe('compressed bodies', () => {
+  const body = gzipSync('tea');
+  const encoded = (encoding: string) => ({ 'content-type': 'text/plain', 'content-encoding': encoding });
+
+  it.each([
+    ['POST', 'gzip'],
+    ['POST', 'identity, br'],
+    ['PUT', 'gzip'],
+  ])('are refused in a %s with Content-Encoding: %s', async (method, encoding) => {
+    const { send, put } = await open();
+    if (method === 'POST') await put('notes', 'text/plain');
+    const response = await send('notes', { method, headers: encoded(encoding), body });
+    expect([response.status, response.headers.get('accept-encoding')]).toEqual([415, 'identity']);
+    expect(await response.text()).toContain('send it uncompressed');
+    const stored = await send('notes');
+    expect([stored.status, stored.ok ? await stored.text() : '']).toEqual([method === 'POST' ? 200 : 404, '']);
+  });
+
+  it('are refused with Transfer-Encoding: gzip', async () => {
+    const { url, send, put } = await open();
+    await put('notes', 'text/plain');
+    const headers = { 'content-type': 'text/plain', 'transfer-encoding': 'gzip, chunked' };
+    const status = await new Promise((resolve, reject) => {
+      request(`${url}/streams/notes`, { method: 'POST', headers }, (response) => resolve(response.resume().statusCode))
+        .on('error', reject)
+        .end(body);
+    });
+    expect([status, await (await send('notes')).text()]).toEqual([501, '']);
+  });
+
+  it('are not assumed for an empty body, or for the encoding identity', async () => {
+    const { send } = await open();
+    await send('notes', { method: 'PUT', headers: encoded('gzip') });
+    await send('notes', { method: 'POST', headers: encoded('Identity'), body: 'tea' });
+    expect(await (await send('notes')).text()).toBe('tea');
   });
 });
 
