@@ -30,7 +30,7 @@ export function json<T = unknown>(): Codec<T> {
   return {
     encode(value) {
       const said = JSON.stringify(value) as string | undefined;
-      if (said === undefined) throw new TypeError(`JSON cannot represent a ${typeof value}`);
+      if (said === undefined) throw new TypeError(`JSON cannot represent a value of type ${typeof value}`);
       return Buffer.from(said);
     },
     decode: (bytes) => JSON.parse(textCodec.decode(bytes)) as T,
@@ -43,7 +43,7 @@ const loneSurrogate = /\p{Surrogate}/u;
 
 const textCodec: Codec<string> = {
   encode(value) {
-    if (typeof value !== 'string') throw new TypeError(`expected text, got a ${typeof value}`);
+    if (typeof value !== 'string') throw new TypeError(`expected text, got a value of type ${typeof value}`);
     if (loneSurrogate.test(value))
       throw new TypeError('the text has an unpaired surrogate, which UTF-8 cannot represent');
     return Buffer.from(value);

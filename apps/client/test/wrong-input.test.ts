@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { type Commitlog, connect, json, text } from '../src/index.js';
+import { type Codec, type Commitlog, connect, json, text } from '../src/index.js';
 
 test.each([
   ['an invalid signal', { signal: {} }],
@@ -54,5 +54,15 @@ test.each<[string, (log: Commitlog) => unknown, string]>([
   const log = await connect(unconnected);
   const invalid = { code: 'INVALID_ARGUMENT', message: expect.stringContaining(message) };
   await expect((async () => call(log))()).rejects.toMatchObject(invalid);
+  await log.close();
+});
+
+test.each<[unknown, Codec<unknown> | undefined, string]>([
+  [{}, text(), 'expected text, got a value of type object'],
+  [undefined, json(), 'JSON cannot represent a value of type undefined'],
+  [{}, undefined, 'must be a Uint8Array, got a value of type object'],
+])('names the type of the value %o that it cannot append', async (value, codec, message) => {
+  const log = await connect({ ...unconnected, ...(codec && { codec }) });
+  await expect(log.append(value as never)).rejects.toThrow(message);
   await log.close();
 });

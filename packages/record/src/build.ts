@@ -58,7 +58,7 @@ export function encodeBatch(records: readonly RecordInput[], options: EncodeOpti
  */
 export function encodeControlBatch(type: ControlBatchType, body: Uint8Array, limits?: BatchLimits): Buffer {
   if (!(body instanceof Uint8Array)) {
-    throw new BatchError('record', `a control batch's body must be a Uint8Array, got a ${typeof body}`);
+    throw new BatchError('record', `a control batch's body must be a Uint8Array, got a value of type ${typeof body}`);
   }
   const bytes = headerBytes + body.length;
   requireFit(bytes, batchBytesMaxOf(limits));

@@ -113,7 +113,7 @@ function bytesLength(part: string, bytes: Uint8Array): number {
   if (!(bytes instanceof Uint8Array)) {
     throw new BatchError(
       'record',
-      `a record's ${part} must be a Uint8Array, got a ${typeof bytes}: make one of text with Buffer.from(text)`,
+      `a record's ${part} must be a Uint8Array, got a value of type ${typeof bytes}: make one of text with Buffer.from(text)`,
     );
   }
   return varintBytes(bytes.length) + bytes.length;
