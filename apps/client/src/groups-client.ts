@@ -3,6 +3,7 @@ import { askAnyServer } from './any-server.js';
 import { CommitlogError } from './errors.js';
 import { requireGroupName, wireFrom } from './group/settings.js';
 import type { GroupDetails, GroupLogDescription, GroupSummary, Groups, MovedCursor, ResetOptions } from './groups.js';
+import { optionsCheck, requireOptions } from './options.js';
 import type { Session } from './session.js';
 import { requireSettings } from './settings.js';
 
@@ -11,6 +12,7 @@ type Settings = Parameters<Client['listGroups']>[1];
 
 /** Maximum number of entries in one response. */
 const pageMax = 1000;
+const requireResetOptions = optionsCheck<ResetOptions>('dryRun', 'logs');
 
 /** Manages consumer groups through any server of the cluster. */
 export class GroupsClient implements Groups {
@@ -20,7 +22,9 @@ export class GroupsClient implements Groups {
     this.#session = session;
   }
 
-  async *list({ prefix = '' }: { readonly prefix?: string } = {}): AsyncGenerator<GroupSummary, void, undefined> {
+  async *list(options: { readonly prefix?: string } = {}): AsyncGenerator<GroupSummary, void, undefined> {
+    requireOptions(options);
+    const { prefix = '' } = options;
     for (let after = '', isFirst = true; isFirst || after !== ''; isFirst = false) {
       const request = { prefix, after, limit: pageMax };
       const { groups, next } = await this.#call((client, how) => client.listGroups(request, how));
@@ -47,6 +51,7 @@ export class GroupsClient implements Groups {
 
   async reset(name: string, options: ResetOptions): Promise<readonly MovedCursor[]> {
     requireSettings(options, "{ to: 'start' }");
+    requireResetOptions(options);
     const { to, logs = [], dryRun = false } = options;
     const names = typeof logs === 'string' ? [logs] : [...logs];
     const request = { group: named(name), logs: names, to: wireFrom(to, 'to'), isDryRun: dryRun };

@@ -14,12 +14,24 @@ import type { Groups } from './groups.js';
 import { GroupsClient } from './groups-client.js';
 import type { LogSettings, Logs } from './logs.js';
 import { LogsClient } from './logs-client.js';
+import { optionsCheck } from './options.js';
 import { Partitions } from './partitioned-log.js';
 import type { Producer, ProducerSettings } from './producer.js';
 import { LogReading } from './read/log-reading.js';
 import type { ReadFrom, Reading, ReadOptions } from './reading.js';
 import { type Appended, type LogRecord, type Position, recordOf } from './record.js';
 import type { Session } from './session.js';
+
+const requireAppendOptions = optionsCheck<AppendOptions>(
+  'expectedOffset',
+  'key',
+  'headers',
+  'producerTimeMs',
+  'signal',
+);
+const requireProducerSettings = optionsCheck<ProducerSettings>('name');
+const requireReadOptions = optionsCheck<ReadOptions>('from', 'cursor', 'consistency', 'atLeast', 'logId');
+const requireGetOptions = optionsCheck<GetOptions>('logId');
 
 /** A log with values of one type. Several handles may share their connections. */
 export class LogHandle<T> implements Commitlog<T> {
@@ -42,6 +54,7 @@ export class LogHandle<T> implements Commitlog<T> {
 
   append(value: T, options: AppendOptions = {}): Promise<Appended> {
     try {
+      requireAppendOptions(options);
       const { expectedOffset, signal } = options;
       if (expectedOffset !== undefined) requireOffset('expectedOffset', expectedOffset);
       requireSignal(signal);
@@ -59,7 +72,9 @@ export class LogHandle<T> implements Commitlog<T> {
     }
   }
 
-  producer({ name, settleMs = 0 }: ProducerSettings = {}): Producer<T> {
+  producer(settings: ProducerSettings = {}): Producer<T> {
+    requireProducerSettings(settings);
+    const { name, settleMs = 0 } = settings;
     if (name !== undefined) requireName(name);
     requireOffset('settleMs', settleMs);
     const { sender, release } = this.#session.openSender(name, {
@@ -72,6 +87,7 @@ export class LogHandle<T> implements Commitlog<T> {
   }
 
   read(options: ReadOptions = {}): Reading<T> {
+    requireReadOptions(options);
     return options.cursor === undefined ? this.#read(options) : this.#readWithCursor(options.cursor, options);
   }
 
@@ -135,7 +151,9 @@ export class LogHandle<T> implements Commitlog<T> {
     return reading;
   }
 
-  async get(at: number | Position, { signal, logId, forkSource = false }: GetOptions = {}): Promise<LogRecord<T>> {
+  async get(at: number | Position, given: GetOptions = {}): Promise<LogRecord<T>> {
+    requireGetOptions(given);
+    const { signal, logId, forkSource = false } = given;
     const offset = typeof at === 'number' ? at : at?.offset;
     requireOffset('offset', offset);
     // The server asks the leader if it does not have the offset.

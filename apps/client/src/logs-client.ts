@@ -13,6 +13,7 @@ import type {
   NewLogSettings,
   Retention,
 } from './logs.js';
+import { optionsCheck, requireOptions } from './options.js';
 import type { Session } from './session.js';
 import { requireSettings } from './settings.js';
 import type { Token, TokenSettings } from './tokens.js';
@@ -22,6 +23,10 @@ type Settings = Parameters<Client['createLog']>[1];
 
 const partitionsMax = 256;
 const durationMs = { ms: 1, s: 1000, min: 60_000, h: 3_600_000, d: 86_400_000 };
+const requireLogSettings = optionsCheck<LogSettings>('replicas', 'retention');
+const requireNewLogSettings = optionsCheck<NewLogSettings>('contentType', 'ttl');
+const requireRetention = optionsCheck<NonNullable<LogSettings['retention']>>('maxAge', 'maxAgeMs', 'maxBytes');
+const requireTokenSettings = optionsCheck<TokenSettings>('ttl');
 
 /** Manages logs through any server of the cluster. */
 export class LogsClient implements Logs {
@@ -31,7 +36,9 @@ export class LogsClient implements Logs {
     this.#session = session;
   }
 
-  async create(name: string, { contentType, ttl, ...settings }: NewLogSettings = {}): Promise<LogDescription> {
+  async create(name: string, settings: NewLogSettings = {}): Promise<LogDescription> {
+    requireNewLogSettings(settings);
+    const { contentType, ttl } = settings;
     const ttlMs = ttl === undefined ? undefined : BigInt(msOf('ttl', ttl));
     const request = { log: named(name), ...wireSettings(settings), contentType, ttlMs };
     const { log } = await this.#call((client, how) => client.createLog(request, how));
@@ -53,11 +60,9 @@ export class LogsClient implements Logs {
     return logs.map(({ log }) => log);
   }
 
-  async *list({
-    prefix = '',
-    deleted = false,
-    forkSources,
-  }: ListOptions = {}): AsyncGenerator<LogDescription, void, undefined> {
+  async *list(options: ListOptions = {}): AsyncGenerator<LogDescription, void, undefined> {
+    requireOptions(options);
+    const { prefix = '', deleted = false, forkSources } = options;
     for (let after = '', isFirst = true; isFirst || after !== ''; isFirst = false) {
       const request = { prefix, deleted, after, limit: 0, forkSources };
       const { logs, next } = await this.#call((client, how) => client.listLogs(request, how));
@@ -95,7 +100,9 @@ export class LogsClient implements Logs {
     return described(log);
   }
 
-  async undelete(name: string, { as }: { readonly as?: string } = {}): Promise<LogDescription> {
+  async undelete(name: string, options: { readonly as?: string } = {}): Promise<LogDescription> {
+    requireOptions(options);
+    const { as } = options;
     const request = { log: named(name), newName: as === undefined ? '' : named(as) };
     return described(
       (await this.#call((client, how) => client.undeleteLog(request, how), { isRepeatable: false })).log,
@@ -104,6 +111,7 @@ export class LogsClient implements Logs {
 
   async createToken(settings: TokenSettings): Promise<Token> {
     requireSettings(settings, "{ logs: 'chat/*', allow: 'consume' }");
+    requireTokenSettings(settings);
     const { logs, allow, ttl = '1h' } = settings;
     const request = { logs: [logs].flat(), actions: [allow].flat(), ttlMs: BigInt(msOf('ttl', ttl)) };
     const { token, expireTimeMs } = await this.#call((client, how) => client.createToken(request, how));
@@ -122,7 +130,9 @@ function named(name: string): string {
   throw invalid(logNameProblem(String(name)));
 }
 
-function wireSettings({ replicas, retention }: LogSettings): Pick<logsV1.CreateLogRequest, 'replicas' | 'retention'> {
+function wireSettings(settings: LogSettings): Pick<logsV1.CreateLogRequest, 'replicas' | 'retention'> {
+  requireLogSettings(settings);
+  const { replicas, retention } = settings;
   if (replicas !== undefined && ![1, 3, 5].includes(replicas)) {
     throw invalid(`replicas: expected 1, 3 or 5, got ${String(replicas)}`);
   }
@@ -131,6 +141,7 @@ function wireSettings({ replicas, retention }: LogSettings): Pick<logsV1.CreateL
   if (typeof retention !== 'object' || retention === null) {
     throw invalid(`retention: expected an object such as { maxAge: '30d' }, got ${inspect(retention)}`);
   }
+  requireRetention(retention);
   const {
     maxAge,
     maxAgeMs = maxAge === undefined ? undefined : msOf('retention.maxAge', maxAge),

@@ -2,6 +2,7 @@ import type { Clock } from '@commitlog/runtime';
 import { type Codec, encodeValue } from '../codec.js';
 import { CommitlogError } from '../errors.js';
 import { rejected } from '../failures.js';
+import { optionsCheck } from '../options.js';
 import type { Producer } from '../producer.js';
 import { type Appended, type RecordOptions, recordOf } from '../record.js';
 import type { Sender } from './sender.js';
@@ -13,6 +14,8 @@ export interface LogProducerComponents<T> {
   /** Called when the producer is over and its connection can be closed. */
   readonly onOver: () => void;
 }
+
+const requireRecordOptions = optionsCheck<RecordOptions>('key', 'headers', 'producerTimeMs');
 
 /** A producer with a sender of its own. */
 export class LogProducer<T> implements Producer<T> {
@@ -91,6 +94,7 @@ export class LogProducer<T> implements Producer<T> {
   #append(value: T, options: RecordOptions | undefined): Promise<Appended> {
     const { sender, codec, clock } = this.#with;
     try {
+      requireRecordOptions(options);
       return sender.append(recordOf(encodeValue(codec, value), options, clock.wallMs()));
     } catch (error) {
       sender.failed(error as CommitlogError);

@@ -3,6 +3,7 @@ import { type groupsV1, isLogName, logNameProblem } from '@commitlog/api/client'
 import { type Codec, requireCodec } from '../codec.js';
 import type { ConsumeFrom, ConsumerCallbacks, ConsumerSettings, TransformTarget } from '../consumer.js';
 import { CommitlogError } from '../errors.js';
+import { optionsCheck } from '../options.js';
 import { requireSettings } from '../settings.js';
 
 /** The settings of a consumer, checked and complete. */
@@ -28,10 +29,17 @@ const mebibyte = 1024 * 1024;
 const logsMax = 100;
 /** Number of records of one log in process with `concurrency: 'key'`. */
 const byKeyMax = 64;
+const requireConsumerSettings = optionsCheck<ConsumerSettings<unknown>>(
+  'from',
+  'maxAttempts',
+  'deadLetterLog',
+  'readsDeadLetters',
+);
 
 /** @throws CommitlogError `INVALID_ARGUMENT` */
 export function checkedSettings<T>(settings: ConsumerSettings<T>, defaultCodec: Codec<T>): CheckedSettings<T> {
   requireSettings(settings, "{ group: 'billing', logs: 'orders/*' }");
+  requireConsumerSettings(settings);
   const { group, from = 'start', concurrency = 1, deadLetterLog, on = {}, codec = defaultCodec } = settings;
   const { maxAttempts = 10, prefetchBytes = 16 * mebibyte, retryMs = { first: 100, max: 10_000 } } = settings;
   requireGroupName('group', group);

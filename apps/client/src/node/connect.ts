@@ -13,10 +13,13 @@ import { bytes, type Codec, requireCodec } from '../codec.js';
 import type { Commitlog } from '../commitlog.js';
 import { CommitlogError } from '../errors.js';
 import { LogHandle } from '../log-handle.js';
+import { optionsCheck } from '../options.js';
 import { Session } from '../session.js';
 import { type ConnectSettings, requireSettings, serversOf, type TlsSettings } from '../settings.js';
 import { callerClock } from './clock.js';
 import { observeAppends, observeCluster, observeReads } from './observation.js';
+
+const requireConnectSettings = optionsCheck<Pick<ConnectSettings, 'log'>>('log');
 
 /**
  * Connects to a cluster.
@@ -33,6 +36,7 @@ import { observeAppends, observeCluster, observeReads } from './observation.js';
  */
 export async function connect<T = Uint8Array>(settings: ConnectSettings<T>): Promise<Commitlog<T>> {
   requireSettings(settings, "{ servers: 'n1.example:7654', tls }");
+  requireConnectSettings(settings);
   const { log = 'default', deadlineMs = 10_000, pendingBytesMax = 16 * mebibyte, lazy = false } = settings;
   const { compression = 'none' } = settings;
   const servers = serversOf(settings.servers);
