@@ -102,7 +102,12 @@ Examples:
     .addHelpText('after', '\nExample:\n  commitlog log change orders --retention 7d --max-bytes unlimited')
     .action((name: string, options: SettingsOptions) =>
       withLogs(options, invocation, async (logs) => {
-        const settings = settingsOf(options, (await logs.describe(name)).retention);
+        const before = await logs.describe(name);
+        const settings = settingsOf(options, before.retention);
+        if (Object.keys(settings).length === 0) {
+          const text = 'nothing was changed: give --replicas, --retention or --max-bytes\n';
+          return print({ json: shown(before), text });
+        }
         const log = await logs.change(name, settings);
         print({
           json: shown(log),

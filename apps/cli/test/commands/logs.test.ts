@@ -57,6 +57,15 @@ it('a change keeps the settings that it does not name', async () => {
   expect(await run(['log', 'create', 'audit', '--replicas', '3'])).toMatchObject({ status: 4 });
 });
 
+it('a change without settings says that nothing was changed', async () => {
+  await run(['log', 'create', 'same', '--replicas', '1']);
+  expect(await run(['log', 'change', 'same'])).toMatchObject({
+    status: 0,
+    out: 'nothing was changed: give --replicas, --retention or --max-bytes\n',
+  });
+  expect(lastLine((await run(['log', 'change', 'same', '--json'])).out)).toMatchObject({ name: 'same', replicas: 1 });
+});
+
 it('a log has the type and the time to live that its creator has chosen', async () => {
   const create = ['log', 'create', 'chat/42', '--replicas', '1', '--content-type', 'application/json'];
   expect(await run([...create, '--ttl', '7d'])).toMatchObject({ status: 0, err: '' });
