@@ -1,5 +1,6 @@
 import { ApiError, type CallContext, defaultLog } from '@commitlog/api';
 import type { Catalog } from './catalog-types.js';
+import { partitionName } from './partitions.js';
 
 /**
  * Maximum number of names per first letter that are compared with the one that was not found. A
@@ -15,7 +16,7 @@ const mistakesMax = 3;
 
 /**
  * The error for a log that does not exist. It names similar logs that the caller may use, and the
- * command that creates the log.
+ * command that creates the log. For the name of a partitioned log, it names a partition instead.
  *
  * @param catalog absent if the cluster has only `default`
  */
@@ -27,6 +28,12 @@ export async function missingLog(
   // Only the first node knows which names the client may see.
   if (timesForwarded > 0)
     return new ApiError('LOG_NOT_FOUND', `there is no log "${name}"`, { metadata: { log: name } });
+  const partition = partitionName(name, 0);
+  if (catalog !== undefined && (await exists(partition, catalog)) && mayUse(partition)) {
+    // The catalog does not mark partitions, so the name is the only evidence.
+    const hint = `if it is a partitioned log, use one partition, such as "${partition}". A consumer group reads all of them as "${name}/*"`;
+    return new ApiError('LOG_NOT_FOUND', `there is no log "${name}": ${hint}`, { metadata: { log: name } });
+  }
   const names = catalog === undefined ? [defaultLog] : await namesNear(name, catalog);
   const similar = names
     .filter((other) => Math.abs(other.length - name.length) <= mistakesMax)
@@ -45,6 +52,11 @@ export async function missingLog(
   if (hints.length === 0 && mayUse(defaultLog)) hints.push(`use "${defaultLog}"`);
   const hint = hints.length === 0 ? '' : `: ${hints.join(' ')}`;
   return new ApiError('LOG_NOT_FOUND', `there is no log "${name}"${hint}`, { metadata: { log: name } });
+}
+
+async function exists(name: string, catalog: Pick<Catalog, 'list'>): Promise<boolean> {
+  const { logs } = await catalog.list({ prefix: name, limit: 1 });
+  return logs[0]?.name === name;
 }
 
 /** Names with the same first letter, small or capital, which is rarely the wrong one. */

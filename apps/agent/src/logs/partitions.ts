@@ -47,6 +47,7 @@ export async function findPartitions(
   throw new CatalogError('exists', message);
 }
 
-function partitionName(name: string, at: number): string {
+/** The name of one log in a partitioned log. */
+export function partitionName(name: string, at: number): string {
   return `${name}/${at}`;
 }
