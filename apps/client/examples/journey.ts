@@ -17,7 +17,7 @@ await log.append({ drink: 'wine' }, { expectedOffset: 2 }).catch(({ code, outcom
   console.log(code, outcome, 'the log continues at', actual);
 });
 
-// `atLeast` makes the server wait until it has that record.
+// With `atLeast`, the read includes that acknowledged record, on any server.
 for await (const { offset, key, value } of log.read({ from: 'start', atLeast: others[2]! })) {
   console.log(offset, value.drink, `${key ?? 'no key'}`);
 }

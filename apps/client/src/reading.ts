@@ -38,7 +38,10 @@ export interface ReadOptions {
    *   ends; `UNAVAILABLE` if no leader does within `deadlineMs`.
    */
   readonly consistency?: 'committed' | 'linearizable';
-  /** An acknowledgement of any process. The read includes all records up to it, on any server. */
+  /**
+   * An acknowledgement of any process. The read includes all records up to it, on any server. It
+   * does not wait for a record that was not appended yet: use `follow` for that.
+   */
   readonly atLeast?: Position;
   /**
    * Read the log also if it was deleted, as long as forks need its records. `logs.list` with
