@@ -25,7 +25,10 @@ export interface ReadOptions {
    * at a time: another one fails with `UNAVAILABLE` after `deadlineMs`.
    */
   readonly cursor?: string;
-  /** Wait for new records at the end of the log. Default false: the read ends there. */
+  /**
+   * Wait for new records at the end of the log. Default false: the read ends there. The read also
+   * stays open if the log is closed: see {@link Reading.logClosed}.
+   */
   readonly follow?: boolean;
   /** Maximum number of records: an integer from 0 up. */
   readonly limit?: number;
