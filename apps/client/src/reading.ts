@@ -22,7 +22,8 @@ export interface ReadOptions {
    * record comes again. The cursor is saved once a second, and when the read ends.
    *
    * A cursor is a consumer group with one member, and needs the permission `join`. One read has it
-   * at a time: another one fails with `UNAVAILABLE` after `deadlineMs`.
+   * at a time: another one fails with `UNAVAILABLE` after `deadlineMs`. In a fork, it begins at
+   * the fork's own records, and skips those of the source.
    */
   readonly cursor?: string;
   /**
