@@ -1,7 +1,9 @@
+import { freePorts } from '@commitlog/runtime/node';
 import { expect, onTestFinished, test } from 'vitest';
 import { type Commitlog, connect } from '../src/index.js';
 
-const unconnected = { servers: '127.0.0.1:1', insecure: true, lazy: true, deadlineMs: 50 };
+const [port] = await freePorts(1);
+const unconnected = { servers: `127.0.0.1:${port}`, insecure: true, lazy: true, deadlineMs: 50 };
 const value = Buffer.from('tea');
 const first = (items: AsyncIterable<unknown>) => items[Symbol.asyncIterator]().next();
 
@@ -62,6 +64,12 @@ test.each<[Call, object]>([
 ])('%s accepts %o', async (name, options) => {
   const code = expect.stringMatching(/^(DEADLINE_EXCEEDED|UNAVAILABLE)$/);
   await expect(call(name, options)).rejects.toMatchObject({ code });
+});
+
+test('a producer refuses a condition, which it would not check', async () => {
+  const message = expect.stringContaining('use `log.append`');
+  const appended = call('producer.append', { expectedOffset: 0 });
+  await expect(appended).rejects.toMatchObject({ code: 'INVALID_ARGUMENT', outcome: 'not-applied', message });
 });
 
 test.each<Call>([

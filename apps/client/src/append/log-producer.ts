@@ -1,5 +1,6 @@
 import type { Clock } from '@commitlog/runtime';
 import { type Codec, encodeValue } from '../codec.js';
+import type { AppendOptions } from '../commitlog.js';
 import { CommitlogError } from '../errors.js';
 import { rejected } from '../failures.js';
 import { optionsCheck } from '../options.js';
@@ -95,6 +96,7 @@ export class LogProducer<T> implements Producer<T> {
     const { sender, codec, clock } = this.#with;
     try {
       requireRecordOptions(options);
+      requireUnconditional(options);
       return sender.append(recordOf(encodeValue(codec, value), options, clock.wallMs()));
     } catch (error) {
       sender.failed(error as CommitlogError);
@@ -133,6 +135,13 @@ export class LogProducer<T> implements Producer<T> {
     this.#with.sender.abandon(new CommitlogError('ABORTED', 'the producer was aborted', { cause: reason }));
     this.#with.onOver();
   }
+}
+
+/** Types do not catch the options of `log.append` here, because these are also record options. */
+function requireUnconditional(options: AppendOptions | undefined): void {
+  if (options?.expectedOffset === undefined) return;
+  const message = 'expectedOffset: a producer has no conditional appends, so use `log.append`';
+  throw new CommitlogError('INVALID_ARGUMENT', message, { outcome: 'not-applied' });
 }
 
 function ignore(): void {}
