@@ -1,4 +1,5 @@
 import { createHmac, timingSafeEqual } from 'node:crypto';
+import { types } from 'node:util';
 import { MembershipError } from '../core/index.js';
 
 /** Length of a key in bytes (AES-256). */
@@ -24,7 +25,7 @@ export class Keyring {
 
   /**
    * @param primary 32 bytes; the keyring copies all keys
-   * @throws MembershipError `ERR_MEMBERSHIP_KEY` if a key has another length
+   * @throws MembershipError `ERR_MEMBERSHIP_KEY` if a key is not a Uint8Array of this length
    */
   constructor(primary: Uint8Array, others: readonly Uint8Array[] = []) {
     this.#primary = this.install(primary);
@@ -45,10 +46,10 @@ export class Keyring {
 
   /** Accepts packets that are sealed with this key. Installing a key again has no effect. */
   install(secret: Uint8Array): Key {
+    const id = idOf(secret);
     if (secret.length !== keyBytes) {
       throw refused(`must have ${keyBytes} bytes, got ${secret.length}`);
     }
-    const id = idOf(secret);
     const known = this.#keys.get(id);
     if (known !== undefined) {
       if (timingSafeEqual(known.secret, secret)) return known;
@@ -77,7 +78,12 @@ export class Keyring {
   }
 }
 
+/** @throws MembershipError `ERR_MEMBERSHIP_KEY` if the key is not a Uint8Array */
 function idOf(secret: Uint8Array): number {
+  // A copy of a string has a zero for each letter. The message must not reveal the key.
+  if (!types.isUint8Array(secret)) {
+    throw refused(`must be a Uint8Array, got ${typeof secret}: decode text with Buffer.from(text, encoding)`);
+  }
   return createHmac('sha256', secret).update('commitlog membership key id').digest().readUInt32BE(0);
 }
 

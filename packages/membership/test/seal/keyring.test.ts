@@ -31,3 +31,13 @@ test('copies keys from their buffers', () => {
   secret.fill(9);
   expect(ring.find(id)!.secret).toEqual(key(1));
 });
+
+test('refuses a key that is text, whose letters would become zeros', () => {
+  const text = 'correct horse battery staple 123' as never;
+  const refusal = expect.objectContaining({ code: 'ERR_MEMBERSHIP_KEY', message: expect.not.stringMatching(/horse/) });
+  expect(() => new Keyring(text)).toThrow(refusal);
+  expect(() => new Keyring(undefined as never)).toThrow(refusal);
+  const ring = new Keyring(key(1), [key(2)]);
+  expect(() => ring.install(text)).toThrow(refusal);
+  expect(() => ring.remove(Buffer.from(key(2)).toString('hex') as never)).toThrow(refusal);
+});
