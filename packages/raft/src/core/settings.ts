@@ -75,7 +75,12 @@ export const defaultSettings: Omit<CoreSettings, 'self'> = {
 
 /** @throws RangeError that names the first invalid setting */
 export function checkSettings(settings: CoreSettings): void {
+  const examples: Record<string, unknown> = { ...defaultSettings, copyBytesPerSecond: 1 };
   for (const [name, value] of Object.entries(settings)) {
+    // Text, as from an environment variable, would be concatenated with times instead of added.
+    if (name in examples && value !== undefined && typeof value !== typeof examples[name]) {
+      throw new RangeError(`${name} must be a ${typeof examples[name]}, got the ${typeof value} ${value}`);
+    }
     if (typeof value === 'number' && !(Number.isFinite(value) && value > 0)) {
       throw new RangeError(`${name} must be a number above 0, got ${value}`);
     }

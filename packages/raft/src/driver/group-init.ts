@@ -8,6 +8,7 @@ import {
   type Term,
   type TraceSink,
 } from '../core/index.js';
+import { isMemberId } from './inbox.js';
 import type { StateMachine } from './machine.js';
 import type { ProblemSink } from './problem.js';
 import type { RaftStorage } from './storage.js';
@@ -56,8 +57,15 @@ export interface GroupComponents {
   readonly onProblem?: ProblemSink;
 }
 
+/** Adds the default of each setting that is missing or `undefined`. */
+export function withDefaults(init: GroupInit): CoreSettings {
+  const given = Object.entries(init).filter(([, value]) => value !== undefined);
+  return { ...defaultSettings, ...Object.fromEntries(given), self: init.self };
+}
+
 /** @throws RangeError that names the first invalid setting of the driver */
 export function checkInit(init: GroupInit, tickMs: number): void {
+  if (!isMemberId(init.self)) throw new RangeError(`self must be a node id, "@" and a storage id, got ${init.self}`);
   const { snapshotEvery = 0, trailing = 0, heartbeatMs = defaultSettings.heartbeatMs } = init;
   for (const [name, value] of Object.entries({ snapshotEvery, trailing })) {
     if (!Number.isSafeInteger(value) || value < 0) {

@@ -3,7 +3,6 @@ import type { Timer } from '@commitlog/runtime';
 import {
   type Configuration,
   type CoreStatus,
-  defaultSettings,
   type Effect,
   emptyConfiguration,
   type Index,
@@ -19,7 +18,7 @@ import {
 import { Applier } from './applier.js';
 import { Batch, type PlacedProposal } from './batch.js';
 import { NoSpaceError, RaftError, UnreadableError } from './errors.js';
-import type { GroupComponents, GroupInit } from './group-init.js';
+import { type GroupComponents, type GroupInit, withDefaults } from './group-init.js';
 import { falseClaim, isMemberId, messageProblem } from './inbox.js';
 import { callSafely, type ProblemSink, safeSink } from './problem.js';
 import { notTaken, type ProposalOutcome, Proposals } from './proposals.js';
@@ -87,7 +86,7 @@ export class RaftGroup {
     this.#core = core;
     this.#placed = new Proposals(core);
     this.#batch = new Batch(this.#steps, this.#placed, components.format);
-    this.#reads = new Readings({ ...defaultSettings, ...init });
+    this.#reads = new Readings(withDefaults(init));
     this.#links = links;
     this.#components = components;
     this.#report = safeSink(components.onProblem);
@@ -149,7 +148,7 @@ export class RaftGroup {
     const { snapshotEvery: _every, trailing: _trailing, ...settings } = init;
     const stored = await components.storage.load();
     const { random, format } = components;
-    const core = new RaftCore({ ...defaultSettings, ...settings }, stored, { random, format });
+    const core = new RaftCore(withDefaults(settings), stored, { random, format });
     const group = new RaftGroup(id, init, core, links, components);
     await group.#applier.start(stored.snapshot, stored.start.index);
     group.#space.start();
@@ -203,11 +202,7 @@ export class RaftGroup {
    * @throws TypeError if it is not a Uint8Array; errors of the format's `admit`
    */
   propose(data: Uint8Array): Promise<ProposalOutcome> {
-    if (!(data instanceof Uint8Array || types.isUint8Array(data))) {
-      return Promise.reject(
-        new TypeError(`a proposal must be a Uint8Array, got ${data === null ? 'null' : typeof data}`),
-      );
-    }
+    if (!isBytes(data)) return Promise.reject(notBytes(data));
     if (this.#state !== 'running') return Promise.resolve(notTaken);
     return this.#batch.add(data);
   }
@@ -217,9 +212,11 @@ export class RaftGroup {
    * before in the same turn come first. If not all of them fit, the first ones are accepted.
    *
    * @param data not copied: do not change it afterwards
+   * @throws TypeError if an entry is not a Uint8Array. Then none is proposed
    * @throws Error in a callback of this member
    */
   proposeAll(data: readonly Uint8Array[]): readonly PlacedProposal[] {
+    for (const entry of data) if (!isBytes(entry)) throw notBytes(entry);
     if (this.#state !== 'running') return data.map(() => ({ index: null, outcome: Promise.resolve(notTaken) }));
     return this.#batch.addAll(data);
   }
@@ -252,9 +249,10 @@ export class RaftGroup {
    * @throws TypeError for an invalid member id
    */
   changeMembers(expects: Index, voters: readonly MemberId[], learners: readonly MemberId[]): Promise<ProposalOutcome> {
-    const invalid = [...voters, ...learners].find((member) => !isMemberId(member));
-    if (invalid !== undefined)
-      return Promise.reject(new TypeError(`"${invalid}" is not a member id: expected a node id, "@" and a storage id`));
+    for (const member of [...voters, ...learners]) {
+      if (isMemberId(member)) continue;
+      return Promise.reject(new TypeError(`"${member}" is not a member id: expected a node id, "@" and a storage id`));
+    }
     if (this.#state !== 'running') return Promise.resolve(notTaken);
     this.#batch.propose();
     return new Promise((settle) => {
@@ -269,7 +267,7 @@ export class RaftGroup {
    * the target did not catch up in time, or another `transfer` replaced this one.
    */
   transfer(to: MemberId): Promise<boolean> {
-    if (!this.isLeader || to === this.self) return Promise.resolve(false);
+    if (!this.isLeader || to === this.self || !isMemberId(to)) return Promise.resolve(false);
     return new Promise((resolve) => {
       this.#transfers.add(to, resolve);
       this.#step({ kind: 'transfer', to }, (effects) => {
@@ -554,4 +552,12 @@ export class RaftGroup {
     const why = cause instanceof Error ? cause.message : String(cause);
     return new RaftError('ERR_RAFT_FAILED', `${who} has failed: ${why}`, { cause });
   }
+}
+
+function isBytes(data: unknown): boolean {
+  return data instanceof Uint8Array || types.isUint8Array(data);
+}
+
+function notBytes(data: unknown): TypeError {
+  return new TypeError(`a proposal must be a Uint8Array, got ${data === null ? 'null' : typeof data}`);
 }
