@@ -1,4 +1,4 @@
-import { type Log, type RetentionPolicy, retentionStart, Watermark } from '@commitlog/log';
+import { type Log, origin, type RetentionPolicy, retentionStart, Watermark } from '@commitlog/log';
 import type { Index, RaftGroup } from '@commitlog/raft';
 import { appendTimeOf, indexOf } from '@commitlog/record';
 import { Administration, type LogDescription } from './administration.js';
@@ -190,9 +190,12 @@ export class CarriedLog extends ServedLog {
   /**
    * Removes the records that a policy excludes. Works only on the leader.
    *
+   * @throws LogError `settings` for an invalid policy or time. Then nothing is removed
    * @throws ReplicatedLogError as `append` does
    */
   async retain({ ageMsMax, bytesMax }: RetentionPolicy, nowMs: number): Promise<void> {
+    // Only checks the values: `null` or a negative age would remove all records.
+    if (ageMsMax !== undefined) retentionStart([{ base: origin, end: origin, bytes: 0 }], { ageMsMax }, nowMs);
     if (this.isFrozen) return;
     const { segments, start: present } = this.#log;
     // The last part is not removed for its size.

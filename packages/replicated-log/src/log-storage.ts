@@ -1,4 +1,5 @@
 import type { Buffer } from 'node:buffer';
+import { inspect } from 'node:util';
 import { type Log, LogError, type LogPosition, type LogSettings, openLog } from '@commitlog/log';
 import {
   type Entry,
@@ -183,6 +184,7 @@ export class LogStorage implements RaftStorage {
    * @throws TypeError if the founders are not a valid group
    */
   static async open(settings: LogStorageSettings, components: LogStorageComponents): Promise<LogStorage> {
+    checkSettings(settings);
     const { files, clock, newAppendClock, reserve: shared } = components;
     const { dir, founders, firstOffset = 0, producersMax, isSnapshotDerivable = true, ...others } = settings;
     const { carriesLogs = false, carriedRangeBytes, ...ofLog } = others;
@@ -530,6 +532,22 @@ async function reserveOf(
   const names = await files.list(dir).catch((): string[] => []);
   const isShared = !names.includes('RESERVE') || (await shared.fill());
   return { reserve: isShared ? shared : new Reserve(dir, files), isNew: !names.includes('log') };
+}
+
+/**
+ * Checks the settings that `openLog` does not see, before any file is created.
+ *
+ * @throws LogError `settings`
+ */
+function checkSettings(settings: LogStorageSettings): void {
+  const invalid = (name: keyof LogStorageSettings, expected: string): LogError =>
+    new LogError('settings', `setting ${name}: expected ${expected}, got ${inspect(settings[name])}`);
+  if (typeof settings.dir !== 'string' || settings.dir === '') throw invalid('dir', 'the path of a directory');
+  for (const name of ['firstOffset', 'producersMax', 'carriedRangeBytes'] as const) {
+    const [value, min] = [settings[name], name === 'firstOffset' ? 0 : 1];
+    if (value === undefined || (Number.isSafeInteger(value) && value >= min)) continue;
+    throw invalid(name, `an integer from ${min} to 2^53-1`);
+  }
 }
 
 /** Whether an operation only appends entries, so that it can share a write with others. */

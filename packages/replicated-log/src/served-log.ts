@@ -1,4 +1,5 @@
 import { Buffer } from 'node:buffer';
+import { inspect } from 'node:util';
 import type { RaftGroup } from '@commitlog/raft';
 import { appendTimeOf, countOf, type RecordView, recordsFrom } from '@commitlog/record';
 import type { Administration, LogDescription } from './administration.js';
@@ -200,15 +201,12 @@ export class ServedLog {
    * @throws ReplicatedLogError whose code says whether the batch was appended; or the signal's
    * reason, if nothing was appended
    */
-  async append(batch: Buffer, { expectedOffset, subject = '', signal }: AppendOptions = {}): Promise<AppendResult> {
+  async append(batch: Buffer, options: AppendOptions = {}): Promise<AppendResult> {
+    requireOptions(options);
+    const { expectedOffset, subject = '', signal } = options;
     if (!Buffer.isBuffer(batch))
       throw new ReplicatedLogError('invalid', 'expected a batch in a Buffer: make one with encodeBatch');
-    if (expectedOffset !== undefined && !(Number.isSafeInteger(expectedOffset) && expectedOffset >= 0)) {
-      throw new ReplicatedLogError(
-        'invalid',
-        `expectedOffset: expected a whole number from 0 up, got ${expectedOffset}`,
-      );
-    }
+    if (expectedOffset !== undefined) requireWhole('expectedOffset', expectedOffset);
     const appended = await this.#with.appender.append({ batch, subject, expectedOffset }, signal);
     const { baseOffset, term, appendTime, isDuplicate } = appended;
     return { baseOffset, term, appendTime, isDuplicate, offset: baseOffset, time: appendTime };
@@ -244,7 +242,9 @@ export class ServedLog {
    * harmless
    */
   async openProducer(options: OpenProducerOptions = {}): Promise<OpenedProducer> {
+    requireOptions(options);
     const { subject = '', name = '', groupEpoch, signal } = options;
+    if (groupEpoch !== undefined) requireWhole('groupEpoch', groupEpoch);
     for (const [field, value] of Object.entries({ subject, name })) requireShort(field, value);
     const owner: ProducerOwner = { subject, name, groupEpoch };
     const { registration, lastOffset } = await this.#with.appender.open(owner, signal);
@@ -272,6 +272,17 @@ export class ServedLog {
       for (const record of recordsFrom(bytes, firstOffset)) yield record;
     }
   }
+}
+
+/** An offset or a name in place of the options would be ignored. */
+function requireOptions(options: unknown): void {
+  if (typeof options === 'object' && options !== null) return;
+  throw new ReplicatedLogError('invalid', `options: expected an object, got ${inspect(options)}`);
+}
+
+function requireWhole(name: string, value: number): void {
+  if (Number.isSafeInteger(value) && value >= 0) return;
+  throw new ReplicatedLogError('invalid', `${name}: expected a whole number from 0 up, got ${inspect(value)}`);
 }
 
 function requireShort(field: string, value: unknown): void {
