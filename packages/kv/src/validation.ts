@@ -24,6 +24,11 @@ export function requireWhole(name: string, value: unknown, min: number, max: num
 }
 
 /** @throws KvError `invalid` */
+export function requireDir(dir: unknown): void {
+  if (typeof dir !== 'string' || dir === '') throw invalid(`dir: expected the path of a directory, got ${shown(dir)}`);
+}
+
+/** @throws KvError `invalid` */
 export function requireKey(key: unknown): void {
   requireText('key', key);
   if (key === '') throw invalid('key: expected at least one character, got an empty text');
@@ -61,6 +66,11 @@ export function requireTransaction(transaction: Transaction): void {
   // Both would succeed as an empty transaction.
   if (Array.isArray(transaction) || 'then' in transaction)
     throw invalid(`transaction: expected the operations in "do" or "else", got ${shown(transaction)}`);
+  // Ignoring a field would drop an operation, a condition or the request.
+  for (const field of Object.keys(transaction)) {
+    if (field === 'if' || field === 'do' || field === 'else') continue;
+    throw invalid(`transaction: expected only the fields "if", "do" and "else", got ${shown(field)}`);
+  }
   for (const condition of requireList('if', transaction.if)) {
     requireObject('condition', condition);
     requireKey(condition.key);

@@ -23,6 +23,7 @@ import {
 } from '@commitlog/replicated-log';
 import type { Clock, OpenFile } from '@commitlog/runtime';
 import { inSlices } from '../slices.js';
+import { requireDir } from '../validation.js';
 import { AppendClock } from './append-clock.js';
 import { ReceivedState } from './received-state.js';
 import { Room } from './room.js';
@@ -72,10 +73,12 @@ export class KvStorage implements RaftStorage {
   /**
    * Opens or creates a member's directory.
    *
+   * @throws KvError `invalid` if `dir` is not a path
    * @throws LogError, RaftError, TypeError as `LogStorage.open` does
    */
   static async open(settings: KvStorageSettings, components: LogStorageComponents): Promise<KvStorage> {
     const { files, clock } = components;
+    requireDir(settings.dir);
     const dir = `${settings.dir}/raft`;
     const ofLog = { segmentBytes: segmentBytesDefault, ...settings, dir, isSnapshotDerivable: false };
     const log = await LogStorage.open(ofLog, { ...components, newAppendClock: (tail) => new AppendClock(clock, tail) });
