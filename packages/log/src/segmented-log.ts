@@ -109,10 +109,14 @@ export class SegmentedLog implements Log {
 
   appendStamped(stamped: readonly Buffer[]): Promise<LogPosition> {
     if (!Array.isArray(stamped)) return Promise.reject(noBatch(stamped));
-    const stranger = stamped.find((batch) => !Buffer.isBuffer(batch));
-    if (stranger !== undefined) return Promise.reject(noBatch(stranger));
-    const bytes = stamped.reduce((sum, batch) => sum + batch.length, 0);
-    return this.#whenWritable(bytes, () => this.#appendStamped(stamped));
+    // Copy the list, because the caller may change it before its turn comes.
+    const list = [...stamped];
+    let bytes = 0;
+    for (const batch of list) {
+      if (!Buffer.isBuffer(batch)) return Promise.reject(noBatch(batch));
+      bytes += batch.length;
+    }
+    return this.#whenWritable(bytes, () => this.#appendStamped(list));
   }
 
   async read(request: ReadRequest): Promise<Slice> {
