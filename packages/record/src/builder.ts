@@ -1,7 +1,7 @@
 import { Buffer } from 'node:buffer';
 import { noRecords, requireFit } from './build.js';
 import { batchTypes, headerBytes } from './header.js';
-import { writeInt64 } from './integers.js';
+import { requireInteger, writeInt64 } from './integers.js';
 import { type BatchLimits, batchBytesMaxOf } from './limits.js';
 import { type RecordInput, recordLength, timeDelta, writeRecord } from './record.js';
 import { type ProducerFields, requireProducerFields, sealBatch } from './seal.js';
@@ -105,8 +105,10 @@ export class BatchBuilder {
    *
    * @param baseTime base time of the next batch. With the base time of an existing batch, all
    *   records of that batch fit, and get the same encoding
+   * @throws BatchError `number` for a base time out of range; the records are kept then
    */
   clear(baseTime?: number): void {
+    if (baseTime !== undefined) requireInteger('base time', baseTime, Number.MIN_SAFE_INTEGER, Number.MAX_SAFE_INTEGER);
     this.bytes = emptyBytes;
     this.records = 0;
     this.baseTime = baseTime;

@@ -129,8 +129,13 @@ function notBuffer(found: unknown): BatchError {
 /**
  * The records of several batches that were checked before, such as those that a log returns. Those
  * before `firstOffset` are skipped.
+ *
+ * @throws BatchError `number` if `firstOffset` is missing or NaN, which would skip all records
  */
 export function* recordsFrom(bytes: Buffer, firstOffset: number): Generator<RecordView, void, undefined> {
+  if (firstOffset === undefined || Number.isNaN(firstOffset)) {
+    throw new BatchError('number', `firstOffset must be a number, got ${firstOffset}: pass 0 to read all records`);
+  }
   for (const batch of batches(bytes, { isChecked: true, batchBytesMax: Math.max(bytes.length, headerBytes) })) {
     // So that it is not decompressed.
     if (nextOffsetOf(batch) <= firstOffset) continue;

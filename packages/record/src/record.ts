@@ -88,6 +88,10 @@ export function writeRecord(batch: Buffer, at: number, record: RecordInput, delt
 }
 
 function headersLength(headers: readonly RecordHeader[]): number {
+  // Other collections have no `length`, and would be written with a wrong count.
+  if (!Array.isArray(headers)) {
+    throw new BatchError('record', `headers must be an array of { key, value }, got ${inspect(headers, { depth: 0 })}`);
+  }
   let length = varintBytes(headers.length);
   for (const { key, value } of headers) {
     if (typeof key !== 'string') {
