@@ -28,7 +28,7 @@ export { type Finding, type Verification, type VerifySettings, verifyLog } from 
 export { type LogComponents, openLog } from './open.js';
 export { type LogPosition, origin } from './position.js';
 export type { Cursor, ReadFrom, ReadRequest, Slice } from './reader.js';
-export { type LogPart, type RetentionPolicy, retentionStart } from './retention.js';
+export { checkRetention, type LogPart, type RetentionPolicy, retentionStart } from './retention.js';
 export type { Target } from './segment.js';
 export type { LogSettings } from './settings.js';
 export { Watermark } from './watermark.js';

@@ -25,13 +25,22 @@ export type LogPart = Pick<SealedSegment, 'base' | 'end' | 'bytes'>;
  * must not delete data
  */
 export function retentionStart(segments: readonly LogPart[], policy: RetentionPolicy, nowMs: number): number {
-  requireAmount('nowMs', nowMs);
-  if (policy.ageMsMax !== undefined) requireAmount('ageMsMax', policy.ageMsMax);
-  if (policy.bytesMax !== undefined) requireAmount('bytesMax', policy.bytesMax);
+  checkRetention(policy, nowMs);
   if (segments.length === 0) throw new LogError('settings', "segments: expected a log's segments, got none");
   const sealed = segments.slice(0, -1);
   const dropped = Math.max(expired(sealed, policy, nowMs), excess(segments, policy));
   return segments[Math.min(dropped, sealed.length)]!.base.index + 1;
+}
+
+/**
+ * Checks a policy, and the time at which it is applied.
+ *
+ * @throws LogError `settings` for an invalid number of ms or bytes
+ */
+export function checkRetention({ ageMsMax, bytesMax }: RetentionPolicy, nowMs: number): void {
+  requireAmount('nowMs', nowMs);
+  if (ageMsMax !== undefined) requireAmount('ageMsMax', ageMsMax);
+  if (bytesMax !== undefined) requireAmount('bytesMax', bytesMax);
 }
 
 function requireAmount(name: string, value: number): void {

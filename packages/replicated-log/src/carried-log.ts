@@ -1,4 +1,4 @@
-import { type Log, origin, type RetentionPolicy, retentionStart, Watermark } from '@commitlog/log';
+import { checkRetention, type Log, type RetentionPolicy, retentionStart, Watermark } from '@commitlog/log';
 import type { Index, RaftGroup } from '@commitlog/raft';
 import { appendTimeOf, indexOf } from '@commitlog/record';
 import { Administration, type LogDescription } from './administration.js';
@@ -193,9 +193,9 @@ export class CarriedLog extends ServedLog {
    * @throws LogError `settings` for an invalid policy or time. Then nothing is removed
    * @throws ReplicatedLogError as `append` does
    */
-  async retain({ ageMsMax, bytesMax }: RetentionPolicy, nowMs: number): Promise<void> {
-    // Only checks the values: `null` or a negative age would remove all records.
-    if (ageMsMax !== undefined) retentionStart([{ base: origin, end: origin, bytes: 0 }], { ageMsMax }, nowMs);
+  async retain(policy: RetentionPolicy, nowMs: number): Promise<void> {
+    checkRetention(policy, nowMs);
+    const { ageMsMax, bytesMax } = policy;
     if (this.isFrozen) return;
     const { segments, start: present } = this.#log;
     // The last part is not removed for its size.
