@@ -1,7 +1,11 @@
 import { ApiError, ApiServer, logsV1, logV1, ServerCredentials } from '@commitlog/api';
+import { freePorts } from '@commitlog/runtime/node';
 import { expect, onTestFinished, test } from 'vitest';
 import { connect, type LogSettings } from '../src/index.js';
 import { FakeServer } from './fake-server.js';
+
+/** No server listens there. */
+const servers = `127.0.0.1:${(await freePorts(1))[0]}`;
 
 test('an older server gets a clear error', async () => {
   const server = await FakeServer.start(() => Promise.resolve());
@@ -20,7 +24,7 @@ test.each<[string, unknown, string]>([
   ['a retention', { retention: '30d' }, "retention: expected an object such as { maxAge: '30d' }, got '30d'"],
   ['a size', { retention: { maxBytes: -1 } }, 'retention.maxBytes'],
 ])('refuses %s that is not possible', async (_what, settings, message) => {
-  const log = await connect({ servers: '127.0.0.1:1', insecure: true, lazy: true });
+  const log = await connect({ servers, insecure: true, lazy: true });
   await expect(log.logs.create('orders', settings as LogSettings)).rejects.toMatchObject({
     code: 'INVALID_ARGUMENT',
     message: expect.stringContaining(message),

@@ -1,5 +1,9 @@
+import { freePorts } from '@commitlog/runtime/node';
 import { expect, test } from 'vitest';
 import { type Codec, type Commitlog, connect, json, text } from '../src/index.js';
+
+/** No server listens there. */
+const servers = `127.0.0.1:${(await freePorts(1))[0]}`;
 
 test.each([
   ['an invalid signal', { signal: {} }],
@@ -10,20 +14,20 @@ test.each([
   ['an invalid time', { producerTimeMs: 'now' }],
   ['an invalid key', { key: 5 }],
 ])('refuses an append with %s, and keeps no open append', async (_name, options) => {
-  const log = await connect({ servers: '127.0.0.1:1', insecure: true, codec: text(), lazy: true, deadlineMs: 60_000 });
+  const log = await connect({ servers, insecure: true, codec: text(), lazy: true, deadlineMs: 60_000 });
   const invalid = { name: 'CommitlogError', code: 'INVALID_ARGUMENT', outcome: 'not-applied' };
   await expect(log.append('a', options as never)).rejects.toMatchObject(invalid);
   await log.close();
 });
 
 test('refuses a read with an invalid signal', async () => {
-  const log = await connect({ servers: '127.0.0.1:1', insecure: true, lazy: true });
+  const log = await connect({ servers, insecure: true, lazy: true });
   expect(() => log.read({ signal: {} as never })).toThrow(expect.objectContaining({ code: 'INVALID_ARGUMENT' }));
   await log.close();
 });
 
 test('a producer fails when a record has invalid headers', async () => {
-  const log = await connect({ servers: '127.0.0.1:1', insecure: true, codec: text(), lazy: true });
+  const log = await connect({ servers, insecure: true, codec: text(), lazy: true });
   const producer = log.producer();
   const refused = producer.append('a', { headers: null as never });
   await expect(refused).rejects.toMatchObject({ code: 'INVALID_ARGUMENT', outcome: 'not-applied' });
@@ -31,7 +35,7 @@ test('a producer fails when a record has invalid headers', async () => {
   await log.close();
 });
 
-const unconnected = { servers: '127.0.0.1:1', insecure: true, lazy: true };
+const unconnected = { servers, insecure: true, lazy: true };
 
 test.each<[string, unknown, string]>([
   ['no settings', undefined, 'expected settings such as'],
