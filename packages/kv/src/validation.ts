@@ -66,10 +66,11 @@ export function requireTransaction(transaction: Transaction): void {
   // Both would succeed as an empty transaction.
   if (Array.isArray(transaction) || 'then' in transaction)
     throw invalid(`transaction: expected the operations in "do" or "else", got ${shown(transaction)}`);
-  // Ignoring a field would drop an operation, a condition or the request.
-  for (const field of Object.keys(transaction)) {
-    if (field === 'if' || field === 'do' || field === 'else') continue;
-    throw invalid(`transaction: expected only the fields "if", "do" and "else", got ${shown(field)}`);
+  // Ignoring these would drop an operation, a condition or the request. Plain values do no harm.
+  for (const [field, value] of Object.entries(transaction)) {
+    const isKnown = field === 'if' || field === 'do' || field === 'else';
+    if (isKnown || (field !== 'kind' && (typeof value !== 'object' || value === null))) continue;
+    throw invalid(`transaction: expected the fields "if", "do" and "else", got ${shown(field)}`);
   }
   for (const condition of requireList('if', transaction.if)) {
     requireObject('condition', condition);

@@ -16,5 +16,8 @@ test('refuses a transaction with a field that would be ignored', async () => {
     await expect(stores.result(leader.transact(transaction as never))).rejects.toMatchObject({ code: 'invalid' });
   }
   expect(await stores.result(leader.get('tea'))).toBeUndefined();
+
+  await stores.result(leader.transact({ do: [put], comment: 'ignored' } as never));
+  expect(await stores.result(leader.get('tea'))).toBeDefined();
   await stores.stop();
 });

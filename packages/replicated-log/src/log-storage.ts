@@ -543,10 +543,11 @@ function checkSettings(settings: LogStorageSettings): void {
   const invalid = (name: keyof LogStorageSettings, expected: string): LogError =>
     new LogError('settings', `setting ${name}: expected ${expected}, got ${inspect(settings[name])}`);
   if (typeof settings.dir !== 'string' || settings.dir === '') throw invalid('dir', 'the path of a directory');
-  for (const name of ['firstOffset', 'producersMax', 'carriedRangeBytes'] as const) {
-    const [value, min] = [settings[name], name === 'firstOffset' ? 0 : 1];
-    if (value === undefined || (Number.isSafeInteger(value) && value >= min)) continue;
-    throw invalid(name, `an integer from ${min} to 2^53-1`);
+  const { firstOffset = 0 } = settings;
+  if (!Number.isSafeInteger(firstOffset) || firstOffset < 0) throw invalid('firstOffset', 'a whole number from 0 up');
+  for (const name of ['producersMax', 'carriedRangeBytes'] as const) {
+    const value = settings[name];
+    if (value !== undefined && !(value >= 1)) throw invalid(name, 'a number from 1 up');
   }
 }
 

@@ -5,10 +5,9 @@
  */
 export type MemberId = `${string}@${string}`;
 
-/** @throws TypeError if either part is empty or not a string, or if the storage id contains `@` */
+/** @throws TypeError if either part is empty or missing, or if the storage id contains `@` */
 export function memberId(nodeId: string, storageId: string): MemberId {
-  const isText = typeof nodeId === 'string' && typeof storageId === 'string';
-  if (!isText || nodeId === '' || storageId === '' || storageId.includes('@')) {
+  if ((nodeId ?? '') === '' || (storageId ?? '') === '' || storageId.includes('@')) {
     throw new TypeError(`a member needs a node id and a storage id without "@", got "${nodeId}" and "${storageId}"`);
   }
   return `${nodeId}@${storageId}`;

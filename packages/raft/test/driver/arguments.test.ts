@@ -40,4 +40,5 @@ test('uses the default for a setting that is undefined', async () => {
 
 test('refuses a member id without a node id', () => {
   expect(() => memberId(undefined as never, 'disk')).toThrow(TypeError);
+  expect(memberId(1 as never, 'disk')).toBe('1@disk');
 });
