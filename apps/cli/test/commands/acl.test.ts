@@ -68,3 +68,12 @@ it('refuses an unknown action, a missing policy and an invalid policy', async ()
     err: expect.stringContaining('line 6'),
   });
 });
+
+it('says where to move a rule that was appended to the example policy', async () => {
+  const { dir } = await scratch();
+  await typed(['acl', 'init', 'policy.csv'], { cwd: dir });
+  await appendFile(join(dir, 'policy.csv'), 'p, shop, orders, consume, allow\n');
+  const { status, err } = await typed(['acl', 'check', 'shop', 'consume', '--acl-policy', 'policy.csv'], { cwd: dir });
+  expect(status).toBe(2);
+  expect(err).toMatch(/continues after "# end" in line \d+: move that line to the end of the file/);
+});

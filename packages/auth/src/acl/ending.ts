@@ -17,7 +17,12 @@ export function requireComplete(text: string, path: string): void {
     .filter((line) => line !== '');
   if (lines.length === 0) throw new AuthError('policy', `${path} is empty`, { path });
   if (lines[0] !== withoutCells(announcement) || lines.at(-1) === withoutCells(end)) return;
-  throw new AuthError('policy', `${path} was cut short: its first line says that the last one is "${end}"`, { path });
+  const endAt = text.split('\n').map(withoutCells).lastIndexOf(withoutCells(end));
+  const message =
+    endAt === -1
+      ? `${path} was cut short: its first line says that the last one is "${end}". Copy the file again, or add that line if the file is complete`
+      : `${path} continues after "${end}" in line ${endAt + 1}: move that line to the end of the file`;
+  throw new AuthError('policy', message, { path });
 }
 
 /** A spreadsheet takes a comment for cells, and adds quotes and separators to it. */
