@@ -121,7 +121,8 @@ export async function makeDirectory(path: string, { files }: { readonly files: F
   }
 }
 
-function unwritable(error: unknown, path: string): CommandError {
+/** Turns an error of the file system into a sentence. */
+export function unwritable(error: unknown, path: string): CommandError {
   return new CommandError('unwritable-file', `${path} cannot be written: ${wordsOf(error)}`, { path, cause: error });
 }
 

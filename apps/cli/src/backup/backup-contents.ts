@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import type { LogDescription } from '@commitlog/client';
 import { hasErrorCode, replaceFile } from '@commitlog/runtime';
 import { CommandError } from '../errors.js';
-import { readText } from '../small-file.js';
+import { makeDirectory, readText, unwritable } from '../small-file.js';
 import type { World } from '../world.js';
 
 /** What backups of earlier releases do not have. */
@@ -94,7 +94,11 @@ export async function readContents(dir: string, world: Pick<World, 'files'>): Pr
   }
 }
 
-/** Replaces the list. The records must be synced before. */
+/**
+ * Replaces the list. The records must be synced before.
+ *
+ * @throws CommandError `unwritable-file`
+ */
 export async function writeContents(
   dir: string,
   { logs, groups }: BackupContents,
@@ -107,6 +111,9 @@ export async function writeContents(
     groups,
   };
   const text = `${JSON.stringify(stored, undefined, 2)}\n`;
-  await files.makeDirectory(dir);
-  await replaceFile(files, { path: join(dir, fileName), text, permissions: 0o666 });
+  const path = join(dir, fileName);
+  await makeDirectory(dir, { files });
+  await replaceFile(files, { path, text, permissions: 0o666 }).catch((error: unknown) => {
+    throw unwritable(error, path);
+  });
 }

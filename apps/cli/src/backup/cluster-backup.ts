@@ -13,12 +13,20 @@ export interface UpdatedLog {
   readonly nextOffset: number;
 }
 
+/** A log or a consumer group that could not be read. */
+interface Failure {
+  readonly name: string;
+  readonly error: ExpectedError;
+}
+
 export interface UpdatedBackup {
   readonly logs: readonly UpdatedLog[];
   /** Number of consumer groups. */
   readonly groups: number;
   /** The logs that could not be read. Their earlier records stay in the backup. */
-  readonly failures: readonly { readonly name: string; readonly error: ExpectedError }[];
+  readonly failures: readonly Failure[];
+  /** The groups that the client may no longer read. Their earlier cursors stay in the backup. */
+  readonly groupFailures: readonly Failure[];
 }
 
 interface Options {
@@ -50,9 +58,10 @@ export async function updateBackup(
   );
   const logs: UpdatedLog[] = [];
   const contents: BackedUpLog[] = [];
-  const failures: UpdatedBackup['failures'][number][] = [];
+  const failures: Failure[] = [];
   let silent = 0;
-  for (const log of await logsOf(client)) {
+  const listed = await logsOf(client);
+  for (const log of listed) {
     const old = byId!.get(log.id) ?? byName!.get(log.name);
     try {
       const updated = await updateLog(dir, { log, old }, client, { world, ...options });
@@ -72,9 +81,37 @@ export async function updateBackup(
       if (old !== undefined) contents.push(old);
     }
   }
+  const deniedLogs = await deniedOf(before?.logs ?? [], listed, (name) => client.logs.describe(name));
+  const deniedGroups = await deniedOf(before?.groups ?? [], groups, (name) => client.groups.describe(name));
+  contents.push(...deniedLogs.map(({ earlier }) => earlier));
+  failures.push(...deniedLogs);
   const saved = failures.length === 0 ? groups : withEarlierCursors(groups, before?.groups ?? []);
-  await writeContents(dir, { logs: contents, groups: saved }, world);
-  return { logs, groups: groups.length, failures };
+  await writeContents(
+    dir,
+    { logs: contents, groups: [...saved, ...deniedGroups.map(({ earlier }) => earlier)] },
+    world,
+  );
+  return { logs, groups: groups.length, failures, groupFailures: deniedGroups };
+}
+
+/**
+ * Finds the logs or groups of the last run that the client may no longer read. The cluster omits
+ * them from its lists, like deleted ones, but a restore must still create them.
+ */
+async function deniedOf<T extends { readonly name: string }>(
+  before: readonly T[],
+  listed: readonly { readonly name: string }[],
+  describe: (name: string) => Promise<unknown>,
+): Promise<readonly (Failure & { readonly earlier: T })[]> {
+  const names = new Set(listed.map(({ name }) => name));
+  const denied: (Failure & { readonly earlier: T })[] = [];
+  for (const earlier of before.filter(({ name }) => !names.has(name))) {
+    await describe(earlier.name).catch((error: CommitlogError) => {
+      if (error.code === 'PERMISSION_DENIED') denied.push({ name: earlier.name, error, earlier });
+      else if (!['LOG_NOT_FOUND', 'GROUP_NOT_FOUND', 'UNSUPPORTED'].includes(error.code)) throw error;
+    });
+  }
+  return denied;
 }
 
 /**

@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import { BackupLog } from '../backup/backup-log.js';
 import { updateBackup } from '../backup/cluster-backup.js';
 import { type ConnectionOptions, withConnection } from '../connection.js';
-import { statusOf } from '../errors.js';
+import { CommandError, statusOf } from '../errors.js';
 import type { Invocation } from '../invocation.js';
 import { nonEmpty } from '../kinds.js';
 import { withClient, withLog } from '../log-client.js';
@@ -15,6 +15,8 @@ interface BackupOptions extends ConnectionOptions {
 }
 
 const onlyDefault = 'This backup has only the log "default". To back up all logs, name an empty directory.\n';
+const noLogs =
+  'commitlog: warning: this client may not read any log, so the backup is empty. It needs the permission "consume"\n';
 /** Maximum number of logs in the table for people. */
 const rowsMax = 50;
 
@@ -23,7 +25,7 @@ export function backupCommand(parent: Command, invocation: Invocation): void {
     .description(
       'copy the logs and consumer groups of a running cluster to a directory; later runs add only what is new',
     )
-    .argument('<dir>', 'directory of the backup; the first run creates it')
+    .argument('<dir>', 'directory of the backup; the first run creates it', nonEmpty)
     .option('--log <name>', 'copy only this log, without its settings', nonEmpty)
     .addHelpText(
       'after',
@@ -37,8 +39,12 @@ Example:
     )
     .action(async (named: string, { log, ...options }: BackupOptions) => {
       const dir = invocation.pathOf(named);
-      // Backups of earlier releases have one log, and go on as they are.
       const names = await invocation.world.files.list(dir).catch((): string[] => []);
+      if (names.includes('IDENTITY')) {
+        const message = `${dir} is the data directory of a node: name the directory that the backup is written to`;
+        throw new CommandError('wrong-file', message, { path: dir });
+      }
+      // Backups of earlier releases have one log, and go on as they are.
       const isOneLog = log !== undefined || names.includes('MANIFEST');
       if (!isOneLog) return await backUpCluster(dir, options, invocation);
       const hint = log === undefined ? onlyDefault : '';
@@ -52,9 +58,8 @@ async function backUpCluster(dir: string, options: ConnectionOptions, invocation
   const onProgress = (log: string, left: number): void =>
     progress.show(() => `backing up ${log}: ${some(left, 'record')} left`);
   await withClient(options, invocation, async (client, signal) => {
-    const { logs, groups, failures } = await updateBackup(dir, client, { world, signal, onProgress }).finally(() =>
-      progress.end(),
-    );
+    const updated = await updateBackup(dir, client, { world, signal, onProgress }).finally(() => progress.end());
+    const { logs, groups, failures, groupFailures } = updated;
     const added = logs.reduce((sum, log) => sum + log.added, 0);
     const records = logs.reduce((sum, { firstOffset, nextOffset }) => sum + nextOffset - firstOffset, 0);
     const rows = logs.map(({ name, added: its, firstOffset, nextOffset }) => [
@@ -85,7 +90,12 @@ async function backUpCluster(dir: string, options: ConnectionOptions, invocation
     for (const { name, error } of failures) {
       world.err.write(`commitlog: the log "${name}" was not backed up: ${error.message}\n`);
     }
-    if (failures.length > 0) invocation.status = statusOf(failures[0]!.error);
+    for (const { name, error } of groupFailures) {
+      world.err.write(`commitlog: the group "${name}" was not backed up: ${error.message}\n`);
+    }
+    const [failure] = [...failures, ...groupFailures];
+    if (failure !== undefined) invocation.status = statusOf(failure.error);
+    else if (logs.length === 0) world.err.write(noLogs);
   });
 }
 
