@@ -1,7 +1,10 @@
 import type { GroupToRestore, LogToRestore, RecordsToRestore } from '@commitlog/agent';
 import { openLog } from '@commitlog/log';
 import { batchBytesMaxLargest, batches, batchTypes, typeOf } from '@commitlog/record';
+import { hasErrorCode } from '@commitlog/runtime';
+import { CommandError } from '../errors.js';
 import { isDataDirectory, logDirectoryIn } from '../log-directory.js';
+import { unreadable } from '../small-file.js';
 import type { World } from '../world.js';
 import { type BackedUpLog, type BackupContents, directoryOf, readContents } from './backup-contents.js';
 import { restorableLogs } from './restorable-logs.js';
@@ -23,15 +26,47 @@ export interface RestoreSource {
  * Finds the logs in a directory: the backup of a cluster or of one log, or the data directory of a
  * stopped node.
  *
- * @throws CommandError `wrong-file`, `unreadable-file`; LogError, AgentError
+ * @throws CommandError `wrong-file`, `unreadable-file`; LogError
  */
 export async function sourceIn(dir: string, components: Components): Promise<RestoreSource> {
   const contents = await readContents(dir, components);
-  if (contents !== undefined) return backupOf(contents, dir, components);
+  if (contents !== undefined) {
+    await requireRecords(contents, dir, components);
+    return backupOf(contents, dir, components);
+  }
   const logDir = await logDirectoryIn(dir, components);
   if (isDataDirectory(dir, logDir)) return await nodeIn(dir, logDir, components);
+  if (!(await isLog(logDir, components))) {
+    const message = `${dir} is neither a backup nor the data directory of a node: expected BACKUP.json, MANIFEST or logs/default/log in it`;
+    throw new CommandError('wrong-file', message, { path: dir });
+  }
   const first = { batches: recordsIn({ dir: logDir }, components) };
   return { isNode: false, first, others: [], groups: [], missing: [] };
+}
+
+/** @throws CommandError `wrong-file` unless the backup lists logs and has their directories */
+async function requireRecords({ logs }: BackupContents, dir: string, components: Components): Promise<void> {
+  if (logs.length === 0) {
+    const message = `the backup in ${dir} lists no logs: its first run did not finish, or was not allowed to read any. Run \`commitlog backup\` again, or use another backup`;
+    throw new CommandError('wrong-file', message, { path: dir });
+  }
+  for (const { name, directory } of logs) {
+    if (directory === undefined) continue;
+    const path = directoryOf(dir, directory);
+    if (await isLog(path, components)) continue;
+    const message = `the backup lacks the records of the log "${name}": expected them in ${path}. Copy the whole backup again, or use another one`;
+    throw new CommandError('wrong-file', message, { path });
+  }
+}
+
+/** @throws CommandError `unreadable-file` */
+async function isLog(dir: string, { files }: Components): Promise<boolean> {
+  try {
+    return (await files.list(dir)).includes('MANIFEST');
+  } catch (error) {
+    if (hasErrorCode(error, 'ENOENT')) return false;
+    throw unreadable(error, dir);
+  }
 }
 
 function backupOf({ logs, groups }: BackupContents, dir: string, components: Components): RestoreSource {
@@ -79,8 +114,11 @@ function streamOf(log: BackedUpLog): Pick<LogToRestore, 'stream'> {
 
 async function nodeIn(dir: string, logDir: string, components: Components): Promise<RestoreSource> {
   // Loaded on demand, because it contains a whole server.
-  const { readIdentity, readStoredCluster } = await import('@commitlog/agent');
-  const identity = (await readIdentity(dir, components))!;
+  const { AgentError, readIdentity, readStoredCluster } = await import('@commitlog/agent');
+  const identity = (await readIdentity(dir, components).catch((cause: unknown) => {
+    if (cause instanceof AgentError) throw new CommandError('wrong-file', cause.message, { path: dir, cause });
+    throw unreadable(cause, dir);
+  }))!;
   const recordsOf = async (path: string, isClosed: boolean): Promise<RecordsToRestore> => {
     const settings = { dir: path, cluster: identity.clusterId };
     return { batches: recordsIn(settings, components), emptyAt: await endOf(settings, components), isClosed };

@@ -9,7 +9,7 @@ import { nonEmpty } from '../kinds.js';
 import { Progress } from '../presentation/progress.js';
 import { count, moment, range, some } from '../presentation/quantity.js';
 import { table } from '../presentation/table.js';
-import { requireDirectory, unreadable } from '../small-file.js';
+import { makeDirectory, requireDirectory, unreadable } from '../small-file.js';
 import type { World } from '../world.js';
 
 interface RestoreOptions {
@@ -27,8 +27,8 @@ export function restoreCommand(parent: Command, invocation: Invocation): void {
   parent
     .command('restore')
     .description('create a new cluster from a backup, or from one remaining node after the loss of a quorum')
-    .argument('<source>', 'directory of a backup, or data directory of a stopped node; not changed')
-    .argument('<data-dir>', 'data directory to create, for the first node of the new cluster')
+    .argument('<source>', 'directory of a backup, or data directory of a stopped node; not changed', nonEmpty)
+    .argument('<data-dir>', 'data directory to create, for the first node of the new cluster', nonEmpty)
     .requiredOption('--node-id <id>', 'id of that node, as in its certificate', nonEmpty)
     .option('--cluster-name <name>', 'name of the cluster, as in its certificates', nonEmpty, 'commitlog')
     .addHelpText(
@@ -48,9 +48,11 @@ Examples:
 async function restore(from: string, to: string, options: RestoreOptions, invocation: Invocation): Promise<void> {
   const { world, pathOf, print } = invocation;
   const [source, dir] = [pathOf(from), pathOf(to)];
+  await requireValidNames(options);
   await requireDirectory(source, world);
   await requireNew(dir, world);
   const { isNode, first, others, groups, missing } = await sourceIn(source, world);
+  await makeDirectory(dir, world);
   const progress = new Progress(world.err, world.clock);
   const counts = new Map<string, number>();
   const counted = async function* (name: string, batches: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
@@ -121,6 +123,18 @@ ${notHere}  may be lost  ${isNode ? lostFromNode : lostFromBackup}
 Start node ${options.nodeId} with this directory. Then start the other nodes with empty directories and --join.
 `,
   });
+}
+
+/** @throws CommandError `usage` if a node cannot start with this id or cluster name */
+async function requireValidNames({ nodeId, clusterName }: RestoreOptions): Promise<void> {
+  const { ConfigurationError, resolveConfiguration } = await import('@commitlog/agent');
+  try {
+    resolveConfiguration({ settings: { 'node-id': nodeId, 'cluster-name': clusterName, insecure: true } });
+  } catch (error) {
+    if (!(error instanceof ConfigurationError)) throw error;
+    const { path, expected, value } = error.problems[0]!;
+    throw new CommandError('usage', `--${path}: expected ${expected}, got "${String(value)}"`, { cause: error });
+  }
 }
 
 /** @throws CommandError `file-exists` unless the directory is missing or empty */

@@ -1,0 +1,64 @@
+import { readdir, rm, symlink, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { scratch, typed } from '../command-line.js';
+import { oneNode } from '../one-node.js';
+
+const { environment } = oneNode();
+
+/** A directory with a backup in `backup`. */
+async function backedUp() {
+  const { dir } = await scratch();
+  const run = (...args: string[]) => typed(args, { cwd: dir, environment });
+  await typed(['produce'], { environment, input: [Buffer.from('tea\n')] });
+  expect(await run('backup', 'backup')).toMatchObject({ status: 0 });
+  /** Expects that the restore is refused before it creates a directory. */
+  const refuses = async (args: readonly string[], message: string): Promise<void> => {
+    const before = await readdir(dir);
+    expect(await run('restore', ...args)).toMatchObject({ status: 2, err: expect.stringContaining(message) });
+    expect(await readdir(dir)).toEqual(before);
+  };
+  return { dir, run, refuses };
+}
+
+const usual = ['backup', 'n1', '--node-id', 'n1'];
+
+it.each([
+  [['backup', 'n1', '--node-id', 'node 1'], '--node-id: expected 1 to 64 letters'],
+  [[...usual, '--cluster-name', 'Prod'], '--cluster-name: expected 1 to 255 lower-case letters'],
+  [['', 'n1', '--node-id', 'n1'], 'Is a variable not set?'],
+  [['backup', '', '--node-id', 'n1'], 'Is a variable not set?'],
+])('refuses restore %j', async (args, message) => {
+  await (await backedUp()).refuses(args, message);
+});
+
+it('refuses a backup whose first run was interrupted', async () => {
+  const { dir, refuses } = await backedUp();
+  await writeFile(join(dir, 'backup/BACKUP.json'), JSON.stringify({ version: 1, logs: [], groups: [] }));
+  await refuses(usual, 'lists no logs');
+});
+
+it('names the log whose directory is missing from a backup', async () => {
+  const { dir, refuses } = await backedUp();
+  await rm(join(dir, 'backup/logs/default'), { recursive: true });
+  await refuses(usual, 'lacks the records of the log "default"');
+});
+
+it('says what it expects in a directory that is not a backup', async () => {
+  const { dir, refuses } = await backedUp();
+  await rm(join(dir, 'backup/BACKUP.json'));
+  await refuses(usual, 'is neither a backup nor the data directory of a node');
+});
+
+it('reports a damaged IDENTITY in one line', async () => {
+  const { dir, run, refuses } = await backedUp();
+  await run('restore', ...usual);
+  await writeFile(join(dir, 'n1/IDENTITY'), 'junk');
+  await refuses(['n1', 'new', '--node-id', 'n1'], 'IDENTITY cannot be read');
+});
+
+it('reports a data directory that cannot be created', async () => {
+  const { dir, refuses } = await backedUp();
+  await symlink('unmounted/disk', join(dir, 'n1'));
+  await refuses(usual, 'n1 cannot be written');
+});
