@@ -55,6 +55,12 @@ export function integer(min = 0): (text: string) => number {
   };
 }
 
+/** The number of a port. */
+export function portNumber(text: string): number {
+  if (/^\d+$/.test(text) && Number(text) >= 1 && Number(text) <= 65_535) return Number(text);
+  throw new InvalidArgumentError('Expected a port from 1 to 65535.');
+}
+
 /** `host:port`, one or more, separated by commas; an IPv6 address stands in brackets. */
 export function addresses(text: string): string[] {
   const found = text.split(',').map((each) => each.trim());

@@ -4,7 +4,7 @@ import type { Command } from 'commander';
 import { offerContext } from '../contexts/context-file.js';
 import { CommandError } from '../errors.js';
 import type { Invocation } from '../invocation.js';
-import { integer } from '../kinds.js';
+import { nonEmpty, portNumber } from '../kinds.js';
 import { untilAborted } from '../pause.js';
 import type { World } from '../world.js';
 
@@ -20,8 +20,8 @@ export function devCommand(parent: Command, invocation: Invocation): void {
   parent
     .command('dev')
     .description('run one server without certificates, for development on this machine')
-    .option('--data-dir <dir>', 'directory for the data, which is kept', 'commitlog-dev')
-    .option('--port <number>', 'port of the server', integer(1), portDefault)
+    .option('--data-dir <dir>', 'directory for the data, which is kept', nonEmpty, 'commitlog-dev')
+    .option('--port <number>', 'port of the server', portNumber, portDefault)
     .addHelpText(
       'after',
       `

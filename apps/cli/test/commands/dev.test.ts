@@ -55,3 +55,12 @@ it('says when another program uses the port', async () => {
     err: `commitlog: the server cannot run: another program uses port ${port}: stop it, or choose another port with --port\n`,
   });
 });
+
+it.each([
+  [['--port', '70000'], 'Expected a port from 1 to 65535'],
+  [['--data-dir', '', '--port', '70000'], 'Is a variable not set?'],
+])('refuses dev %j', async (args, message) => {
+  const { dir } = await scratch();
+  const result = await typed(['dev', ...args], { cwd: dir, interruption: AbortSignal.abort() });
+  expect(result).toMatchObject({ status: 2, err: expect.stringContaining(message) });
+});
