@@ -91,6 +91,7 @@ Example:
         const { clock } = invocation.world;
         const found: ReplayedLog[] = [];
         const isWanted = (log: string): boolean => logs?.includes(log) ?? true;
+        if (logs !== undefined) warnOfOtherLogs(logs, await client.groups.describe(name), invocation);
         for await (const log of replay(client, name, isWanted, { clock, signal })) found.push(log);
         printReplayed(name, found, invocation);
         requireGoing(signal);
@@ -107,6 +108,15 @@ Example:
         invocation.print({ json: { group: name, isDeleted: true }, text: `deleted the group "${name}"\n` });
       });
     });
+}
+
+/** Without a warning, a misspelled name looks like a log without dead letters. */
+function warnOfOtherLogs(names: readonly string[], { name, logs }: GroupDetails, { world }: Invocation): void {
+  for (const other of names.filter((each) => !logs.some(({ log }) => log === each))) {
+    world.err.write(
+      `commitlog: warning: group "${name}" does not read a log "${other}": \`commitlog group describe ${name}\` lists its logs\n`,
+    );
+  }
 }
 
 function printList(found: readonly GroupSummary[], { print }: Invocation): void {

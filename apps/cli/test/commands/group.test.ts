@@ -144,3 +144,13 @@ it.each([
 ])('refuses consume %j', async (args, message) => {
   expect(await run('consume', ...args)).toMatchObject({ status: 2, err: expect.stringContaining(message) });
 });
+
+it('warns if replay --log names a log that the group does not read', async () => {
+  await run('log', 'create', 'parcels', '--replicas', '1');
+  await failOnce('courier', 'parcels', 'bad');
+  const { status, out, err } = await run('group', 'replay', 'courier', '--log', 'parcels.dead', '--log', 'parcels');
+  expect({ status, out }).toEqual({ status: 0, out: expect.stringContaining('replayed 1 dead letter') });
+  expect(err).toBe(
+    'commitlog: warning: group "courier" does not read a log "parcels.dead": `commitlog group describe courier` lists its logs\n',
+  );
+});
