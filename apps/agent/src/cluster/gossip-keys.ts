@@ -192,6 +192,6 @@ function named(nodes: readonly string[]): string {
 
 function requireId(id: string): void {
   if (/^[0-9a-f]{16}$/.test(id)) return;
-  const message = 'expected the id of a key, 16 lower-case hexadecimal digits: ListGossipKeys returns them';
+  const message = 'expected the id of a key, 16 lower-case hexadecimal digits: `commitlog keyring list` shows them';
   throw new ApiError('INVALID_REQUEST', message, { metadata: { field: 'key_id' } });
 }

@@ -1,4 +1,5 @@
 import type { Authority, Issued, IssuedBefore, ListedCertificates } from '@commitlog/auth';
+import { hasErrorCode } from '@commitlog/runtime';
 import type { Command } from 'commander';
 import type { Inspected } from '../certificates/inspected.js';
 import { certificatesIn, requireKeyOf } from '../certificates/pem.js';
@@ -276,8 +277,13 @@ async function serialNumbersOf(
   if (/^[0-9A-Fa-f]{16,40}$/.test(named)) return [named.toUpperCase()];
   const issued = await authority.list();
   const byName = issued.filter(({ commonName, uris }) => commonName === named || uris.includes(named));
+  const unknownHolder = (error: unknown): never => {
+    if (!(error instanceof CommandError && hasErrorCode(error.cause, 'ENOENT'))) throw error;
+    const message = `"${named}" is neither the holder of a certificate of this CA nor a file: \`commitlog cert inspect\` lists the holders`;
+    throw new CommandError('unreadable-file', message, { path: pathOf(named), cause: error });
+  };
   // A file is named by its path, or by a name that no holder has.
-  const [certificate] = byName.length > 0 ? [] : await certificatesIn(pathOf(named), world);
+  const [certificate] = byName.length > 0 ? [] : await certificatesIn(pathOf(named), world).catch(unknownHolder);
   const own = issued.find(({ serialNumber }) => serialNumber === certificate?.serialNumber);
   if (certificate !== undefined && own === undefined) return [certificate.serialNumber];
   const ofHolder = own === undefined ? byName : issued.filter((each) => holderOf(each) === holderOf(own));

@@ -175,6 +175,7 @@ describe('refuses with exit status 2 and changes nothing', () => {
     ['no certificate', ['cert', 'inspect', 'root.key'], /root\.key has no certificate: expected PEM/],
     ['a directory', ['cert', 'inspect', 'ca'], /ca cannot be read: it is a directory/],
     ['a number of days with a fraction', ['cert', 'client', 'a', '--days', '1.5'], /Expected a whole number/],
+    ['an unknown holder', ['cert', 'revoke', 'n9'], /"n9" is neither the holder of a certificate.*cert inspect/],
     ['an unknown serial number', ['cert', 'revoke', '0123456789ABCDEF'], /no certificate with the serial number/],
   ])('%s', async (_, args, message) => {
     const { run } = await authority();

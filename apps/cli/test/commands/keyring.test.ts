@@ -57,7 +57,7 @@ it('rotates the key on every node and in its file', async () => {
     status: 2,
     err: expect.stringContaining('64 hexadecimal digits'),
   });
-  expect(await run('use', 'abc')).toMatchObject({ status: 4 });
+  expect(await run('use', 'abc')).toMatchObject({ status: 4, err: expect.stringContaining('commitlog keyring list') });
 });
 
 it('list has exit status 1 and names a node that lacks a key in use', async () => {
