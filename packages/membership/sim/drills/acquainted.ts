@@ -3,9 +3,9 @@ import { firstDifference, haveConverged } from '../views.js';
 import { Violation } from '../violation.js';
 
 /**
- * Starts all members and waits until all know each other. Gossip reaches nearly all members: with
- * five members, one in two hundred runs misses one, which then learns of the others by
- * anti-entropy. Before that it cannot notice that another left.
+ * Starts all members and waits until all know each other. Gossip reaches nearly all members. One
+ * that it misses learns of another from its probes, or by anti-entropy. Before that it cannot
+ * notice that the other left.
  */
 export function startAcquainted(cluster: SimCluster): void {
   cluster.startTogether();

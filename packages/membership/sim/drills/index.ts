@@ -3,6 +3,7 @@ import { firewalled } from './firewalled.js';
 import { givenUp } from './given-up.js';
 import { lossyLeave } from './lossy-leave.js';
 import { stalledOfThree } from './stalled.js';
+import { unheardJoin } from './unheard-join.js';
 import { unheardObjection } from './unheard-objection.js';
 
 /** Small clusters with one specific problem each, in addition to large ones with any faults. */
@@ -13,4 +14,5 @@ export const drills: readonly ((seed: string) => void)[] = [
   givenUp,
   lossyLeave,
   unheardObjection,
+  unheardJoin,
 ];

@@ -181,6 +181,17 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
+    name: 'strangers-are-not-asked',
+    trap: 'a member that missed a join waits for anti-entropy, although the newcomer probes it',
+    patches: [
+      {
+        file: 'core/asking.ts',
+        find: '    if (swim.roster.live < swim.settings.membersMax) askSeldom(swim, sender.address);\n',
+        replace: '',
+      },
+    ],
+  },
+  {
     name: 'replays-are-let-in',
     trap: 'a packet that is sent again is accepted again',
     patches: [

@@ -239,6 +239,21 @@ test('answers a push-pull with all state, and suspects members that the other de
   expect(rig.events.map(({ kind, member }) => `${member.name} ${kind}`)).toEqual(['b suspected', 'c joined']);
 });
 
+test('asks an unknown sender for its state, at most once per probe interval', () => {
+  const rig = new Rig();
+  rig.know('a');
+  rig.hear('b', { kind: 'ping', seq: 1 });
+  rig.hear('c', { kind: 'ping', seq: 1 });
+  expect(rig.asked.map(({ to }) => to)).toEqual([addressOf('b')]);
+});
+
+test('does not ask an unknown sender if there is no room for it', () => {
+  const rig = new Rig({ membersMax: 2 });
+  rig.know('a');
+  rig.hear('b', { kind: 'ping', seq: 1 });
+  expect(rig.asked).toEqual([]);
+});
+
 test('announces changed tags with a higher incarnation', () => {
   const rig = new Rig();
   rig.know('a');

@@ -1,24 +1,17 @@
 import { expect, test } from 'vitest';
 import { calmNetwork, SimCluster } from '../../sim/cluster.js';
 import { startAcquainted } from '../../sim/drills/acquainted.js';
-import { firewalled } from '../../sim/drills/firewalled.js';
 import { haveConverged } from '../../sim/views.js';
 import { profiles } from '../../src/index.js';
-
-// Of this run's five members, n2 has not heard of n3 after 25 s: gossip missed it, and anti-entropy
-// is still to come.
-test('a member that was not told of another is not expected to hear of its leave', () => {
-  firewalled('0xc9021bad');
-});
 
 test('a drill begins only when all members know each other', () => {
   let late = 0;
   for (let seed = 0; seed < 20; seed++) {
     const settings = { ...profiles.lan, retransmitMult: 1 };
-    const cluster = new SimCluster({ seed: `${seed}`, nodes: 5, settings, network: calmNetwork, isSealed: false });
+    const cluster = new SimCluster({ seed: `${seed}`, nodes: 12, settings, network: calmNetwork, isSealed: false });
     startAcquainted(cluster);
     expect(haveConverged(cluster)).toBe(true);
     if (cluster.nowMs > 5_000) late += 1;
   }
-  expect(late).toBeGreaterThan(5);
+  expect(late).toBeGreaterThan(0);
 });
