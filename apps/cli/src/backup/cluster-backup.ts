@@ -81,8 +81,8 @@ export async function updateBackup(
       if (old !== undefined) contents.push(old);
     }
   }
-  const deniedLogs = await deniedOf(before?.logs ?? [], listed, (name) => client.logs.describe(name));
-  const deniedGroups = await deniedOf(before?.groups ?? [], groups, (name) => client.groups.describe(name));
+  const deniedLogs = await deniedOf(before?.logs ?? [], listed, (log) => tryToRead(log, client));
+  const deniedGroups = await deniedOf(before?.groups ?? [], groups, ({ name }) => client.groups.describe(name));
   contents.push(...deniedLogs.map(({ earlier }) => earlier));
   failures.push(...deniedLogs);
   const saved = failures.length === 0 ? groups : withEarlierCursors(groups, before?.groups ?? []);
@@ -101,17 +101,29 @@ export async function updateBackup(
 async function deniedOf<T extends { readonly name: string }>(
   before: readonly T[],
   listed: readonly { readonly name: string }[],
-  describe: (name: string) => Promise<unknown>,
+  use: (earlier: T) => Promise<unknown>,
 ): Promise<readonly (Failure & { readonly earlier: T })[]> {
   const names = new Set(listed.map(({ name }) => name));
   const denied: (Failure & { readonly earlier: T })[] = [];
   for (const earlier of before.filter(({ name }) => !names.has(name))) {
-    await describe(earlier.name).catch((error: CommitlogError) => {
+    await use(earlier).catch((error: CommitlogError) => {
       if (error.code === 'PERMISSION_DENIED') denied.push({ name: earlier.name, error, earlier });
       else if (!['LOG_NOT_FOUND', 'GROUP_NOT_FOUND', 'UNSUPPORTED'].includes(error.code)) throw error;
     });
   }
   return denied;
+}
+
+/** Needs only the permission `consume`, like the backup. Describing a log needs `admin`. */
+async function tryToRead({ name, id }: BackedUpLog, client: Commitlog): Promise<void> {
+  const log = client.log(name);
+  try {
+    await log.get(0, { logId: id, forkSource: true });
+  } catch (error) {
+    if ((error as CommitlogError).code !== 'OFFSET_OUT_OF_RANGE') throw error;
+  } finally {
+    await log.close();
+  }
 }
 
 /**

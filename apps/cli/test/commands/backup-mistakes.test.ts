@@ -66,3 +66,20 @@ it('keeps and names the logs and groups that the client may no longer read', asy
   const first = await as('shop', 'backup', 'new');
   expect(first.err).toContain('warning: this client may not read any log');
 });
+
+it('drops a deleted log from the backup of a client that may only consume', async () => {
+  const { dir, run, start } = await secured('127.0.0.1');
+  await run('cert', 'client', 'copier');
+  const policy = join(dir, 'policy.csv');
+  await writeFile(policy, `p, copier, orders-*, consume, allow\n${await readFile(policy, 'utf8')}`);
+  const { address } = await start();
+  const flags = ['--servers', address, '--tls-ca', 'ca/ca.crt'];
+  const as = (name: string, ...args: string[]) =>
+    run(...args, ...flags, '--tls-cert', `${name}.crt`, '--tls-key', `${name}.key`);
+  for (const log of ['orders-eu', 'orders-us']) await as('root', 'log', 'create', log, '--replicas', '1');
+  expect(await as('copier', 'backup', 'backup')).toMatchObject({ status: 0, err: '' });
+  await as('root', 'log', 'delete', 'orders-us', '--yes');
+  expect(await as('copier', 'backup', 'backup')).toMatchObject({ status: 0, err: '' });
+  const { logs } = JSON.parse(await readFile(join(dir, 'backup/BACKUP.json'), 'utf8'));
+  expect(logs).toMatchObject([{ name: 'orders-eu' }]);
+});
