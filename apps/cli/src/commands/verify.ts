@@ -1,6 +1,7 @@
 import { type Finding, LogError, type Verification, type VerifySettings, verifyLog } from '@commitlog/log';
 import type { Files } from '@commitlog/runtime';
 import type { Command } from 'commander';
+import { missingRecords } from '../backup/backup-check.js';
 import { directoriesIn, directoryOf, readContents } from '../backup/backup-contents.js';
 import { exitStatus } from '../errors.js';
 import type { Invocation } from '../invocation.js';
@@ -19,14 +20,18 @@ export function verifyCommand(parent: Command, invocation: Invocation): void {
       const startedMs = world.clock.monotonicMs();
       const progress = new Progress(world.err, world.clock);
       const onProgress = (bytes: number, allBytes: number): void => progress.show(() => shown(bytes, allBytes));
-      const isBackup = (await readContents(dir, world)) !== undefined;
+      const contents = await readContents(dir, world);
+      const isBackup = contents !== undefined;
       const checked = isBackup ? dir : await logDirectoryIn(dir, world);
       const isOfAgent = isDataDirectory(dir, checked);
       const places = isBackup
         ? (await directoriesIn(dir, world)).map((name) => ({ dir: directoryOf(dir, name), path: `logs/${name}/` }))
         : [{ dir: checked, path: '' }, ...(isOfAgent ? await otherLogsIn(dir, world) : [])];
-      const log = await verifyEach(places, onProgress, world).finally(() => progress.end());
-      const damaged = isOfAgent ? await damagedFiles(dir, world) : [];
+      const { sum: log, byDir } = await verifyEach(places, onProgress, world).finally(() => progress.end());
+      const damaged = [
+        ...(isOfAgent ? await damagedFiles(dir, world) : []),
+        ...(isBackup ? await missingRecords({ dir, logs: contents.logs }, byDir, world) : []),
+      ];
       const verification = {
         ...log,
         isSound: log.isSound && damaged.length === 0,
@@ -44,13 +49,15 @@ async function verifyEach(
   places: readonly LogPlace[],
   progress: NonNullable<VerifySettings['progress']>,
   components: { readonly files: Files },
-): Promise<Verification> {
+): Promise<{ readonly sum: Verification; readonly byDir: ReadonlyMap<string, Verification> }> {
+  const byDir = new Map<string, Verification>();
   let sum: Verification = { isSound: true, findings: [], segments: 0, batches: 0, records: 0, bytes: 0 };
   for (const { dir, path } of places) {
     const log = await verifyLog({ dir, progress }, components).catch((error: unknown) => {
       if (places.length === 1) throw error;
       return unreadableLog(error);
     });
+    byDir.set(dir, log);
     sum = {
       isSound: sum.isSound && log.isSound,
       findings: [...sum.findings, ...log.findings.map((found) => ({ ...found, file: `${path}${found.file}` }))],
@@ -60,7 +67,7 @@ async function verifyEach(
       bytes: sum.bytes + log.bytes,
     };
   }
-  return sum;
+  return { sum, byDir };
 }
 
 /** The result for a log that cannot be checked, because its manifest is damaged or missing. */
