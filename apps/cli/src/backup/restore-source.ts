@@ -6,6 +6,7 @@ import { CommandError } from '../errors.js';
 import { isDataDirectory, logDirectoryIn } from '../log-directory.js';
 import { unreadable } from '../small-file.js';
 import type { World } from '../world.js';
+import { endsEarly } from './backup-check.js';
 import { type BackedUpLog, type BackupContents, directoryOf, readContents } from './backup-contents.js';
 import { restorableLogs } from './restorable-logs.js';
 
@@ -20,6 +21,8 @@ export interface RestoreSource {
   readonly groups: readonly GroupToRestore[];
   /** Logs whose records only other nodes have. */
   readonly missing: readonly string[];
+  /** A message for each log that has fewer records than the backup states. */
+  readonly warnings?: readonly string[];
 }
 
 /**
@@ -32,7 +35,8 @@ export async function sourceIn(dir: string, components: Components): Promise<Res
   const contents = await readContents(dir, components);
   if (contents !== undefined) {
     await requireRecords(contents, dir, components);
-    return backupOf(contents, dir, components);
+    const { logs, warnings } = await withActualEnds(contents, dir, components);
+    return { ...backupOf({ ...contents, logs }, dir, components), warnings };
   }
   const logDir = await logDirectoryIn(dir, components);
   if (isDataDirectory(dir, logDir)) return await nodeIn(dir, logDir, components);
@@ -57,6 +61,28 @@ async function requireRecords({ logs }: BackupContents, dir: string, components:
     const message = `the backup lacks the records of the log "${name}": expected them in ${path}. Copy the whole backup again, or use another one`;
     throw new CommandError('wrong-file', message, { path });
   }
+}
+
+/**
+ * Lowers `nextOffset` of each log whose records end before it, so that no fork relies on the
+ * missing records. The restore continues, because this may be the only backup.
+ */
+async function withActualEnds(
+  contents: BackupContents,
+  dir: string,
+  components: Components,
+): Promise<{ readonly logs: readonly BackedUpLog[]; readonly warnings: readonly string[] }> {
+  const logs: BackedUpLog[] = [];
+  const warnings: string[] = [];
+  for (const log of contents.logs) {
+    const end =
+      log.directory === undefined ? 0 : (await endOf({ dir: directoryOf(dir, log.directory) }, components)).nextOffset;
+    // A directory without records ends at 0, wherever its log continues.
+    const isShort = end > 0 && end < log.nextOffset;
+    if (isShort) warnings.push(endsEarly(log, end));
+    logs.push(isShort ? { ...log, nextOffset: end } : log);
+  }
+  return { logs, warnings };
 }
 
 /** @throws CommandError `unreadable-file` */

@@ -51,7 +51,8 @@ async function restore(from: string, to: string, options: RestoreOptions, invoca
   await requireValidNames(options);
   await requireDirectory(source, world);
   await requireNew(dir, world);
-  const { isNode, first, others, groups, missing } = await sourceIn(source, world);
+  const { isNode, first, others, groups, missing, warnings = [] } = await sourceIn(source, world);
+  for (const warning of warnings) world.err.write(`commitlog: warning: ${warning}: the records in between are lost\n`);
   await makeDirectory(dir, world);
   const progress = new Progress(world.err, world.clock);
   const counts = new Map<string, number>();

@@ -1,4 +1,4 @@
-import { readdir, rm, symlink, writeFile } from 'node:fs/promises';
+import { readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { scratch, typed } from '../command-line.js';
@@ -61,4 +61,13 @@ it('reports a data directory that cannot be created', async () => {
   const { dir, refuses } = await backedUp();
   await symlink('unmounted/disk', join(dir, 'n1'));
   await refuses(usual, 'n1 cannot be written');
+});
+
+it('restores a log that ends before the offset in BACKUP.json, with a warning', async () => {
+  const { dir, run } = await backedUp();
+  const path = join(dir, 'backup/BACKUP.json');
+  await writeFile(path, (await readFile(path, 'utf8')).replace(/"nextOffset": \d+/, '"nextOffset": 99'));
+  const { status, err } = await run('restore', ...usual);
+  expect(err).toMatch(/^commitlog: warning: the log "default" ends at offset \d+, but BACKUP.json expects 99/);
+  expect(status).toBe(0);
 });
