@@ -81,7 +81,12 @@ async function restore(from: string, to: string, options: RestoreOptions, invoca
     const message = `${source} has no records${missing.length === 0 ? '' : `. Missing are ${elsewhere}`}`;
     throw new CommandError('wrong-file', message, { path: source });
   }
-  const logs = [['default', restored] as const, ...restored.others].map(([log, end]) => {
+  const ends = others.map(({ name, stream }) => {
+    // Nothing was appended to this log. A fork begins at an offset of its source.
+    const unused = { nextOffset: stream?.fork?.offset ?? 0, lastTerm: 0, lastAppendTimeMs: 0 };
+    return [name, restored.others.get(name) ?? unused] as const;
+  });
+  const logs = [['default', restored] as const, ...ends].map(([log, end]) => {
     const { nextOffset, lastTerm, lastAppendTimeMs } = end;
     const records = counts.get(log) ?? 0;
     const firstOffset = nextOffset - records;

@@ -87,7 +87,7 @@ it('restores small, trimmed, closed and moved logs from the directory of a node'
   await old.stop();
 
   expect(await typed(['log', 'verify', 'old'], { cwd: dir })).toMatchObject({ status: 0 });
-  const records = { default: 0, closed: 1, emptied: 0, moved: 7, orders: 3, trimmed: 1 };
+  const records = { default: 0, closed: 1, emptied: 0, empty: 0, moved: 7, orders: 3, trimmed: 1 };
   expect(await restore(dir)).toEqual({ records, missing: [] });
   const restored = await started(join(dir, 'new'));
   const listed: string[] = [];
