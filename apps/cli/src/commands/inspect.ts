@@ -1,5 +1,6 @@
-import { inspectLog, type LogDescription } from '@commitlog/log';
+import { inspectLog, type LogDescription, LogError } from '@commitlog/log';
 import type { Command } from 'commander';
+import { directoryOf, readContents } from '../backup/backup-contents.js';
 import type { Invocation } from '../invocation.js';
 import { logDirectoryIn } from '../log-directory.js';
 import { filesTable, segmentsTable } from '../presentation/log-files.js';
@@ -10,8 +11,14 @@ export function inspectCommand(parent: Command, { world, pathOf, print }: Invoca
     .command('inspect')
     .description('print the segments, state and files of a log on disk, without reading its records; changes nothing')
     .argument('<dir>', 'directory of a log, or data directory of an agent; the agent must be stopped')
-    .action(async (dir: string) => {
-      const description = await inspectLog({ dir: await logDirectoryIn(pathOf(dir), world) }, world);
+    .action(async (named: string) => {
+      const dir = await logDirectoryIn(pathOf(named), world);
+      const description = await inspectLog({ dir }, world).catch(async (cause: unknown) => {
+        const isNoLog = cause instanceof LogError && cause.code === 'wrong-directory';
+        if (!isNoLog || (await readContents(dir, world).catch(() => undefined)) === undefined) throw cause;
+        const message = `${dir} is the backup of a cluster: name the directory of one log in ${directoryOf(dir, '')}. BACKUP.json lists the directory of each log`;
+        throw new LogError('wrong-directory', message, { path: dir, cause });
+      });
       print({ json: description, text: inWords(description) });
     });
 }

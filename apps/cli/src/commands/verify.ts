@@ -115,6 +115,7 @@ function advice(damage: readonly Finding[]): string[] {
       '(Log.mend of @commitlog/log); without one, restore the directory from a backup.\n',
     );
   }
-  lines.push('Keep the directory as it is until then: nothing was changed, and nothing damaged is ever cut off.\n');
+  const until = lost.length > 0 ? 'then' : 'you have a sound copy';
+  lines.push(`Keep the directory as it is until ${until}: nothing was changed, and nothing damaged is ever cut off.\n`);
   return lines;
 }

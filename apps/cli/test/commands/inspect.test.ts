@@ -1,4 +1,4 @@
-import { readdir, readFile } from 'node:fs/promises';
+import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { commitlog, lastLine, scratch, typed } from '../command-line.js';
@@ -32,4 +32,13 @@ it('refuses a directory without a log with exit status 2', async () => {
   const { status, out, err } = await typed(['log', 'inspect', dir]);
   expect({ status, out }).toEqual({ status: 2, out: '' });
   expect(err).toMatch(/^commitlog: there is no log in .*\n$/);
+});
+
+it('says where the logs are in the backup of a cluster', async () => {
+  const { dir } = await scratch();
+  await writeFile(join(dir, 'BACKUP.json'), JSON.stringify({ version: 1, logs: [], groups: [] }));
+  const { status, out, err } = await typed(['log', 'inspect', dir, '--json']);
+  expect(err).toContain(`is the backup of a cluster: name the directory of one log in ${join(dir, 'logs')}`);
+  expect(lastLine(out)).toMatchObject({ error: { code: 'wrong-directory' } });
+  expect(status).toBe(2);
 });

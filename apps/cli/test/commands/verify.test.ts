@@ -127,7 +127,9 @@ describe('the data directory of an agent', () => {
       await flipByte(join(dir, file), 12);
     }
     await rm(join(dir, 'IDENTITY'));
-    expect((await typed(['log', 'verify', dir])).out).toMatch(/^damage {2}IDENTITY: is missing next to a log/m);
+    const { out } = await typed(['log', 'verify', dir]);
+    expect(out).toMatch(/^damage {2}IDENTITY: is missing next to a log/m);
+    expect(out).toContain('Keep the directory as it is until you have a sound copy');
   });
 
   it('checks every log, and says which one is damaged', async () => {
