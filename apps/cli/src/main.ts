@@ -6,5 +6,7 @@ import { wrongArgument } from './node/arguments.js';
 // argument that is not UTF-8 would be changed, and not be refused any more.
 const args = process.argv.slice(2);
 if (args[0] === 'agent' && wrongArgument(args) === undefined) restartWithEngineOptions();
+// `dev` reports a port in use itself, and grpc-js would add a line. It reads this when it loads.
+if (args[0] === 'dev') process.env.GRPC_VERBOSITY ??= 'NONE';
 const { runCommandLine } = await import('./node/command-line.js');
 await runCommandLine(import.meta.url);

@@ -6,6 +6,7 @@ import { CommandError } from '../errors.js';
 import type { Invocation } from '../invocation.js';
 import { nonEmpty, portNumber } from '../kinds.js';
 import { untilAborted } from '../pause.js';
+import { unwritable } from '../small-file.js';
 import type { World } from '../world.js';
 
 const portDefault = 7654;
@@ -122,6 +123,10 @@ function startError(error: unknown, port: number): CommandError {
   // Instead of creating a second cluster, an agent refuses if a server answers at its own address.
   if (hasErrorCode(error, 'EADDRINUSE', 'bootstrap-refused')) {
     return failed(`another program uses port ${port}: stop it, or choose another port with --port`, error);
+  }
+  const { path } = error as { readonly path?: string };
+  if (path !== undefined && hasErrorCode(error, 'EEXIST', 'ENOTDIR', 'EACCES', 'EPERM', 'EROFS')) {
+    return failed(`${unwritable(error, path).message}. Choose another directory with --data-dir`, error);
   }
   return failed(error instanceof Error ? error.message : String(error), error);
 }

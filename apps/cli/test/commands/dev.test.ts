@@ -1,8 +1,11 @@
+import { once } from 'node:events';
 import { existsSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
+import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { freePorts } from '@commitlog/runtime/node';
 import { expect, it, onTestFinished } from 'vitest';
-import { type Result, scratch, typed } from '../command-line.js';
+import { commitlog, type Result, scratch, typed } from '../command-line.js';
 
 /** Runs `commitlog dev` in the background. `stop` is Ctrl-C. */
 function dev(args: readonly string[], cwd: string): { readonly stop: () => Promise<Result> } {
@@ -63,4 +66,24 @@ it.each([
   const { dir } = await scratch();
   const result = await typed(['dev', ...args], { cwd: dir, interruption: AbortSignal.abort() });
   expect(result).toMatchObject({ status: 2, err: expect.stringContaining(message) });
+});
+
+it('prints no line of gRPC when it cannot listen', async () => {
+  const { dir } = await scratch();
+  const [port] = await freePorts(1);
+  const other = createServer((socket) => socket.destroy()).listen(port, '127.0.0.1');
+  onTestFinished(() => void other.close());
+  await once(other, 'listening');
+  const { status, err } = await commitlog(['dev', '--port', `${port}`, '--data-dir', dir]);
+  expect(err).toMatch(/^commitlog: the server cannot run: another program uses port .*\n$/);
+  expect(status).toBe(2);
+});
+
+it.each(['file', 'file/data'])('says that a file is in the place of the data directory %s', async (dataDir) => {
+  const { dir } = await scratch();
+  const [port] = await freePorts(1);
+  await writeFile(join(dir, 'file'), '');
+  const { status, err } = await typed(['dev', '--port', `${port}`, '--data-dir', dataDir], { cwd: dir });
+  expect(err).toMatch(/^commitlog: the server cannot run: .* there is a file in its place\. .*--data-dir\n$/);
+  expect(status).toBe(2);
 });
