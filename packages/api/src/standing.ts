@@ -43,6 +43,11 @@ export interface StandingInit {
   readonly votersWanted: number;
   /** Running nodes that do not vote. They become voters where some are missing. */
   readonly learners?: readonly string[];
+  /**
+   * All voters and learners, only while the voters are changing. An election then needs a majority
+   * of the previous voters too (Raft paper, §6), and servers do not report who these are.
+   */
+  readonly changing?: readonly VoterStanding[] | undefined;
   /** Running nodes that have not caught up since their start. */
   readonly catchingUp?: readonly string[];
   /** Whether the leader refuses appends for lack of disk space. */
@@ -62,6 +67,7 @@ export function standingOf(init: StandingInit): Standing {
     leaderId,
     votersWanted,
     learners = [],
+    changing = [],
     catchingUp = [],
     isRefusingAppends = false,
     store,
@@ -82,7 +88,7 @@ export function standingOf(init: StandingInit): Standing {
       ? 'This node has not joined the cluster yet: another node may know more.'
       : isFull
         ? `${runningOf(voters, down)}. ${aboutSpace(fullDisks, isRefusingAppends)}`
-        : `${runningOf(voters, down)}: ${outlook({ hasLeader, all, up, quorum, lost })}.`;
+        : `${runningOf(voters, down)}: ${outlook({ hasLeader, all, up, quorum, lost, changing })}.`;
   // The sentence about the nodes says enough while one of them is missing or down.
   const catalog = votersMissing > 0 || down.length > 0 ? [] : aboutCatalog(store, votersWanted);
   const missing = all === 0 ? [] : aboutMissing(votersMissing, votersWanted, learners);
@@ -177,9 +183,10 @@ interface Outlook {
   readonly quorum: number;
   /** Number of voters that do not return. */
   readonly lost: number;
+  readonly changing: readonly VoterStanding[];
 }
 
-function outlook({ hasLeader, all, up, quorum, lost }: Outlook): string {
+function outlook({ hasLeader, all, up, quorum, lost, changing }: Outlook): string {
   const mayBeLost = up - quorum;
   if (all - lost < quorum) {
     return 'the data of a majority is lost, so acknowledged records may be missing, and the cluster cannot continue. Create a new one with `commitlog restore`';
@@ -187,9 +194,26 @@ function outlook({ hasLeader, all, up, quorum, lost }: Outlook): string {
   if (mayBeLost < 0) {
     return `${-mayBeLost} more must come back before appends go on (${quorum} of ${all} must run); what is committed can be read`;
   }
-  if (!hasLeader) return 'a leader is being elected, and appends wait for it';
+  if (!hasLeader) return aboutElection(changing.filter(({ health }) => health !== 'alive'));
   if (all === 1) return 'appends stop if it fails';
   const isWhole = up === all;
   if (mayBeLost > 1) return `appends go on if ${mayBeLost} ${isWhole ? 'of them' : 'more'} fail`;
   return `appends ${mayBeLost === 1 ? 'go on' : 'stop'} if one ${isWhole ? 'of them' : 'more'} fails`;
+}
+
+/** @param down the members that may be missing from a majority of the previous voters */
+function aboutElection(down: readonly VoterStanding[]): string {
+  if (down.length === 0) return 'a leader is being elected, and appends wait for it';
+  const lost = down.filter(({ isDataLost }) => isDataLost).map(({ nodeId }) => nodeId);
+  const stopped = down.filter(({ isDataLost }) => !isDataLost).map(({ nodeId }) => nodeId);
+  const parts = [
+    'there is no leader, and appends wait. During a change of voters, an election also needs a majority of the previous voters',
+  ];
+  if (stopped.length > 0) parts.push(`If no leader is elected, start ${stopped.join(' and ')}`);
+  if (lost.length > 0) {
+    parts.push(
+      `If that majority needs the lost data of ${lost.join(' and ')}, no leader can be elected: create a new cluster with \`commitlog restore\``,
+    );
+  }
+  return parts.join('. ');
 }

@@ -4,7 +4,6 @@ import { sleep } from '@commitlog/runtime';
 import { Argument, type Command, Option } from 'commander';
 import { Admin, type AdminClient } from '../cluster/admin.js';
 import { shownMember } from '../cluster/member.js';
-import { duringVoterChange } from '../cluster/voter-change.js';
 import { type ConnectionOptions, connectionOf, withConnection } from '../connection.js';
 import { exitStatus } from '../errors.js';
 import type { Invocation } from '../invocation.js';
@@ -226,6 +225,7 @@ async function statusOf(admin: Admin, invocation: Invocation) {
     voters: withDisks,
     leaderId: cluster.leaderId,
     votersWanted: cluster.targetVoters,
+    changing: cluster.isChanging ? [...voters, ...learning] : undefined,
     learners: learning.filter(({ health }) => health === 'alive').map(({ nodeId }) => nodeId),
     catchingUp: answers.flatMap(([nodeId, answer]) => (answer?.isCatchingUp ? [nodeId] : [])),
     isRefusingAppends: isRefusing,
@@ -235,8 +235,7 @@ async function statusOf(admin: Admin, invocation: Invocation) {
   const { clusterId, nodeId, leaderId, leaderAddress, targetVoters, learners, isChanging, version } = cluster;
   const [term, commitIndex] = [Number(cluster.term), Number(cluster.commitIndex)];
   const { protocol = 1, upgradeHeldBackBy, recordBytesMax = batchBytesMaxDefault, store } = cluster;
-  const { sentence: usual, ...figures } = standing;
-  const sentence = isChanging ? duringVoterChange(usual, [...voters, ...learning]) : usual;
+  const { sentence, ...figures } = standing;
   const told = facts([
     ['cluster', clusterId],
     ['leader', leaderId === '' ? 'none' : `${leaderId} at ${leaderAddress}, term ${count(term)}`],

@@ -55,8 +55,10 @@ export async function nodesOf(request: ConsoleRequest): Promise<NodesAnswer> {
     }),
   );
   const nodes = answered.map(({ node }) => node);
+  const standings = nodes.map(({ id, ...member }) => ({ nodeId: id, ...member }));
   const { sentence, isWell } = standingOf({
-    voters: nodes.filter(({ role }) => role === 'voter').map(({ id, ...voter }) => ({ nodeId: id, ...voter })),
+    voters: standings.filter(({ role }) => role === 'voter'),
+    changing: status.isChanging ? standings.filter(({ role }) => role === 'voter' || role === 'learner') : undefined,
     leaderId: status.leaderId,
     votersWanted: status.targetVoters,
     learners: nodes.filter(({ role, health }) => role === 'learner' && health === 'alive').map(({ id }) => id),
