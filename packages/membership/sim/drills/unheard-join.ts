@@ -10,7 +10,7 @@ const learnedWithinMs = 5_000;
 
 /**
  * The second of three members misses the join of the third, and then the first one fails.
- * Anti-entropy is far off. So the second must learn of the newcomer from its packets.
+ * Anti-entropy is far off. So the second must learn of the newcomer from its probes.
  */
 export function unheardJoin(seed: string): void {
   const cluster = new SimCluster({

@@ -181,13 +181,13 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
-    name: 'strangers-are-not-asked',
+    name: 'probes-do-not-introduce',
     trap: 'a member that missed a join waits for anti-entropy, although the newcomer probes it',
     patches: [
       {
-        file: 'core/asking.ts',
-        find: '    if (swim.roster.live < swim.settings.membersMax) askSeldom(swim, sender.address);\n',
-        replace: '',
+        file: 'core/probing.ts',
+        find: '[...pingOf(swim, target, seq), aliveNews(swim.self)]',
+        replace: 'pingOf(swim, target, seq)',
       },
     ],
   },

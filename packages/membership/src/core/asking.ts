@@ -1,21 +1,17 @@
 import type { Address } from '@commitlog/runtime';
 import type { Exchange } from './exchange.js';
 import type { Incarnation } from './member.js';
-import type { Recipient } from './probe.js';
 import type { Swim } from './swim.js';
 
 /**
- * Asks the sender of a packet for its state if gossip has missed news about it: it is unknown, or
- * its packet has a higher incarnation. It is not declared failed before it had time to answer.
+ * The member's own packet has a higher incarnation than all news about it. Ask it for its state,
+ * and do not declare it failed before it had time to answer.
  */
-export function catchUp(swim: Swim, sender: Recipient, incarnation: Incarnation): void {
-  const known = swim.roster.get(sender.name);
-  if (known === undefined) {
-    if (swim.roster.live < swim.settings.membersMax) askSeldom(swim, sender.address);
-  } else if (incarnation > known.incarnation) {
-    swim.suspicions.get(sender.name)?.contradict(swim.nowMs);
-    askSeldom(swim, known.address);
-  }
+export function catchUp(swim: Swim, name: string, incarnation: Incarnation): void {
+  const known = swim.roster.get(name);
+  if (known === undefined || incarnation <= known.incarnation) return;
+  swim.suspicions.get(name)?.contradict(swim.nowMs);
+  askSeldom(swim, known.address);
 }
 
 /** Exchanges all state with one member, at most once per probe interval. */

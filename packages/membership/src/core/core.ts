@@ -181,7 +181,7 @@ function handlePacket(swim: Swim, address: Address, bytes: Uint8Array): void {
   for (const message of packet.messages) {
     if ('about' in message) hearNews(swim, message, isOwnNews(message, packet));
   }
-  catchUp(swim, from, packet.incarnation);
+  catchUp(swim, packet.from, packet.incarnation);
   for (const message of packet.messages) if (!('about' in message)) handleProbing(swim, from, message, bytes.length);
   // An answer already contains the corrections.
   if (!packet.messages.some(isQuestion)) sendCorrections(swim, from, bytes.length);

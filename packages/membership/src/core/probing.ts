@@ -2,7 +2,7 @@ import { hearNews, watchForStalls } from './news.js';
 import type { Message, News } from './packet.js';
 import { askingBytes, type Recipient, type Relay } from './probe.js';
 import { isLive, type Peer } from './roster.js';
-import type { Swim } from './swim.js';
+import { aliveNews, type Swim } from './swim.js';
 
 /** Probes the next member. */
 export function startProbe(swim: Swim): void {
@@ -27,7 +27,8 @@ function probe(swim: Swim, target: Peer, isRepeated: boolean): void {
   const { name, incarnation } = target;
   swim.probe = { seq, target: name, incarnation, endsMs, isRepeated, helpers: [], nacks: new Set(), isAcked: false };
   swim.counters.probes += 1;
-  swim.send(target, pingOf(swim, target, seq), undefined, askingBytes);
+  // The target may have missed this member's join. The news usually fits into the padding.
+  swim.send(target, [...pingOf(swim, target, seq), aliveNews(swim.self)], undefined, askingBytes);
   swim.remindIn(awareness.scale(settings.probeTimeoutMs), { kind: 'probe-timeout', seq });
   swim.remindIn(intervalMs, { kind: 'probe-end', seq });
 }

@@ -239,19 +239,15 @@ test('answers a push-pull with all state, and suspects members that the other de
   expect(rig.events.map(({ kind, member }) => `${member.name} ${kind}`)).toEqual(['b suspected', 'c joined']);
 });
 
-test('asks an unknown sender for its state, at most once per probe interval', () => {
+test('introduces itself in each probe, long after its join was news', () => {
   const rig = new Rig();
   rig.know('a');
-  rig.hear('b', { kind: 'ping', seq: 1 });
-  rig.hear('c', { kind: 'ping', seq: 1 });
-  expect(rig.asked.map(({ to }) => to)).toEqual([addressOf('b')]);
-});
-
-test('does not ask an unknown sender if there is no room for it', () => {
-  const rig = new Rig({ membersMax: 2 });
-  rig.know('a');
-  rig.hear('b', { kind: 'ping', seq: 1 });
-  expect(rig.asked).toEqual([]);
+  for (let probes = 0; probes < 20; probes++) rig.hear('a', { kind: 'ack', seq: rig.nextPing().seq });
+  rig.pass(1_000);
+  expect(rig.takeSent().map(({ message }) => message)).toMatchObject([
+    { kind: 'ping' },
+    { kind: 'alive', about: 'me', address: home },
+  ]);
 });
 
 test('announces changed tags with a higher incarnation', () => {
