@@ -81,7 +81,10 @@ export async function updateBackup(
       if (old !== undefined) contents.push(old);
     }
   }
-  const deniedLogs = await deniedOf(before?.logs ?? [], listed, (log) => tryToRead(log, client));
+  // A log that was renamed is listed with its id.
+  const ids = new Set(listed.map(({ id }) => id));
+  const unlisted = before?.logs.filter(({ id }) => !ids.has(id)) ?? [];
+  const deniedLogs = await deniedOf(unlisted, listed, (log) => tryToRead(log, client));
   const deniedGroups = await deniedOf(before?.groups ?? [], groups, ({ name }) => client.groups.describe(name));
   contents.push(...deniedLogs.map(({ earlier }) => earlier));
   failures.push(...deniedLogs);

@@ -17,6 +17,8 @@ interface BackupOptions extends ConnectionOptions {
 const onlyDefault = 'This backup has only the log "default". To back up all logs, name an empty directory.\n';
 const noLogs =
   'commitlog: warning: this client may not read any log, so the backup is empty. It needs the permission "consume"\n';
+const earlierCursors =
+  'commitlog: the backup keeps the earlier cursors of all groups until a run can read all its logs\n';
 /** Maximum number of logs in the table for people. */
 const rowsMax = 50;
 
@@ -90,6 +92,7 @@ async function backUpCluster(dir: string, options: ConnectionOptions, invocation
     for (const { name, error } of failures) {
       world.err.write(`commitlog: the log "${name}" was not backed up: ${error.message}\n`);
     }
+    if (failures.length > 0) world.err.write(earlierCursors);
     for (const { name, error } of groupFailures) {
       world.err.write(`commitlog: the group "${name}" was not backed up: ${error.message}\n`);
     }

@@ -61,6 +61,7 @@ it('keeps and names the logs and groups that the client may no longer read', asy
   expect(status).toBe(4);
   expect(err).toContain('the log "orders" was not backed up');
   expect(err).toContain('the group "billing" was not backed up');
+  expect(err).toContain('keeps the earlier cursors');
   expect(lastLine(out).failed).toMatchObject([{ log: 'default' }, { log: 'orders', code: 'PERMISSION_DENIED' }]);
 
   const first = await as('shop', 'backup', 'new');
@@ -82,4 +83,23 @@ it('drops a deleted log from the backup of a client that may only consume', asyn
   expect(await as('copier', 'backup', 'backup')).toMatchObject({ status: 0, err: '' });
   const { logs } = JSON.parse(await readFile(join(dir, 'backup/BACKUP.json'), 'utf8'));
   expect(logs).toMatchObject([{ name: 'orders-eu' }]);
+});
+
+it('lists a renamed log once, also if the client may not read its old name', async () => {
+  const { dir, run, start } = await secured('127.0.0.1');
+  await run('cert', 'client', 'copier');
+  const policy = join(dir, 'policy.csv');
+  const rules = ['default', 'new'].map((log) => `p, copier, ${log}, consume, allow\n`);
+  await writeFile(policy, rules.join('') + (await readFile(policy, 'utf8')));
+  const { address } = await start();
+  const flags = ['--servers', address, '--tls-ca', 'ca/ca.crt'];
+  const as = (name: string, ...args: string[]) =>
+    run(...args, ...flags, '--tls-cert', `${name}.crt`, '--tls-key', `${name}.key`);
+  await as('root', 'log', 'create', 'old', '--replicas', '1');
+  await as('root', 'backup', 'backup');
+  await as('root', 'log', 'delete', 'old', '--yes');
+  await as('root', 'log', 'undelete', 'old', '--as', 'new');
+  expect(await as('copier', 'backup', 'backup')).toMatchObject({ status: 0, err: '' });
+  const { logs } = JSON.parse(await readFile(join(dir, 'backup/BACKUP.json'), 'utf8'));
+  expect(logs).toMatchObject([{ name: 'default' }, { name: 'new' }]);
 });
