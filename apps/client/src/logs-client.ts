@@ -147,6 +147,10 @@ function wireSettings(settings: LogSettings): Pick<logsV1.CreateLogRequest, 'rep
     maxAgeMs = maxAge === undefined ? undefined : msOf('retention.maxAge', maxAge),
     maxBytes,
   } = retention;
+  const [other] = Object.entries(retention).find(([, value]) => value !== undefined) ?? [];
+  if (maxAgeMs === undefined && maxBytes === undefined && other !== undefined) {
+    throw invalid(`retention: expected maxAge, maxAgeMs or maxBytes, got "${other}". Use {} for no limits`);
+  }
   return {
     replicas,
     retention: { maxAgeMs: wireLimit('maxAgeMs', maxAgeMs), maxBytes: wireLimit('maxBytes', maxBytes) },

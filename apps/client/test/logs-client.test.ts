@@ -22,6 +22,7 @@ test.each<[string, unknown, string]>([
   ['a number of replicas', { replicas: 2 }, 'replicas: expected 1, 3 or 5, got 2'],
   ['an age without a unit', { retention: { maxAge: '30' } }, "expected a duration such as '30d'"],
   ['a retention', { retention: '30d' }, "retention: expected an object such as { maxAge: '30d' }, got '30d'"],
+  ['a limit', { retention: { age: '30d' } }, `retention: expected maxAge, maxAgeMs or maxBytes, got "age"`],
   ['a size', { retention: { maxBytes: -1 } }, 'retention.maxBytes'],
 ])('refuses %s that is not possible', async (_what, settings, message) => {
   const log = await connect({ servers, insecure: true, lazy: true });
