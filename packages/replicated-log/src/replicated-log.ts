@@ -40,7 +40,10 @@ export interface ReplicatedLogSettings extends Omit<LogStorageSettings, 'isSnaps
   readonly node: string;
   /** The records to keep. Default: all. */
   readonly retention?: RetentionSettings;
-  /** The records to keep of a log that shares this log's Raft group, by its id. Default: all. */
+  /**
+   * The records to keep of a log that shares this log's Raft group, by its id. Default: all. A log
+   * also keeps all if its policy is invalid, or if this function throws.
+   */
   readonly carriedRetention?: (id: string) => RetentionPolicy;
   /** Search for damage that no reader has found. Default: no search. */
   readonly scrub?: ScrubSettings;
@@ -140,7 +143,11 @@ export class ReplicatedLog extends ServedLog {
     const { log, state, format } = storage;
     const { pendingBytesMax = pendingBytesMaxDefault, retention = {}, scrub = { bytesPerSecond: 0 } } = settings;
     const { batchBytesMax = batchBytesMaxDefault, appendBytesMax = () => batchBytesMax } = settings;
-    const carriedRetention = (id: string): RetentionPolicy => settings.carriedRetention?.(id) ?? {};
+    const retain = async (id: string): Promise<void> => {
+      const policy = settings.carriedRetention?.(id) ?? {};
+      const isLimited = policy.ageMsMax !== undefined || policy.bytesMax !== undefined;
+      if (isLimited) await this.carried(id).retain(policy, clock.wallMs());
+    };
     const reportDamage = (): boolean => {
       const unreadable = storage.unreadable(reportedMax);
       group.reportUnreadable(unreadable);
@@ -179,13 +186,9 @@ export class ReplicatedLog extends ServedLog {
         for (const [id] of [...carried]) {
           // The log may have been removed meanwhile. Asking for it would create it again.
           if (!carried.has(id)) continue;
-          const policy = carriedRetention(id);
-          const isLimited = policy.ageMsMax !== undefined || policy.bytesMax !== undefined;
-          // A damaged batch of one log must not hold up the others. The next check tries again.
-          if (isLimited)
-            await this.carried(id)
-              .retain(policy, clock.wallMs())
-              .catch(() => {});
+          // A damaged batch or an invalid policy must not hold up the other logs. The next check
+          // tries again.
+          await retain(id).catch(() => {});
         }
         await compaction.run();
       },

@@ -12,6 +12,23 @@ test.each([[null], [-1], ['']])('keeps the records of a carried log whose ageMsM
   await logs.stop();
 });
 
+test('removes old records of other carried logs if carriedRetention throws for one', async () => {
+  const carriedRetention = (id: string) => {
+    if (id === 'first') throw new Error('no such log');
+    return { ageMsMax: 100 };
+  };
+  const logs = await new Logs('throws', {
+    carriesLogs: true,
+    retention: { checkMs: 100 },
+    carriedRetention,
+  }).startAll();
+  const leader = await logs.leading();
+  for (const id of ['first', 'second']) await logs.settled(leader.carried(id).append(batchOf(['tea'])));
+  await logs.pass(500);
+  expect([leader.carried('first').firstOffset, leader.carried('second').firstOffset]).toEqual([0, 1]);
+  await logs.stop();
+});
+
 test.each([
   ['dir', undefined],
   ['dir', ''],
