@@ -214,29 +214,24 @@ export class LogRouter {
   }
 
   /**
-   * Opens a call to a node that stores a log. Call `release` in the end.
+   * Opens a call to a node that stores a log. Call `release` in the end. The call is cancelled when
+   * its node is silent and another replica responds: see {@link isSilentReplica}.
    *
    * @throws ApiError `UNAVAILABLE`, `NO_LEADER`
    */
   openReader(name: string, replicas: readonly CatalogReplica[], context: CallContext): ForwardedCall {
     this.requireForwardable(context);
     const stored = replicas.filter(({ state }) => state === 'wanted' || state === 'leaving');
-    const [node] = this.#inTurn(stored.map((replica) => replica.node).filter((each) => each !== this.#with.self));
+    const nodes = stored.map((replica) => replica.node).filter((each) => each !== this.#with.self);
+    const [node, ...others] = this.#inTurn(nodes);
     if (node === undefined) throw unstored(name);
-    return this.#with.forwarding.open(node, context);
+    return this.#openRead(node, others, context);
   }
 
   /** Passes a call on. @throws ApiError the error of the other node */
   async passOn<T>(node: string, context: CallContext, call: Answers<T>['there']): Promise<T> {
     this.requireForwardable(context);
-    const { channel, settings, release } = this.#with.forwarding.open(node, context);
-    try {
-      return await call(channel, settings);
-    } catch (error) {
-      throw this.translated(error);
-    } finally {
-      release();
-    }
+    return await this.#call(this.#with.forwarding.open(node, context), call);
   }
 
   /**
@@ -272,7 +267,7 @@ export class LogRouter {
   /** An error of another node. The client may need another address of the leader. */
   translated(error: unknown): unknown {
     if (!(error instanceof ApiError)) return error;
-    if (error.cause instanceof SilentReplica) return new ApiError('UNAVAILABLE', error.cause.message);
+    if (isSilentReplica(error)) return new ApiError('UNAVAILABLE', error.cause.message);
     return error.leader === undefined ? error : notLeader(this.#with.serverOf(error.leader.id), retryAfterMs);
   }
 
@@ -282,21 +277,49 @@ export class LogRouter {
   }
 
   /**
-   * Passes a read on, and cancels it when its node is silent and one of `others` responds. Waits
-   * for the call to end, because only the call knows whether the client has got records.
+   * Passes a read on. Waits for a cancelled call to end, because only the call knows whether the
+   * client has got records.
    */
   async #readFrom<T>(node: string, others: string[], context: CallContext, call: Answers<T>['there']): Promise<T> {
+    this.requireForwardable(context);
+    return await this.#call(this.#openRead(node, others, context), call);
+  }
+
+  /** Opens a read, and cancels it when its node is silent and one of `others` responds. */
+  #openRead(node: string, others: string[], context: CallContext): ForwardedCall {
     const { signal } = context;
     signal.throwIfAborted();
     // Not `AbortSignal.any`: Node.js 20 would remember all reads for as long as `signal` lives.
     const read = new AbortController();
+    const { channel, settings, release } = this.#with.forwarding.open(node, { ...context, signal: read.signal });
     const abort = (): void => read.abort(signal.reason);
     signal.addEventListener('abort', abort, { once: true });
-    const answer = this.passOn(node, { ...context, signal: read.signal }, call);
+    let stopWaiting: () => void;
+    const released = new Promise<void>((resolve) => {
+      stopWaiting = resolve;
+    });
     const isLost = (): boolean => this.isSilent(node) && others.some((each) => !this.#with.isDown(each));
     const lostError = () => new SilentReplica(`node "${node}" has stopped answering: read again`);
-    this.#pending.wait(answer, isLost, lostError).catch((reason: unknown) => read.abort(reason));
-    return await answer.finally(() => signal.removeEventListener('abort', abort));
+    this.#pending.wait(released, isLost, lostError).catch((reason: unknown) => read.abort(reason));
+    return {
+      channel,
+      settings,
+      release: () => {
+        stopWaiting();
+        signal.removeEventListener('abort', abort);
+        release();
+      },
+    };
+  }
+
+  async #call<T>({ channel, settings, release }: ForwardedCall, call: Answers<T>['there']): Promise<T> {
+    try {
+      return await call(channel, settings);
+    } catch (error) {
+      throw this.translated(error);
+    } finally {
+      release();
+    }
   }
 
   async #located({ log, replicas }: CatalogEntry, logs: Logs): Promise<LocatedLog> {
@@ -354,6 +377,11 @@ function unstored(name: string): ApiError {
 /** Whether a call has failed because the log does not exist. */
 export function isMissing(error: unknown): boolean {
   return error instanceof ApiError && error.code === 'LOG_NOT_FOUND';
+}
+
+/** Whether this node has cancelled a read because its replica is silent. Another one responds. */
+export function isSilentReplica(error: unknown): error is ApiError & { readonly cause: Error } {
+  return error instanceof ApiError && error.cause instanceof SilentReplica;
 }
 
 /** Whether another node may have an answer. */
