@@ -5,7 +5,7 @@ import { type Clock, sleep } from '@commitlog/runtime';
 import { startOf } from '../logs/catalog-records.js';
 import type { CatalogLog } from '../logs/catalog-types.js';
 import type { LogBounds, LogRequests } from '../logs/log-requests.js';
-import { isSilentReplica, type LogRouter, type Logs } from '../logs/log-router.js';
+import type { LogRouter, Logs } from '../logs/log-router.js';
 import type { Replicas } from '../logs/replicas.js';
 import type { StreamCatalog } from '../logs/stream-catalog.js';
 import { type SliceRequest, type StreamSlice, sizeOf, sliceOf, slicesFrom, slicesOf } from './stream-records.js';
@@ -128,27 +128,20 @@ export class StreamReader {
     return { values: [], next: request.from };
   }
 
-  /** Reads from a replica. If it becomes silent, another one continues after the last slice. */
+  /** Reads from a replica. If it is silent or stops, another one continues after the last slice. */
   async *#fromOthers(
     { id, name }: CatalogLog,
     request: SliceRequest & { readonly follow: boolean },
     context: CallContext,
   ): AsyncGenerator<Required<StreamSlice>, void, undefined> {
+    const entry = await this.#with.logs().streams.read(id);
     let { from } = request;
-    for (;;) {
-      const entry = await this.#with.logs().streams.read(id);
-      const { channel, settings, release } = this.#with.router.openReader(name, entry?.replicas ?? [], context);
-      try {
-        for await (const slice of slicesFrom(channel, { ...request, from, log: name, logId: id }, settings)) {
-          from = slice.next;
-          yield slice;
-        }
-        return;
-      } catch (error) {
-        if (!isSilentReplica(error)) throw error;
-      } finally {
-        release();
-      }
+    const slices = this.#with.router.readFromOthers(name, entry?.replicas ?? [], context, (node, settings) =>
+      slicesFrom(node, { ...request, from, log: name, logId: id }, settings),
+    );
+    for await (const slice of slices) {
+      from = slice.next;
+      yield slice;
     }
   }
 

@@ -196,7 +196,8 @@ export class LogRouter {
     const inTurn = this.#inTurn(nodes);
     for (const [at, node] of inTurn.entries()) {
       try {
-        return await this.#readFrom(node, inTurn.slice(at + 1), context, there);
+        // A cancelled call is awaited, because only the call knows whether the client has records.
+        return await this.#call(this.#openRead(node, inTurn.slice(at + 1), context), there);
       } catch (error) {
         if (!isNoAnswer(error) || context.signal.aborted) throw error;
         failure = error;
@@ -214,18 +215,40 @@ export class LogRouter {
   }
 
   /**
-   * Opens a call to a node that stores a log. Call `release` in the end. The call is cancelled when
-   * its node is silent and another replica responds: see {@link isSilentReplica}.
+   * Reads from the other nodes that store a log. If one is silent or stops, `read` is called for
+   * another one, and must continue after what it has yielded.
    *
-   * @throws ApiError `UNAVAILABLE`, `NO_LEADER`
+   * @throws ApiError the error of the last node, if none has answered since the last result
    */
-  openReader(name: string, replicas: readonly CatalogReplica[], context: CallContext): ForwardedCall {
-    this.requireForwardable(context);
-    const stored = replicas.filter(({ state }) => state === 'wanted' || state === 'leaving');
-    const nodes = stored.map((replica) => replica.node).filter((each) => each !== this.#with.self);
-    const [node, ...others] = this.#inTurn(nodes);
-    if (node === undefined) throw unstored(name);
-    return this.#openRead(node, others, context);
+  async *readFromOthers<T>(
+    name: string,
+    replicas: readonly CatalogReplica[],
+    context: CallContext,
+    read: (node: ApiChannel, settings: CallSettings) => AsyncIterable<T>,
+  ): AsyncGenerator<T, void, undefined> {
+    const nodes = this.#othersOf(replicas);
+    let failure = unstored(name);
+    for (let untried = nodes; untried.length > 0; ) {
+      const node = this.#inTurn(untried)[0]!;
+      const others = nodes.filter((each) => each !== node);
+      untried = untried.filter((each) => each !== node);
+      let call: ForwardedCall | undefined;
+      try {
+        call = this.#openRead(node, others, context);
+        for await (const result of read(call.channel, call.settings)) {
+          untried = others;
+          yield result;
+        }
+        return;
+      } catch (cause) {
+        const error = this.translated(cause);
+        if (!isNoAnswer(error) || context.signal.aborted) throw error;
+        failure = error;
+      } finally {
+        call?.release();
+      }
+    }
+    throw failure;
   }
 
   /** Passes a call on. @throws ApiError the error of the other node */
@@ -267,7 +290,7 @@ export class LogRouter {
   /** An error of another node. The client may need another address of the leader. */
   translated(error: unknown): unknown {
     if (!(error instanceof ApiError)) return error;
-    if (isSilentReplica(error)) return new ApiError('UNAVAILABLE', error.cause.message);
+    if (error.cause instanceof SilentReplica) return new ApiError('UNAVAILABLE', error.cause.message);
     return error.leader === undefined ? error : notLeader(this.#with.serverOf(error.leader.id), retryAfterMs);
   }
 
@@ -276,17 +299,9 @@ export class LogRouter {
     return this.#with.serverOf(node)?.address;
   }
 
-  /**
-   * Passes a read on. Waits for a cancelled call to end, because only the call knows whether the
-   * client has got records.
-   */
-  async #readFrom<T>(node: string, others: string[], context: CallContext, call: Answers<T>['there']): Promise<T> {
-    this.requireForwardable(context);
-    return await this.#call(this.#openRead(node, others, context), call);
-  }
-
   /** Opens a read, and cancels it when its node is silent and one of `others` responds. */
   #openRead(node: string, others: string[], context: CallContext): ForwardedCall {
+    this.requireForwardable(context);
     const { signal } = context;
     signal.throwIfAborted();
     // Not `AbortSignal.any`: Node.js 20 would remember all reads for as long as `signal` lives.
@@ -323,10 +338,15 @@ export class LogRouter {
   }
 
   async #located({ log, replicas }: CatalogEntry, logs: Logs): Promise<LocatedLog> {
-    const stored = replicas.filter(({ state }) => state === 'wanted' || state === 'leaving');
     // If a replica cannot be opened, this node logs the reason, and the others answer.
     const replica = log.state === 'created' ? undefined : await logs.replicas.replicaOf(log).catch(() => undefined);
-    return { log, replica, nodes: stored.map(({ node }) => node).filter((node) => node !== this.#with.self) };
+    return { log, replica, nodes: this.#othersOf(replicas) };
+  }
+
+  /** The other nodes that store a log. */
+  #othersOf(replicas: readonly CatalogReplica[]): readonly string[] {
+    const stored = replicas.filter(({ state }) => state === 'wanted' || state === 'leaving');
+    return stored.map(({ node }) => node).filter((node) => node !== this.#with.self);
   }
 
   /** The leader, if this node knows it; otherwise a node that may know it. */
@@ -377,11 +397,6 @@ function unstored(name: string): ApiError {
 /** Whether a call has failed because the log does not exist. */
 export function isMissing(error: unknown): boolean {
   return error instanceof ApiError && error.code === 'LOG_NOT_FOUND';
-}
-
-/** Whether this node has cancelled a read because its replica is silent. Another one responds. */
-export function isSilentReplica(error: unknown): error is ApiError & { readonly cause: Error } {
-  return error instanceof ApiError && error.cause instanceof SilentReplica;
 }
 
 /** Whether another node may have an answer. */

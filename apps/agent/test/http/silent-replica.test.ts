@@ -147,6 +147,20 @@ it('a read waits for a silent node as long as no other replica responds', async 
   expect(received).toHaveLength(1);
 });
 
+it.each(['STOPPING', 'UNAVAILABLE'] as const)('a read goes to another replica after %s', async (code) => {
+  const { first, nth, seen } = await startRead('read');
+  first.fail(new ApiError(code, 'the node restarts'));
+  await (await nth(1)).send(5, 'a');
+  await until(() => expect(seen).toEqual(['a 6', 'ok']));
+});
+
+it('a read asks each replica once, and then fails', async () => {
+  const { nth, received, seen } = await startRead('read');
+  for (const at of nodes.keys()) (await nth(at)).fail(new ApiError('STOPPING', 'the node restarts'));
+  await until(() => expect(seen).toEqual(['STOPPING']));
+  expect(received.map(({ node }) => node).sort()).toEqual(nodes);
+});
+
 it('a read fails with the error of a replica that answers', async () => {
   const { first, seen } = await startRead('follow');
   first.fail(new ApiError('LOG_NOT_FOUND', 'the log was deleted'));
