@@ -4,6 +4,7 @@ import { type ExpectedError, exitStatus, isExpected, statusOf } from '../errors.
 import type { World } from '../world.js';
 import { type BackedUpGroup, type BackedUpLog, directoryOf, readContents, writeContents } from './backup-contents.js';
 import { BackupLog, BrokenOff } from './backup-log.js';
+import { earlierEntries } from './log-identity.js';
 
 /** A log whose new records were added. */
 export interface UpdatedLog {
@@ -53,18 +54,17 @@ export async function updateBackup(
   if (before === undefined) await writeContents(dir, { logs: [], groups: [] }, world);
   // Before the records, so that the backup has all records that the groups have processed.
   const groups = await groupsOf(client);
-  const [byId, byName] = (['id', 'name'] as const).map(
-    (key) => new Map(before?.logs.map((log) => [log[key], log] as const)),
-  );
   const logs: UpdatedLog[] = [];
   const contents: BackedUpLog[] = [];
   const failures: Failure[] = [];
   let silent = 0;
   const listed = await logsOf(client);
+  const entries = earlierEntries(listed, before?.logs ?? []);
+  const owned = new Set(before?.logs.flatMap(({ directory }) => directory ?? []));
   for (const log of listed) {
-    const old = byId!.get(log.id) ?? byName!.get(log.name);
+    const old = entries.get(log.id);
     try {
-      const updated = await updateLog(dir, { log, old }, client, { world, ...options });
+      const updated = await updateLog(dir, { log, old, owned }, client, { world, ...options });
       contents.push(updated.contents);
       logs.push(updated.log);
       silent = 0;
@@ -176,9 +176,17 @@ async function groupsOf({ groups }: Commitlog): Promise<readonly BackedUpGroup[]
   return found;
 }
 
+interface LogToUpdate {
+  readonly log: LogDescription;
+  /** Its entry in the last run. */
+  readonly old: BackedUpLog | undefined;
+  /** The directories of all entries of the last run. */
+  readonly owned: ReadonlySet<string>;
+}
+
 async function updateLog(
   dir: string,
-  { log, old }: { readonly log: LogDescription; readonly old: BackedUpLog | undefined },
+  { log, old, owned }: LogToUpdate,
   client: Commitlog,
   { world, signal, onProgress }: Options & { readonly world: World },
 ): Promise<{ readonly log: UpdatedLog; readonly contents: BackedUpLog }> {
@@ -191,7 +199,7 @@ async function updateLog(
   }
   const source = client.log(name);
   try {
-    for (const directory of directoriesFor(id, old?.directory)) {
+    for (const directory of directoriesFor(id, old?.directory, owned)) {
       const backup = await BackupLog.open(directoryOf(dir, directory), world);
       try {
         const onLeft = (left: number): void => onProgress(name, left);
@@ -204,10 +212,10 @@ async function updateLog(
           contents: { ...settings, directory, nextOffset, term, ...(isClosed && { isClosed }) },
         };
       } catch (error) {
-        // A log of the same name may be another one. Then, and after a gap, its records start in
-        // another directory, and the earlier ones stay where they are.
-        const isOther = old !== undefined && old.id !== id && directory === old.directory;
-        if (!(error instanceof BrokenOff && (error.reason === 'gap' || isOther))) throw error;
+        // Other records are an error only in the log's own directory. Otherwise, and after a gap,
+        // the log starts in another directory, and the earlier records stay where they are.
+        const isOwn = name === 'default' || (old?.id === id && directory === old.directory);
+        if (!(error instanceof BrokenOff && (error.reason === 'gap' || !isOwn))) throw error;
       } finally {
         await backup.close();
       }
@@ -218,11 +226,18 @@ async function updateLog(
   throw new Error(`unreachable: an empty directory fits every log, also ${name}`);
 }
 
-/** The directory of the last run, then others up to an unused one. */
-function* directoriesFor(id: string, last: string | undefined): Generator<string, void, undefined> {
+/**
+ * The directory of the last run, then others up to an unused one. These contain the id of the log,
+ * so no other log chooses them. But a restored log may already own one, so `owned` is skipped.
+ */
+function* directoriesFor(
+  id: string,
+  last: string | undefined,
+  owned: ReadonlySet<string>,
+): Generator<string, void, undefined> {
   if (last !== undefined) yield last;
   for (let part = 1; ; part += 1) {
     const directory = part === 1 ? id : `${id}.${part}`;
-    if (directory !== last) yield directory;
+    if (!owned.has(directory)) yield directory;
   }
 }

@@ -1,0 +1,126 @@
+import { readFile, rename, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { type Agent, createAgent } from '@commitlog/agent';
+import { type Commitlog, connect, text } from '@commitlog/client';
+import { expect, it, onTestFinished } from 'vitest';
+import type { BackedUpLog } from '../../src/backup/backup-contents.js';
+import { scratch, typed } from '../command-line.js';
+
+const silent = { debug() {}, info() {}, warn() {}, error() {} };
+
+/** A cluster of one node in `dir`, and its backup in `dir/backup`. */
+class Cluster {
+  readonly dir: string;
+  readonly agent: Agent;
+  readonly client: Commitlog<string>;
+
+  private constructor(dir: string, agent: Agent, client: Commitlog<string>) {
+    this.dir = dir;
+    this.agent = agent;
+    this.client = client;
+  }
+
+  static async start(dir: string, node = 'n1'): Promise<Cluster> {
+    const addresses = { listen: '127.0.0.1:0', 'admin-addr': '127.0.0.1:0', 'http.addr': '127.0.0.1:0' };
+    const settings = { 'node-id': node, 'data-dir': join(dir, node), insecure: true, ...addresses };
+    const agent = createAgent({ ...settings, ...(node === 'n1' && { bootstrap: true }) }, { logger: silent });
+    onTestFinished(() => agent.stop());
+    await agent.start();
+    const client = await connect({ servers: [agent.address], insecure: true, codec: text() });
+    onTestFinished(() => client.close());
+    return new Cluster(dir, agent, client);
+  }
+
+  run(...args: string[]) {
+    const environment = { COMMITLOG_INSECURE: 'true', COMMITLOG_SERVERS: this.agent.address };
+    return typed(args, { cwd: this.dir, environment });
+  }
+
+  /** Creates the log if it is missing. @returns its id */
+  async append(name: string, ...values: string[]): Promise<string> {
+    const { id } = await this.client.logs.create(name, { replicas: 1, contentType: 'text/plain' });
+    const log = this.client.log(name);
+    for (const value of values) await log.append(value);
+    await log.close();
+    return id;
+  }
+
+  async valuesOf(name: string): Promise<string[]> {
+    const values: string[] = [];
+    for await (const { value } of this.client.log(name).read({ from: 'start' })) values.push(value);
+    return values;
+  }
+
+  async rename(name: string, as: string): Promise<void> {
+    await this.client.logs.delete(name);
+    await this.client.logs.undelete(name, { as });
+  }
+
+  /** Changes the list of logs in BACKUP.json. */
+  async edit(change: (logs: BackedUpLog[]) => BackedUpLog[]): Promise<void> {
+    const path = join(this.dir, 'backup/BACKUP.json');
+    const contents = JSON.parse(await readFile(path, 'utf8'));
+    await writeFile(path, JSON.stringify({ ...contents, logs: change(contents.logs) }));
+  }
+}
+
+const started = async (): Promise<Cluster> => await Cluster.start((await scratch()).dir);
+
+async function backUp(cluster: Cluster): Promise<void> {
+  expect(await cluster.run('backup', 'backup')).toMatchObject({ status: 0, err: '' });
+}
+
+/** Verifies the backup, and starts a new cluster from it. */
+async function restore(cluster: Cluster, node = 'n2'): Promise<Cluster> {
+  expect(await cluster.run('log', 'verify', 'backup')).toMatchObject({ status: 0 });
+  expect(await cluster.run('restore', 'backup', node, '--node-id', node)).toMatchObject({ status: 0, err: '' });
+  return await Cluster.start(cluster.dir, node);
+}
+
+it.each([
+  ['before', false],
+  ['after', true],
+])('separates a new log from a trimmed one that is undeleted %s a run', async (_, isLate) => {
+  const cluster = await started();
+  await cluster.append('a', 'trimmed');
+  await cluster.client.logs.trim('a', { before: 1 });
+  await backUp(cluster);
+  await cluster.client.logs.delete('a');
+  await cluster.append('a', 'new');
+  if (isLate) await backUp(cluster);
+  await cluster.client.logs.undelete('a', { as: 'b' });
+  await cluster.append('b', 'old');
+  await backUp(cluster);
+  const restored = await restore(cluster);
+  expect([await restored.valuesOf('a'), await restored.valuesOf('b')]).toEqual([['new'], ['old']]);
+});
+
+it('separates a new log that starts where the deleted one of its name ends', async () => {
+  const cluster = await started();
+  await cluster.append('a', 'old');
+  await backUp(cluster);
+  await cluster.client.logs.delete('a');
+  await cluster.append('a', 'trimmed', 'new');
+  await cluster.client.logs.trim('a', { before: 1 });
+  await backUp(cluster);
+  expect(await (await restore(cluster)).valuesOf('a')).toEqual(['new']);
+});
+
+it.each(['listed', 'dropped'])('avoids the directory that a %s log took over by name', async (state) => {
+  const cluster = await started();
+  const oldId = await cluster.append('a', 'old', 'older');
+  await cluster.client.logs.delete('a');
+  const newId = await cluster.append('a', 'new');
+  await backUp(cluster);
+  // Earlier releases let a new log continue the directory of a deleted one.
+  await rename(join(cluster.dir, 'backup/logs', newId), join(cluster.dir, 'backup/logs', oldId));
+  await cluster.edit((logs) => logs.map((log) => (log.id === newId ? { ...log, directory: oldId } : log)));
+  await cluster.client.logs.undelete('a', { as: 'b' });
+  // A log that starts at the end of a directory seems to continue it.
+  if (state === 'listed') await cluster.client.logs.trim('b', { before: 1 });
+  else await cluster.edit((logs) => logs.filter(({ id }) => id !== newId));
+  await backUp(cluster);
+  const restored = await restore(cluster);
+  expect(await restored.valuesOf('a')).toEqual(['new']);
+  expect(await restored.valuesOf('b')).toEqual(await cluster.valuesOf('b'));
+});
