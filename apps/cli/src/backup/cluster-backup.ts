@@ -78,7 +78,7 @@ export async function updateBackup(
       silent = statusOf(error) === exitStatus.unreached ? silent + 1 : 0;
       if (silent === silentMax) throw error;
       failures.push({ name: log.name, error });
-      if (old !== undefined) contents.push(old);
+      if (old !== undefined) contents.push(keptEntry(log, old));
     }
   }
   // A log that was renamed is listed with its id.
@@ -95,6 +95,20 @@ export async function updateBackup(
     world,
   );
   return { logs, groups: groups.length, failures, groupFailures: deniedGroups };
+}
+
+/**
+ * The entry of a log that could not be read: its current name and settings, and its earlier
+ * records. A restored log keeps its former id until a run has compared the records.
+ */
+function keptEntry(log: LogDescription, { id, directory, nextOffset, term, isClosed }: BackedUpLog): BackedUpLog {
+  const records = { ...(directory !== undefined && { directory }), nextOffset, term, ...(isClosed && { isClosed }) };
+  return { ...settingsOf(log), id, ...records };
+}
+
+function settingsOf(log: LogDescription): Omit<BackedUpLog, 'nextOffset' | 'term'> {
+  const { state: _, ...settings } = log;
+  return { ...settings, replicas: log.replicas as BackedUpLog['replicas'] };
 }
 
 /**
@@ -144,17 +158,18 @@ function withEarlierCursors(groups: readonly BackedUpGroup[], earlier: readonly 
 
 /** `default` first, because it shows whether the backup belongs to this cluster. */
 async function logsOf(client: Commitlog): Promise<readonly LogDescription[]> {
-  const found: LogDescription[] = [];
+  // By id, because a log that is renamed between two pages of the list is on both.
+  const found = new Map<string, LogDescription>();
   try {
     // Forks need the first records of other logs, also of deleted ones.
-    for await (const log of client.logs.list({ forkSources: true })) found.push(log);
+    for await (const log of client.logs.list({ forkSources: true })) found.set(log.id, log);
   } catch (error) {
     if ((error as CommitlogError).code !== 'UNSUPPORTED') throw error;
     // A cluster of an earlier release has no other log.
     const settings = { replicas: 3, retention: {}, createTimeMs: 0, contentType: 'application/octet-stream' };
     return [{ name: 'default', id: 'default', state: 'active', ...settings }];
   }
-  return found.sort((one, other) => Number(other.name === 'default') - Number(one.name === 'default'));
+  return [...found.values()].sort((one, other) => Number(other.name === 'default') - Number(one.name === 'default'));
 }
 
 async function groupsOf({ groups }: Commitlog): Promise<readonly BackedUpGroup[]> {
@@ -190,9 +205,8 @@ async function updateLog(
   client: Commitlog,
   { world, signal, onProgress }: Options & { readonly world: World },
 ): Promise<{ readonly log: UpdatedLog; readonly contents: BackedUpLog }> {
-  const { state, ...described } = log;
-  const settings = { ...described, replicas: log.replicas as BackedUpLog['replicas'] };
-  const { name, id } = log;
+  const settings = settingsOf(log);
+  const { name, id, state } = log;
   if (state === 'created') {
     const empty = { name, added: 0, firstOffset: 0, nextOffset: 0 };
     return { log: empty, contents: { ...settings, nextOffset: 0, term: 1 } };

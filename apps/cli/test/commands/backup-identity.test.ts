@@ -2,8 +2,10 @@ import { readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Agent, createAgent } from '@commitlog/agent';
 import { type Commitlog, connect, text } from '@commitlog/client';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import type { BackedUpLog } from '../../src/backup/backup-contents.js';
+import { BackupLog } from '../../src/backup/backup-log.js';
+import { CommandError } from '../../src/errors.js';
 import { scratch, typed } from '../command-line.js';
 
 const silent = { debug() {}, info() {}, warn() {}, error() {} };
@@ -123,4 +125,58 @@ it.each(['listed', 'dropped'])('avoids the directory that a %s log took over by 
   const restored = await restore(cluster);
   expect(await restored.valuesOf('a')).toEqual(['new']);
   expect(await restored.valuesOf('b')).toEqual(await cluster.valuesOf('b'));
+});
+
+/** Runs a backup in which one log cannot be read. */
+async function backUpWithout(cluster: Cluster, name: string): Promise<void> {
+  const refusal = new CommandError('wrong-input', 'cannot read the log');
+  const open = BackupLog.open.bind(BackupLog);
+  const { id } = await cluster.client.logs.describe(name);
+  const spy = vi.spyOn(BackupLog, 'open').mockImplementation(async (...args) => {
+    const backup = await open(...args);
+    const update = backup.update.bind(backup);
+    backup.update = (log, options) => (options.logId === id ? Promise.reject(refusal) : update(log, options));
+    return backup;
+  });
+  const { err } = await cluster.run('backup', 'backup').finally(() => spy.mockRestore());
+  expect(err).toContain(`the log "${name}" was not backed up`);
+}
+
+/** The log `a` was backed up and renamed to `b`, and there is a new log `a`. */
+async function withReusedName(): Promise<Cluster> {
+  const cluster = await started();
+  await cluster.append('a', 'old');
+  await backUp(cluster);
+  await cluster.rename('a', 'b');
+  await cluster.append('a', 'new');
+  return cluster;
+}
+
+it('lists a renamed log once if the new log of its name cannot be read', async () => {
+  const cluster = await withReusedName();
+  await backUpWithout(cluster, 'a');
+  const restored = await restore(cluster);
+  expect(await restored.valuesOf('b')).toEqual(['old']);
+  await expect(restored.client.logs.describe('a')).rejects.toMatchObject({ code: 'LOG_NOT_FOUND' });
+});
+
+it('keeps a renamed log that cannot be read under its new name', async () => {
+  const cluster = await withReusedName();
+  await backUpWithout(cluster, 'b');
+  const restored = await restore(cluster);
+  expect([await restored.valuesOf('a'), await restored.valuesOf('b')]).toEqual([['new'], ['old']]);
+});
+
+it('lists a log once that is renamed between two pages of the list', async () => {
+  const cluster = await started();
+  await cluster.append('a');
+  const { catalog } = cluster.agent.node.logs;
+  const list = catalog.list.bind(catalog);
+  vi.spyOn(catalog, 'list').mockImplementationOnce(async (options) => {
+    const page = await list(options);
+    await cluster.rename('a', 'z');
+    return { ...page, hasMore: true };
+  });
+  await backUp(cluster);
+  expect(await (await restore(cluster)).valuesOf('z')).toEqual([]);
 });
