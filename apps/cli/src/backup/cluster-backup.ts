@@ -4,7 +4,7 @@ import { type ExpectedError, exitStatus, isExpected, statusOf } from '../errors.
 import type { World } from '../world.js';
 import { type BackedUpGroup, type BackedUpLog, directoryOf, readContents, writeContents } from './backup-contents.js';
 import { BackupLog, BrokenOff } from './backup-log.js';
-import { earlierEntries } from './log-identity.js';
+import { earlierEntries, entryIds, withCursorIds, withSourceIds } from './log-identity.js';
 
 /** A log whose new records were added. */
 export interface UpdatedLog {
@@ -49,9 +49,10 @@ export async function updateBackup(
   client: Commitlog,
   { world, ...options }: Options & { readonly world: World },
 ): Promise<UpdatedBackup> {
-  const before = await readContents(dir, world);
+  const found = await readContents(dir, world);
+  const before = found ?? { logs: [], groups: [] };
   // From now on, the directory is the backup of a cluster, also if this run is interrupted.
-  if (before === undefined) await writeContents(dir, { logs: [], groups: [] }, world);
+  if (found === undefined) await writeContents(dir, before, world);
   // Before the records, so that the backup has all records that the groups have processed.
   const groups = await groupsOf(client);
   const logs: UpdatedLog[] = [];
@@ -59,8 +60,8 @@ export async function updateBackup(
   const failures: Failure[] = [];
   let silent = 0;
   const listed = await logsOf(client);
-  const entries = earlierEntries(listed, before?.logs ?? []);
-  const owned = new Set(before?.logs.flatMap(({ directory }) => directory ?? []));
+  const entries = earlierEntries(listed, before.logs);
+  const owned = new Set(before.logs.flatMap(({ directory }) => directory ?? []));
   for (const log of listed) {
     const old = entries.get(log.id);
     try {
@@ -83,17 +84,18 @@ export async function updateBackup(
   }
   // A log that was renamed is listed with its id.
   const ids = new Set(listed.map(({ id }) => id));
-  const unlisted = before?.logs.filter(({ id }) => !ids.has(id)) ?? [];
+  const unlisted = before.logs.filter(({ id }) => !ids.has(id));
   const deniedLogs = await deniedOf(unlisted, listed, (log) => tryToRead(log, client));
-  const deniedGroups = await deniedOf(before?.groups ?? [], groups, ({ name }) => client.groups.describe(name));
+  const deniedGroups = await deniedOf(before.groups, groups, ({ name }) => client.groups.describe(name));
   contents.push(...deniedLogs.map(({ earlier }) => earlier));
   failures.push(...deniedLogs);
-  const saved = failures.length === 0 ? groups : withEarlierCursors(groups, before?.groups ?? []);
-  await writeContents(
-    dir,
-    { logs: contents, groups: [...saved, ...deniedGroups.map(({ earlier }) => earlier)] },
-    world,
-  );
+  const idOf = entryIds(contents, entries);
+  const withIds = (group: BackedUpGroup): BackedUpGroup => withCursorIds(group, idOf);
+  const current = groups.map(withIds);
+  const saved = failures.length === 0 ? current : withEarlierCursors(current, before.groups.map(withIds));
+  const kept = deniedGroups.map(({ earlier }) => withIds(earlier));
+  const after = { logs: withSourceIds(contents, before.logs, idOf), groups: [...saved, ...kept] };
+  await writeContents(dir, after, world);
   return { logs, groups: groups.length, failures, groupFailures: deniedGroups };
 }
 

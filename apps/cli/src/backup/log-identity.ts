@@ -1,5 +1,5 @@
 import type { LogDescription } from '@commitlog/client';
-import type { BackedUpLog } from './backup-contents.js';
+import type { BackedUpGroup, BackedUpLog } from './backup-contents.js';
 
 /**
  * Finds the entries of the last run for the logs of a cluster. No two logs get the same entry.
@@ -23,4 +23,49 @@ export function earlierEntries(
     if (entry !== undefined) entries.set(id, entry);
   }
   return entries;
+}
+
+/**
+ * Maps both ids of each restored log to the id of its entry in this run. The entry has the former
+ * id if the log could not be read, and the new id otherwise.
+ *
+ * @param logs the entries of this run
+ * @param entries the result of {@link earlierEntries}
+ */
+export function entryIds(
+  logs: readonly BackedUpLog[],
+  entries: ReadonlyMap<string, BackedUpLog>,
+): (id: string) => string {
+  const byId = new Map(logs.map((log) => [log.id, log]));
+  const ids = new Map<string, string>();
+  for (const [id, old] of entries) {
+    const entry = byId.get(id) ?? byId.get(old.id);
+    // A log that starts in another directory may have other records than the former one.
+    if (entry === undefined || (old.directory !== undefined && old.directory !== entry.directory)) continue;
+    ids.set(id, entry.id).set(old.id, entry.id);
+  }
+  return (id) => ids.get(id) ?? id;
+}
+
+/** Makes forks and dead-letter logs refer to the entries of their sources. */
+export function withSourceIds(
+  logs: readonly BackedUpLog[],
+  before: readonly BackedUpLog[],
+  idOf: (id: string) => string,
+): readonly BackedUpLog[] {
+  const ids = new Set(before.map(({ id }) => id));
+  // Only forks that had their source in the last run. A newer fork may share records with its
+  // source that differ from those in the backup.
+  const earlierForks = new Set(before.filter(({ fork }) => fork && ids.has(fork.source)).map(({ id }) => idOf(id)));
+  return logs.map(({ fork, deadLettersOf, ...log }) => ({
+    ...log,
+    ...(fork && { fork: earlierForks.has(log.id) ? { ...fork, source: idOf(fork.source) } : fork }),
+    ...(deadLettersOf !== undefined && { deadLettersOf: idOf(deadLettersOf) }),
+  }));
+}
+
+/** Makes the cursors of a group refer to the entries of their logs. */
+export function withCursorIds(group: BackedUpGroup, idOf: (id: string) => string): BackedUpGroup {
+  const cursors = Object.entries(group.cursors).map(([id, cursor]) => [idOf(id), cursor]);
+  return { ...group, cursors: Object.fromEntries(cursors) };
 }

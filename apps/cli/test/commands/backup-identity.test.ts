@@ -180,3 +180,22 @@ it('lists a log once that is renamed between two pages of the list', async () =>
   await backUp(cluster);
   expect(await (await restore(cluster)).valuesOf('z')).toEqual([]);
 });
+
+it.each(['source', 'fork'])('keeps forks and cursors if the %s cannot be read after a restore', async (unread) => {
+  const first = await started();
+  const source = await first.append('source', 'tea');
+  const headers = { 'stream-forked-from': '/streams/source' };
+  await fetch(`${first.agent.httpUrl}/streams/fork`, { method: 'PUT', headers });
+  await first.append('results', 'dead');
+  await first.client.log('fork').append('milk');
+  await first.client.groups.reset('billing', { to: 'end', logs: ['source'] });
+  await backUp(first);
+  await first.edit((logs) => logs.map((log) => (log.name === 'results' ? { ...log, deadLettersOf: source } : log)));
+  const second = await restore(first);
+  // The second run starts from a list that has ids of both clusters.
+  for (let run = 0; run < 2; run += 1) await backUpWithout(second, unread);
+  const { agent, client } = await restore(second, 'n3');
+  expect(await (await fetch(`${agent.httpUrl}/streams/fork?offset=-1`)).text()).toBe('teamilk');
+  expect((await client.groups.describe('billing')).logs).toMatchObject([{ log: 'source', cursor: 1 }]);
+  expect((await client.logs.describe('results')).deadLettersOf).toBe((await client.logs.describe('source')).id);
+});
