@@ -1,4 +1,5 @@
 import { type Finding, inspectLog, type Verification } from '@commitlog/log';
+import { CommandError } from '../errors.js';
 import type { World } from '../world.js';
 import { type BackedUpLog, type BackupContents, directoryOf } from './backup-contents.js';
 
@@ -6,9 +7,9 @@ import { type BackedUpLog, type BackupContents, directoryOf } from './backup-con
  * Compares BACKUP.json with the directories of a backup.
  *
  * @param verified the result for each existing directory, by its path
- * @returns damage for each log whose records are missing
+ * @returns damage for each log whose records are missing, and for each conflict between entries
  */
-export async function missingRecords(
+export async function damageOfContents(
   { dir, logs }: Pick<BackupContents, 'logs'> & { readonly dir: string },
   verified: ReadonlyMap<string, Verification>,
   components: Pick<World, 'files'>,
@@ -18,6 +19,7 @@ export async function missingRecords(
   if (logs.length === 0) {
     report('BACKUP.json', 'lists no logs: the first run did not finish, or was not allowed to read any');
   }
+  for (const conflict of conflictsIn(logs)) report('BACKUP.json', conflict);
   for (const log of logs) {
     if (log.directory === undefined) continue;
     const [file, path] = [`logs/${log.directory}`, directoryOf(dir, log.directory)];
@@ -37,4 +39,52 @@ export async function missingRecords(
 /** The message for a log whose records end before the offset in BACKUP.json. */
 export function endsEarly({ name, nextOffset }: BackedUpLog, end: number): string {
   return `the log "${name}" ends at offset ${end}, but BACKUP.json expects ${nextOffset}`;
+}
+
+type UniqueKey = 'id' | 'name' | 'directory';
+const uniqueKeys: readonly UniqueKey[] = ['id', 'name', 'directory'];
+
+const outdatedEntry = 'Run `commitlog backup` again, or remove the outdated entry from BACKUP.json';
+/** What to do if two entries have the same value in one of these fields. */
+const remedies: Record<UniqueKey, string> = {
+  id: outdatedEntry,
+  name: outdatedEntry,
+  directory:
+    'Their records may be mixed: start another backup in an empty directory. To restore the other logs, remove both entries from BACKUP.json',
+};
+
+/**
+ * Checks that no two entries share an id, a name or a directory. Earlier releases could break this
+ * rule after a log was undeleted under another name.
+ *
+ * @returns a message for each conflict
+ */
+function conflictsIn(logs: readonly BackedUpLog[], keys = uniqueKeys): string[] {
+  return keys.flatMap((key) => conflictsOf(key, logs));
+}
+
+function conflictsOf(key: UniqueKey, logs: readonly BackedUpLog[]): string[] {
+  const shown = ({ name, id }: BackedUpLog): string => `"${name}" (id ${id})`;
+  const owners = new Map<string, BackedUpLog>();
+  const conflicts: string[] = [];
+  for (const log of logs) {
+    const value = log[key];
+    if (value === undefined) continue;
+    const owner = owners.get(value);
+    if (owner === undefined) owners.set(value, log);
+    // Two entries of one log have the same directory, and are reported for their id.
+    else if (key === 'id' || owner.id !== log.id) {
+      conflicts.push(
+        `expected one log with the ${key} "${value}", found ${shown(owner)} and ${shown(log)}. ${remedies[key]}`,
+      );
+    }
+  }
+  return conflicts;
+}
+
+/** @throws CommandError `wrong-file` if two entries have the same value in one of the fields */
+export function requireDistinct(dir: string, logs: readonly BackedUpLog[], keys = uniqueKeys): void {
+  const [conflict] = conflictsIn(logs, keys);
+  if (conflict === undefined) return;
+  throw new CommandError('wrong-file', `the backup in ${dir} is inconsistent: ${conflict}`, { path: dir });
 }

@@ -2,6 +2,7 @@ import type { Commitlog, CommitlogError, LogDescription } from '@commitlog/clien
 import { LogError } from '@commitlog/log';
 import { type ExpectedError, exitStatus, isExpected, statusOf } from '../errors.js';
 import type { World } from '../world.js';
+import { requireDistinct } from './backup-check.js';
 import { type BackedUpGroup, type BackedUpLog, directoryOf, readContents, writeContents } from './backup-contents.js';
 import { BackupLog, BrokenOff } from './backup-log.js';
 import { earlierEntries, entryIds, withCursorIds, withSourceIds } from './log-identity.js';
@@ -42,7 +43,8 @@ const silentMax = 3;
  * Adds the new records of all logs to the backup of a cluster. The first run creates it.
  *
  * @throws CommitlogError if the cluster does not answer; BrokenOff if `default` has other records,
- *   because the backup then belongs to another cluster
+ *   because the backup then belongs to another cluster; CommandError `wrong-file` if two logs
+ *   share a directory
  */
 export async function updateBackup(
   dir: string,
@@ -51,6 +53,8 @@ export async function updateBackup(
 ): Promise<UpdatedBackup> {
   const found = await readContents(dir, world);
   const before = found ?? { logs: [], groups: [] };
+  // A run repairs duplicate ids and names, but cannot separate the records of two logs.
+  requireDistinct(dir, before.logs, ['directory']);
   // From now on, the directory is the backup of a cluster, also if this run is interrupted.
   if (found === undefined) await writeContents(dir, before, world);
   // Before the records, so that the backup has all records that the groups have processed.
@@ -95,6 +99,7 @@ export async function updateBackup(
   const saved = failures.length === 0 ? current : withEarlierCursors(current, before.groups.map(withIds));
   const kept = deniedGroups.map(({ earlier }) => withIds(earlier));
   const after = { logs: withSourceIds(contents, before.logs, idOf), groups: [...saved, ...kept] };
+  requireDistinct(dir, after.logs);
   await writeContents(dir, after, world);
   return { logs, groups: groups.length, failures, groupFailures: deniedGroups };
 }

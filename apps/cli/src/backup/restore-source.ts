@@ -6,7 +6,7 @@ import { CommandError } from '../errors.js';
 import { isDataDirectory, logDirectoryIn } from '../log-directory.js';
 import { unreadable } from '../small-file.js';
 import type { World } from '../world.js';
-import { endsEarly } from './backup-check.js';
+import { endsEarly, requireDistinct } from './backup-check.js';
 import { type BackedUpLog, type BackupContents, directoryOf, readContents } from './backup-contents.js';
 import { restorableLogs } from './restorable-logs.js';
 
@@ -34,6 +34,7 @@ export interface RestoreSource {
 export async function sourceIn(dir: string, components: Components): Promise<RestoreSource> {
   const contents = await readContents(dir, components);
   if (contents !== undefined) {
+    requireDistinct(dir, contents.logs);
     await requireRecords(contents, dir, components);
     const { logs, warnings } = await withActualEnds(contents, dir, components);
     return { ...backupOf({ ...contents, logs }, dir, components), warnings };

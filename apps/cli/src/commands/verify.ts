@@ -1,7 +1,7 @@
 import { type Finding, LogError, type Verification, type VerifySettings, verifyLog } from '@commitlog/log';
 import type { Files } from '@commitlog/runtime';
 import type { Command } from 'commander';
-import { missingRecords } from '../backup/backup-check.js';
+import { damageOfContents } from '../backup/backup-check.js';
 import { directoriesIn, directoryOf, readContents } from '../backup/backup-contents.js';
 import { exitStatus } from '../errors.js';
 import type { Invocation } from '../invocation.js';
@@ -30,7 +30,7 @@ export function verifyCommand(parent: Command, invocation: Invocation): void {
       const { sum: log, byDir } = await verifyEach(places, onProgress, world).finally(() => progress.end());
       const damaged = [
         ...(isOfAgent ? await damagedFiles(dir, world) : []),
-        ...(isBackup ? await missingRecords({ dir, logs: contents.logs }, byDir, world) : []),
+        ...(isBackup ? await damageOfContents({ dir, logs: contents.logs }, byDir, world) : []),
       ];
       const verification = {
         ...log,

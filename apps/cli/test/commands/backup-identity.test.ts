@@ -199,3 +199,37 @@ it.each(['source', 'fork'])('keeps forks and cursors if the %s cannot be read af
   expect((await client.groups.describe('billing')).logs).toMatchObject([{ log: 'source', cursor: 1 }]);
   expect((await client.logs.describe('results')).deadLettersOf).toBe((await client.logs.describe('source')).id);
 });
+
+/** A backup in which the entry of `b` has the given fields of the entry of `a`. */
+async function withShared(...keys: ('id' | 'name' | 'directory')[]): Promise<Cluster> {
+  const cluster = await started();
+  for (const name of ['a', 'b']) await cluster.append(name, name);
+  await backUp(cluster);
+  await cluster.edit(([first, a, b]) => [
+    first!,
+    a!,
+    { ...b!, ...Object.fromEntries(keys.map((key) => [key, a![key]])) },
+  ]);
+  return cluster;
+}
+
+it.each(['id', 'name', 'directory'] as const)('reports two logs with the same %s', async (key) => {
+  const cluster = await withShared(key);
+  const message = `expected one log with the ${key} "`;
+  const verified = await cluster.run('log', 'verify', 'backup');
+  expect(verified).toMatchObject({ status: 1, out: expect.stringContaining(`damage  BACKUP.json: ${message}`) });
+  const restored = await cluster.run('restore', 'backup', 'n2', '--node-id', 'n2');
+  expect(restored).toMatchObject({ status: 2, err: expect.stringContaining(message) });
+});
+
+it.each([[['name']], [['id', 'directory']]] as const)('repairs two entries with the same %j', async (keys) => {
+  const cluster = await withShared(...keys);
+  await backUp(cluster);
+  const restored = await restore(cluster);
+  expect([await restored.valuesOf('a'), await restored.valuesOf('b')]).toEqual([['a'], ['b']]);
+});
+
+it('refuses to continue a backup in which two logs share a directory', async () => {
+  const { status, err } = await (await withShared('directory')).run('backup', 'backup');
+  expect({ status, err }).toEqual({ status: 2, err: expect.stringContaining('expected one log with the directory') });
+});
