@@ -181,10 +181,13 @@ export class Member implements SyncedMember {
 
   #begin(assigned: groupsV1.AssignedLog): void {
     const cursor = Number(assigned.cursor);
-    this.#held.set(assigned.logId, {
+    const holding: Holding = {
       ...{ assigned, work: this.#with.begin(assigned), phase: 'working', next: undefined },
       ...{ savedCursor: cursor, sentCursor: cursor, isReleaseSent: false },
-    });
+    };
+    this.#held.set(assigned.logId, holding);
+    // `begin` calls callbacks of the program, which may close the consumer.
+    if (this.#isLeaving) this.#end(holding);
   }
 
   #end(holding: Holding): void {

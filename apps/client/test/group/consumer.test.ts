@@ -494,3 +494,18 @@ test('more members than a server accepts in a call take several', async () => {
   await world.pass(0);
   expect([calls, answers.length]).toEqual([[1000, 1], 1001]);
 });
+
+test('starts no handler when the callback assigned closes the consumer', async () => {
+  const world = new ModelWorld();
+  for (const log of ['a', 'b']) {
+    world.assign(log);
+    world.put(log, `${log}:0`);
+  }
+  const found: string[] = [];
+  const consumer = world.consumer({ on: { assigned: () => void consumer.close() } });
+  const ended = consumer.run(({ value }) => found.push(value));
+  await world.pass(5000);
+  expect(found).toEqual([]);
+  await ended;
+  expect(world.openReads).toBe(0);
+});
