@@ -1,6 +1,7 @@
 import { Buffer } from 'node:buffer';
 import { inspect } from 'node:util';
 import { CommitlogError } from './errors.js';
+import { describeThrown } from './failures.js';
 
 /**
  * Converts values to bytes and back. Both methods may throw any error for values that they do not
@@ -77,5 +78,5 @@ export function encodeValue<T>(codec: Codec<T>, value: T): Uint8Array {
 }
 
 function wordsOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
+  return error instanceof Error ? error.message : describeThrown(error);
 }

@@ -1,3 +1,4 @@
+import { inspect } from 'node:util';
 import type { ApiError, ApiErrorCode } from '@commitlog/api/client';
 import { BatchError, batchBytesMaxLargest } from '@commitlog/record';
 import { type AppendOutcome, CommitlogError, type CommitlogErrorCode, type CommitlogErrorValues } from './errors.js';
@@ -136,6 +137,17 @@ export function aborted(signal: AbortSignal | undefined, values: CommitlogErrorV
 
 export function closed(what: string, values: CommitlogErrorValues = {}): CommitlogError {
   return new CommitlogError('CLOSED', `${what} was closed`, values);
+}
+
+/** Describes a value that a handler, callback or codec has thrown. It need not be an `Error`. */
+export function describeThrown(thrown: unknown): string {
+  try {
+    const text = String(thrown);
+    if (text !== '[object Object]') return text;
+  } catch {
+    // An object without a prototype has no `toString`.
+  }
+  return inspect(thrown, { depth: 0, breakLength: Number.POSITIVE_INFINITY });
 }
 
 /** A rejected promise that does not end the process if the caller does not await it. */

@@ -9,7 +9,7 @@ import {
 } from '@commitlog/record';
 import { Backoff } from '../backoff.js';
 import { CommitlogError } from '../errors.js';
-import { isFinal, unencodable } from '../failures.js';
+import { describeThrown, isFinal, unencodable } from '../failures.js';
 import type { HandlerContext, LogWorker } from './log-worker.js';
 import type { GroupWorld } from './world.js';
 
@@ -164,5 +164,5 @@ function withLess(origin: readonly RecordHeader[]): RecordHeader[] {
 }
 
 function wordsOf(error: unknown): string {
-  return error instanceof Error ? `${error.name}: ${error.message}` : String(error);
+  return error instanceof Error ? `${error.name}: ${error.message}` : describeThrown(error);
 }

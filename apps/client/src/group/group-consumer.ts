@@ -4,7 +4,7 @@ import type { groupsV1 } from '@commitlog/api/client';
 import type { RecordView } from '@commitlog/record';
 import type { ConsumedLog, Consumer, ConsumerCallbacks, TransformTarget } from '../consumer.js';
 import { CommitlogError } from '../errors.js';
-import { closed } from '../failures.js';
+import { closed, describeThrown } from '../failures.js';
 import { decode } from '../read/log-reading.js';
 import type { StoredBatch } from '../read/stream.js';
 import type { LogRecord, RecordBatch } from '../record.js';
@@ -250,7 +250,8 @@ export class GroupConsumer<T> implements Consumer<T> {
     try {
       callback?.(...values);
     } catch (cause) {
-      this.#fail(new CommitlogError('HANDLER_FAILED', `the callback \`on.${name}\` has thrown: ${cause}`, { cause }));
+      const message = `the callback \`on.${name}\` has thrown: ${describeThrown(cause)}`;
+      this.#fail(new CommitlogError('HANDLER_FAILED', message, { cause }));
     }
   }
 }

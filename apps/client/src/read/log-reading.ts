@@ -1,7 +1,7 @@
 import { isCompressed, type RecordView, records } from '@commitlog/record';
 import type { Codec } from '../codec.js';
 import { CommitlogError } from '../errors.js';
-import { aborted, closed } from '../failures.js';
+import { aborted, closed, describeThrown } from '../failures.js';
 import type { Reading } from '../reading.js';
 import { LogRecord, type RecordBatch } from '../record.js';
 import { BatchStream, type BatchStreamInit, type ReadComponents, type StoredBatch } from './stream.js';
@@ -237,7 +237,7 @@ export function decode<T>(view: RecordView, batch: StoredBatch, codec: Codec<T>)
   try {
     return new LogRecord(view, batch, codec);
   } catch (cause) {
-    const why = cause instanceof Error ? cause.message : String(cause);
+    const why = cause instanceof Error ? cause.message : describeThrown(cause);
     const message = `cannot decode the value at offset ${view.offset}: ${why}. Continue after it, or read it with another codec`;
     throw new CommitlogError('DAMAGED', message, { offset: view.offset, cause });
   }

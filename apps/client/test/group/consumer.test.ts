@@ -495,6 +495,36 @@ test('more members than a server accepts in a call take several', async () => {
   expect([calls, answers.length]).toEqual([[1000, 1], 1001]);
 });
 
+test.each([
+  ['a plain object', { status: 503 }, '{ status: 503 }'],
+  ['an object without a prototype', Object.create(null), '[Object: null prototype] {}'],
+  ['a string', 'no such customer', 'no such customer'],
+])('a dead letter describes %s that the handler has thrown', async (_, thrown, description) => {
+  const world = new ModelWorld();
+  world.assign('orders');
+  world.put('orders', 'a:0');
+  void world.consumer({ maxAttempts: 1 }).run(() => Promise.reject(thrown));
+  await world.pass(1000);
+  const header = world.logs.get('orders.dead')?.[0]?.headers?.find(({ key }) => key === 'commitlog-dead-error');
+  expect(header?.value?.toString()).toBe(description);
+  expect(world.cursors.get('orders')).toBe(1);
+});
+
+test('stops when a callback throws a value that is not an error', async () => {
+  const world = new ModelWorld();
+  world.assign('orders');
+  const assigned = (): void => {
+    throw Object.create(null);
+  };
+  let failure: unknown;
+  const ended = world.consumer({ on: { assigned } }).run(() => {});
+  ended.catch((error) => {
+    failure = error;
+  });
+  await world.pass(5000);
+  expect(failure).toMatchObject({ code: 'HANDLER_FAILED' });
+});
+
 test('starts no handler when the callback assigned closes the consumer', async () => {
   const world = new ModelWorld();
   for (const log of ['a', 'b']) {
