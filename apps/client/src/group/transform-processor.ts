@@ -157,5 +157,6 @@ function sizeOf({ value, key, headers = [] }: RecordInput): number {
     (sum, header) => sum + 3 * header.key.length + (header.value?.length ?? 0) + 16,
     0,
   );
-  return value.length + (key?.length ?? 0) + headerBytes + 48;
+  // A program without types may omit the value. The producer refuses such a record.
+  return (value?.length ?? 0) + (key?.length ?? 0) + headerBytes + 48;
 }

@@ -1,6 +1,6 @@
 import { createTestCluster, type TestCluster } from '@commitlog/agent';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { type Commitlog, connect, text } from '../../src/index.js';
+import { bytes, type Commitlog, connect, text } from '../../src/index.js';
 import { until } from '../fake-server.js';
 
 let cluster: TestCluster;
@@ -104,4 +104,23 @@ test('a read with a cursor names a missing log as a possible cause', async () =>
   const records = log.log('typo').read({ cursor: 'export' })[Symbol.asyncIterator]();
   await expect(records.next()).rejects.toThrow('another reader has it, or there is no log "typo"');
   await log.close();
+});
+
+test.each([
+  ['key', { value: Buffer.from('c'), key: 5 }],
+  ['time', { value: Buffer.from('c'), producerTimeMs: 1.5 }],
+  ['value', {}],
+])('transform stops at a result with an invalid %s after valid ones', async (part, invalid) => {
+  const [logs, to] = [`inputs-${part}`, `outputs-${part}`];
+  await Promise.all([logs, to].map((log) => client.logs.create(log)));
+  await put(logs, 'a', 'b', 'c');
+  const errors: unknown[] = [];
+  const consumer = client.consumer({ group: logs, logs, on: { error: (error) => errors.push(error) } });
+  consumer
+    .transform({ to, codec: bytes() }, ({ value }) =>
+      value === 'c' ? (invalid as never) : { value: Buffer.from(value) },
+    )
+    .catch((error) => errors.push(error));
+  await until('the consumer reports an error', () => errors.length > 0);
+  expect(errors[0]).toMatchObject({ code: 'INVALID_ARGUMENT', message: expect.stringContaining(part) });
 });
