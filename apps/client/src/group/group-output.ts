@@ -122,7 +122,7 @@ export class GroupOutput {
     return inputOffsetAfter(last.headers, this.#worker.assigned) === nextOffset;
   }
 
-  /** Repeats a step until it succeeds, the log is lost, or the consumer must stop. */
+  /** Repeats a step until it succeeds, the log is lost or given up, or the consumer must stop. */
   async #untilDone<R>(step: () => Promise<R | undefined>): Promise<R | undefined> {
     const { world, onError, fail } = this.#with;
     while (await this.#worker.owned()) {
@@ -139,6 +139,9 @@ export class GroupOutput {
           return undefined;
         }
         onError(error);
+        // Do not delay `close()` until the output log recovers. The next owner finds out whether
+        // the batch was appended.
+        if (this.#worker.isEnding) return undefined;
         await sleep(this.#backoff.nextMs(), world.clock);
       }
     }

@@ -158,6 +158,11 @@ export class LogWorker implements LogWork {
     return false;
   }
 
+  /** Whether the log is being given up: the consumer closes, or the log moves. */
+  get isEnding(): boolean {
+    return this.#isEnding;
+  }
+
   /** Whether the batch in process must be given up. */
   get isStopping(): boolean {
     return this.#isEnding || this.#soughtOffset !== undefined;

@@ -1,5 +1,5 @@
 import { encodeBatch, type RecordHeader } from '@commitlog/record';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { CursorReading } from '../../src/group/cursor-reading.js';
 import { GroupSyncs, type SyncedMember } from '../../src/group/syncs.js';
 import { CommitlogError, json, text } from '../../src/index.js';
@@ -523,6 +523,36 @@ test('stops when a callback throws a value that is not an error', async () => {
   });
   await world.pass(5000);
   expect(failure).toMatchObject({ code: 'HANDLER_FAILED' });
+});
+
+test('close() ends a transform whose output keeps failing, and the next one writes once', async () => {
+  const world = new ModelWorld();
+  world.assign('orders');
+  world.put('orders', 'a:0');
+  const transform = () => {
+    const consumer = world.consumer({ logs: 'orders' });
+    void consumer.transform({ to: 'invoices', codec: text() }, ({ value }) => ({ value }));
+    return consumer;
+  };
+  const first = transform();
+  await world.pass(500);
+  const opening = vi.spyOn(world, 'openProducer').mockRejectedValue(new CommitlogError('UNAVAILABLE', 'no leader'));
+  world.nextAppend = 'answer lost';
+  world.put('orders', 'a:1');
+  await world.pass(500);
+  let isClosed = false;
+  void first.close().then(() => {
+    isClosed = true;
+  });
+  await world.pass(10_000);
+  expect(isClosed).toBe(true);
+  expect(world.cursors.get('orders')).toBe(1);
+  opening.mockRestore();
+  world.assign('orders', { epoch: 2, cursor: 1 });
+  transform();
+  world.put('orders', 'a:2');
+  await world.pass(500);
+  expect(world.valuesOf('invoices')).toEqual(['a:0', 'a:1', 'a:2']);
 });
 
 test('starts no handler when the callback assigned closes the consumer', async () => {
