@@ -110,6 +110,8 @@ class Replay {
       cursor = Math.max(cursor, producer.inputOffset);
       const endMs = clock.monotonicMs() + appendMsMax;
       let replayed = 0;
+      // Records that fail again become new dead letters. They are left for the next replay.
+      let endOffset: number | undefined;
       while (clock.monotonicMs() < endMs) {
         const request = logV1.ReadRequest.fromPartial({
           log: this.#init.from,
@@ -117,8 +119,9 @@ class Replay {
           consistency: logV1.Consistency.LINEARIZABLE,
         });
         const page = await readSome(request, pageLimits, this.#context, this.#with.logService);
-        if (page.next === cursor) return { replayed, isDone: true };
-        const { letters, next } = this.#batchOf(page);
+        endOffset ??= page.end;
+        if (page.next === cursor || cursor >= endOffset) return { replayed, isDone: true };
+        const { letters, next } = this.#batchOf(page, endOffset);
         if (letters.length > 0) {
           const source = sourceHeaderOf(assigned.logId, next, assigned.epoch);
           await this.#append(letters, { ...producer, sequence: replayed }, source);
@@ -186,15 +189,19 @@ class Replay {
   }
 
   /** The dead letters of a page that fit into one batch, and where the next one begins. */
-  #batchOf({ records, next }: SomeRecords): { readonly letters: readonly RecordInput[]; readonly next: number } {
+  #batchOf(
+    { records, next }: SomeRecords,
+    endOffset: number,
+  ): { readonly letters: readonly RecordInput[]; readonly next: number } {
     const batch = new BatchBuilder({ gatherBytesMax: pageLimits.bytesMax, batchBytesMax: batchBytesMaxLargest });
     const letters: RecordInput[] = [];
     for (const record of records.filter(({ headers }) => isDeadLetterOf(this.#init.group, headers))) {
+      if (record.offset >= endOffset) break;
       const letter = recordOf(record);
       if (!batch.add(letter)) return { letters, next: record.offset };
       letters.push(letter);
     }
-    return { letters, next };
+    return { letters, next: Math.min(next, endOffset) };
   }
 
   async #append(

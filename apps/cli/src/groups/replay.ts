@@ -1,4 +1,4 @@
-import type { Commitlog } from '@commitlog/client';
+import type { Commitlog, ConsumedLog } from '@commitlog/client';
 import { isDeadLetterOf, originalHeaders, replayGroupOf } from '@commitlog/record';
 import type { World } from '../world.js';
 import { untilEnd } from './until-end.js';
@@ -38,12 +38,23 @@ async function replayLog(
 ): Promise<number> {
   const { bytes } = await import('@commitlog/client');
   const end = (): void => void consumer.close();
-  const on = { progress: untilEnd(clock, end) };
+  // Records that fail again become new dead letters. They are left for the next replay.
+  const endOffset = await endOffsetOf(client.log(from));
+  if (signal.aborted) return 0;
+  const endIfDone = untilEnd(clock, end);
+  const progress = (logs: readonly ConsumedLog[]): void =>
+    endIfDone(logs.map((log) => (log.cursor >= endOffset ? { ...log, lag: 0 } : log)));
+  // After a lost lease or a reset, there may be earlier dead letters to replay again.
+  const on = { progress, assigned: (): void => consumer.resume() };
   const consumer = client.consumer({ group: replayGroupOf(group), logs: from, on, deadLetterLog: false });
   signal.addEventListener('abort', end);
   let replayed = 0;
   let nextOffset = 0;
   await consumer.transform({ to, codec: bytes() }, (record) => {
+    if (record.offset >= endOffset) {
+      consumer.pause();
+      throw new Error('this dead letter is for the next replay');
+    }
     if (!isDeadLetterOf(group, record.headers)) return undefined;
     // Another attempt gets the same record again.
     if (record.offset >= nextOffset) replayed += 1;
@@ -53,4 +64,11 @@ async function replayLog(
   });
   signal.removeEventListener('abort', end);
   return replayed;
+}
+
+/** The offset after the newest record, as confirmed by the leader. */
+async function endOffsetOf(log: Commitlog): Promise<number> {
+  const reading = log.read({ from: 'end' });
+  for await (const { offset } of reading) return offset;
+  return reading.nextOffset!;
 }

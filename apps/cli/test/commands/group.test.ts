@@ -1,4 +1,4 @@
-import { connect, text } from '@commitlog/client';
+import { type Commitlog, type Consumer, connect, text } from '@commitlog/client';
 import { expect, it } from 'vitest';
 import { lastLine, type Result, typed } from '../command-line.js';
 import { oneNode } from '../one-node.js';
@@ -153,4 +153,31 @@ it('warns if replay --log names a log that the group does not read', async () =>
   expect(err).toBe(
     'commitlog: warning: group "courier" does not read a log "parcels.dead": `commitlog group describe courier` lists its logs\n',
   );
+});
+
+/** Starts a group that gives up on every record, and waits for its 20 dead letters. */
+async function keepFailing(client: Commitlog<string>, name: string): Promise<Consumer<string>> {
+  await run('log', 'create', name, '--replicas', '1');
+  // The console needs several pages for them.
+  for (let at = 0; at < 20; at += 1) await client.log(name).append('bad'.padEnd(200_000));
+  const consumer = client.consumer({ group: name, logs: name, maxAttempts: 1 });
+  void consumer.run(() => Promise.reject(new Error('still no money')));
+  await expect.poll(() => consumer.logs[0]?.cursor).toBe(20);
+  return consumer;
+}
+
+it('leaves records that fail again for the next replay', async () => {
+  await using client = await connect({ servers: environment.COMMITLOG_SERVERS!, insecure: true, codec: text() });
+  const consumer = await keepFailing(client, 'debts');
+  expect(lastLine((await run('group', 'replay', 'debts', '--json')).out).records).toBe(20);
+  await expect.poll(() => consumer.logs[0]?.cursor).toBe(40);
+  expect(lastLine((await run('group', 'replay', 'debts', '--json')).out).records).toBe(20);
+});
+
+it('the console leaves records that fail again for the next replay', async () => {
+  await using client = await connect({ servers: environment.COMMITLOG_SERVERS!, insecure: true, codec: text() });
+  await keepFailing(client, 'loans');
+  const response = await fetch(`${url()}/console/replay-group?group=loans&after=`, { method: 'POST' });
+  // On a slow machine, the request may end before the last dead letter.
+  expect(((await response.json()) as { replayed: number }).replayed).toBeLessThanOrEqual(20);
 });
