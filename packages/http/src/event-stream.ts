@@ -45,10 +45,15 @@ export function pageEvents(page: Page, cursor: number): PageEvents | undefined {
  */
 function withWholeCharacters(page: Page): Page | undefined {
   const { values, next, isClosed } = page;
-  let count = values.length;
-  if (isClosed || count === 0 || !endsWithinCharacter(values[count - 1]!)) return page;
-  do count -= 1;
-  while (count > 0 && isContinuation(values[count]![0]) && endsWithinCharacter(values[count - 1]!));
+  if (isClosed) return page;
+  let count = unfinishedCharacterAt(values, values.length);
+  if (count === undefined) return page;
+  // The record that is left out may begin within a character, too.
+  while (isContinuation(values[count]![0])) {
+    const earlier = unfinishedCharacterAt(values, count);
+    if (earlier === undefined) break;
+    count = earlier;
+  }
   if (count === 0) return undefined;
   return { ...page, values: values.slice(0, count), next: next - (values.length - count), isAtEnd: false };
 }
@@ -63,14 +68,28 @@ function dataLines(page: Page): string {
   return `\n${body.toString()}`.replaceAll(/(?:\r\n?|\n)( ?)/g, '\ndata:$1$1');
 }
 
-/** Whether the last bytes are the beginning of a longer UTF-8 sequence. */
-function endsWithinCharacter(text: Uint8Array): boolean {
-  for (let back = 1; back <= Math.min(3, text.length); back += 1) {
-    const byte = text[text.length - back]!;
-    if (!isContinuation(byte)) return byte >= 0xc0 && back < (byte >= 0xf0 ? 4 : byte >= 0xe0 ? 3 : 2);
+/**
+ * Checks whether the text of the first `count` records ends within a UTF-8 sequence.
+ *
+ * @returns the index of the record in which that sequence begins; otherwise undefined
+ */
+function unfinishedCharacterAt(values: readonly Uint8Array[], count: number): number | undefined {
+  let foundBytes = 0;
+  for (let index = count - 1; index >= 0; index -= 1) {
+    const value = values[index]!;
+    for (let at = value.length - 1; at >= 0; at -= 1) {
+      foundBytes += 1;
+      if (!isContinuation(value[at])) return foundBytes < characterBytes(value[at]!) ? index : undefined;
+      if (foundBytes === 3) return undefined;
+    }
   }
-  // A short record may consist of the middle of a character.
-  return text.length < 3;
+  return undefined;
+}
+
+/** Length of the UTF-8 sequence that begins with a byte (RFC 3629); 1 for an invalid byte. */
+function characterBytes(first: number): number {
+  if (first < 0xc2 || first > 0xf4) return 1;
+  return first >= 0xf0 ? 4 : first >= 0xe0 ? 3 : 2;
 }
 
 /** Whether a byte can only follow another byte of the same character. */

@@ -138,6 +138,23 @@ describe('content of streams', () => {
     expect(received.join('')).toBe(' a\n b€ c');
   });
 
+  it.each([
+    ['an empty record', [[0x61], []], 'a'],
+    ['only an empty record', [[]], ''],
+    ['a character in two records', [[0x61, 0xe2, 0x82], [0xac]], 'a€'],
+    ['a character around an empty record', [[0xc3], [], [0xa9]], 'é'],
+    ['a byte that continues no character', [[0x61], [0xb0]], 'a\uFFFD'],
+    ['a byte that begins no character', [[0x61], [0xff]], 'a\uFFFD'],
+  ])('arrives in events up to its end, if that is %s', async (_what, records, text) => {
+    const store = new MemoryStreamStore(clock);
+    const { send } = await open({ eventsMs: 1 }, { store });
+    const values = records.map((bytes) => Buffer.from(bytes));
+    await store.create('text', { contentType: 'text/plain', values });
+    const events = eventsOf(await send('text?offset=-1&live=sse'));
+    expect(await next(events, 'data')).toBe(text);
+    expect(JSON.parse(await next(events, 'control'))).toMatchObject({ upToDate: true });
+  });
+
   it('cannot pretend to be another event, also after a line break at its start', async () => {
     const { send, put } = await open();
     for (const [name, lineBreak] of Object.entries({ lf: '\n', cr: '\r', both: '\r\n' })) {
