@@ -62,7 +62,13 @@ export class StreamRoutes {
 
   async answer(request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> {
     const call = await this.#admit(request, reply);
-    const response = await this.#respond(call);
+    let response: Response | undefined;
+    try {
+      response = await this.#respond(call);
+    } catch (error) {
+      // A store may wrap the reason for which its work was cancelled.
+      throw error instanceof Error && error.cause === clientGone ? clientGone : error;
+    }
     if (response === undefined) return reply;
     if (this.#isStopped && request.raw.httpVersionMajor === 1) reply.header('connection', 'close');
     const { status, headers, body } = response;
@@ -236,8 +242,11 @@ const emptyBody = Buffer.alloc(0);
 /** Delay before a refused request is closed, so that the response reaches the client first. */
 const closeAfterMs = 1000;
 
-/** An error made in advance: a stack trace for each request costs time. */
-const clientGone = new Error('the client has closed the connection');
+/**
+ * An error made in advance: a stack trace for each request costs time. It has a status, so that it
+ * is not reported as a failure of the server.
+ */
+const clientGone = new HttpError(400, 'the client has closed the connection');
 
 const actions: Readonly<Record<string, StreamAction>> = {
   GET: 'consume',

@@ -1,9 +1,10 @@
+import { once } from 'node:events';
 import { request, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { gzipSync } from 'node:zlib';
 import { nodeClock as clock } from '@commitlog/runtime/node';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { type GatewayComponents, type GatewaySettings, MemoryStreamStore } from '../src/index.js';
+import { type GatewayComponents, type GatewaySettings, MemoryStreamStore, type StreamStore } from '../src/index.js';
 import { eventsOf, next } from './events.js';
 import { openGateway } from './open-gateway.js';
 
@@ -162,6 +163,27 @@ describe('content of streams', () => {
       const events = eventsOf(await send(`${name}?offset=-1&live=sse`));
       expect(await next(events, 'data')).toBe('\nevent: control\n{"streamNextOffset":"9"}');
     }
+  });
+});
+
+describe('a client that closes its connection', () => {
+  it.each([
+    ['the reason', (reason: unknown) => reason],
+    ['its own error', (cause: unknown) => new Error('the call was cancelled', { cause })],
+  ])('is no failure of the server if the store throws %s', async (_what, errorOf) => {
+    const store: StreamStore = new MemoryStreamStore(clock);
+    const onFailure = vi.fn<(error: unknown) => void>();
+    const { send } = await open({}, { store, onFailure });
+    const client = new AbortController();
+    const read = vi.spyOn(store, 'read').mockImplementationOnce(async (_name, _read, { signal }) => {
+      client.abort();
+      await once(signal, 'abort');
+      throw errorOf(signal.reason);
+    });
+    await expect(send('slow', { signal: client.signal })).rejects.toThrow('aborted');
+    await Promise.allSettled([read.mock.results[0]!.value]);
+    expect((await send('slow')).status).toBe(404);
+    expect(onFailure).not.toHaveBeenCalled();
   });
 });
 
