@@ -99,8 +99,13 @@ async function divergence(
   const last = countsRecords ? offset + subOffset : offset;
   if (last > end) throw new StreamError('invalid', `the stream "${source.name}" ends at offset ${end}, before ${last}`);
   if (countsRecords || subOffset === 0) return { ...fork, offset: last, copied: [] };
-  const { values } = offset < end ? await reader.read(source, { from: offset, bytesMax: 1 }, context) : { values: [] };
-  const [value] = values;
+  const slice = offset < end ? await reader.read(source, { from: offset, bytesMax: 1 }, context) : undefined;
+  // A read from offset 0 begins at the first record that is left.
+  if (slice !== undefined && slice.next - slice.values.length !== offset) {
+    const message = `the record at offset ${offset} of "${source.name}" was removed: fork at a later offset`;
+    throw new StreamError('trimmed', message);
+  }
+  const value = slice?.values[0];
   if (value === undefined || subOffset > value.length) {
     const found = value === undefined ? 'no record' : `a record of ${value.length} bytes`;
     throw new StreamError('invalid', `expected at least ${subOffset} bytes at offset ${offset}, found ${found}`);

@@ -236,6 +236,18 @@ describe('three agents with HTTP clients', () => {
     await everywhere('[10]');
   });
 
+  it('refuses a fork within a record that was trimmed', async () => {
+    const text = { 'content-type': 'text/plain' };
+    await put(urlOf('n1', 'words'), text, 'hello');
+    await fetch(urlOf('n1', 'words'), { method: 'POST', headers: text, body: 'world' });
+    const logs = channelTo('n1').client(logsV1.LogsDefinition);
+    expect(await logs.trimLog({ log: 'words', beforeOffset: 1n })).toEqual({ startOffset: 1n });
+    for (const node of cluster.agents.keys()) {
+      const response = await put(urlOf(node, 'part'), { ...forkOf('words', 0), 'stream-fork-sub-offset': '2' });
+      expect(response.status).toBe(410);
+    }
+  });
+
   it('deletes a stream that was not used for its time to live', async () => {
     await put(urlOf('n1', 'brief'), { ...json, 'stream-ttl': '1' });
     const status = async () => (await fetch(urlOf('n2', 'brief'), { method: 'HEAD' })).status;
