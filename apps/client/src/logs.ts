@@ -112,7 +112,10 @@ export interface Logs {
    * @throws CommitlogError `OFFSET_OUT_OF_RANGE` if the log ends before this offset
    */
   trim(name: string, options: { readonly before: number }): Promise<number>;
-  /** Deletes a log. Its records are kept for 24 hours, during which `undelete` brings it back. */
+  /**
+   * Deletes a log. Its records are kept for 24 hours, during which `undelete` brings it back,
+   * unless it is a fork, still has forks, or its `expireTimeMs` has passed.
+   */
   delete(name: string): Promise<LogDescription>;
   /** @param options `as`: a new name, for example because the old one is taken */
   undelete(name: string, options?: { readonly as?: string }): Promise<LogDescription>;

@@ -199,6 +199,11 @@ export class SystemCatalog implements Catalog {
         const message = `"${log.name}" is a fork and has left its source: fork the source again`;
         throw new CatalogError('invalid', message, { field: 'log' });
       }
+      const { expiresAtMs = Number.POSITIVE_INFINITY } = log.stream ?? {};
+      if (this.#with.clock.wallMs() >= expiresAtMs) {
+        const message = `"${log.name}" expired at ${new Date(expiresAtMs).toISOString()}, so it cannot be undeleted`;
+        throw new CatalogError('invalid', message, { field: 'log' });
+      }
       const undeleted: CatalogLog = { ...log, name, state: isPlaced(log) ? 'active' : 'created' };
       return {
         result: undeleted,

@@ -120,7 +120,11 @@ export class LogsService implements Handlers<typeof logsV1.LogsDefinition> {
         .filter((deleted) => deleted.name === name)
         .sort((a, b) => (b.deletedMs ?? 0) - (a.deletedMs ?? 0));
       if (latest !== undefined) return { log: described(await catalog.undelete(latest.id, other)) };
-      const message = `no log "${name}" was deleted within the last 24 hours`;
+      const named = await catalog.find(name, { isCurrent: true, hasForksOnly: true });
+      const message =
+        named !== undefined && isForksOnly(named.log)
+          ? `the deleted log "${name}" still has forks: it can be undeleted for 24 hours after the last one is deleted`
+          : `no log "${name}" was deleted within the last 24 hours`;
       throw new ApiError('LOG_NOT_FOUND', message, { metadata: { log: name } });
     }, other ?? name);
   }

@@ -116,15 +116,18 @@ Examples:
       }),
     );
   withConnection(parent.command('delete'))
-    .description('delete a log, after you have typed its name; for 24 hours it can be undeleted')
+    .description('delete a log, after you have typed its name; for 24 hours it can be undeleted, unless it is a fork')
     .argument('<name>', 'name of the log', nonEmpty)
     .option('-y, --yes', 'delete the log without asking')
     .action(async (name: string, { yes = false, ...options }: DeleteOptions) => {
       if (!yes) await confirmName(name, 'log', invocation.world);
       await withLogs(options, invocation, async (logs) => {
         const log = await logs.delete(name);
-        const text = `deleted the log "${name}". Within 24 hours you can bring it back: commitlog log undelete ${name}\n`;
-        print({ json: shown(log), text });
+        const advice =
+          log.fork === undefined
+            ? `Within 24 hours you can bring it back: commitlog log undelete ${name}`
+            : 'It was a fork, so it cannot be undeleted';
+        print({ json: shown(log), text: `deleted the log "${name}". ${advice}\n` });
       });
     });
   withConnection(parent.command('undelete'))

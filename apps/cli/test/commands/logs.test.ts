@@ -1,11 +1,13 @@
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { lastLine, type TypedOptions, typed } from '../command-line.js';
 import { oneNode } from '../one-node.js';
 
-const node = oneNode();
+const node = oneNode({ 'http.addr': '127.0.0.1:0' });
 const run = (args: readonly string[], options: TypedOptions = {}) =>
   typed(args, { environment: { ...node.environment, COMMITLOG_DEADLINE: '60s' }, ...options });
 const input = (text: string) => ({ input: [Buffer.from(text)] });
+const put = (name: string, headers: Record<string, string> = {}) =>
+  fetch(`${node.url()}/streams/${name}`, { method: 'PUT', headers });
 
 it('a newcomer creates a log, uses it, deletes it and brings it back', async () => {
   const missing = await run(['produce', '--log', 'orders'], input('tea\n'));
@@ -139,4 +141,33 @@ it('creates a token for HTTP requests', async () => {
     status: 2,
     err: expect.stringContaining('Allowed choices are consume, produce, admin'),
   });
+});
+
+it('does not offer to bring back a deleted fork', async () => {
+  await put('trunk');
+  await put('branch', { 'stream-forked-from': '/streams/trunk' });
+  expect((await run(['log', 'delete', 'branch', '--yes'])).out).toBe(
+    'deleted the log "branch". It was a fork, so it cannot be undeleted\n',
+  );
+});
+
+it('says that a deleted log comes back only after its forks are deleted', async () => {
+  await put('root');
+  await put('shoot', { 'stream-forked-from': '/streams/root' });
+  await run(['log', 'delete', 'root', '--yes']);
+  expect(await run(['log', 'undelete', 'root'])).toMatchObject({
+    status: 4,
+    err: expect.stringContaining('still has forks'),
+  });
+  await run(['log', 'delete', 'shoot', '--yes']);
+  expect(await run(['log', 'undelete', 'root'])).toMatchObject({ status: 0 });
+});
+
+it('refuses to bring back a stream whose expiry time has passed', async () => {
+  await put('past', { 'stream-expires-at': '2020-01-01T00:00:00Z' });
+  const deleted = async () => (await run(['log', 'list', '--deleted'])).out;
+  await vi.waitFor(async () => expect(await deleted()).toContain('past'), { timeout: 60_000, interval: 100 });
+  const { status, err } = await run(['log', 'undelete', 'past']);
+  expect(err).toContain('expired at 2020-01-01T00:00:00.000Z');
+  expect(status).not.toBe(0);
 });

@@ -84,7 +84,7 @@ export function deleteLog(log: string): Action {
     },
     run: async ({ parameters, server, signal }) => {
       await server.act('delete-log', parameters, signal);
-      return `Deleted the log ${log}. For 24 hours, this brings it back: commitlog log undelete ${log}`;
+      return `Deleted the log ${log}. Unless it is a fork, this brings it back for 24 hours: commitlog log undelete ${log}`;
     },
     goTo: () => addressOf([]),
   };
