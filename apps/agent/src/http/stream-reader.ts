@@ -69,7 +69,7 @@ export class StreamReader {
     const fork = log.stream?.fork;
     if (fork === undefined || from >= fork.offset) return await this.#own(log, request, context);
     // A fork whose own first records were trimmed begins after them, as other logs do.
-    const isTrimmed = from === 0 && (await this.bounds(log, context)).startOffset > fork.offset;
+    const isTrimmed = (await this.bounds(log, context)).startOffset > fork.offset;
     if (isTrimmed) return await this.#own(log, request, context);
     const source = await this.#with.logs().streams.read(fork.source);
     if (source === undefined) throw new StreamError('trimmed', 'the first records of the stream were deleted');

@@ -236,6 +236,19 @@ describe('three agents with HTTP clients', () => {
     await everywhere('[10]');
   });
 
+  it('a trimmed fork no longer has the records of its source', async () => {
+    const logs = channelTo('n1').client(logsV1.LogsDefinition);
+    await put(urlOf('n1', 'whole'), json, '[1]');
+    // Two of them fill a page, so that a read ends before the records of the fork.
+    for (const letter of 'ab') await post(urlOf('n1', 'whole'), `"${letter.repeat(1_000_000)}"`);
+    await put(urlOf('n1', 'cut'), forkOf('whole', 3));
+    for (const batch of ['[3]', '[4]']) await post(urlOf('n1', 'cut'), batch);
+    const readFrom1 = (node: string) => fetch(`${urlOf(node, 'cut')}?offset=0000000000000001_0000000000000000`);
+    expect(await (await readFrom1('n1')).json()).toHaveLength(1);
+    await vi.waitFor(() => logs.trimLog({ log: 'cut', beforeOffset: 4n }), patience);
+    for (const node of cluster.agents.keys()) expect((await readFrom1(node)).status).toBe(410);
+  });
+
   it('refuses a fork within a record that was trimmed', async () => {
     const text = { 'content-type': 'text/plain' };
     await put(urlOf('n1', 'words'), text, 'hello');
