@@ -1,4 +1,4 @@
-import type { CallContext } from '@commitlog/api';
+import { type CallContext, defaultLog } from '@commitlog/api';
 import {
   type Append,
   type AppendResult,
@@ -91,6 +91,10 @@ export class ClusterStreams implements StreamStore {
 
   append(name: string, append: Append, caller: Caller): Promise<AppendResult> {
     return withStreamErrors(async () => {
+      // It cannot be deleted and created again, so it would never take a record again.
+      if (append.close && name === defaultLog) {
+        throw new StreamError('invalid', `"${name}" belongs to the cluster and cannot be closed: use another stream`);
+      }
       const context = this.#contextOf(caller);
       const { streams } = this.#logs;
       const recent = streams.recent(name);

@@ -249,6 +249,12 @@ describe('three agents with HTTP clients', () => {
     for (const node of cluster.agents.keys()) expect((await readFrom1(node)).status).toBe(410);
   });
 
+  it('does not close the log default, which could never be replaced', async () => {
+    const response = await fetch(urlOf('n1', 'default'), { method: 'POST', headers: { 'stream-closed': 'true' } });
+    expect([response.status, await response.text()]).toEqual([400, expect.stringContaining('cannot be closed')]);
+    expect((await fetch(urlOf('n2', 'default'), { method: 'HEAD' })).headers.get('stream-closed')).toBeNull();
+  });
+
   it('refuses a fork within a record that was trimmed', async () => {
     const text = { 'content-type': 'text/plain' };
     await put(urlOf('n1', 'words'), text, 'hello');
