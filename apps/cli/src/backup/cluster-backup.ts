@@ -1,3 +1,4 @@
+import { ApiError } from '@commitlog/api';
 import type { Commitlog, CommitlogError, LogDescription } from '@commitlog/client';
 import { LogError } from '@commitlog/log';
 import { type ExpectedError, exitStatus, isExpected, statusOf } from '../errors.js';
@@ -66,6 +67,14 @@ export async function updateBackup(
   const listed = await logsOf(client);
   const entries = earlierEntries(listed, before.logs);
   const owned = new Set(before.logs.flatMap(({ directory }) => directory ?? []));
+  const ids = new Set(listed.map(({ id }) => id));
+  /** The logs that this run does not find, by id, with their entries in the last run. */
+  const missing = new Map<string, BackedUpLog | undefined>();
+  for (const old of before.logs) if (!ids.has(old.id)) missing.set(old.id, old);
+  const fail = (log: LogDescription, old: BackedUpLog | undefined, error: ExpectedError): void => {
+    failures.push({ name: log.name, error });
+    if (old !== undefined) contents.push(keptEntry(log, old));
+  };
   for (const log of listed) {
     const old = entries.get(log.id);
     try {
@@ -78,18 +87,21 @@ export async function updateBackup(
       // Errors of the backup's own disk concern all logs.
       const isOfAll = error instanceof LogError || (log.name === 'default' && error instanceof BrokenOff);
       if (!isExpected(error) || isOfAll) throw error;
-      // It was deleted a moment ago.
-      if (error.code === 'LOG_NOT_FOUND') continue;
       silent = statusOf(error) === exitStatus.unreached ? silent + 1 : 0;
       if (silent === silentMax) throw error;
-      failures.push({ name: log.name, error });
-      if (old !== undefined) contents.push(keptEntry(log, old));
+      if (error.code === 'LOG_NOT_FOUND') missing.set(log.id, old);
+      else fail(log, old, error);
     }
   }
-  // A log that was renamed is listed with its id.
-  const ids = new Set(listed.map(({ id }) => id));
+  // A missing log was deleted, unless a second list has its id.
+  const renamed = missing.size === 0 ? [] : (await logsOf(client)).filter(({ id }) => missing.has(id));
+  for (const log of renamed) {
+    const message = 'it was renamed or undeleted during this run: run the command again';
+    fail(log, missing.get(log.id), new ApiError('LOG_NOT_FOUND', message));
+    ids.add(log.id);
+  }
   const unlisted = before.logs.filter(({ id }) => !ids.has(id));
-  const deniedLogs = await deniedOf(unlisted, listed, (log) => tryToRead(log, client));
+  const deniedLogs = await deniedOf(unlisted, [...listed, ...renamed], (log) => tryToRead(log, client));
   const deniedGroups = await deniedOf(before.groups, groups, ({ name }) => client.groups.describe(name));
   contents.push(...deniedLogs.map(({ earlier }) => earlier));
   failures.push(...deniedLogs);

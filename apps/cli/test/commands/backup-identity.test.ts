@@ -181,6 +181,40 @@ it('lists a log once that is renamed between two pages of the list', async () =>
   expect(await (await restore(cluster)).valuesOf('z')).toEqual([]);
 });
 
+/** A backup of the log `m`. The next run calls `change` when it has listed the logs. */
+async function withChangeAfterListing(change: (cluster: Cluster) => Promise<unknown>, isListed = true) {
+  const cluster = await started();
+  await cluster.append('m', 'old');
+  await backUp(cluster);
+  const { catalog } = cluster.agent.node.logs;
+  const list = catalog.list.bind(catalog);
+  vi.spyOn(catalog, 'list').mockImplementationOnce(async (options) => {
+    const { logs } = await list(options);
+    await change(cluster);
+    // Without `m`, the page ends after `default`, and the next page starts after the new name.
+    return isListed ? { logs, hasMore: false } : { logs: logs.slice(0, 1), hasMore: true };
+  });
+  return cluster;
+}
+
+it.each([
+  ['before it is read', true],
+  ['to an earlier page of the list', false],
+])('keeps and reports a log that is renamed %s', async (_, isListed) => {
+  const cluster = await withChangeAfterListing((each) => each.rename('m', 'a'), isListed);
+  const { status, err } = await cluster.run('backup', 'backup');
+  expect({ status, err }).toEqual({ status: 4, err: expect.stringContaining('the log "a" was not backed up') });
+  expect(await (await restore(cluster)).valuesOf('a')).toEqual(['old']);
+  await backUp(cluster);
+});
+
+it('drops a log that is deleted before it is read', async () => {
+  const cluster = await withChangeAfterListing(({ client }) => client.logs.delete('m'));
+  await backUp(cluster);
+  const { client } = await restore(cluster);
+  await expect(client.logs.describe('m')).rejects.toMatchObject({ code: 'LOG_NOT_FOUND' });
+});
+
 it.each(['source', 'fork'])('keeps forks and cursors if the %s cannot be read after a restore', async (unread) => {
   const first = await started();
   const source = await first.append('source', 'tea');
