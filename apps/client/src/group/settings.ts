@@ -43,7 +43,7 @@ export function checkedSettings<T>(settings: ConsumerSettings<T>, defaultCodec: 
   const { group, from = 'start', concurrency = 1, deadLetterLog, on = {}, codec = defaultCodec } = settings;
   const { maxAttempts = 10, prefetchBytes = 16 * mebibyte, retryMs = { first: 100, max: 10_000 } } = settings;
   requireGroupName('group', group);
-  const logs = typeof settings.logs === 'string' ? [settings.logs] : [...(settings.logs ?? [])];
+  const logs = listOf(settings.logs ?? []);
   if (logs.length === 0 || logs.length > logsMax) {
     throw invalid(`logs: expected 1 to ${logsMax} names or patterns such as 'orders/*', got ${logs.length}`);
   }
@@ -51,6 +51,7 @@ export function checkedSettings<T>(settings: ConsumerSettings<T>, defaultCodec: 
   if (concurrency !== 'key') requireWithin('concurrency', concurrency, 1, 1000);
   requireWithin('prefetchBytes', prefetchBytes, 1, 2 ** 40);
   requireWithin('maxAttempts', maxAttempts, 1, 1_000_000);
+  if (retryMs === null) throw invalid('retryMs: expected { first, max }, got null');
   requireWithin('retryMs.first', retryMs.first, 1, 2 ** 31 - 1);
   requireWithin('retryMs.max', retryMs.max, retryMs.first, 2 ** 31 - 1);
   if (deadLetterLog !== undefined && deadLetterLog !== false && !isLogName(deadLetterLog)) {
@@ -59,6 +60,7 @@ export function checkedSettings<T>(settings: ConsumerSettings<T>, defaultCodec: 
   const { readsDeadLetters = false } = settings;
   if (deadLetterLog) requireUnread('deadLetterLog', deadLetterLog, { logs, readsDeadLetters });
   requireCodec(codec, 'decode');
+  if (on === null) throw invalid('on: expected an object with callbacks, got null');
   return {
     ...{ group, logs, codec, maxAttempts, prefetchBytes, retryMs, deadLetterLog, readsDeadLetters, on },
     from: wireFrom(from),
@@ -104,6 +106,12 @@ function requireUnread(setting: string, log: string, { logs, readsDeadLetters }:
   const pattern = logs.find((name) => name.endsWith('*') && log.startsWith(name.slice(0, -1)));
   if (pattern === undefined || readsDeadLetters) return;
   throw invalid(`${setting}: expected a log that this consumer does not read, but '${pattern}' includes '${log}'`);
+}
+
+function listOf(logs: string | readonly string[]): string[] {
+  if (typeof logs === 'string') return [logs];
+  if (Symbol.iterator in Object(logs)) return [...logs];
+  throw invalid(`logs: expected a name, a pattern such as 'orders/*', or a list of them, got ${inspect(logs)}`);
 }
 
 /** A name of a log, or the beginning of one and `*`. */

@@ -1,3 +1,4 @@
+import { inspect } from 'node:util';
 import type { RecordInput, RecordView } from '@commitlog/record';
 import type { Clock } from '@commitlog/runtime';
 import { type Codec, encodeValue } from '../codec.js';
@@ -109,6 +110,11 @@ export class TransformProcessor<T, U> implements Processor {
     if (output === undefined) return [];
     const nowMs = this.#with.clock.wallMs();
     const records = isList(output) ? output : [output];
+    if (records.some((record) => record === null || record === undefined)) {
+      const found = inspect(output, { depth: 0, maxArrayLength: 10, breakLength: Number.POSITIVE_INFINITY });
+      const message = `result of the handler: expected { value }, a list of them, or undefined, got ${found}`;
+      throw new CommitlogError('INVALID_ARGUMENT', message);
+    }
     return records.map((record) => recordOf(encodeValue(this.#init.outputCodec, record.value), record, nowMs));
   }
 
@@ -153,10 +159,10 @@ function isList<U>(output: NonNullable<Output<U>>): output is readonly OutputRec
 
 /** An upper limit for the size of an encoded record, in bytes. */
 function sizeOf({ value, key, headers = [] }: RecordInput): number {
+  // A program without types may omit a value or a header's key. The producer refuses such a record.
   const headerBytes = headers.reduce(
-    (sum, header) => sum + 3 * header.key.length + (header.value?.length ?? 0) + 16,
+    (sum, header) => sum + 3 * (header.key?.length ?? 0) + (header.value?.length ?? 0) + 16,
     0,
   );
-  // A program without types may omit the value. The producer refuses such a record.
   return (value?.length ?? 0) + (key?.length ?? 0) + headerBytes + 48;
 }

@@ -110,6 +110,7 @@ test.each([
   ['key', { value: Buffer.from('c'), key: 5 }],
   ['time', { value: Buffer.from('c'), producerTimeMs: 1.5 }],
   ['value', {}],
+  ['header', { value: Buffer.from('c'), headers: [{ name: 'unit', value: 'cup' }] }],
 ])('transform stops at a result with an invalid %s after valid ones', async (part, invalid) => {
   const [logs, to] = [`inputs-${part}`, `outputs-${part}`];
   await Promise.all([logs, to].map((log) => client.logs.create(log)));

@@ -357,6 +357,9 @@ test('a refused member stops with the reason', async () => {
 test.each([
   [{ group: 'a/b' }, 'group: expected 1 to 128 letters'],
   [{ logs: [] }, 'logs: expected 1 to 100 names or patterns'],
+  [{ logs: 5 as never }, "logs: expected a name, a pattern such as 'orders/*', or a list of them, got 5"],
+  [{ retryMs: null as never }, 'retryMs: expected { first, max }, got null'],
+  [{ on: null as never }, 'on: expected an object with callbacks, got null'],
   [{ logs: 'or*ders' }, 'logs: expected a log name'],
   [{ concurrency: 0 }, 'concurrency: expected a whole number from 1 to 1000, got 0'],
   [{ from: 'now' as 'end' }, "from: expected 'start', 'end', { time } or { offset }"],
@@ -568,4 +571,40 @@ test('starts no handler when the callback assigned closes the consumer', async (
   expect(found).toEqual([]);
   await ended;
   expect(world.openReads).toBe(0);
+});
+
+test.each([
+  ['null', null],
+  ['[ undefined ]', [undefined]],
+])('the dead letter explains that a transform has returned %s', async (found, result) => {
+  const world = new ModelWorld();
+  world.assign('orders');
+  world.put('orders', 'a:0');
+  const consumer = world.consumer({ logs: 'orders', maxAttempts: 1 });
+  void consumer.transform({ to: 'invoices', codec: text() }, () => result as never);
+  await world.pass(1000);
+  const header = world.logs.get('orders.dead')?.[0]?.headers?.find(({ key }) => key === 'commitlog-dead-error');
+  expect(header?.value?.toString()).toContain(`expected { value }, a list of them, or undefined, got ${found}`);
+});
+
+test('transform saves no cursor after a trimmed range before earlier results are written', async () => {
+  const world = new ModelWorld();
+  world.assign('orders');
+  const skipped: number[] = [];
+  const consumer = world.consumer({ logs: 'orders', on: { skipped: (_, count) => skipped.push(count) } });
+  void consumer.transform({ to: 'invoices', codec: text() }, ({ value }) => ({ value }));
+  world.put('orders', 'a:0');
+  await world.pass(500);
+  const opening = vi.spyOn(world, 'openProducer').mockRejectedValue(new CommitlogError('UNAVAILABLE', 'no leader'));
+  world.nextAppend = 'lost';
+  world.put('orders', 'a:1');
+  await world.pass(500);
+  world.starts.set('orders', 4);
+  world.put('orders', 'a:2', 'a:3', 'a:4');
+  await world.pass(3000);
+  expect([world.cursors.get('orders'), skipped]).toEqual([1, []]);
+  opening.mockRestore();
+  await world.pass(10_000);
+  expect([world.cursors.get('orders'), skipped]).toEqual([5, [2]]);
+  expect(world.valuesOf('invoices')).toEqual(['a:0', 'a:1', 'a:4']);
 });
