@@ -113,12 +113,7 @@ class Replay {
       // Records that fail again become new dead letters. They are left for the next replay.
       let endOffset: number | undefined;
       while (clock.monotonicMs() < endMs) {
-        const request = logV1.ReadRequest.fromPartial({
-          log: this.#init.from,
-          from: { $case: 'offset', value: BigInt(cursor) },
-          consistency: logV1.Consistency.LINEARIZABLE,
-        });
-        const page = await readSome(request, pageLimits, this.#context, this.#with.logService);
+        const page = await this.#pageFrom(cursor);
         endOffset ??= page.end;
         if (page.next === cursor || cursor >= endOffset) return { replayed, isDone: true };
         const { letters, next } = this.#batchOf(page, endOffset);
@@ -186,6 +181,23 @@ class Replay {
     );
     const last = records.find(({ offset }) => offset === Number(lastOffset));
     return { ...opened, inputOffset: inputOffsetAfter(last?.headers ?? [], { logId, resetEpoch }) };
+  }
+
+  /** Reads from `offset`, or from the start of the log if retention has removed that record. */
+  async #pageFrom(offset: number): Promise<SomeRecords> {
+    const request = logV1.ReadRequest.fromPartial({
+      log: this.#init.from,
+      from: { $case: 'offset', value: BigInt(offset) },
+      consistency: logV1.Consistency.LINEARIZABLE,
+    });
+    try {
+      return await readSome(request, pageLimits, this.#context, this.#with.logService);
+    } catch (error) {
+      const start =
+        error instanceof ApiError && error.code === 'OFFSET_OUT_OF_RANGE' ? Number(error.metadata.start) : 0;
+      if (start > offset) return this.#pageFrom(start);
+      throw error;
+    }
   }
 
   /** The dead letters of a page that fit into one batch, and where the next one begins. */

@@ -181,3 +181,26 @@ it('the console leaves records that fail again for the next replay', async () =>
   // On a slow machine, the request may end before the last dead letter.
   expect(((await response.json()) as { replayed: number }).replayed).toBeLessThanOrEqual(20);
 });
+
+it.each([
+  ['some', 2, 1],
+  ['all', 3, 0],
+])('replays what is left after a trim of %s dead letters', async (part, before, left) => {
+  await using client = await connect({ servers: environment.COMMITLOG_SERVERS!, insecure: true, codec: text() });
+  const inCli = async (name: string) => lastLine((await run('group', 'replay', name, '--json')).out).records;
+  const inConsole = async (name: string) => {
+    const response = await fetch(`${url()}/console/replay-group?group=${name}&after=`, { method: 'POST' });
+    return lastLine(await response.text()).replayed;
+  };
+  for (const replay of [inCli, inConsole]) {
+    const name = `trim-${part}-${replay.name}`;
+    await run('log', 'create', name, '--replicas', '1');
+    await failOnce(name, name, 'first');
+    expect(await replay(name)).toBe(1);
+    for (const value of ['second', 'third']) await failOnce(name, name, value);
+    expect(await client.logs.trim(`${name}.dead`, { before })).toBe(before);
+    expect(await replay(name)).toBe(left);
+    await failOnce('other', name, 'of another group');
+    expect(await replay(name)).toBe(0);
+  }
+});
