@@ -88,11 +88,11 @@ Example:
     )
     .action((name: string, { log: logs, ...options }: ReplayOptions) =>
       withClient(options, invocation, async (client, signal) => {
-        const { clock } = invocation.world;
+        const { clock, err } = invocation.world;
         const found: ReplayedLog[] = [];
         const isWanted = (log: string): boolean => logs?.includes(log) ?? true;
         if (logs !== undefined) warnOfOtherLogs(logs, await client.groups.describe(name), invocation);
-        for await (const log of replay(client, name, isWanted, { clock, signal })) found.push(log);
+        for await (const log of replay(client, name, isWanted, { clock, err, signal })) found.push(log);
         printReplayed(name, found, invocation);
         requireGoing(signal);
       }),

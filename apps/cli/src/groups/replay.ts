@@ -1,5 +1,6 @@
 import type { Commitlog, ConsumedLog } from '@commitlog/client';
 import { isDeadLetterOf, originalHeaders, replayGroupOf } from '@commitlog/record';
+import { Progress } from '../presentation/progress.js';
 import type { World } from '../world.js';
 import { untilEnd } from './until-end.js';
 
@@ -7,6 +8,10 @@ import { untilEnd } from './until-end.js';
 export interface ReplayedLog {
   readonly log: string;
   readonly records: number;
+}
+
+interface ReplayComponents extends Pick<World, 'clock' | 'err'> {
+  readonly signal: AbortSignal;
 }
 
 /**
@@ -19,22 +24,22 @@ export async function* replay(
   client: Commitlog,
   group: string,
   isWanted: (log: string) => boolean,
-  { clock, signal }: { readonly clock: World['clock']; readonly signal: AbortSignal },
+  components: ReplayComponents,
 ): AsyncGenerator<ReplayedLog, void, undefined> {
   const names = new Map((await client.groups.describe(group)).logs.map(({ logId, log }) => [logId, log]));
   for await (const { name, deadLettersOf, state } of client.logs.list()) {
     const log = names.get(deadLettersOf ?? '');
-    if (log === undefined || state === 'created' || !isWanted(log) || signal.aborted) continue;
-    const records = await replayLog(client, { group, from: name, to: log }, { clock, signal });
+    if (log === undefined || state === 'created' || !isWanted(log) || components.signal.aborted) continue;
+    const records = await replayLog(client, { group, from: name, to: log }, components);
     if (records > 0) yield { log, records };
   }
 }
 
-/** @returns the number of replayed records */
+/** @returns the number of records that are known to be replayed */
 async function replayLog(
   client: Commitlog,
   { group, from, to }: { readonly group: string; readonly from: string; readonly to: string },
-  { clock, signal }: { readonly clock: World['clock']; readonly signal: AbortSignal },
+  { clock, err, signal }: ReplayComponents,
 ): Promise<number> {
   const { bytes } = await import('@commitlog/client');
   const end = (): void => void consumer.close();
@@ -44,26 +49,35 @@ async function replayLog(
   const endIfDone = untilEnd(clock, end);
   const progress = (logs: readonly ConsumedLog[]): void =>
     endIfDone(logs.map((log) => (log.cursor >= endOffset ? { ...log, lag: 0 } : log)));
+  const waiting = new Progress(err, clock);
+  /** Offsets of the letters that were passed on for writing, in order. */
+  const offsets: number[] = [];
+  /** The letters before this offset are written once the consumer has closed. */
+  let writtenOffset = Number.POSITIVE_INFINITY;
+  const error = ({ message }: Error): void => {
+    waiting.show(() => `waiting for the cluster: ${message}`);
+    // A consumer that is closing gives up a failed append.
+    if (signal.aborted) writtenOffset = consumer.logs[0]?.cursor ?? writtenOffset;
+  };
   // After a lost lease or a reset, there may be earlier dead letters to replay again.
-  const on = { progress, assigned: (): void => consumer.resume() };
+  const on = { progress, error, assigned: (): void => consumer.resume() };
   const consumer = client.consumer({ group: replayGroupOf(group), logs: from, on, deadLetterLog: false });
   signal.addEventListener('abort', end);
-  let replayed = 0;
-  let nextOffset = 0;
-  await consumer.transform({ to, codec: bytes() }, (record) => {
+  const ended = consumer.transform({ to, codec: bytes() }, (record) => {
     if (record.offset >= endOffset) {
+      // `close()` would give up the append of earlier letters at its first failure.
       consumer.pause();
       throw new Error('this dead letter is for the next replay');
     }
     if (!isDeadLetterOf(group, record.headers)) return undefined;
     // Another attempt gets the same record again.
-    if (record.offset >= nextOffset) replayed += 1;
-    nextOffset = Math.max(nextOffset, record.offset + 1);
+    if (record.offset > (offsets.at(-1) ?? -1)) offsets.push(record.offset);
     const { value, key, producerTimeMs } = record;
     return { value, key, producerTimeMs, headers: originalHeaders(record.headers) };
   });
+  await ended.finally(() => waiting.end());
   signal.removeEventListener('abort', end);
-  return replayed;
+  return offsets.filter((offset) => offset < writtenOffset).length;
 }
 
 /** The offset after the newest record, as confirmed by the leader. */
