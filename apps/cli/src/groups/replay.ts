@@ -47,11 +47,15 @@ async function replayLog(
   const endOffset = await endOffsetOf(client.log(from));
   if (signal.aborted) return 0;
   const endIfDone = untilEnd(clock, end);
-  const progress = (logs: readonly ConsumedLog[]): void =>
+  let replayed = 0;
+  let nextOffset = 0;
+  /** Offsets of the letters that were passed on for writing, and that the cursor has not passed. */
+  let open: number[] = [];
+  const progress = (logs: readonly ConsumedLog[]): void => {
+    open = open.filter((offset) => offset >= (logs[0]?.cursor ?? 0));
     endIfDone(logs.map((log) => (log.cursor >= endOffset ? { ...log, lag: 0 } : log)));
+  };
   const waiting = new Progress(err, clock);
-  /** Offsets of the letters that were passed on for writing, in order. */
-  const offsets: number[] = [];
   /** The letters before this offset are written once the consumer has closed. */
   let writtenOffset = Number.POSITIVE_INFINITY;
   const error = ({ message }: Error): void => {
@@ -71,13 +75,17 @@ async function replayLog(
     }
     if (!isDeadLetterOf(group, record.headers)) return undefined;
     // Another attempt gets the same record again.
-    if (record.offset > (offsets.at(-1) ?? -1)) offsets.push(record.offset);
+    if (record.offset >= nextOffset) {
+      replayed += 1;
+      nextOffset = record.offset + 1;
+      open.push(record.offset);
+    }
     const { value, key, producerTimeMs } = record;
     return { value, key, producerTimeMs, headers: originalHeaders(record.headers) };
   });
   await ended.finally(() => waiting.end());
   signal.removeEventListener('abort', end);
-  return offsets.filter((offset) => offset < writtenOffset).length;
+  return replayed - open.filter((offset) => offset >= writtenOffset).length;
 }
 
 /** The offset after the newest record, as confirmed by the leader. */
