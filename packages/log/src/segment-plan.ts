@@ -41,11 +41,14 @@ export class SegmentPlan {
   /**
    * Whether the segment must be sealed before a batch of this size. An empty segment takes any
    * batch.
+   *
+   * @param appendTime of the batch. The age of the segment counts only up to that time. Otherwise a
+   * copy of an old log would get one segment for each batch
    */
-  isDue(bytes: number, { segmentBytes, segmentMs }: SegmentLimits, clock: Clock): boolean {
+  isDue(bytes: number, appendTime: number, { segmentBytes, segmentMs }: SegmentLimits, clock: Clock): boolean {
     if (this.#firstTime === undefined) return false;
     const isFull = this.#bytes + bytes > segmentBytes || this.#nextOffset - this.#baseOffset >= recordsMax;
-    return isFull || (segmentMs !== undefined && clock.wallMs() - this.#firstTime >= segmentMs);
+    return isFull || (segmentMs !== undefined && Math.min(clock.wallMs(), appendTime) - this.#firstTime >= segmentMs);
   }
 
   /** @param end the point after the batch */

@@ -38,7 +38,8 @@ export interface LogSettings {
   readonly segmentBytes?: number;
   /**
    * Maximum age in ms of a segment's first batch, 1 or more. An older segment is sealed at the next
-   * append. Default: no limit.
+   * append. A stamped batch seals it only if it was that old at the batch's append time. Default:
+   * no limit.
    */
   readonly segmentMs?: number;
   /** Maximum batch size in bytes, header included, 64 to 2^31 − 65. Default: 1 MiB. */

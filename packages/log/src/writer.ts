@@ -151,7 +151,7 @@ export class Writer {
     try {
       for (let at = 0; at < last; at += 1) {
         const batch = batches[at]!;
-        this.#planRoll(batch.length);
+        this.#planRoll(batch.length, ends[at]!);
         this.#take({ kind: 'append', batch, bytes: batch.length, end: ends[at]!, ...withoutCaller });
       }
       const appended = this.#add(batches[last]!, ends[last]!);
@@ -223,7 +223,7 @@ export class Writer {
 
   #add<End extends LogPosition>(batch: Buffer, end: End, undo?: (batch: Buffer) => void): Promise<End> {
     // Before anything changes, because the owner's hook may throw.
-    this.#planRoll(batch.length);
+    this.#planRoll(batch.length, end);
     return new Promise<End>((resolve, reject) => {
       this.#take({ kind: 'append', batch, bytes: batch.length, end, resolve, reject, undo });
     });
@@ -244,8 +244,8 @@ export class Writer {
     });
   }
 
-  #planRoll(bytes: number): void {
-    if (!this.#plan.isDue(bytes, this.#limits, this.#clock)) return;
+  #planRoll(bytes: number, { appendTime }: LogPosition): void {
+    if (!this.#plan.isDue(bytes, appendTime, this.#limits, this.#clock)) return;
     this.#queue.push({ kind: 'roll', state: this.#stateToSave() });
     this.#plan.roll();
   }

@@ -12,7 +12,7 @@ it('does not change a copy when the original plan changes', () => {
   const plan = new SegmentPlan({ bytes: 500, firstTime: 0, base: { nextOffset: 0 }, end: { nextOffset: 1 } });
   const before = plan.copy();
   plan.take(400, { nextOffset: 2, appendTime: 0 });
-  expect([plan.isDue(200, limits, clock), before.isDue(200, limits, clock)]).toEqual([true, false]);
+  expect([plan.isDue(200, 0, limits, clock), before.isDue(200, 0, limits, clock)]).toEqual([true, false]);
 });
 
 it('finds offsets in compressed batches with more than 2^32 records', async () => {

@@ -1,6 +1,6 @@
 import { encodeBatch } from '@commitlog/record';
 import { describe, expect, it } from 'vitest';
-import { appendBig, appendEach, batchOf, big, quiet, refused, valuesOf, World, words } from './world.js';
+import { appendBig, appendEach, batchOf, big, quiet, refused, stampedAfter, valuesOf, World, words } from './world.js';
 
 describe('group commit', () => {
   it('writes and syncs concurrent appends together', async () => {
@@ -96,6 +96,19 @@ describe('time', () => {
     await appendEach(log, 'c');
     expect(log.segments.map(({ base }) => base.index)).toEqual([0, 2]);
     expect(await valuesOf(log)).toEqual(['a', 'b', 'c']);
+  });
+
+  it('divides copies of old batches into segments by their append times', async () => {
+    const world = new World();
+    const log = await world.open({ segmentBytes: 1 << 20, segmentMs: 1000 });
+    const startMs = world.clock.wallMs();
+    world.clock.advance(60_000);
+    const batches = [0, 1, 999, 1000, 1001].map((afterMs, at) =>
+      stampedAfter(log.tail, batchOf('old'), { index: at + 1, baseOffset: at, appendTime: startMs + afterMs }),
+    );
+    await log.appendStamped(batches);
+    await appendEach(log, 'new');
+    expect(log.segments.map(({ base }) => base.index)).toEqual([0, 3, 5]);
   });
 
   const day = 24 * 3600_000;
