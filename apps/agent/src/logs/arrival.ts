@@ -1,6 +1,7 @@
 import { type LogStorageComponents, type MoveSettings, moveLog, type ReplicatedLog } from '@commitlog/replicated-log';
 import { Wakeup } from '../cluster/wakeup.js';
 import type { CatalogEntry, CatalogLog, CatalogReplica } from './catalog-types.js';
+import type { NewFiles } from './new-files.js';
 
 export interface ArrivalInit {
   /** The directory that contains one directory for each replica. */
@@ -22,6 +23,8 @@ const frozenMsMax = 5000;
 const checkEveryMs = 5;
 /** Space that a new replica needs besides its records. */
 const roomBytes = 2 * 1024 * 1024;
+/** A log can grow while it waits for its move. A larger one is copied directly to the disk. */
+const inMemoryBytesMax = 16 * 1024 * 1024;
 
 /** Brings one log from its carrier to a replica of its own on this node. */
 export class Arrival {
@@ -52,13 +55,17 @@ export class Arrival {
    * Creates the directory of a founder from the log's batches in its carrier. The founder on the
    * carrier's leader freezes the log, once it has read most of them.
    *
+   * @param newFiles keeps the copy in memory. Appends wait for the copy, which otherwise takes
+   * about 200 disk operations, one after the other
+   * @returns `newFiles` if it has the copy, and must be settled; `undefined` if the disk has it
    * @throws `outdatedCopy`; another error if that is not possible now. The directory may be
    * incomplete
    */
   async copy(
     { id, carrier: carrierId, founders }: CatalogLog,
     settings: Omit<MoveSettings, 'source' | 'voters'>,
-  ): Promise<void> {
+    newFiles?: NewFiles,
+  ): Promise<NewFiles | undefined> {
     const { carrierOf, files, clock } = this.#with;
     const carrier = carrierOf(carrierId!);
     if (carrier === undefined) throw new Error('the shared group of the log is not open on this node');
@@ -78,7 +85,10 @@ export class Arrival {
       // The next turn tries again, or another leader does.
       if (carrier.member.isLeader && !log.isMoving) log.freeze().catch(() => {});
     }
-    await moveLog({ ...settings, voters: founders!, source: prepared.frozen() }, this.#with);
+    const inMemory = (carrier.carriedSize(id)?.bytes ?? 0) <= inMemoryBytesMax ? newFiles : undefined;
+    const components = { ...this.#with, files: inMemory ?? files };
+    await moveLog({ ...settings, voters: founders!, source: prepared.frozen() }, components);
+    return inMemory;
   }
 
   /** Call this when the log has changed in the catalog. */

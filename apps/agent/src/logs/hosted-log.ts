@@ -225,16 +225,17 @@ export class HostedLog {
     const founders = log.founders?.includes(memberOf(replica)) === true ? log.founders : undefined;
     const isCopied = isNew && log.carrier !== undefined;
     if (isNew) await this.#deleteLeftovers(replica);
-    if (isCopied)
-      await this.#arrival.copy(log, { ...settings, dir: this.#directoryOf(replica), storageId: replica.id });
     // The node's data directory: its name was synced when it was opened.
     const durable = dir.slice(0, dir.lastIndexOf('/'));
-    const files = isNew && !isCopied ? new NewFiles(this.#with.files, durable) : undefined;
+    const newFiles = isNew ? new NewFiles(this.#with.files, durable) : undefined;
+    const files = isCopied
+      ? await this.#arrival.copy(log, { ...settings, dir: this.#directoryOf(replica), storageId: replica.id }, newFiles)
+      : newFiles;
     const replicated = await ReplicatedLog.open(
       {
         ...replicaSettings(log, settings, this.#with.carried),
         ...{ node, dir: this.#directoryOf(replica), storageId: replica.id, create: files !== undefined },
-        ...(files && founders && { founders: { voters: founders, learners: [] } }),
+        ...(isNew && !isCopied && founders && { founders: { voters: founders, learners: [] } }),
       },
       {
         ...this.#with,

@@ -126,6 +126,21 @@ it('moves a log that grows, with its producers, its start and its readers', asyn
   stopped.abort();
 });
 
+it('needs few disk operations for a move, because appends wait for each of them', async () => {
+  nodes = await LogNodes.open('few', 'abc', smallBytesMax);
+  const log = await createSmall('orders');
+  await nodes.append(log, 'small');
+  const carrier = (await nodes.entryOf(log)).replicas.find(({ node }) => node === 'a')!;
+  let operations = 0;
+  nodes.disks.get('a')!.onOperation = ({ path }) => {
+    if (!path.includes(carrier.id)) operations += 1;
+  };
+  await nodes.append(log, 'large'.padEnd(smallBytesMax));
+  const moved = await untilMoved(log);
+  expect(operations).toBeLessThan(80);
+  expect(await nodes.valuesOf(moved)).toHaveLength(2);
+});
+
 it('keeps a closed log closed when it moves', async () => {
   nodes = await LogNodes.open('closed', 'abc', smallBytesMax);
   const log = await createSmall('chat');
