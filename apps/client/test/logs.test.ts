@@ -149,3 +149,47 @@ test('the first append creates a log, if the servers allow it', async () => {
     await small.stop();
   }
 });
+
+describe('a log that takes only JSON', () => {
+  test('refuses only the invalid values among independent appends', async () => {
+    await client.logs.create('json/mixed', { contentType: 'application/json' });
+    const log = client.log('json/mixed');
+    const values = ['1', 'tea', '2', '\ufeff3', 'milk', '4'];
+    const results = await Promise.all(values.map((value) => log.append(value).catch((error: unknown) => error)));
+    const refusal = (part: string) => ({
+      ...{ code: 'INVALID_ARGUMENT', outcome: 'not-applied' },
+      message: expect.stringMatching(`takes only JSON.*${part}`),
+    });
+    expect(results).toMatchObject([
+      { offset: 0 },
+      refusal('tea'),
+      { offset: 1 },
+      refusal('3'),
+      refusal('milk'),
+      { offset: 2 },
+    ]);
+    expect(await valuesOf(log)).toEqual(['1', '2', '4']);
+  });
+
+  test('keeps the order when several batches in flight have invalid values', async () => {
+    await client.logs.create('json/large', { contentType: 'application/json' });
+    const log = client.log('json/large');
+    const numbers = Array.from({ length: 12 }, (_, at) => at);
+    const isValid = (at: number): boolean => at !== 1 && at !== 10;
+    await Promise.allSettled(numbers.map((at) => log.append((isValid(at) ? `${at}` : 'tea').padEnd(300_000))));
+    expect((await valuesOf(log)).map(Number)).toEqual(numbers.filter(isValid));
+  });
+
+  test('stops a producer, without a gap in its stream', async () => {
+    await client.logs.create('json/stream', { contentType: 'application/json' });
+    const log = client.log('json/stream');
+    const producer = log.producer();
+    await producer.append('1');
+    for (const value of ['tea', '2']) void producer.append(value);
+    await expect(producer.close()).rejects.toMatchObject({
+      ...{ code: 'INVALID_ARGUMENT', outcome: 'not-applied' },
+      message: expect.stringContaining('No record of this batch was appended'),
+    });
+    expect(await valuesOf(log)).toEqual(['1']);
+  });
+});

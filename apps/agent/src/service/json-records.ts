@@ -14,7 +14,8 @@ export function requireContentType({ name, stream }: CatalogLog, values: () => I
     try {
       JSON.parse(decoder.decode(value));
     } catch (cause) {
-      const message = `log "${name}" takes only JSON, because it has the type ${stream.contentType}: ${(cause as Error).message}`;
+      // The SDK recognizes this error by the start of its message.
+      const message = `log "${name}" takes only JSON, because it has the type ${stream.contentType}: ${(cause as Error).message}. No record of this batch was appended`;
       throw new ApiError('INVALID_REQUEST', message, { metadata: { field: 'batch' }, cause });
     }
   }

@@ -130,6 +130,7 @@ export class PendingBatch {
     const bytes = this.#bytes!;
     this.#bytes = undefined;
     this.isMaybe = false;
+    this.refusal = undefined;
     this.#builder = takeBuilder();
     this.#withoutThoseOver(bytes);
   }

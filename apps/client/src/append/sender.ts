@@ -7,6 +7,7 @@ import { aborted, closed, isWorthWaiting, refused, rejected, tooLarge, tooLate, 
 import type { Appended } from '../record.js';
 import { Callers } from './callers.js';
 import { Deadlines, type TimedAppends } from './deadlines.js';
+import { invalidJsonOf } from './json-refusal.js';
 import { Openers } from './openers.js';
 import type { PendingAppend, PendingBatch } from './pending.js';
 import type { BatchPosition, ProducerIdentity, SenderComponents, SenderSettings } from './sender-components.js';
@@ -431,7 +432,7 @@ export class Sender {
     for (const batch of owed) {
       // After a batch that is not in the log, no later one can be.
       mayBeIn &&= batch.isMaybe;
-      if (batch.refusal === undefined && !mayBeIn) {
+      if (!mayBeIn && (batch.refusal === undefined || this.#rejectInvalidJson(batch))) {
         again.push(batch);
         continue;
       }
@@ -446,6 +447,19 @@ export class Sender {
     const isOver = failure !== undefined || this.#settings.isNamed;
     if (this.#settings.mode === 'stream' && isOver) this.#fail(failure ?? refused(error, 'not-applied'));
     else this.#retryLater();
+  }
+
+  /**
+   * Rejects only the appends that caused the refusal of a batch, if appends are independent.
+   *
+   * @param batch not in the log
+   * @returns whether the batch has other appends, which must be sent again
+   */
+  #rejectInvalidJson(batch: PendingBatch): boolean {
+    if (this.#settings.mode === 'stream') return false;
+    const invalid = invalidJsonOf(batch);
+    for (const [entry, error] of invalid) this.#callers.reject(entry, refused(error, 'not-applied'));
+    return invalid.size > 0 && batch.hasWaiting;
   }
 
   /** Puts batches back before those that were never sent. */
