@@ -102,6 +102,31 @@ describe('appends', () => {
     await admin.setRecordLimit({ recordBytesMax: 2 ** 23 });
   });
 
+  test('accepts a large record in every log once the limit is raised', async () => {
+    const leader = await cluster.leader();
+    using channel = new ApiChannel({ target: leader.address }, { credentials: ChannelCredentials.createInsecure() });
+    const admin = channel.client(adminV1.AdminServiceDefinition);
+    const setLimit = async (recordBytesMax: number): Promise<void> => {
+      await admin.setRecordLimit({ recordBytesMax });
+      const { metadata } = leader.node.log;
+      await until('all nodes know the limit', () =>
+        [...cluster.agents.values()].every(({ node }) => node.log.metadata === metadata),
+      );
+    };
+    await setLimit(2 ** 20);
+    await using client = await connect({ ...to(), deadlineMs: timeLimit(10_000) });
+    await client.logs.create('photos', { replicas: 1 });
+    const photos = client.log('photos');
+    const large = 'x'.repeat(2 ** 21);
+    await photos.append('small');
+    await expect(photos.append(large)).rejects.toMatchObject({ code: 'TOO_LARGE' });
+    await setLimit(2 ** 23);
+    expect(await Promise.all([photos.append(large), photos.append('next')])).toMatchObject([
+      { offset: 1 },
+      { offset: 2 },
+    ]);
+  });
+
   test('refuses a record that cannot be appended, and accepts the next', async () => {
     const bytes = await connect({ servers: cluster.addresses, insecure: true });
     await expect(bytes.append(Buffer.alloc(2 ** 24))).rejects.toMatchObject({

@@ -309,11 +309,25 @@ export class Sender {
     }
     while (this.#phase === 'ready') {
       const batch = this.#unsent.batches[0];
-      if (batch === undefined || !this.#maySend(batch)) return;
+      if (batch === undefined || !this.#maySend(batch) || this.#awaitsLimit(batch)) return;
       this.#unsent.shift();
       if (batch.byteLength <= this.#with.wire.batchBytesMax) this.#number(batch);
       else this.#refuseTooLarge(batch);
     }
+  }
+
+  /** The limit may have been raised, so ask for it once before a batch is refused as too large. */
+  #awaitsLimit(batch: PendingBatch): boolean {
+    const { wire } = this.#with;
+    if (batch.byteLength <= wire.batchBytesMax || wire.refreshLimit === undefined) return false;
+    if (batch.limitCheck === undefined) {
+      batch.limitCheck = 'asked';
+      wire.refreshLimit(() => {
+        batch.limitCheck = 'done';
+        this.#pump();
+      });
+    }
+    return batch.limitCheck === 'asked';
   }
 
   /** A server of an older release would end the stream, and with it the appends of others. */

@@ -77,6 +77,10 @@ export class ProducerWire implements Wire {
     return this.#with.directory.batchBytesMax;
   }
 
+  refreshLimit(onOver: () => void): void {
+    void this.#with.directory.refresh().finally(onOver);
+  }
+
   /** Sets the sender that gets the results. */
   attach(sender: Sender): void {
     this.#sender = sender;
