@@ -193,3 +193,13 @@ describe('a log that takes only JSON', () => {
     expect(await valuesOf(log)).toEqual(['1']);
   });
 });
+
+test('a read from a time after the last record catches up', async () => {
+  await client.logs.create('quiet');
+  const log = client.log('quiet');
+  const { timeMs } = await log.append('tea');
+  await using reading = log.read({ from: { time: timeMs + 3_600_000 }, follow: true });
+  void reading[Symbol.asyncIterator]().next();
+  await vi.waitFor(() => expect([reading.caughtUp, reading.lag]).toEqual([true, 0]), timeLimit(10_000));
+  expect(reading.nextOffset).toBeUndefined();
+});

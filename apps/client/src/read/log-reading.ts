@@ -43,7 +43,7 @@ export class LogReading<T> implements Reading<T> {
   }
 
   get lag(): number | undefined {
-    const { nextOffset } = this;
+    const nextOffset = this.nextOffset ?? this.#stream.skippedOffset;
     const { endOffset } = this.#stream;
     return nextOffset === undefined || endOffset === undefined ? undefined : Math.max(0, endOffset - nextOffset);
   }

@@ -70,6 +70,8 @@ export class BatchStream {
   endOffset: number | undefined;
   /** Offset after the last batch received. */
   nextOffset: number | undefined;
+  /** For a start by time, before the first record: the offset below which all are too old. */
+  skippedOffset: number | undefined;
   /** Whether a server has reported that the log is closed. */
   isLogClosed = false;
   readonly #init: BatchStreamInit;
@@ -193,6 +195,7 @@ export class BatchStream {
       this.#backoff.reset();
       yield { bytes: batch, firstOffset, nextOffset, term: termOf(batch), timeMs };
     }
+    if (this.nextOffset === undefined) this.skippedOffset = requireOffset(response.nextOffset);
     // An empty response reports the start of the read. For a start by time, it reports the end of
     // the log, and later records may still be too old.
     const isPlace = typeof from === 'string' || !('time' in from);
