@@ -18,6 +18,9 @@ export interface ProducerSettings {
 /**
  * Appends a stream of records in order, each exactly once. The log never has a gap in the stream:
  * after the first failure, all later appends fail with `PRODUCER_FAILED`.
+ *
+ * If the log is deleted and created again between two appends, a producer without a name continues
+ * in the new log. An open producer with a name fails with `PRODUCER_FORGOTTEN`.
  */
 export interface Producer<T> {
   readonly name: string | undefined;

@@ -65,7 +65,8 @@ export interface ReadOptions {
  *
  * The iteration throws a {@link CommitlogError} with the `offset` at which to continue:
  * `OFFSET_OUT_OF_RANGE` if retention has removed the next record, `UNAVAILABLE` after `deadlineMs`
- * without a server. It recovers from other failures by itself.
+ * without a server. It recovers from other failures by itself. A read with a cursor skips removed
+ * records instead of failing.
  */
 export interface Reading<T> extends AsyncIterable<LogRecord<T>> {
   /** Iterates over batches, which is faster. */

@@ -232,6 +232,6 @@ function unavailable(cursor: string, log: string, cause: CommitlogError | undefi
 }
 
 function lost(cursor: string, offset: number | undefined): CommitlogError {
-  const message = `the cursor "${cursor}" was reset, deleted or taken by another reader: start the read again`;
+  const message = `the cursor "${cursor}" was reset, deleted or taken by another reader, or its log was deleted: start the read again`;
   return new CommitlogError('UNAVAILABLE', message, { retryable: true, offset });
 }
