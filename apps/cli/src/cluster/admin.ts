@@ -4,6 +4,7 @@ import {
   adminV1,
   ChannelCredentials,
   ClientTls,
+  logV1,
   pemFiles,
   type ServiceClient,
   TlsHandshakeError,
@@ -25,20 +26,34 @@ export interface AdminComponents {
   readonly progress?: Progress;
 }
 
+export interface AdminSettings extends Connection {
+  /**
+   * Whether the requests are about one log. Servers are then found without the status of the
+   * cluster, which needs the permission `admin` for `*`. Default: false.
+   */
+  readonly isForLog?: boolean;
+}
+
 /**
  * The admin service of a cluster. Requests go to any server or to the leader, and wait for a
  * cluster that is starting. All requests together take at most the connection's deadline.
  */
 export class Admin {
   readonly #connection: Connection;
+  readonly #isForLog: boolean;
   readonly #credentials: ChannelCredentials;
   readonly #clock: Clock;
   readonly #progress: Progress | undefined;
   readonly #deadlineAtMs: number;
   readonly #channels = new Map<string, ApiChannel>();
 
-  private constructor(connection: Connection, credentials: ChannelCredentials, { clock, progress }: AdminComponents) {
+  private constructor(
+    connection: AdminSettings,
+    credentials: ChannelCredentials,
+    { clock, progress }: AdminComponents,
+  ) {
     this.#connection = connection;
+    this.#isForLog = connection.isForLog ?? false;
     this.#credentials = credentials;
     this.#clock = clock;
     this.#progress = progress;
@@ -46,27 +61,30 @@ export class Admin {
   }
 
   /** @throws CommandError `unreadable-file`; TlsMaterialError */
-  static async open(connection: Connection, components: AdminComponents): Promise<Admin> {
+  static async open(connection: AdminSettings, components: AdminComponents): Promise<Admin> {
     return new Admin(connection, await credentialsOf(connection), components);
   }
 
   /**
    * Asks the servers in turn until one answers. A silent server leaves time for the others.
    *
-   * @param first index of the server that is asked first
    * @throws ApiError `UNAVAILABLE` if no server answers within the deadline
    */
-  async anyone<T>(ask: (client: AdminClient, timeoutMs: number) => Promise<T>, first = 0): Promise<T> {
+  anyone<T>(ask: (client: AdminClient, timeoutMs: number) => Promise<T>): Promise<T> {
+    return this.#anyServer((server, timeoutMs) => ask(this.#client(server), timeoutMs), 0);
+  }
+
+  /** @param first index of the server that is asked first */
+  async #anyServer<T>(ask: (server: string, timeoutMs: number) => Promise<T>, first: number): Promise<T> {
     const { servers: all, deadlineMs } = this.#connection;
     const servers = [...all.slice(first), ...all.slice(0, first)];
     for (;;) {
       const failures = new Map<string, ApiError>();
       for (const [at, server] of servers.entries()) {
-        const client = this.#client(server);
         try {
           // First a small request: the answer to `ask` may take long.
-          await client.getClusterStatus({}, { timeoutMs: this.#timeLeftMs() / (servers.length - at) });
-          const answer = await ask(client, this.#timeLeftMs());
+          await this.#leaderKnownTo(server, this.#timeLeftMs() / (servers.length - at));
+          const answer = await ask(server, this.#timeLeftMs());
           this.#progress?.end();
           return answer;
         } catch (error) {
@@ -119,7 +137,7 @@ export class Admin {
     for (let attempt = 0; ; attempt += 1) {
       // A server that was removed from the cluster answers, but does not learn of new leaders.
       const first = attempt % this.#connection.servers.length;
-      const status = this.anyone((client, timeoutMs) => client.getClusterStatus({}, { timeoutMs }), first);
+      const status = this.#anyServer((server, timeoutMs) => this.#leaderKnownTo(server, timeoutMs), first);
       const { leaderId, leaderAddress } = await status.catch((error: unknown) => {
         // The last attempt may have had no time for an answer.
         const isLate = why !== undefined && error instanceof ApiError && isNoAnswer(error);
@@ -130,7 +148,7 @@ export class Admin {
         const client = this.#client(leaderAddress);
         // First a request without effects, which can be repeated if another node becomes the
         // leader.
-        const silence = await silenceOf(client.getClusterStatus({}, { timeoutMs: this.#timeLeftMs() / 2 }));
+        const silence = await silenceOf(this.#leaderKnownTo(leaderAddress, this.#timeLeftMs() / 2));
         if (silence === undefined) {
           try {
             return await ask(client, this.#timeLeftMs());
@@ -153,13 +171,25 @@ export class Admin {
     this.close();
   }
 
+  /** The id and address of the leader. Both are empty if the server knows none. */
+  async #leaderKnownTo(server: string, timeoutMs: number): Promise<{ leaderId: string; leaderAddress: string }> {
+    if (!this.#isForLog) return await this.#client(server).getClusterStatus({}, { timeoutMs });
+    const { servers } = await this.#channel(server).client(logV1.LogDefinition).getServers({}, { timeoutMs });
+    const leader = servers.find(({ isLeader }) => isLeader);
+    return { leaderId: leader?.id ?? '', leaderAddress: leader?.rpcAddr ?? '' };
+  }
+
   #client(target: string): AdminClient {
+    return this.#channel(target).client(adminV1.AdminServiceDefinition);
+  }
+
+  #channel(target: string): ApiChannel {
     let channel = this.#channels.get(target);
     if (channel === undefined) {
       channel = new ApiChannel({ target }, { credentials: this.#credentials });
       this.#channels.set(target, channel);
     }
-    return channel.client(adminV1.AdminServiceDefinition);
+    return channel;
   }
 
   /** The error of the first server, if the TLS settings fit none of the servers. */

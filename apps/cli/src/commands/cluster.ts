@@ -139,12 +139,13 @@ Example:
 
 /** Runs an operation with a connection to the cluster, and closes the connection. */
 export async function withAdmin<T>(
-  options: ConnectionOptions,
+  { isForLog = false, ...options }: ConnectionOptions & { readonly isForLog?: boolean },
   invocation: Invocation,
   run: (admin: Admin) => Promise<T>,
 ): Promise<T> {
   const { clock, err } = invocation.world;
-  const admin = await Admin.open(connectionOf(options, invocation), { clock, progress: new Progress(err, clock) });
+  const settings = { ...connectionOf(options, invocation), isForLog };
+  const admin = await Admin.open(settings, { clock, progress: new Progress(err, clock) });
   try {
     return await run(admin);
   } finally {

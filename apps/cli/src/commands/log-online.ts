@@ -24,7 +24,7 @@ export function logInfoCommand(parent: Command, invocation: Invocation): void {
     .argument('[name]', 'name of the log (default: default)', nonEmpty)
     .option('--log <name>', 'the same as the argument', nonEmpty)
     .action((name: string | undefined, options: LogOptions) =>
-      withAdmin(options, invocation, async (admin) => {
+      withAdmin({ ...options, isForLog: true }, invocation, async (admin) => {
         const info = shown(await infoOf(admin, logOf(name, options)));
         const { start, end, records } = info;
         const told = facts([
@@ -54,7 +54,9 @@ export function logTrimCommand(parent: Command, invocation: Invocation): void {
     .option('--dry-run', 'only print what would be deleted')
     .addHelpText('after', '\nExample:\n  commitlog log trim --before 1000000 --dry-run')
     .action((name: string | undefined, options: TrimOptions) =>
-      withAdmin(options, invocation, (admin) => trim(admin, { ...options, log: logOf(name, options) }, invocation)),
+      withAdmin({ ...options, isForLog: true }, invocation, (admin) =>
+        trim(admin, { ...options, log: logOf(name, options) }, invocation),
+      ),
     );
 }
 

@@ -1,0 +1,57 @@
+import { once } from 'node:events';
+import { readFile, writeFile } from 'node:fs/promises';
+import { request } from 'node:https';
+import { join } from 'node:path';
+import { type Commitlog, connect, text } from '@commitlog/client';
+import { expect, it, onTestFinished } from 'vitest';
+import { secured } from './secured-node.js';
+
+const operator = ['admin', 'produce', 'consume', 'join'].map((action) => `root, *, ${action}`);
+/** For the requests over HTTP that create forks. */
+const forker = ['anonymous, *, admin', 'anonymous, *, consume'];
+
+/** A node on which `root` may do everything, and `team` has these grants: `<name>, <action>`. */
+async function nodeWith(...grants: string[]) {
+  const { dir, run, start } = await secured('127.0.0.1');
+  const rules = [...operator, ...forker, ...grants.map((grant) => `team, ${grant}`)];
+  await writeFile(join(dir, 'policy.csv'), rules.map((rule) => `p, ${rule}, allow\n`).join(''));
+  await run('cert', 'client', 'team');
+  const { address, httpUrl } = await start({ 'http.addr': '127.0.0.1:0' });
+  const clientOf = async (subject: string): Promise<Commitlog<string>> => {
+    const tls = { ca: `${dir}/ca/ca.crt`, cert: `${dir}/${subject}.crt`, key: `${dir}/${subject}.key` };
+    const client = await connect({ servers: address, tls, lazy: true, codec: text() });
+    onTestFinished(() => client.close());
+    return client;
+  };
+  const root = await clientOf('root');
+  const create = async (...logs: string[]): Promise<void> => {
+    for (const log of logs) {
+      await root.logs.create(log);
+      await root.log(log).append('tea');
+    }
+  };
+  const fork = async (log: string, source: string): Promise<void> => {
+    const [ca, headers] = [await readFile(`${dir}/ca/ca.crt`), { 'stream-forked-from': `/streams/${source}` }];
+    const sent = request(`${httpUrl}/streams/${log}`, { method: 'PUT', ca, headers, agent: false }).end();
+    const [response] = await once(sent, 'response');
+    expect(response.resume().statusCode).toBe(201);
+  };
+  const flags = ['--servers', address, '--tls-ca', 'ca/ca.crt', '--tls-cert', 'team.crt', '--tls-key', 'team.key'];
+  return { root, team: await clientOf('team'), create, fork, runAsTeam: (...args: string[]) => run(...args, ...flags) };
+}
+
+it('log info and log trim need admin only for their log', async () => {
+  const { root, create, runAsTeam } = await nodeWith('orders, admin', 'default, admin');
+  await create('orders', 'secret');
+  await root.append('tea');
+  for (const log of ['orders', 'default']) {
+    expect(await runAsTeam('log', 'info', log)).toMatchObject({ status: 0, err: '' });
+    expect(await runAsTeam('log', 'trim', log, '--before', '1')).toMatchObject({
+      status: 0,
+      out: 'deleted 1 record: the log now starts at offset 1\n',
+    });
+  }
+  const refused = { status: 4, err: 'commitlog: "team" may not admin on log "secret"\n' };
+  expect(await runAsTeam('log', 'info', 'secret')).toMatchObject(refused);
+  expect(await runAsTeam('log', 'trim', 'secret', '--before', '1')).toMatchObject(refused);
+});
