@@ -55,3 +55,24 @@ it('log info and log trim need admin only for their log', async () => {
   expect(await runAsTeam('log', 'info', 'secret')).toMatchObject(refused);
   expect(await runAsTeam('log', 'trim', 'secret', '--before', '1')).toMatchObject(refused);
 });
+
+it('group replay names the dead-letter logs that the client may not read', async () => {
+  const grants = ['billing, join', 'billing.replay, join', 'eu, produce', 'eu.dead, consume', 'us, produce'];
+  const { root, create, runAsTeam } = await nodeWith(...grants, 'quiet.dead, consume');
+  await create('eu', 'us', 'quiet');
+  const failing = root.consumer({ group: 'billing', logs: ['eu', 'us', 'quiet'], maxAttempts: 1 });
+  void failing.run((_, { log }) => (log === 'quiet' ? undefined : Promise.reject(new Error('no money'))));
+  await expect.poll(() => failing.logs.map(({ cursor }) => cursor), { timeout: 60_000 }).toEqual([1, 1, 1]);
+  await failing.close();
+
+  expect(await runAsTeam('group', 'replay', 'billing', '--log', 'us')).toMatchObject({
+    status: 4,
+    out: '',
+    err: expect.stringMatching(/"team" may n.* "us\.dead"/),
+  });
+  expect(await runAsTeam('group', 'replay', 'billing')).toMatchObject({
+    status: 0,
+    out: expect.stringContaining('replayed 1 dead letter'),
+    err: 'commitlog: warning: dead letters in "us.dead" are not replayed: that needs the permission consume\n',
+  });
+});

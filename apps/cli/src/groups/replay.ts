@@ -1,4 +1,5 @@
-import type { Commitlog, ConsumedLog } from '@commitlog/client';
+import { isLogName } from '@commitlog/api';
+import type { Commitlog, CommitlogError, ConsumedLog } from '@commitlog/client';
 import { isDeadLetterOf, originalHeaders, replayGroupOf } from '@commitlog/record';
 import { Progress } from '../presentation/progress.js';
 import type { World } from '../world.js';
@@ -10,6 +11,14 @@ export interface ReplayedLog {
   readonly records: number;
 }
 
+interface DeniedLog {
+  readonly name: string;
+  readonly error: CommitlogError;
+}
+
+/** Number of logs whose permission is checked at the same time. */
+const checksMax = 64;
+
 interface ReplayComponents extends Pick<World, 'clock' | 'err'> {
   readonly signal: AbortSignal;
 }
@@ -19,6 +28,7 @@ interface ReplayComponents extends Pick<World, 'clock' | 'err'> {
  * group, `<group>.replay`, stores which ones were replayed.
  *
  * @param isWanted which logs to replay, by their names
+ * @throws CommitlogError `PERMISSION_DENIED` if the client may read the dead letters of none of them
  */
 export async function* replay(
   client: Commitlog,
@@ -27,12 +37,49 @@ export async function* replay(
   components: ReplayComponents,
 ): AsyncGenerator<ReplayedLog, void, undefined> {
   const names = new Map((await client.groups.describe(group)).logs.map(({ logId, log }) => [logId, log]));
+  const wanted = [...names.values()].filter(isWanted);
+  const unlisted = new Set(wanted);
   for await (const { name, deadLettersOf, state } of client.logs.list()) {
     const log = names.get(deadLettersOf ?? '');
+    if (log !== undefined) unlisted.delete(log);
     if (log === undefined || state === 'created' || !isWanted(log) || components.signal.aborted) continue;
     const records = await replayLog(client, { group, from: name, to: log }, components);
     if (records > 0) yield { log, records };
   }
+  const denied = await deniedOf(client, [...unlisted], components.signal);
+  if (denied.length > 0 && denied.length === wanted.length) throw denied[0]!.error;
+  for (const { name } of denied) {
+    const warning = `dead letters in "${name}" are not replayed: that needs the permission consume`;
+    components.err.write(`commitlog: warning: ${warning}\n`);
+  }
+}
+
+/**
+ * Finds the dead-letter logs of these logs that the client may not read. The cluster omits them
+ * from its list, like those that do not exist.
+ */
+async function deniedOf(client: Commitlog, logs: readonly string[], signal: AbortSignal): Promise<DeniedLog[]> {
+  const denied: DeniedLog[] = [];
+  const check = async (name: string): Promise<DeniedLog[]> => {
+    if (!isLogName(name)) return [];
+    const log = client.log(name);
+    try {
+      await log.get(0, { signal });
+    } catch (cause) {
+      const error = cause as CommitlogError;
+      if (error.code === 'PERMISSION_DENIED') return [{ name, error }];
+      // After an outage, the replay must not look complete.
+      if (error.retryable && error.code !== 'OFFSET_OUT_OF_RANGE' && !signal.aborted) throw error;
+    } finally {
+      await log.close();
+    }
+    return [];
+  };
+  for (let at = 0; at < logs.length && !signal.aborted; at += checksMax) {
+    const found = await Promise.all(logs.slice(at, at + checksMax).map((log) => check(`${log}.dead`)));
+    denied.push(...found.flat());
+  }
+  return denied;
 }
 
 /** @returns the number of records that are known to be replayed */
