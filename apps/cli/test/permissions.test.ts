@@ -76,3 +76,22 @@ it('group replay names the dead-letter logs that the client may not read', async
     err: 'commitlog: warning: dead letters in "us.dead" are not replayed: that needs the permission consume\n',
   });
 });
+
+it('transform explains why it must read its output log', async () => {
+  const { root, team, create } = await nodeWith('billing, join', 'orders, consume', 'invoices, produce');
+  await create('orders', 'invoices');
+  const [settings, target] = [
+    { group: 'billing', logs: 'orders' },
+    { to: 'invoices', codec: text() },
+  ];
+  const first = team.consumer(settings);
+  void first.transform(target, ({ value }) => ({ value }));
+  await expect.poll(() => first.logs[0]?.cursor, { timeout: 60_000 }).toBe(1);
+  await first.close();
+
+  await root.log('orders').append('milk');
+  await expect(team.consumer(settings).transform(target, ({ value }) => ({ value }))).rejects.toMatchObject({
+    code: 'PERMISSION_DENIED',
+    message: expect.stringContaining('transform also needs the permission consume'),
+  });
+});

@@ -153,8 +153,11 @@ export class GroupOutput {
     try {
       return await this.#with.world.get(this.#init.log, offset);
     } catch (error) {
-      if ((error as CommitlogError).code === 'OFFSET_OUT_OF_RANGE') return undefined;
-      throw error;
+      const { code, message } = error as CommitlogError;
+      if (code === 'OFFSET_OUT_OF_RANGE') return undefined;
+      if (code !== 'PERMISSION_DENIED') throw error;
+      const reason = 'transform also needs the permission consume for this log, to continue after its last result';
+      throw new CommitlogError(code, `${message}: ${reason}`, { cause: error });
     }
   }
 }
