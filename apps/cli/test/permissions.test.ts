@@ -95,3 +95,14 @@ it('transform explains why it must read its output log', async () => {
     message: expect.stringContaining('transform also needs the permission consume'),
   });
 });
+
+it('backup warns of a fork whose source the client may not read', async () => {
+  const { create, fork, runAsTeam } = await nodeWith('team/*, consume');
+  await create('team/orders', 'secret');
+  await fork('team/whole', 'team/orders');
+  await fork('team/part', 'secret');
+  expect(await runAsTeam('backup', 'backup')).toMatchObject({
+    status: 0,
+    err: 'commitlog: warning: the backup has only the own records of the fork "team/part": the others need the permission consume for its source\n',
+  });
+});

@@ -30,6 +30,8 @@ export interface UpdatedBackup {
   readonly failures: readonly Failure[];
   /** The groups that the client may no longer read. Their earlier cursors stay in the backup. */
   readonly groupFailures: readonly Failure[];
+  /** Names of the forks whose source the client may not read. They have only their own records. */
+  readonly partialForks: readonly string[];
 }
 
 interface Options {
@@ -113,7 +115,12 @@ export async function updateBackup(
   const after = { logs: withSourceIds(contents, before.logs, idOf), groups: [...saved, ...kept] };
   requireDistinct(dir, after.logs);
   await writeContents(dir, after, world);
-  return { logs, groups: groups.length, failures, groupFailures: deniedGroups };
+  const known = new Set([...ids, ...deniedLogs.map(({ earlier }) => earlier.id)]);
+  const partialForks = listed.filter(({ fork }) => fork !== undefined && fork.offset > 0 && !known.has(fork.source));
+  return {
+    ...{ logs, groups: groups.length, failures, groupFailures: deniedGroups },
+    partialForks: partialForks.map(({ name }) => name),
+  };
 }
 
 /**

@@ -61,7 +61,7 @@ async function backUpCluster(dir: string, options: ConnectionOptions, invocation
     progress.show(() => `backing up ${log}: ${some(left, 'record')} left`);
   await withClient(options, invocation, async (client, signal) => {
     const updated = await updateBackup(dir, client, { world, signal, onProgress }).finally(() => progress.end());
-    const { logs, groups, failures, groupFailures } = updated;
+    const { logs, groups, failures, groupFailures, partialForks } = updated;
     const added = logs.reduce((sum, log) => sum + log.added, 0);
     const records = logs.reduce((sum, { firstOffset, nextOffset }) => sum + nextOffset - firstOffset, 0);
     const rows = logs.map(({ name, added: its, firstOffset, nextOffset }) => [
@@ -95,6 +95,10 @@ async function backUpCluster(dir: string, options: ConnectionOptions, invocation
     if (failures.length > 0) world.err.write(earlierCursors);
     for (const { name, error } of groupFailures) {
       world.err.write(`commitlog: the group "${name}" was not backed up: ${error.message}\n`);
+    }
+    for (const name of partialForks) {
+      const reason = 'the others need the permission consume for its source';
+      world.err.write(`commitlog: warning: the backup has only the own records of the fork "${name}": ${reason}\n`);
     }
     const [failure] = [...failures, ...groupFailures];
     if (failure !== undefined) invocation.status = statusOf(failure.error);
