@@ -106,3 +106,13 @@ it('backup warns of a fork whose source the client may not read', async () => {
     err: 'commitlog: warning: the backup has only the own records of the fork "team/part": the others need the permission consume for its source\n',
   });
 });
+
+it('names similar logs to a client that may only administer them', async () => {
+  const { root, create, runAsTeam } = await nodeWith('orders*, admin');
+  await create('orders-eu', 'order-ue');
+  await root.partitioned('orders', 2);
+  expect((await runAsTeam('log', 'describe', 'orders-ue')).err).toContain(
+    'did you mean "orders-eu" or "orders/0" or "orders/1"?',
+  );
+  expect((await runAsTeam('log', 'describe', 'orders')).err).toContain('use one partition, such as "orders/0"');
+});

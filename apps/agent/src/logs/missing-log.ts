@@ -13,6 +13,8 @@ const comparedCharactersMax = 64;
 const namedMax = 3;
 /** Maximum number of wrong characters in a name. */
 const mistakesMax = 3;
+/** A caller may know a log if it has one of these permissions, as in the list of logs. */
+const anyAction = ['produce', 'consume', 'admin'];
 
 /**
  * The error for a log that does not exist. It names similar logs that the caller may use, and the
@@ -29,7 +31,7 @@ export async function missingLog(
   if (timesForwarded > 0)
     return new ApiError('LOG_NOT_FOUND', `there is no log "${name}"`, { metadata: { log: name } });
   const partition = partitionName(name, 0);
-  if (catalog !== undefined && (await exists(partition, catalog)) && mayUse(partition)) {
+  if (catalog !== undefined && (await exists(partition, catalog)) && mayUse(partition, anyAction)) {
     // The catalog does not mark partitions, so the name is the only evidence.
     const hint = `if it is a partitioned log, use one partition, such as "${partition}". A consumer group reads all of them as "${name}/*"`;
     return new ApiError('LOG_NOT_FOUND', `there is no log "${name}": ${hint}`, { metadata: { log: name } });
@@ -41,7 +43,7 @@ export async function missingLog(
     .filter(({ mistakes }) => mistakes <= Math.min(mistakesMax, name.length / 2))
     .sort((a, b) => a.mistakes - b.mistakes)
     .map(({ other }) => other)
-    .filter((other) => mayUse(other))
+    .filter((other) => mayUse(other, anyAction))
     .slice(0, namedMax);
   const command = `create it with \`commitlog log create ${name}\``;
   const mayCreate = catalog !== undefined && mayUse(name, ['admin']);
