@@ -66,8 +66,6 @@ export class PendingBatch {
   isMaybe = false;
   /** Why the batch will not be sent again. */
   refusal: ApiError | undefined;
-  /** Progress of the request for the current size limit, if the batch exceeds the known one. */
-  limitCheck: 'asked' | 'done' | undefined;
   #builder: BatchBuilder | undefined;
   #bytes: Buffer | undefined;
 

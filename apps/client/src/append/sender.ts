@@ -68,6 +68,9 @@ export class Sender {
   #identity: ProducerIdentity | undefined;
   #nextSequence = 0;
   #isPumpDue = false;
+  /** Start of the last request for the size limit, by the monotonic clock. */
+  #limitAskedMs = Number.NEGATIVE_INFINITY;
+  #isAskingLimit = false;
   /**
    * Whether the producer must be given up once all responses have arrived, and the error that
    * caused it.
@@ -316,18 +319,22 @@ export class Sender {
     }
   }
 
-  /** The limit may have been raised, so ask for it once before a batch is refused as too large. */
+  /**
+   * The limit may have been raised, so ask for it before a batch is refused as too large. One
+   * request serves all appends that began before it.
+   */
   #awaitsLimit(batch: PendingBatch): boolean {
     const { wire } = this.#with;
     if (batch.byteLength <= wire.batchBytesMax || wire.refreshLimit === undefined) return false;
-    if (batch.limitCheck === undefined) {
-      batch.limitCheck = 'asked';
+    if (!this.#isAskingLimit && batch.entries[0]!.sinceMs > this.#limitAskedMs) {
+      this.#isAskingLimit = true;
+      this.#limitAskedMs = this.#with.clock.monotonicMs();
       wire.refreshLimit(() => {
-        batch.limitCheck = 'done';
+        this.#isAskingLimit = false;
         this.#pump();
       });
     }
-    return batch.limitCheck === 'asked';
+    return this.#isAskingLimit;
   }
 
   /** A server of an older release would end the stream, and with it the appends of others. */
@@ -336,6 +343,8 @@ export class Sender {
     this.#reject(batch, error);
     if (this.#settings.mode === 'stream') this.#fail(error);
     this.#afterSettling();
+    // An invalid record that got the freed space leaves an empty batch, which cannot be sent.
+    this.#unsent.removeEmpty();
   }
 
   /**

@@ -13,6 +13,7 @@ interface Sent {
 /** A wire that only records requests. The test triggers all responses. */
 class ScriptedWire implements Wire {
   batchBytesMax = 2 ** 20;
+  refreshLimit?: (onOver: () => void) => void;
   opens = 0;
   resets = 0;
   readonly sent: Sent[] = [];

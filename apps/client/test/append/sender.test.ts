@@ -236,3 +236,42 @@ test('sends again as soon as a leader is ready, however often it has tried', asy
   await clock.pass(0);
   expect(appended).toEqual({ offset: 0 });
 });
+
+describe('records above the limit', () => {
+  const large = { value: Buffer.alloc(2 ** 21) };
+  const tooLarge = { code: 'TOO_LARGE', outcome: 'not-applied' };
+
+  test('share one request for the limit, so that later appends do not expire', async () => {
+    const { sender, wire, clock, opened } = openSender();
+    let requests = 0;
+    wire.refreshLimit = (onOver) => {
+      requests += 1;
+      clock.after(100, onOver);
+    };
+    const refused = Array.from({ length: 12 }, () => outcomeOf(sender.append(large)));
+    outcomeOf(sender.append({ value: Buffer.from('small') }));
+    await clock.pass(0);
+    opened();
+    await clock.pass(500);
+    expect(refused).toEqual(refused.map(() => tooLarge));
+    expect([requests, wire.sent.map(({ values }) => values)]).toEqual([1, [['small']]]);
+
+    sender.answered(place(0));
+    outcomeOf(sender.append(large));
+    await clock.pass(0);
+    wire.batchBytesMax = 2 ** 23;
+    await clock.pass(100);
+    expect([requests, wire.sent.length]).toEqual([2, 2]);
+  });
+
+  test('may be followed by an invalid record that waits for space', async () => {
+    const { sender, wire, clock, opened } = openSender({ pendingBytesMax: 2 ** 21 });
+    const first = outcomeOf(sender.append(large));
+    const invalid = outcomeOf(sender.append({ value: Buffer.from('invalid'), time: 0.5 }));
+    await clock.pass(0);
+    opened();
+    await clock.pass(0);
+    expect([first, invalid]).toEqual([tooLarge, { code: 'INVALID_ARGUMENT', outcome: 'not-applied' }]);
+    expect([wire.sent, sender.pendingBytes]).toEqual([[], 0]);
+  });
+});
