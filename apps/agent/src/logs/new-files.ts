@@ -1,6 +1,12 @@
 import type { Files, Lock, OpenFile, OpenMode } from '@commitlog/runtime';
 
 /**
+ * Maximum number of files that are written at the same time. Each takes a file descriptor, and the
+ * copy of an old log can have thousands of segments.
+ */
+const settlingMax = 16;
+
+/**
  * Files of a directory that is being created. If that fails, the directory is created again from
  * the beginning. So no file needs to be on the disk before the end: all are kept in memory, where a
  * new log replaces and reads them many times, and `settle` writes and syncs each of them once. From
@@ -26,7 +32,10 @@ export class NewFiles implements Files {
    * @throws errors of the disk: then the directory cannot be used
    */
   async settle(): Promise<void> {
-    await Promise.all([...this.#made].map(([path, file]) => file.settle(path, this.#files)));
+    const made = [...this.#made];
+    for (let at = 0; at < made.length; at += settlingMax) {
+      await Promise.all(made.slice(at, at + settlingMax).map(([path, file]) => file.settle(path, this.#files)));
+    }
     const directories = new Set([...this.#made.keys()].map(directoryOf));
     await Promise.all([...directories].map((path) => this.#files.syncDirectory(path)));
     this.#isSettled = true;

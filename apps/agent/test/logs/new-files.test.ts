@@ -1,5 +1,5 @@
 import { SeededRandom, SimulatedDisk } from '@commitlog/simulation';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { NewFiles } from '../../src/logs/new-files.js';
 
 const bytes = (text: string): Buffer[] => [Buffer.from(text)];
@@ -40,4 +40,30 @@ test('names files that are missing or exist like a disk does', async () => {
   await expect(files.remove('/new/a')).rejects.toMatchObject({ code: 'ENOENT' });
   await files.open('/new/a', 'create');
   await expect(files.open('/new/a', 'create')).rejects.toMatchObject({ code: 'EEXIST' });
+});
+
+test('opens only a few files at a time when it settles a log with many segments', async () => {
+  const disk = new SimulatedDisk();
+  await disk.files.makeDirectory('/new');
+  let [open, openMax] = [0, 0];
+  const openOnDisk = disk.files.open.bind(disk.files);
+  vi.spyOn(disk.files, 'open').mockImplementation(async (...given) => {
+    open += 1;
+    openMax = Math.max(openMax, open);
+    const file = await openOnDisk(...given);
+    const close = file.close.bind(file);
+    file.close = async () => {
+      await close();
+      open -= 1;
+    };
+    return file;
+  });
+  const files = new NewFiles(disk.files, '/');
+  for (let at = 0; at < 200; at += 1) await (await files.open(`/new/${at}`, 'create')).close();
+
+  await files.settle();
+
+  expect(await disk.files.list('/new')).toHaveLength(200);
+  expect(open).toBe(0);
+  expect(openMax).toBeLessThanOrEqual(16);
 });
