@@ -65,15 +65,21 @@ it('group replay names the dead-letter logs that the client may not read', async
   await expect.poll(() => failing.logs.map(({ cursor }) => cursor), { timeout: 60_000 }).toEqual([1, 1, 1]);
   await failing.close();
 
-  expect(await runAsTeam('group', 'replay', 'billing', '--log', 'us')).toMatchObject({
-    status: 4,
-    out: '',
-    err: expect.stringMatching(/"team" may n.* "us\.dead"/),
-  });
   expect(await runAsTeam('group', 'replay', 'billing')).toMatchObject({
     status: 0,
     out: expect.stringContaining('replayed 1 dead letter'),
-    err: 'commitlog: warning: dead letters in "us.dead" are not replayed: that needs the permission consume\n',
+    err: 'commitlog: warning: cannot look for dead letters in "us.dead": that needs the permission consume\n',
+  });
+});
+
+it('group replay succeeds without a grant for a dead-letter log that does not exist', async () => {
+  const { root, create, runAsTeam } = await nodeWith('billing, admin');
+  await create('orders');
+  await root.groups.reset('billing', { to: 'end', logs: ['orders'] });
+  expect(await runAsTeam('group', 'replay', 'billing')).toMatchObject({
+    status: 0,
+    out: 'no dead letters to replay\n',
+    err: expect.stringContaining('warning: cannot look for dead letters in "orders.dead"'),
   });
 });
 

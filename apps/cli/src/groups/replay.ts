@@ -11,11 +11,6 @@ export interface ReplayedLog {
   readonly records: number;
 }
 
-interface DeniedLog {
-  readonly name: string;
-  readonly error: CommitlogError;
-}
-
 /** Number of logs whose permission is checked at the same time. */
 const checksMax = 64;
 
@@ -28,7 +23,6 @@ interface ReplayComponents extends Pick<World, 'clock' | 'err'> {
  * group, `<group>.replay`, stores which ones were replayed.
  *
  * @param isWanted which logs to replay, by their names
- * @throws CommitlogError `PERMISSION_DENIED` if the client may read the dead letters of none of them
  */
 export async function* replay(
   client: Commitlog,
@@ -37,8 +31,7 @@ export async function* replay(
   components: ReplayComponents,
 ): AsyncGenerator<ReplayedLog, void, undefined> {
   const names = new Map((await client.groups.describe(group)).logs.map(({ logId, log }) => [logId, log]));
-  const wanted = [...names.values()].filter(isWanted);
-  const unlisted = new Set(wanted);
+  const unlisted = new Set([...names.values()].filter(isWanted));
   for await (const { name, deadLettersOf, state } of client.logs.list()) {
     const log = names.get(deadLettersOf ?? '');
     if (log !== undefined) unlisted.delete(log);
@@ -46,10 +39,9 @@ export async function* replay(
     const records = await replayLog(client, { group, from: name, to: log }, components);
     if (records > 0) yield { log, records };
   }
-  const denied = await deniedOf(client, [...unlisted], components.signal);
-  if (denied.length > 0 && denied.length === wanted.length) throw denied[0]!.error;
-  for (const { name } of denied) {
-    const warning = `dead letters in "${name}" are not replayed: that needs the permission consume`;
+  // Only a warning, because the cluster also refuses to read a log that does not exist.
+  for (const name of await deniedOf(client, [...unlisted], components.signal)) {
+    const warning = `cannot look for dead letters in "${name}": that needs the permission consume`;
     components.err.write(`commitlog: warning: ${warning}\n`);
   }
 }
@@ -58,16 +50,16 @@ export async function* replay(
  * Finds the dead-letter logs of these logs that the client may not read. The cluster omits them
  * from its list, like those that do not exist.
  */
-async function deniedOf(client: Commitlog, logs: readonly string[], signal: AbortSignal): Promise<DeniedLog[]> {
-  const denied: DeniedLog[] = [];
-  const check = async (name: string): Promise<DeniedLog[]> => {
+async function deniedOf(client: Commitlog, logs: readonly string[], signal: AbortSignal): Promise<string[]> {
+  const denied: string[] = [];
+  const check = async (name: string): Promise<string[]> => {
     if (!isLogName(name)) return [];
     const log = client.log(name);
     try {
       await log.get(0, { signal });
     } catch (cause) {
       const error = cause as CommitlogError;
-      if (error.code === 'PERMISSION_DENIED') return [{ name, error }];
+      if (error.code === 'PERMISSION_DENIED') return [name];
       // After an outage, the replay must not look complete.
       if (error.retryable && error.code !== 'OFFSET_OUT_OF_RANGE' && !signal.aborted) throw error;
     } finally {
