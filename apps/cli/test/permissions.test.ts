@@ -113,6 +113,18 @@ it('backup warns of a fork whose source the client may not read', async () => {
   });
 });
 
+it('backup does not warn of a trimmed fork, or of one that it cannot read', async () => {
+  const { root, create, fork, runAsTeam } = await nodeWith('trimmed, consume', 'unread, produce');
+  await create('secret');
+  for (const log of ['trimmed', 'unread']) await fork(log, 'secret');
+  for (const value of ['milk', 'sugar']) await root.log('trimmed').append(value);
+  await root.log('unread').append('milk');
+  await root.logs.trim('trimmed', { before: 2 });
+  const { err } = await runAsTeam('backup', 'backup');
+  expect(err).toContain('the log "unread" was not backed up');
+  expect(err).not.toContain('warning');
+});
+
 it('names similar logs to a client that may only administer them', async () => {
   const { root, create, runAsTeam } = await nodeWith('orders*, admin');
   await create('orders-eu', 'order-ue');

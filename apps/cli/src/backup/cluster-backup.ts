@@ -116,7 +116,13 @@ export async function updateBackup(
   requireDistinct(dir, after.logs);
   await writeContents(dir, after, world);
   const known = new Set([...ids, ...deniedLogs.map(({ earlier }) => earlier.id)]);
-  const partialForks = listed.filter(({ fork }) => fork !== undefined && fork.offset > 0 && !known.has(fork.source));
+  const firstOffsets = new Map(logs.map(({ name, firstOffset }) => [name, firstOffset]));
+  const partialForks = listed.filter(({ name, fork }) => {
+    const firstOffset = firstOffsets.get(name);
+    if (fork === undefined || firstOffset === undefined || known.has(fork.source)) return false;
+    // A fork whose own first records were trimmed no longer has those of its source.
+    return fork.offset > 0 && firstOffset <= fork.offset;
+  });
   return {
     ...{ logs, groups: groups.length, failures, groupFailures: deniedGroups },
     partialForks: partialForks.map(({ name }) => name),
