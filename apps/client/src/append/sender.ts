@@ -8,6 +8,7 @@ import type { Appended } from '../record.js';
 import { Callers } from './callers.js';
 import { Deadlines, type TimedAppends } from './deadlines.js';
 import { invalidJsonOf } from './json-refusal.js';
+import { LimitRefresh } from './limit-refresh.js';
 import { Openers } from './openers.js';
 import type { PendingAppend, PendingBatch } from './pending.js';
 import type { BatchPosition, ProducerIdentity, SenderComponents, SenderSettings } from './sender-components.js';
@@ -68,9 +69,6 @@ export class Sender {
   #identity: ProducerIdentity | undefined;
   #nextSequence = 0;
   #isPumpDue = false;
-  /** Start of the last request for the size limit, by the monotonic clock. */
-  #limitAskedMs = Number.NEGATIVE_INFINITY;
-  #isAskingLimit = false;
   /**
    * Whether the producer must be given up once all responses have arrived, and the error that
    * caused it.
@@ -85,12 +83,14 @@ export class Sender {
   #end: CommitlogError | undefined;
   #watchers: (() => void)[] = [];
   readonly #openers: Openers;
+  readonly #limitRefresh: LimitRefresh;
 
   constructor(settings: SenderSettings, components: SenderComponents) {
     this.#settings = settings;
     this.#with = components;
     this.#backoff = new Backoff(components.random);
     this.#openers = new Openers(components.clock);
+    this.#limitRefresh = new LimitRefresh(components, () => this.#pump());
     this.#unsent = new Unsent(settings.pendingBytesMax, (entry, error) => this.#refuseInvalid(entry, error));
     this.#deadlines = new Deadlines({
       clock: components.clock,
@@ -312,29 +312,11 @@ export class Sender {
     }
     while (this.#phase === 'ready') {
       const batch = this.#unsent.batches[0];
-      if (batch === undefined || !this.#maySend(batch) || this.#awaitsLimit(batch)) return;
+      if (batch === undefined || !this.#maySend(batch) || this.#limitRefresh.delays(batch)) return;
       this.#unsent.shift();
       if (batch.byteLength <= this.#with.wire.batchBytesMax) this.#number(batch);
       else this.#refuseTooLarge(batch);
     }
-  }
-
-  /**
-   * The limit may have been raised, so ask for it before a batch is refused as too large. One
-   * request serves all appends that began before it.
-   */
-  #awaitsLimit(batch: PendingBatch): boolean {
-    const { wire } = this.#with;
-    if (batch.byteLength <= wire.batchBytesMax || wire.refreshLimit === undefined) return false;
-    if (!this.#isAskingLimit && batch.entries[0]!.sinceMs > this.#limitAskedMs) {
-      this.#isAskingLimit = true;
-      this.#limitAskedMs = this.#with.clock.monotonicMs();
-      wire.refreshLimit(() => {
-        this.#isAskingLimit = false;
-        this.#pump();
-      });
-    }
-    return this.#isAskingLimit;
   }
 
   /** A server of an older release would end the stream, and with it the appends of others. */
