@@ -83,7 +83,11 @@ function conflictsOf(key: UniqueKey, logs: readonly BackedUpLog[]): string[] {
 }
 
 /** @throws CommandError `wrong-file` if two entries have the same value in one of the fields */
-export function requireDistinct(dir: string, logs: readonly BackedUpLog[], keys = uniqueKeys): void {
+export function requireDistinct(
+  dir: string,
+  logs: readonly BackedUpLog[],
+  keys: readonly UniqueKey[] = uniqueKeys,
+): void {
   const [conflict] = conflictsIn(logs, keys);
   if (conflict === undefined) return;
   throw new CommandError('wrong-file', `the backup in ${dir} is inconsistent: ${conflict}`, { path: dir });
