@@ -13,8 +13,8 @@ const comparedCharactersMax = 64;
 const namedMax = 3;
 /** Maximum number of wrong characters in a name. */
 const mistakesMax = 3;
-/** A caller may know a log if it has one of these permissions, as in the list of logs. */
-const anyAction = ['produce', 'consume', 'admin'];
+/** A caller may know of a log, in lists and hints, if it has one of these permissions. */
+export const anyAction: readonly string[] = ['produce', 'consume', 'admin'];
 
 /**
  * The error for a log that does not exist. It names similar logs that the caller may use, and the

@@ -14,7 +14,7 @@ import { isForksOnly } from '../logs/catalog-records.js';
 import type { Catalog, CatalogEntry, CatalogLog, LogPurpose, LogSettings } from '../logs/catalog-types.js';
 import { contentTypeOf } from '../logs/deletion.js';
 import type { LogRouter, Logs } from '../logs/log-router.js';
-import { missingLog } from '../logs/missing-log.js';
+import { anyAction, missingLog } from '../logs/missing-log.js';
 import { partitionNames } from '../logs/partitions.js';
 import { withCatalog } from './catalog-errors.js';
 import { createToken } from './create-token.js';
@@ -41,7 +41,6 @@ const stateOf = {
 
 /** Number of logs in a response, by default and at most. */
 const pageLogs = { default: 100, max: 1000 };
-const anyAction = ['produce', 'consume', 'admin'];
 
 /** The gRPC service `log.v1.Logs`, which creates, lists and changes logs. */
 export class LogsService implements Handlers<typeof logsV1.LogsDefinition> {

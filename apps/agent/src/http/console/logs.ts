@@ -3,6 +3,7 @@ import type { LogAnswer, LogsAnswer, ShownLog, ShownSettings } from '@commitlog/
 import { byteUnits, exactText, timeUnits } from '../../configuration/quantity.js';
 import type { GroupCursor } from '../../groups/group-cursors.js';
 import type { CatalogEntry } from '../../logs/catalog-types.js';
+import { anyAction } from '../../logs/missing-log.js';
 import { withCatalog } from '../../service/catalog-errors.js';
 import { describedEntry } from '../../service/logs-service.js';
 import type { ConsoleRequest } from './request.js';
@@ -13,7 +14,7 @@ const pageLogs = 50;
 export async function logsOf(request: ConsoleRequest): Promise<LogsAnswer> {
   const { parameters, context, findLog, searchNames } = request;
   const { contains: text = '', after = '' } = parameters;
-  const isWanted = (name: string): boolean => context.mayUse(name, ['produce', 'consume', 'admin']);
+  const isWanted = (name: string): boolean => context.mayUse(name, anyAction);
   // One more, which shows whether there is another page.
   const names = await withCatalog(() => searchNames({ text, after, limit: pageLogs + 1, isWanted }));
   const shownNames = names.slice(0, pageLogs);
