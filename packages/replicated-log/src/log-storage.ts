@@ -7,9 +7,7 @@ import {
   type MemberId,
   type MemberSet,
   NoSpaceError,
-  RaftError,
   type RaftStorage,
-  type SnapshotMeta,
   type StorageOperation,
   type StoredState,
   UnreadableError,
@@ -21,17 +19,23 @@ import { BatchFormat } from './batch-format.js';
 import { beginAfter } from './beginning.js';
 import { CarriedLogs } from './carried-logs.js';
 import { Configurations } from './configurations.js';
-import { decodeState, encodeState } from './derived-state.js';
 import { entriesOf, entryOf, isTrim } from './entries.js';
 import { foundingBatch } from './founding.js';
 import { LogState } from './log-state.js';
 import { Repairs } from './repairs.js';
 import { Reserve } from './reserve.js';
-import { newestState, stateAtStart } from './saved-state.js';
+import { newestState } from './saved-state.js';
 import { isNoSpace, removeIfThere } from './side-file.js';
 import { type Snapshot, SnapshotFile } from './snapshot-file.js';
+import {
+  completeInstallation,
+  isReplacedBy,
+  Snapshots,
+  type SnapshotsComponents,
+  type SnapshotsSettings,
+} from './snapshots.js';
 import { StagedSnapshot } from './staged-snapshot.js';
-import { mayContain, termRuns } from './term-runs.js';
+import { termRuns } from './term-runs.js';
 
 type Persist = Extract<StorageOperation, { kind: 'persist' }>;
 
@@ -89,6 +93,13 @@ export interface LogStorageComponents {
   readonly reserve?: Reserve | undefined;
 }
 
+/** What `LogStorage.open` has opened. */
+interface Parts extends Omit<SnapshotsComponents, 'isFull'> {
+  readonly format: BatchFormat;
+  readonly carried: CarriedLogs;
+  readonly clock: Clock;
+}
+
 /**
  * Maximum size of one write to the disk, in bytes. Raft waits for a group of writes as a whole, and
  * each write has a sync. With the log's smaller default, a leader under load became slower than its
@@ -126,53 +137,27 @@ export class LogStorage implements RaftStorage {
   /** The logs that share the Raft group of this one. Part of `state`. */
   readonly carried: CarriedLogs;
   readonly #configurations: Configurations;
-  readonly #snapshot: SnapshotFile;
+  readonly #snapshots: Snapshots;
   readonly #repairs: Repairs;
   readonly #reserve: Reserve;
   readonly #staged: StagedSnapshot;
   readonly #clock: Clock;
   readonly #roomBytes: number;
-  readonly #isSnapshotDerivable: boolean;
-  readonly #carriesLogs: boolean;
   /** Whether the last write or check found no space. */
   #isFull = false;
 
-  private constructor(
-    log: Log,
-    format: BatchFormat,
-    { state, carried }: { readonly state: LogState; readonly carried: CarriedLogs },
-    {
-      clock,
-      roomBytes,
-      isSnapshotDerivable,
-      carriesLogs,
-    }: {
-      readonly clock: Clock;
-      readonly roomBytes: number;
-      readonly isSnapshotDerivable: boolean;
-      readonly carriesLogs: boolean;
-    },
-    parts: {
-      configurations: Configurations;
-      snapshot: SnapshotFile;
-      repairs: Repairs;
-      reserve: Reserve;
-      staged: StagedSnapshot;
-    },
-  ) {
-    this.log = log;
-    this.format = format;
-    this.state = state;
-    this.carried = carried;
-    this.#clock = clock;
-    this.#roomBytes = roomBytes;
-    this.#isSnapshotDerivable = isSnapshotDerivable;
-    this.#carriesLogs = carriesLogs;
+  private constructor(settings: SnapshotsSettings & { readonly roomBytes: number }, parts: Parts) {
+    this.log = parts.log;
+    this.format = parts.format;
+    this.state = parts.state;
+    this.carried = parts.carried;
+    this.#clock = parts.clock;
+    this.#roomBytes = settings.roomBytes;
     this.#configurations = parts.configurations;
-    this.#snapshot = parts.snapshot;
     this.#repairs = parts.repairs;
     this.#reserve = parts.reserve;
     this.#staged = parts.staged;
+    this.#snapshots = new Snapshots(settings, { ...parts, isFull: () => this.#isFull });
   }
 
   /**
@@ -211,19 +196,10 @@ export class LogStorage implements RaftStorage {
       const tail = (): LogPosition => log.tail;
       const format = new BatchFormat({ batchBytesMax }, { clock: newAppendClock?.(tail) ?? clock, tail });
       const storage = new LogStorage(
-        log,
-        format,
-        { state, carried },
-        { clock, roomBytes, isSnapshotDerivable, carriesLogs },
-        {
-          configurations,
-          snapshot,
-          repairs,
-          reserve,
-          staged,
-        },
+        { roomBytes, isDerivable: isSnapshotDerivable, carriesLogs },
+        { log, format, state, carried, clock, configurations, file: snapshot, repairs, reserve, staged },
       );
-      await storage.#rederiveSnapshot();
+      await storage.#snapshots.rederive();
       state.resume(await newestState(log, snapshot.newest?.data));
       if (first !== undefined && log.tail.index === 0) {
         if (firstOffset === 0) await storage.#found(first);
@@ -246,7 +222,7 @@ export class LogStorage implements RaftStorage {
 
   /** The newest snapshot. Its data is a `DerivedState`. */
   get snapshot(): Snapshot | null {
-    return this.#snapshot.newest;
+    return this.#snapshots.newest;
   }
 
   /** The first damaged entries that are known and have not been fetched yet, up to `countMax`. */
@@ -263,10 +239,11 @@ export class LogStorage implements RaftStorage {
     // Applied entries are committed. The hard state may not show that, because it is written only
     // for terms and votes.
     const applied = this.state.applied.index;
-    const commit = applied > this.#newestIndex ? Math.max(hardState.commitHint, applied) : hardState.commitHint;
+    const commit =
+      applied > this.#snapshots.newestIndex ? Math.max(hardState.commitHint, applied) : hardState.commitHint;
     return {
       hardState: { term: hardState.term, vote: hardState.vote as MemberId | null, commit },
-      snapshot: this.#snapshot.newest?.meta ?? null,
+      snapshot: this.#snapshots.newest?.meta ?? null,
       start: { index: start.index, term: start.term },
       lastIndex: durable.index,
       terms: runs,
@@ -332,7 +309,7 @@ export class LogStorage implements RaftStorage {
     offset: number,
     bytesMax: number,
   ): Promise<{ readonly data: Uint8Array; readonly isLast: boolean } | null> {
-    const { newest } = this.#snapshot;
+    const { newest } = this.#snapshots;
     if (newest === null || newest.meta.id !== id) return null;
     const data = newest.data.subarray(offset, offset + bytesMax);
     return { data, isLast: offset + data.length >= newest.data.length };
@@ -381,7 +358,7 @@ export class LogStorage implements RaftStorage {
         await this.#staged.add(operation.snapshot, operation.offset, operation.data);
         break;
       case 'save-snapshot':
-        await this.#saveSnapshot({ meta: operation.snapshot, data: bufferOf(operation.data) }, operation.logStart);
+        await this.#snapshots.save({ meta: operation.snapshot, data: bufferOf(operation.data) }, operation.logStart);
     }
   }
 
@@ -400,97 +377,12 @@ export class LogStorage implements RaftStorage {
     if (repairs.length > 0) await this.#repairs.add(repairs);
     const isReplaced = install !== undefined && isReplacedBy(install, this.log, truncateFrom);
     if (truncateFrom !== undefined && !isReplaced) await this.#cut(truncateFrom);
-    if (install !== undefined) await this.#install(install, isReplaced);
+    if (install !== undefined) await this.#snapshots.install(install, isReplaced);
   }
 
   async #cut(from: Index): Promise<void> {
     await this.#reserve.spend(() => this.log.truncateAfter(from - 1));
     await this.#repairs.truncate(from);
-  }
-
-  /** Store the snapshot first. After a power cut, the next start completes the rest. */
-  async #install(meta: SnapshotMeta, isReplaced: boolean): Promise<void> {
-    const snapshot = { meta, data: await this.#staged.take(meta.id) };
-    const position = positionIn(snapshot);
-    if (meta.index >= this.#newestIndex) await this.#reserve.spend(() => this.#snapshot.save(snapshot));
-    if (isReplaced) await this.#reserve.spend(() => replaceBy(snapshot, this.log, this.#configurations));
-    this.state.trimmed(position);
-    if (isReplaced) await this.#repairs.truncate(0);
-    else if (meta.index > this.log.start.index) await this.#trim(position);
-  }
-
-  async #saveSnapshot(snapshot: Snapshot, logStart: Index): Promise<void> {
-    const position = positionIn(snapshot);
-    if (position.index < this.#newestIndex) return;
-    const save = (): Promise<void> => this.#reserve.spend(() => this.#snapshot.save(snapshot));
-    if (logStart <= this.log.start.index) return await save();
-    const start = logStart === position.index ? position : await this.#readablePosition(logStart);
-    // The log keeps its start if damage hides the new one. The next snapshot trims it.
-    if (start === undefined) return await save();
-    try {
-      await save();
-    } catch (error) {
-      if (!isNoSpace(error) || !this.#isSnapshotDerivable) throw error;
-      // A snapshot with many producers may be larger than the reserve, so the log frees space
-      // first. The snapshot is valid even if it is only in memory: the next start derives it from
-      // the manifest and the newest checkpoint.
-      await this.#trim(start, true);
-      return await save().catch((again: unknown) => {
-        if (!isNoSpace(again)) throw again;
-        this.#snapshot.hold(snapshot);
-      });
-    }
-    await this.#trim(start);
-  }
-
-  async #readablePosition(index: Index): Promise<LogPosition | undefined> {
-    return await this.log.positionAt(index).catch((error: unknown) => {
-      if (error instanceof LogError && error.damage !== undefined) return undefined;
-      throw error;
-    });
-  }
-
-  /** The next write waits for the removal of files only if it needs their space. */
-  async #trim(position: LogPosition, isSpaceNeeded = this.#isFull): Promise<void> {
-    const options = { isRemovalAwaited: isSpaceNeeded };
-    await this.#reserve.spend(() => this.log.trimBefore(position.index + 1, position, options));
-    this.#configurations.compact(position.index);
-    await this.#repairs.trimmed().catch((error: unknown) => {
-      // The next trim or start tries again.
-      if (!isNoSpace(error)) throw error;
-    });
-  }
-
-  /**
-   * A log that does not begin at 0 needs a snapshot of what was before. If that is lost, it is
-   * derived from the manifest.
-   *
-   * @throws RaftError `ERR_RAFT_STORAGE` if the members at that point are lost too, or the state of
-   *   other logs
-   */
-  async #rederiveSnapshot(): Promise<void> {
-    const { start } = this.log;
-    if (start.index <= this.#newestIndex) return;
-    const placed = this.#configurations.at(start.index);
-    if (placed === undefined) {
-      const message = `the snapshot of entry ${start.index} cannot be read, and the members as of there are not known. Nothing was changed. Rebuild this replica from its peers under a new storage id`;
-      throw new RaftError('ERR_RAFT_STORAGE', message);
-    }
-    const state = await stateAtStart(this.log, this.#carriesLogs);
-    if (state === undefined) {
-      const message = `the snapshot of entry ${start.index} cannot be read, and has the state of the logs that share this group. Nothing was changed. Rebuild this replica from its peers under a new storage id`;
-      throw new RaftError('ERR_RAFT_STORAGE', message);
-    }
-    const { index, term } = start;
-    const { configuration, index: configurationIndex } = placed;
-    const meta = { id: `derived.${index}.${term}`, index, term, configuration, configurationIndex };
-    const snapshot = { meta, data: encodeState(state) };
-    await this.#reserve
-      .spend(() => this.#snapshot.save(snapshot))
-      .catch((error: unknown) => {
-        if (!isNoSpace(error)) throw error;
-        this.#snapshot.hold(snapshot);
-      });
   }
 
   async #found(batch: Buffer): Promise<void> {
@@ -499,10 +391,6 @@ export class LogStorage implements RaftStorage {
       { kind: 'persist', entries: [entry], repairs: [] },
       { kind: 'persist', hardState: { term: entry.term, vote: null, commit: 0 }, entries: [], repairs: [] },
     ]);
-  }
-
-  get #newestIndex(): Index {
-    return this.#snapshot.newest?.meta.index ?? 0;
   }
 
   /** The damaged entries in a range that have not been fetched yet. */
@@ -556,50 +444,4 @@ function isAppend(operation: StorageOperation): boolean {
   if (operation.kind !== 'persist' || operation.entries.length === 0) return false;
   const { hardState, install, truncateFrom, repairs } = operation;
   return hardState === undefined && install === undefined && truncateFrom === undefined && repairs.length === 0;
-}
-
-/**
- * Whether an installed snapshot replaces the whole log. Otherwise the log contains the snapshot's
- * last entry, and the entries after it stay (§7, figure 13 step 6). Raft has compared the terms: it
- * truncates the log there if it conflicts. They are not read again, because a snapshot may be
- * installed to repair the damage that hides them.
- */
-function isReplacedBy({ index, term }: SnapshotMeta, { start, durable }: Log, truncateFrom?: Index): boolean {
-  if (index <= start.index) return false;
-  if (truncateFrom !== undefined && truncateFrom <= index + 1) return true;
-  return durable.index < index || (durable.index === index && durable.term !== term);
-}
-
-async function replaceBy(snapshot: Snapshot, log: Log, configurations: Configurations): Promise<void> {
-  await configurations.replace(snapshot.meta);
-  await log.reset(positionIn(snapshot));
-}
-
-/**
- * Completes the installation of the newest snapshot, which a power cut may have interrupted.
- *
- * If damage hides whether the log contains the snapshot's last entry, the entries after it stay,
- * because they may be acknowledged. If they conflict, the leader truncates them like any others.
- */
-async function completeInstallation(snapshot: Snapshot, log: Log, configurations: Configurations): Promise<void> {
-  const { meta } = snapshot;
-  if (meta.index <= log.start.index) return;
-  if (!(await mayContain(log, meta))) return await replaceBy(snapshot, log, configurations);
-  try {
-    await termRuns(log);
-  } catch (error) {
-    if (!(error instanceof RaftError)) throw error;
-    // The snapshot contains the state up to its index, so only the later terms are needed.
-    await termRuns(log, meta);
-    await log.trimBefore(meta.index + 1, positionIn(snapshot));
-  }
-}
-
-/** @throws TypeError if the snapshot is not the state of a log that starts at its index and term */
-function positionIn({ meta, data }: Snapshot): LogPosition {
-  const { start: position } = decodeState(data);
-  if (position.index === meta.index && position.term === meta.term) return position;
-  throw new TypeError(
-    `the snapshot of entry ${meta.index} of term ${meta.term} holds the state of a log that starts behind entry ${position.index} of term ${position.term}`,
-  );
 }
