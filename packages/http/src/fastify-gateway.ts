@@ -1,7 +1,7 @@
 import type { Http2SecureServer, ServerHttp2Session } from 'node:http2';
 import type { AddressInfo, Socket } from 'node:net';
 import cors from '@fastify/cors';
-import { type FastifyInstance, type FastifyReply, type FastifyRequest, fastify } from 'fastify';
+import { errorCodes, type FastifyInstance, type FastifyReply, type FastifyRequest, fastify } from 'fastify';
 import { bodyMsMax } from './body.js';
 import { StreamError } from './errors.js';
 import { HttpError, httpErrorOf, retryAfter } from './http-error.js';
@@ -51,7 +51,11 @@ export function createFastifyGateway(settings: GatewaySettings, components: Gate
     for (const session of sessions) session.close();
     done();
   });
-  server.setErrorHandler((error, _request, reply) => refuse(reply, error, onFailure));
+  server.setErrorHandler((error, request, reply) => {
+    // Fastify refuses a malformed type before the route runs, with the name of the status only.
+    const isInvalidType = error instanceof errorCodes.FST_ERR_CTP_INVALID_MEDIA_TYPE;
+    refuse(reply, isInvalidType ? invalidContentType(request) : error, onFailure);
+  });
   server.setNotFoundHandler((_request, reply) =>
     refuse(reply, new HttpError(404, `unknown path or method: streams are at ${streamPaths[0]}<name>`), onFailure),
   );
@@ -126,6 +130,11 @@ function createServer({ tls }: GatewaySettings): FastifyInstance {
   const https = { allowHTTP1: true, minVersion: 'TLSv1.2' as const, cert: tls.certificate, key: tls.key };
   // Both kinds of servers have the same routes.
   return fastify({ ...options, http2: true, http2SessionTimeout: idleMsMax, https }) as unknown as FastifyInstance;
+}
+
+function invalidContentType({ headers }: FastifyRequest): HttpError {
+  const found = JSON.stringify(headers['content-type'] ?? '');
+  return new HttpError(415, `Content-Type must be a media type such as text/plain or application/json, got ${found}`);
 }
 
 /** Refuses a request with a message for people. Programs use the status and the headers. */

@@ -57,6 +57,17 @@ describe('JSON streams', () => {
   });
 });
 
+describe('an invalid Content-Type', () => {
+  it.each(['PUT', 'POST'])('is refused in a %s with an example of a valid one', async (method) => {
+    const { send } = await open();
+    const response = await send('notes', { method, headers: { 'content-type': 'nonsense' }, body: 'tea' });
+    expect([response.status, await response.text()]).toEqual([
+      415,
+      'Content-Type must be a media type such as text/plain or application/json, got "nonsense"\n',
+    ]);
+  });
+});
+
 describe('compressed bodies', () => {
   const body = gzipSync('tea');
   const encoded = (encoding: string) => ({ 'content-type': 'text/plain', 'content-encoding': encoding });
