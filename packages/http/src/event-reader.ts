@@ -47,6 +47,8 @@ export class EventReader implements TailReader, LiveRead {
   #position: number;
   /** Whether the last event has said that no record follows. */
   #isUpToDate = false;
+  /** Whether the text that was sent ends with a carriage return. */
+  #isAfterReturn = false;
   #isFull = false;
   #isReading = false;
   #isOver = false;
@@ -82,7 +84,7 @@ export class EventReader implements TailReader, LiveRead {
     const { from, page } = tailPage;
     if (page.next <= this.#position && !page.isClosed) return;
     const isNext = from === this.#position;
-    const events = isNext ? tailPage.events(this.#cursor()) : undefined;
+    const events = isNext ? tailPage.events(this.#cursor(), this.#isAfterReturn) : undefined;
     if (events !== undefined) this.#send(events, page);
     // After a page that ends within a character, the next one does not begin at the position.
     if (this.#isFull || !isNext) void this.#read();
@@ -125,7 +127,7 @@ export class EventReader implements TailReader, LiveRead {
       while (!this.#isOver && this.#leaveTail === undefined) {
         if (this.#isFull) await this.#drained();
         page ??= await store.read(name, { from: this.#position, bytesMax }, caller);
-        const events = pageEvents(page, this.#cursor());
+        const events = pageEvents(page, this.#cursor(), this.#isAfterReturn);
         if (events !== undefined) this.#send(events, page);
         if (page.isAtEnd && !this.#isFull) this.#wait(page);
         bytesMax = events === undefined ? bytesMax * 2 : readBytesMax;
@@ -145,12 +147,13 @@ export class EventReader implements TailReader, LiveRead {
     if (!this.#isOver) this.#leaveTail = this.#with.tails.join({ name, id, from: next, caller }, this);
   }
 
-  #send({ bytes, next }: PageEvents, { values, isAtEnd, isClosed }: Page): void {
+  #send({ bytes, next, isAfterReturn }: PageEvents, { values, isAtEnd, isClosed }: Page): void {
     if (!this.#mayContinue()) return;
     // The client knows already.
     if (values.length === 0 && this.#isUpToDate && !isClosed) return;
     this.#write(bytes);
     this.#position = next;
+    this.#isAfterReturn = isAfterReturn;
     this.#isUpToDate = isAtEnd;
     if (isClosed) this.end();
   }

@@ -4,6 +4,9 @@ import { formatOffset } from './offset.js';
 import { bodyOf } from './responses.js';
 import type { Page } from './stream-store.js';
 
+const carriageReturn = 0x0d;
+const lineFeed = 0x0a;
+
 /** A comment, which clients skip. It shows proxies that the connection is in use. */
 export const keepAlive: Buffer = Buffer.from(':\n');
 
@@ -16,16 +19,19 @@ export function expired(reason: string): string {
 export interface PageEvents {
   readonly bytes: Buffer;
   readonly next: number;
+  /** Whether the text up to `next` ends with a carriage return. */
+  readonly isAfterReturn: boolean;
 }
 
 /**
  * A page as server-sent events: one with the records, if there are any, and one that says where to
  * continue.
  *
+ * @param isAfterReturn whether the text before the page ends with a carriage return
  * @returns undefined if the only record of a text ends within a character: read it again together
  *   with the next one
  */
-export function pageEvents(page: Page, cursor: number): PageEvents | undefined {
+export function pageEvents(page: Page, cursor: number, isAfterReturn: boolean = false): PageEvents | undefined {
   const { contentType } = page;
   const sent = isText(contentType) && !isJson(contentType) ? withWholeCharacters(page) : page;
   if (sent === undefined) return undefined;
@@ -35,8 +41,13 @@ export function pageEvents(page: Page, cursor: number): PageEvents | undefined {
     ...(isClosed ? { streamClosed: true } : { streamCursor: String(cursor) }),
     ...(isAtEnd && { upToDate: true }),
   };
-  const data = values.length === 0 ? '' : `event: data${dataLines(sent)}\n\n`;
-  return { bytes: Buffer.from(`${data}event: control\ndata:${JSON.stringify(control)}\n\n`), next };
+  const data = values.length === 0 ? '' : `event: data${dataLines(sent, isAfterReturn)}\n\n`;
+  const lastByte = isText(contentType) ? values.findLast(({ length }) => length > 0)?.at(-1) : undefined;
+  return {
+    bytes: Buffer.from(`${data}event: control\ndata:${JSON.stringify(control)}\n\n`),
+    next,
+    isAfterReturn: lastByte === undefined ? isAfterReturn : lastByte === carriageReturn,
+  };
 }
 
 /**
@@ -62,10 +73,12 @@ function withWholeCharacters(page: Page): Page | undefined {
  * Each line of the text needs its own `data:`. Otherwise the text after a line break could pretend
  * to be another event. Clients remove one space at the start of a line.
  */
-function dataLines(page: Page): string {
+function dataLines(page: Page, isAfterReturn: boolean): string {
   const body = bodyOf(page);
   if (!isText(page.contentType)) return `\ndata:${body.toString('base64')}`;
-  return `\n${body.toString()}`.replaceAll(/(?:\r\n?|\n)( ?)/g, '\ndata:$1$1');
+  // The carriage return of a CRLF was sent as a line break already.
+  const start = isAfterReturn && body[0] === lineFeed ? 1 : 0;
+  return `\n${body.toString('utf8', start)}`.replaceAll(/(?:\r\n?|\n)( ?)/g, '\ndata:$1$1');
 }
 
 /**

@@ -16,8 +16,8 @@ export class TailPage {
   }
 
   /** The page as server-sent events, encoded once for all readers with the current cursor. */
-  events(cursor: number): PageEvents | undefined {
-    if (cursor !== this.#cursor()) return pageEvents(this.page, cursor);
+  events(cursor: number, isAfterReturn: boolean): PageEvents | undefined {
+    if (isAfterReturn || cursor !== this.#cursor()) return pageEvents(this.page, cursor, isAfterReturn);
     if (this.#encoded?.cursor !== cursor) this.#encoded = { events: pageEvents(this.page, cursor), cursor };
     return this.#encoded.events;
   }

@@ -167,6 +167,32 @@ describe('content of streams', () => {
     expect(JSON.parse(await next(events, 'control'))).toMatchObject({ upToDate: true });
   });
 
+  it.each([
+    ['CR and LF in two records', ['a\r', '\nb'], 'a\nb'],
+    ['CR and LF around an empty record', ['a\r', '', '\nb'], 'a\nb'],
+    ['CR, LF and LF in three records', ['a\r', '\n', '\nb'], 'a\n\nb'],
+    ['CR at the end of a record', ['a\r', ' b\r'], 'a\n b\n'],
+  ])('has the same lines in stored and live events, with %s', async (_what, records, text) => {
+    const store = new MemoryStreamStore(clock);
+    // One record per page.
+    const { send } = await open({ readBytesMax: 1 }, { store });
+    await store.create('text', { contentType: 'text/plain' });
+    const caller = { subject: 'ann', signal: new AbortController().signal };
+    const live = eventsOf(await send('text?offset=-1&live=sse'));
+    let received = '';
+    for (const record of records) {
+      await store.append('text', { contentType: 'text/plain', values: [Buffer.from(record)], close: false }, caller);
+      received += await next(live, 'data');
+    }
+    expect(received).toBe(text);
+    await send('text', { method: 'POST', headers: { 'stream-closed': 'true' } });
+    let stored = '';
+    for await (const { type, data } of eventsOf(await send('text?offset=-1&live=sse'))) {
+      if (type === 'data') stored += data;
+    }
+    expect(stored).toBe(text);
+  });
+
   it('cannot pretend to be another event, also after a line break at its start', async () => {
     const { send, put } = await open();
     for (const [name, lineBreak] of Object.entries({ lf: '\n', cr: '\r', both: '\r\n' })) {
