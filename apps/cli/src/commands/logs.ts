@@ -123,10 +123,7 @@ Examples:
       if (!yes) await confirmName(name, 'log', invocation.world);
       await withLogs(options, invocation, async (logs) => {
         const log = await logs.delete(name);
-        const advice =
-          log.fork === undefined
-            ? `Within 24 hours you can bring it back: commitlog log undelete ${name}`
-            : 'It was a fork, so it cannot be undeleted';
+        const advice = await undeleteAdvice(log, logs);
         print({ json: shown(log), text: `deleted the log "${name}". ${advice}\n` });
       });
     });
@@ -140,6 +137,28 @@ Examples:
         print({ json: shown(log), text: `the log "${log.name}" is back\n` });
       }),
     );
+}
+
+/** How long a deleted log can be undeleted. */
+const undeleteMs = 24 * 3_600_000;
+
+/** Says whether and when a log that was just deleted can be undeleted. */
+async function undeleteAdvice(log: LogDescription, logs: Logs): Promise<string> {
+  const { name, fork, deleteTimeMs = 0, expireTimeMs = Number.POSITIVE_INFINITY } = log;
+  if (fork !== undefined) return 'It was a fork, so it cannot be undeleted';
+  // The log is deleted already, so the command succeeds even if this request fails.
+  const hasForks = await isForkSource(log, logs).catch(() => undefined);
+  if (hasForks === true) return 'It still has forks: it can be undeleted for 24 hours after the last one is deleted';
+  const when =
+    expireTimeMs < deleteTimeMs + undeleteMs ? `Until it expires at ${moment(expireTimeMs)}` : 'Within 24 hours';
+  const condition = hasForks === undefined ? ', unless it still has forks' : '';
+  return `${when} you can bring it back${condition}: commitlog log undelete ${name}`;
+}
+
+/** Whether forks still read a deleted log. Such a log keeps its name, so it is listed first. */
+async function isForkSource({ name, id }: LogDescription, logs: Logs): Promise<boolean> {
+  for await (const first of logs.list({ prefix: name, forkSources: true })) return first.id === id;
+  return false;
 }
 
 async function createPartitions(
