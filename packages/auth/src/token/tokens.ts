@@ -198,7 +198,11 @@ function textsIn(claims: JWTPayload, name: string): readonly string[] | undefine
 function reasonOf(error: unknown): string {
   if (error instanceof AuthError) return error.message;
   if (error instanceof errors.JWTExpired) return 'it has expired';
-  if (error instanceof errors.JWTClaimValidationFailed) return `its claim "${error.claim}" is missing or not accepted`;
+  if (error instanceof errors.JWTClaimValidationFailed) {
+    return error.claim === 'nbf' && error.reason === 'check_failed'
+      ? 'it is not valid yet: compare the clocks of its issuer and this node'
+      : `its claim "${error.claim}" is missing or not accepted`;
+  }
   if (error instanceof errors.JWSSignatureVerificationFailed) return 'its signature is not valid';
   if (error instanceof errors.JWKSNoMatchingKey) return 'it is signed with an unknown key';
   return 'it is not a valid JSON Web Token';
@@ -214,7 +218,18 @@ function keysOfIssuer({ jwks }: TokenIssuer): JWTVerifyGetKey {
       // The other errors of jose are those of fetching.
       if (error instanceof errors.JWKSNoMatchingKey || error instanceof errors.JOSENotSupported) throw error;
       if (error instanceof errors.JWKSMultipleMatchingKeys) throw new AuthError('token', 'it does not name its key');
-      throw new AuthError('issuer', `cannot fetch the keys of the token's issuer: ${wordsOf(error)}`, { cause: error });
+      throw new AuthError('issuer', `cannot fetch the keys of the token's issuer: ${fetchProblemOf(error)}`, {
+        cause: error,
+      });
     }
   };
+}
+
+/**
+ * Adds the code of the cause, because `fetch` reports all network errors as "fetch failed". The
+ * cause's message is left out: it may contain addresses, and any client can read this text.
+ */
+function fetchProblemOf(error: unknown): string {
+  const cause = error instanceof TypeError ? error.cause : undefined;
+  return cause instanceof Error && 'code' in cause ? `${wordsOf(error)} (${cause.code})` : wordsOf(error);
 }

@@ -140,10 +140,21 @@ describe('tokens of an external issuer', () => {
     expect(await external.verify((await tokens.create(request)).token)).toHaveProperty('refused');
   });
 
+  it('are refused with a hint at the clocks if they are not valid yet', async () => {
+    const nowS = Math.floor(world.clock.wallMs() / 1000);
+    expect(await external.verify(await sign({ sub: 'a', nbf: nowS + 3 }))).toHaveProperty('token');
+    expect(await external.verify(await sign({ sub: 'a', nbf: nowS + 30 }))).toEqual({
+      refused: 'it is not valid yet: compare the clocks of its issuer and this node',
+    });
+  });
+
   it('cannot be judged while the keys of the issuer cannot be fetched', async () => {
     const token = await sign({ sub: 'a' });
     await new Promise((resolve) => server.close(resolve));
     await expect(external.verify(token)).rejects.toThrow(AuthError);
-    await expect(external.verify(token)).rejects.toMatchObject({ code: 'issuer' });
+    await expect(external.verify(token)).rejects.toMatchObject({
+      code: 'issuer',
+      message: "cannot fetch the keys of the token's issuer: fetch failed (ECONNREFUSED)",
+    });
   });
 });
