@@ -67,6 +67,8 @@ export class Sender {
   #onStream: PendingBatch[] = [];
   #phase: Phase = 'closed';
   #identity: ProducerIdentity | undefined;
+  /** Start of the last request to open the producer, by the monotonic clock. */
+  #openingSinceMs = 0;
   #nextSequence = 0;
   #isPumpDue = false;
   /**
@@ -215,6 +217,7 @@ export class Sender {
       this.#phase = 'closed';
       const refusal = refused(error, 'not-applied');
       if (this.#settings.mode === 'stream') this.#fail(refusal);
+      else if (error.code === 'LOG_NOT_FOUND') this.#rejectBeforeOpening(refusal);
       else this.#rejectUnsent(() => refusal);
     }
     this.#afterSettling();
@@ -308,6 +311,7 @@ export class Sender {
     this.#unsent.removeEmpty();
     if (this.#phase === 'closed' && (this.#unsent.batches.length > 0 || !this.#openers.isEmpty)) {
       this.#phase = 'opening';
+      this.#openingSinceMs = this.#with.clock.monotonicMs();
       this.#with.wire.open();
     }
     while (this.#phase === 'ready') {
@@ -510,6 +514,22 @@ export class Sender {
     const { batches, outside } = this.#unsent.takeAll();
     for (const batch of batches) this.#reject(batch, errorOf('not-applied'));
     for (const entry of outside) this.#callers.reject(entry, errorOf('not-applied'));
+  }
+
+  /**
+   * Rejects the appends that began before the request to open the producer. Later ones need another
+   * request, because their callers may have created or undeleted the log in the meantime.
+   */
+  #rejectBeforeOpening(error: CommitlogError): void {
+    const reject = (entries: Iterable<PendingAppend>): void => {
+      for (const entry of entries) if (entry.sinceMs <= this.#openingSinceMs) this.#callers.reject(entry, error);
+    };
+    for (const batch of this.#unsent.batches) {
+      reject(batch.entries);
+      if (!batch.hasWaiting) this.#with.observer?.settled?.(batch, error);
+    }
+    reject(this.#unsent.outside());
+    this.#unsent.removeSettled();
   }
 
   /** @param batch removed from all lists */

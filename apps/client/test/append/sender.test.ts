@@ -237,6 +237,39 @@ test('sends again as soon as a leader is ready, however often it has tried', asy
   expect(appended).toEqual({ offset: 0 });
 });
 
+describe('a log that does not exist', () => {
+  const missing = () => new ApiError('LOG_NOT_FOUND', 'there is no log "orders"');
+  const refusal = { code: 'LOG_NOT_FOUND', outcome: 'not-applied' };
+
+  /** The second append begins while the refusal of the producer is on its way. */
+  async function refusedBetweenAppends() {
+    const scripted = openSender();
+    const { sender, clock } = scripted;
+    const early = outcomeOf(sender.append({ value: Buffer.from('early') }));
+    await clock.pass(5);
+    const late = outcomeOf(sender.append({ value: Buffer.from('late') }));
+    sender.openFailed(missing());
+    await clock.pass(0);
+    return { ...scripted, early, late };
+  }
+
+  test('gets the appends that began after it was created', async () => {
+    const { sender, wire, clock, opened, early, late } = await refusedBetweenAppends();
+    opened();
+    sender.answered(place(0));
+    await clock.pass(0);
+    expect([early, late]).toEqual([refusal, { offset: 0 }]);
+    expect([wire.sent.map(({ values }) => values), sender.pendingBytes]).toEqual([[['late']], 0]);
+  });
+
+  test('fails each append after two requests at most', async () => {
+    const { sender, wire, clock, early, late } = await refusedBetweenAppends();
+    sender.openFailed(missing());
+    await clock.pass(100);
+    expect([early, late, wire.opens, sender.pendingBytes]).toEqual([refusal, refusal, 2, 0]);
+  });
+});
+
 describe('records above the limit', () => {
   const large = { value: Buffer.alloc(2 ** 21) };
   const tooLarge = { code: 'TOO_LARGE', outcome: 'not-applied' };
