@@ -30,12 +30,9 @@ export async function findPartitions(
   store: SystemStore,
   { name, count }: { readonly name: string; readonly count: number },
 ): Promise<readonly CatalogLog[]> {
-  const logs: CatalogLog[] = [];
-  for (let at = 0, isOver = false; at < count || (!isOver && at <= partitionsMax); at += 1) {
-    const found = await findStored(store, partitionName(name, at), { isCurrent: at === 0 });
-    isOver = found === undefined;
-    if (found !== undefined) logs.push(found.log);
-  }
+  let logs = await readPartitions(store, name, count);
+  // Another call may have created all partitions after the first one was read.
+  if (logs.length > 0 && logs[0]!.name !== partitionName(name, 0)) logs = await readPartitions(store, name, count);
   const missing = logs.findIndex((log, at) => log.name !== partitionName(name, at));
   if (missing !== -1) {
     const message = `"${partitionName(name, missing)}" is missing among the partitions of "${name}": undelete it, or delete the others, too`;
@@ -45,6 +42,17 @@ export async function findPartitions(
   const found = logs.length > partitionsMax ? `more than ${partitionsMax}` : logs.length;
   const message = `"${name}" has ${found} partitions, expected ${count}: with another number, the records of a key would be in two logs. Use the same number, or another name. If the last ones were deleted, undelete them`;
   throw new CatalogError('exists', message);
+}
+
+/** Reads the first `count` partitions and those that follow without a gap, one after the other. */
+async function readPartitions(store: SystemStore, name: string, count: number): Promise<readonly CatalogLog[]> {
+  const logs: CatalogLog[] = [];
+  for (let at = 0, isOver = false; at < count || (!isOver && at <= partitionsMax); at += 1) {
+    const found = await findStored(store, partitionName(name, at), { isCurrent: at === 0 });
+    isOver = found === undefined;
+    if (found !== undefined) logs.push(found.log);
+  }
+  return logs;
 }
 
 /** The name of one log in a partitioned log. */

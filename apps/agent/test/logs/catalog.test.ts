@@ -43,6 +43,26 @@ test('creates all partitions at once, and refuses another number of them', async
   await expect(open(257)).rejects.toMatchObject({ code: 'invalid', field: 'partitions' });
 });
 
+test('finds partitions that another call creates while it reads them', async () => {
+  const system = await TestSystem.open('partitions meanwhile');
+  const { store } = system;
+  const options = { count: 3, settings: {}, onCreate: () => {} };
+  let created: Promise<unknown> | undefined;
+  const overtaken = system.catalogOn({
+    ...store,
+    get: async (key, how) => {
+      const found = await store.get(key, how);
+      created ??= system.catalog.openPartitions('orders', options);
+      await created;
+      return found;
+    },
+  });
+
+  const found = await system.result(overtaken.openPartitions('orders', options));
+
+  expect(found).toEqual(await created);
+});
+
 test('changes settings, and keeps those that are not given', async () => {
   const system = await TestSystem.open('change');
   const { catalog } = system;
