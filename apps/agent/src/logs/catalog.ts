@@ -307,7 +307,7 @@ export class SystemCatalog implements Catalog {
 
   /** @throws CatalogError `too-many-logs` */
   async #newLog(name: string, settings: Partial<LogSettings>): Promise<CatalogLog> {
-    await this.#count.requireRoom();
+    await this.#count.requireRoom(name);
     const { clock, random } = this.#with;
     return {
       id: newId(random),

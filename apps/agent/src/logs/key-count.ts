@@ -22,7 +22,8 @@ export class KeyCount {
   readonly #clock: Clock;
   #countedAtMs = Number.NEGATIVE_INFINITY;
   #count: Promise<number> = Promise.resolve(0);
-  #created = 0;
+  /** Names of what was created since the last count. */
+  readonly #created: Set<string | symbol> = new Set();
 
   constructor(init: KeyCountInit, { store, clock }: { readonly store: SystemStore; readonly clock: Clock }) {
     this.#init = init;
@@ -30,16 +31,21 @@ export class KeyCount {
     this.#clock = clock;
   }
 
-  /** Counts one more key. @returns whether it is within the limit */
-  async hasRoom(): Promise<boolean> {
+  /**
+   * Counts one more key.
+   *
+   * @param name calls with the same name compete for one key, so they count once. Default: unique
+   * @returns whether it is within the limit
+   */
+  async hasRoom(name?: string): Promise<boolean> {
     const nowMs = this.#clock.monotonicMs();
     if (nowMs - this.#countedAtMs >= this.#init.everyMs) {
       this.#countedAtMs = nowMs;
-      this.#created = 0;
+      this.#created.clear();
       this.#count = this.#counted();
     }
-    this.#created += 1;
-    return (await this.#count) + this.#created <= this.#init.max;
+    this.#created.add(name ?? Symbol());
+    return (await this.#count) + this.#created.size <= this.#init.max;
   }
 
   async #counted(): Promise<number> {

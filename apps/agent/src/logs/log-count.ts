@@ -21,9 +21,12 @@ export class LogCount {
     this.#count = new KeyCount({ prefix: prefixes.logs, max: logsMax, everyMs: recountMs }, components);
   }
 
-  /** @throws CatalogError `too-many-logs` */
-  async requireRoom(): Promise<void> {
-    if (await this.#count.hasRoom()) return;
+  /**
+   * @param name of the new log
+   * @throws CatalogError `too-many-logs`
+   */
+  async requireRoom(name: string): Promise<void> {
+    if (await this.#count.hasRoom(name)) return;
     const message = `the cluster has ${logsMax} logs, deleted ones included: delete some, and wait until their data is deleted`;
     throw new CatalogError('too-many-logs', message);
   }

@@ -119,7 +119,7 @@ export class StreamCatalog {
       if (found !== undefined && !this.#isExpired(found.log)) {
         return { result: { entry: await servedEntry(store, entryOf(found)), isNew: false } };
       }
-      await this.#count.requireRoom();
+      await this.#count.requireRoom(name);
       const log: CatalogLog = {
         id: newId(random),
         ...{ name, group: newId(random), settings: defaultSettings, state: 'created' },

@@ -198,6 +198,22 @@ test('limits the number of logs', async () => {
   await expect(system.result(system.catalog.create('one-more', {}))).rejects.toMatchObject({ code: 'too-many-logs' });
 });
 
+test('counts a log once when several calls create it at the same time', async () => {
+  const system = await TestSystem.open('counted once');
+  const { store, catalog } = system;
+  const value = Buffer.from('{}');
+  const others = Array.from({ length: logsMax - 3 }, (_, at) => ({ kind: 'put', key: `logs/${at}`, value }) as const);
+  for (let at = 0; at < others.length; at += 1000) {
+    await system.result(store.transact({ do: others.slice(at, at + 1000) }));
+  }
+  const open = () => catalog.openPartitions('orders', { count: 3, settings: {}, onCreate: () => {} });
+
+  const [one, other] = await system.result(Promise.all([open(), open()]));
+
+  expect(other).toEqual(one);
+  await expect(system.result(catalog.create('one-more', {}))).rejects.toMatchObject({ code: 'too-many-logs' });
+});
+
 test('lets other work run while it reads a large catalog', async () => {
   const system = await TestSystem.open('pauses');
   const { catalog } = system;
