@@ -54,7 +54,11 @@ export interface ConsumerSettings<T> {
    * log.
    */
   readonly readsDeadLetters?: boolean;
-  /** Called when something happens. A callback that throws stops the consumer. */
+  /**
+   * Called when something happens. A callback that throws or rejects stops the consumer with
+   * `HANDLER_FAILED`. The consumer does not wait for an async callback, and ignores a rejection
+   * that comes after the consumer has ended.
+   */
   readonly on?: ConsumerCallbacks;
 }
 

@@ -246,12 +246,16 @@ export class GroupConsumer<T> implements Consumer<T> {
   };
 
   #tell<K extends keyof ConsumerCallbacks>(name: K, ...values: Parameters<NonNullable<ConsumerCallbacks[K]>>): void {
-    const callback = this.#settings.on[name] as ((...values: unknown[]) => void) | undefined;
-    try {
-      callback?.(...values);
-    } catch (cause) {
+    const callback = this.#settings.on[name] as ((...values: unknown[]) => unknown) | undefined;
+    const failed = (cause: unknown): void => {
       const message = `the callback \`on.${name}\` has thrown: ${describeThrown(cause)}`;
       this.#fail(new CommitlogError('HANDLER_FAILED', message, { cause }));
+    };
+    try {
+      // Do not wait for an async callback: it may itself wait for `close()`.
+      Promise.resolve(callback?.(...values)).catch(failed);
+    } catch (cause) {
+      failed(cause);
     }
   }
 }

@@ -528,6 +528,20 @@ test('stops when a callback throws a value that is not an error', async () => {
   expect(failure).toMatchObject({ code: 'HANDLER_FAILED' });
 });
 
+test('stops when the promise of a callback rejects', async () => {
+  const world = new ModelWorld();
+  world.assign('orders');
+  const cause = new Error('no database');
+  let failure: unknown;
+  const ended = world.consumer({ on: { assigned: () => Promise.reject(cause) } }).run(() => {});
+  ended.catch((error) => {
+    failure = error;
+  });
+  await world.pass(5000);
+  expect(failure).toMatchObject({ code: 'HANDLER_FAILED', cause, message: expect.stringContaining('on.assigned') });
+  expect(world.openReads).toBe(0);
+});
+
 test('close() ends a transform whose output keeps failing, and the next one writes once', async () => {
   const world = new ModelWorld();
   world.assign('orders');
