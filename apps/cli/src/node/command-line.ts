@@ -1,5 +1,5 @@
 import { setMaxListeners } from 'node:events';
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -9,7 +9,7 @@ import { run } from '../program.js';
 import type { Output, World } from '../world.js';
 import { wrongArgument } from './arguments.js';
 import { httpGet } from './http-get.js';
-import { openInput, standardInput } from './input.js';
+import { openInput, standardInput, statsOf } from './input.js';
 import { machine } from './machine.js';
 import { watchReader } from './reader-watch.js';
 import { startAgent } from './start-agent.js';
@@ -135,27 +135,35 @@ function listen(): NonNullable<typeof interruption> {
 function output(stream: NodeJS.WriteStream & { readonly fd: 1 | 2 }): Output {
   const closing = new AbortController();
   let isWatched = false;
-  stream.on('error', (error: NodeJS.ErrnoException) => {
+  let lastWrite = Promise.resolve();
+  const failed = (error: NodeJS.ErrnoException): void => {
     closing.abort();
     if (error.code !== 'EPIPE') unwritable ??= error;
-  });
+  };
+  stream.on('error', failed);
+  const isFile = statsOf(stream.fd).isFile();
   const isTerminal = stream.isTTY === true;
   return {
     write: (data) => {
-      if (!closing.signal.aborted) stream.write(data);
-    },
-    drained: async () => {
-      if (closing.signal.aborted || !stream.writableNeedDrain) return;
-      await new Promise<void>((resolve) => {
-        const settle = (): void => {
-          stream.off('drain', settle);
-          stream.off('close', settle);
+      if (closing.signal.aborted) return;
+      if (isFile) {
+        // The stream of a file reports success when only a part of the data fits on the disk.
+        try {
+          writeFileSync(stream.fd, data);
+        } catch (error) {
+          failed(error as NodeJS.ErrnoException);
+        }
+        return;
+      }
+      lastWrite = new Promise((resolve) => {
+        stream.write(data, (error) => {
+          if (error) failed(error);
           resolve();
-        };
-        stream.on('drain', settle);
-        stream.on('close', settle);
+        });
       });
     },
+    // The event `drain` is not enough: a stream keeps small writes in its buffer without it.
+    drained: () => lastWrite,
     get isClosed() {
       return closing.signal.aborted;
     },

@@ -1,0 +1,55 @@
+import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { lastLine, packageDirectory, program, typed } from '../command-line.js';
+import { oneNode } from '../one-node.js';
+
+const { environment } = oneNode();
+/** More than a pipe holds. */
+const records = 10_000;
+
+beforeAll(async () => {
+  const input = [Buffer.from(`${'x'.repeat(99)}\n`.repeat(records))];
+  expect(await typed(['produce'], { environment, input })).toMatchObject({ status: 0 });
+});
+
+/** Runs a shell script in which `"$@"` is `commitlog consume` with these arguments. */
+function consume(args: readonly string[], script = 'exec "$@"'): ChildProcessWithoutNullStreams {
+  const options = { cwd: packageDirectory, env: { ...process.env, ...environment } };
+  const child = spawn('sh', ['-c', script, 'sh', process.execPath, program, 'consume', ...args], options);
+  onTestFinished(() => void child.kill('SIGKILL'));
+  return child;
+}
+
+async function cursorOf(group: string): Promise<number> {
+  const { out } = await typed(['group', 'describe', group, '--json'], { environment });
+  const { logs = [] } = lastLine(out) as { logs?: { cursor: number }[] };
+  return logs[0]?.cursor ?? 0;
+}
+
+function completeLines(output: string): number {
+  return output.split('\n').length - 1;
+}
+
+describe.skipIf(process.platform === 'win32')('output to a file that cannot grow', () => {
+  /** The limit on the file size acts like a full disk, and ends within a record. */
+  async function consumeIntoSmallFile(...args: string[]): Promise<{ status: unknown; lines: number }> {
+    const dir = await mkdtemp(join(tmpdir(), 'commitlog-output-'));
+    onTestFinished(() => rm(dir, { recursive: true }));
+    const file = join(dir, 'records');
+    const [status] = await once(consume(args, `ulimit -f 1; exec "$@" > '${file}'`), 'close');
+    return { status, lines: completeLines(await readFile(file, 'utf8')) };
+  }
+
+  it('a group continues with the first record that was not written completely', async () => {
+    const { status, lines } = await consumeIntoSmallFile('--group', 'export');
+    expect({ status, cursor: await cursorOf('export') }).toEqual({ status: 2, cursor: lines });
+  });
+
+  it('exits with status 2 if only a part of the last write fits', async () => {
+    expect(await consumeIntoSmallFile('--limit', '20')).toMatchObject({ status: 2 });
+  });
+});
