@@ -30,9 +30,13 @@ const { WebAssembly: assembly } = globalThis as unknown as { readonly WebAssembl
  * events.
  */
 const subscriptionAt = 0;
+const timeoutSubscriptionAt = 48;
 const eventAt = 128;
 const eventCountAt = 200;
 const fdWrite = 2;
+const monotonicClock = 1;
+/** Without a timeout, the poll blocks the process for as long as the pipe is full. */
+const pollTimeoutNs = 1_000_000n;
 
 /**
  * Calls back once the reader of a pipe or socket has gone, also while nothing is written: a write
@@ -68,8 +72,12 @@ async function poller(fd: number): Promise<(() => boolean) | undefined> {
       const view = new DataView(memory.buffer);
       view.setUint8(subscriptionAt + 8, fdWrite);
       view.setUint32(subscriptionAt + 16, 1, true);
-      if (poll(subscriptionAt, eventAt, 1, eventCountAt) !== 0 || view.getUint32(eventCountAt, true) === 0)
+      view.setUint32(timeoutSubscriptionAt + 16, monotonicClock, true);
+      view.setBigUint64(timeoutSubscriptionAt + 24, pollTimeoutNs, true);
+      if (poll(subscriptionAt, eventAt, 2, eventCountAt) !== 0 || view.getUint32(eventCountAt, true) === 0)
         return false;
+      const hasTimedOut = view.getUint8(eventAt + 10) !== fdWrite;
+      if (hasTimedOut) return false;
       const [error, isHungUp] = [view.getUint16(eventAt + 8, true), (view.getUint16(eventAt + 24, true) & 1) === 1];
       return error !== 0 || isHungUp;
     };

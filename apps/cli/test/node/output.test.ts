@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { lastLine, packageDirectory, program, typed } from '../command-line.js';
 import { oneNode } from '../one-node.js';
@@ -51,5 +52,32 @@ describe.skipIf(process.platform === 'win32')('output to a file that cannot grow
 
   it('exits with status 2 if only a part of the last write fits', async () => {
     expect(await consumeIntoSmallFile('--limit', '20')).toMatchObject({ status: 2 });
+  });
+});
+
+describe.skipIf(process.platform === 'win32')('output to a reader that stalls', () => {
+  /** Resolves when the member has stored a cursor, about a second after its output was full. */
+  async function stalledMember(group: string): Promise<ChildProcessWithoutNullStreams> {
+    const child = consume(['--group', group]);
+    await expect.poll(() => cursorOf(group), { timeout: 15_000 }).toBeGreaterThan(0);
+    return child;
+  }
+
+  it('the cursor of a killed member is not after the records that it has printed', async () => {
+    const child = await stalledMember('killed');
+    child.kill('SIGKILL');
+    const lines = completeLines(await text(child.stdout));
+    expect(lines).toBeLessThan(records);
+    expect(await cursorOf('killed')).toBeLessThanOrEqual(lines);
+  });
+
+  it('a repeated Ctrl-C ends a member', async () => {
+    const child = await stalledMember('interrupted');
+    // Signals that arrive together count as one.
+    const interrupt = (): unknown => {
+      child.kill('SIGINT');
+      return child.signalCode;
+    };
+    await expect.poll(interrupt).toBe('SIGINT');
   });
 });
