@@ -27,14 +27,14 @@ export async function missingLog(
   { mayUse, timesForwarded }: Pick<CallContext, 'mayUse' | 'timesForwarded'>,
   catalog?: Pick<Catalog, 'list'>,
 ): Promise<ApiError> {
+  const notFound = (message: string): ApiError => new ApiError('LOG_NOT_FOUND', message, { metadata: { log: name } });
   // Only the first node knows which names the client may see.
-  if (timesForwarded > 0)
-    return new ApiError('LOG_NOT_FOUND', `there is no log "${name}"`, { metadata: { log: name } });
+  if (timesForwarded > 0) return notFound(`there is no log "${name}"`);
   const partition = partitionName(name, 0);
   if (catalog !== undefined && (await exists(partition, catalog)) && mayUse(partition, anyAction)) {
     // The catalog does not mark partitions, so the name is the only evidence.
     const hint = `if it is a partitioned log, use one partition, such as "${partition}". A consumer group reads all of them as "${name}/*"`;
-    return new ApiError('LOG_NOT_FOUND', `there is no log "${name}": ${hint}`, { metadata: { log: name } });
+    return notFound(`there is no log "${name}": ${hint}`);
   }
   const names = catalog === undefined ? [defaultLog] : await namesNear(name, catalog);
   const similar = names
@@ -45,6 +45,7 @@ export async function missingLog(
     .map(({ other }) => other)
     .filter((other) => mayUse(other, anyAction))
     .slice(0, namedMax);
+  if (similar.includes(name)) return notFound(`there was no log "${name}" when the call began: try again`);
   const command = `create it with \`commitlog log create ${name}\``;
   const mayCreate = catalog !== undefined && mayUse(name, ['admin']);
   const hints = [
@@ -53,7 +54,7 @@ export async function missingLog(
   ];
   if (hints.length === 0 && mayUse(defaultLog)) hints.push(`use "${defaultLog}"`);
   const hint = hints.length === 0 ? '' : `: ${hints.join(' ')}`;
-  return new ApiError('LOG_NOT_FOUND', `there is no log "${name}"${hint}`, { metadata: { log: name } });
+  return notFound(`there is no log "${name}"${hint}`);
 }
 
 async function exists(name: string, catalog: Pick<Catalog, 'list'>): Promise<boolean> {
