@@ -187,8 +187,7 @@ async function askAll(
       try {
         return { target, introduction: await identify(target, self) };
       } catch (error) {
-        // grpc-js ends its message with an empty note.
-        return { target, problem: (error as Error).message.replace(/\s*Resolution note:\s*$/, '') };
+        return { target, problem: (error as Error).message };
       }
     }),
   );

@@ -103,7 +103,7 @@ export class Admin {
       this.#progress?.show(() => `waiting for ${servers.join(', ')}`);
       if (await this.#isTooLate()) {
         this.#progress?.end();
-        const reasons = [...failures].map(([server, error]) => `${server}: ${wordsOf(error)}`);
+        const reasons = [...failures].map(([server, error]) => `${server}: ${error.message}`);
         const last = [...failures.values()].at(-1)!;
         const message = `no server answered within ${duration(deadlineMs)}. ${reasons.join('; ')}`;
         throw new ApiError('UNAVAILABLE', message, { cause: last });
@@ -156,7 +156,7 @@ export class Admin {
             if (!(error instanceof ApiError) || !['NOT_LEADER', 'NO_LEADER'].includes(error.code)) throw error;
           }
         } else
-          why = `the leader, ${leaderId} at ${leaderAddress}, does not answer (${wordsOf(silence)}), and there was no other`;
+          why = `the leader, ${leaderId} at ${leaderAddress}, does not answer (${silence.message}), and there was no other`;
       }
       if (await this.#isTooLate()) throw noLeader(why);
     }
@@ -228,11 +228,6 @@ async function silenceOf(answer: Promise<unknown>): Promise<ApiError | undefined
     if (error instanceof ApiError && isNoAnswer(error)) return error;
     throw error;
   }
-}
-
-/** Removes the end of grpc-js's message if it announces a note that is empty. */
-function wordsOf({ message }: ApiError): string {
-  return message.replace(/\s*Resolution note:\s*$/, '');
 }
 
 async function credentialsOf({ tls }: Connection): Promise<ChannelCredentials> {

@@ -207,6 +207,9 @@ function errorOf(trailer: Trailer, signal: AbortSignal | undefined): ApiError {
   return signal?.aborted && trailer.code === grpcCodes.CANCELLED ? aborted(signal) : reworded(fromTrailer(trailer));
 }
 
+/** grpc-js ends connection errors with a note of its resolver, also if that is empty. */
+const emptyNote = /\s*Resolution note:\s*$/;
+
 /** Replaces the messages of grpc-js that do not help a user. The original error is the cause. */
 function reworded(cause: ApiError): ApiError {
   const { code, message } = cause;
@@ -220,6 +223,7 @@ function reworded(cause: ApiError): ApiError {
     const from = address === undefined ? '' : ` from ${address}`;
     return new ApiError(code, `no response${from} before the deadline`, { cause });
   }
+  if (emptyNote.test(message)) return new ApiError(code, message.replace(emptyNote, ''), { cause });
   return cause;
 }
 

@@ -161,3 +161,14 @@ async function nameServer() {
   server.port = socket.address().port;
   return server;
 }
+
+it('ends the error of a refused connection with its reason', async () => {
+  const closed = createServer().listen(0, '127.0.0.1');
+  await once(closed, 'listening');
+  const { port } = closed.address() as { readonly port: number };
+  await once(closed.close(), 'close');
+  const log = openChannel(`127.0.0.1:${port}`).client(logV1.LogDefinition);
+  const { code, message } = await failureOf(log.produce(produceRequest('tea')));
+  expect(code).toBe('UNAVAILABLE');
+  expect(message).toMatch(/ECONNREFUSED 127\.0\.0\.1:\d+\.?$/);
+});
