@@ -122,7 +122,7 @@ export class LogsService implements Handlers<typeof logsV1.LogsDefinition> {
       const named = await catalog.find(name, { isCurrent: true, hasForksOnly: true });
       const message =
         named !== undefined && isForksOnly(named.log)
-          ? `the deleted log "${name}" still has forks: it can be undeleted for 24 hours after the last one is deleted`
+          ? stillHasForks(named.log)
           : `no log "${name}" was deleted within the last 24 hours`;
       throw new ApiError('LOG_NOT_FOUND', message, { metadata: { log: name } });
     }, other ?? name);
@@ -257,4 +257,12 @@ function settingsOf({
 /** Where a list continues after a log. Deleted logs may share a name. */
 function placeOf({ name, id, state }: CatalogLog): string {
   return state === 'deleted' ? `${name} ${id}` : name;
+}
+
+/** Says when a deleted log that forks still read can be undeleted. */
+function stillHasForks({ name, stream }: CatalogLog): string {
+  const { expiresAtMs } = stream ?? {};
+  const limit =
+    expiresAtMs === undefined ? '' : `, but only before its expiry time ${new Date(expiresAtMs).toISOString()}`;
+  return `the deleted log "${name}" still has forks: it can be undeleted for 24 hours after the last one is deleted${limit}`;
 }

@@ -148,7 +148,10 @@ async function undeleteAdvice(log: LogDescription, logs: Logs): Promise<string> 
   if (fork !== undefined) return 'It was a fork, so it cannot be undeleted';
   // The log is deleted already, so the command succeeds even if this request fails.
   const hasForks = await isForkSource(log, logs).catch(() => undefined);
-  if (hasForks === true) return 'It still has forks: it can be undeleted for 24 hours after the last one is deleted';
+  if (hasForks === true) {
+    const limit = Number.isFinite(expireTimeMs) ? `, but only before its expiry time ${moment(expireTimeMs)}` : '';
+    return `It still has forks: it can be undeleted for 24 hours after the last one is deleted${limit}`;
+  }
   const when =
     expireTimeMs < deleteTimeMs + undeleteMs ? `Until it expires at ${moment(expireTimeMs)}` : 'Within 24 hours';
   const condition = hasForks === undefined ? ', unless it still has forks' : '';

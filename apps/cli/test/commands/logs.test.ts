@@ -173,6 +173,15 @@ it('offers to bring back a deleted log only until it expires', async () => {
   expect((await run(['log', 'delete', 'flashback', '--yes'])).out).toContain('Within 24 hours you can bring it back');
 });
 
+it('names the expiry time of a deleted log that still has forks', async () => {
+  const expiry = new Date(Date.now() + 3_600_000).toISOString();
+  await put('annual', { 'stream-expires-at': expiry });
+  await put('seedling', { 'stream-forked-from': '/streams/annual' });
+  const limit = `after the last one is deleted, but only before its expiry time ${expiry}`;
+  expect.soft((await run(['log', 'delete', 'annual', '--yes'])).out).toContain(limit);
+  expect((await run(['log', 'undelete', 'annual'])).err).toContain(limit);
+});
+
 it('refuses to bring back a stream whose expiry time has passed', async () => {
   await put('past', { 'stream-expires-at': '2020-01-01T00:00:00Z' });
   const deleted = async () => (await run(['log', 'list', '--deleted'])).out;
