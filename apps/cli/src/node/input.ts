@@ -1,5 +1,6 @@
 import { type BigIntStats, constants, createReadStream, fstatSync, open, readFileSync } from 'node:fs';
 import { Socket } from 'node:net';
+import { setImmediate } from 'node:timers/promises';
 import { isatty, ReadStream } from 'node:tty';
 import { promisify } from 'node:util';
 import type { Input } from '../world.js';
@@ -14,7 +15,7 @@ export const standardInput: Input = {
   get isTerminal() {
     return process.stdin.isTTY === true;
   },
-  chunks: () => process.stdin,
+  chunks: () => endAfterSignals(process.stdin),
   preview: () => preview(0, positionOf(0)),
 };
 
@@ -32,11 +33,22 @@ export async function openInput(path: string): Promise<Input> {
     isTerminal,
     chunks: () => {
       if (isTerminal) return new ReadStream(fd);
-      if (statsOf(fd).isFIFO()) return new Socket({ fd, readable: true, writable: false });
+      if (statsOf(fd).isFIFO()) return endAfterSignals(new Socket({ fd, readable: true, writable: false }));
       return createReadStream('', { fd, highWaterMark: chunkBytes });
     },
     preview: () => preview(fd, 0),
   };
+}
+
+/**
+ * Ends only after the listeners of pending signals have run. Ctrl-C also ends the writer of a pipe,
+ * often within a record, and the event loop reports the end of the pipe before the signal.
+ */
+async function* endAfterSignals(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  yield* chunks;
+  // The first wait ends the current turn of the event loop. The next turn polls for signals again.
+  await setImmediate();
+  await setImmediate();
 }
 
 /** Reads a regular file up to its present end. Leaves the position of the descriptor as it is. */

@@ -111,3 +111,23 @@ describe('produce reads', () => {
     expect(await valuesFrom(firstOffset)).toEqual(['a', 'b']);
   });
 });
+
+describe.skipIf(process.platform === 'win32')('standard input of produce', () => {
+  /** Runs a shell script in which `"$@"` is `commitlog produce --json`. */
+  function produceIn(script: string, nodeFlags: readonly string[] = []): Promise<Result> {
+    const options = { cwd: packageDirectory, env: { ...process.env, ...environment } };
+    const args = ['-c', script, 'sh', process.execPath, ...nodeFlags, program, 'produce', '--json'];
+    return new Promise((resolve) => {
+      const child = execFile('sh', args, options, (_, out, err) => resolve({ status: child.exitCode ?? -1, out, err }));
+    });
+  }
+
+  it('leaves out an incomplete line when Ctrl-C also ends the writer of the pipe', async () => {
+    const before = await endOffset();
+    // The signal has arrived at the end of the input, but its listeners have not run yet.
+    const interrupt = `process.stdin.once('end', () => process.kill(process.pid, 'SIGINT'))`;
+    const { err } = await produceIn(`printf 'whole\\npar' | "$@"`, ['--import', `data:text/javascript,${interrupt}`]);
+    expect(await valuesFrom(before)).toEqual(['whole']);
+    expect(err).toContain('up to and including line 1.');
+  });
+});
