@@ -31,10 +31,14 @@ export async function readArgument(
   if (name !== '-') return readBytes(pathOf(name), { bytesMax }, world);
   const chunks: Uint8Array[] = [];
   let size = 0;
-  for await (const chunk of world.in.chunks()) {
-    chunks.push(chunk);
-    size += chunk.length;
-    if (size > bytesMax) throw tooLong('standard input', bytesMax);
+  try {
+    for await (const chunk of world.in.chunks()) {
+      chunks.push(chunk);
+      size += chunk.length;
+      if (size > bytesMax) throw tooLong('standard input', bytesMax);
+    }
+  } catch (error) {
+    throw unreadable(error, 'standard input');
   }
   return Buffer.concat(chunks);
 }

@@ -10,7 +10,7 @@ import { Progress } from '../presentation/progress.js';
 import { some } from '../presentation/quantity.js';
 import { AppendedInput, type InputPosition } from '../records/appended-input.js';
 import { delimiterOption } from '../records/delimiter.js';
-import { inputOf, until } from '../records/input.js';
+import { inputOf, until, withReadErrors } from '../records/input.js';
 import { recordsIn } from '../records/records-in.js';
 import type { Input } from '../world.js';
 
@@ -77,7 +77,7 @@ Examples:
         throw new CommandError('usage', `two files are named, ${named} and ${options.file}: append them one by one`);
       }
       const file = named ?? options.file ?? '-';
-      const input = file === '-' ? world.in : await inputOf(pathOf(file), world);
+      const input = file === '-' ? withReadErrors(world.in, 'standard input') : await inputOf(pathOf(file), world);
       if (input.isTerminal) world.err.write('Type one record per line. Ctrl-D ends the input.\n');
       await check(input, options, invocation);
       await withLog(options, invocation, (log, signal) => produce(log, { ...options, input }, signal, invocation));

@@ -15,7 +15,9 @@ export const standardInput: Input = {
   get isTerminal() {
     return process.stdin.isTTY === true;
   },
-  chunks: () => endAfterSignals(process.stdin),
+  // For a directory, `process.stdin` is an empty stream and reports no error.
+  chunks: () =>
+    statsOf(0).isDirectory() ? createReadStream('', { fd: 0, autoClose: false }) : endAfterSignals(process.stdin),
   preview: () => preview(0, positionOf(0)),
 };
 

@@ -8,18 +8,22 @@ import type { Input, World } from '../world.js';
  */
 export async function inputOf(path: string, world: Pick<World, 'in' | 'openInput'>): Promise<Input> {
   try {
-    const input = await world.openInput(path);
-    return {
-      isTerminal: input.isTerminal,
-      chunks: () => readable(input.chunks(), path),
-      preview: () => {
-        const previewed = input.preview?.();
-        return previewed && readable(previewed, path);
-      },
-    };
+    return withReadErrors(await world.openInput(path), path);
   } catch (error) {
     throw unreadable(error, path);
   }
+}
+
+/** The same input, whose chunks throw CommandError `unreadable-file` if reading fails. */
+export function withReadErrors(input: Input, name: string): Input {
+  return {
+    isTerminal: input.isTerminal,
+    chunks: () => readable(input.chunks(), name),
+    preview: () => {
+      const previewed = input.preview?.();
+      return previewed && readable(previewed, name);
+    },
+  };
 }
 
 /** @throws CommandError `unreadable-file` */

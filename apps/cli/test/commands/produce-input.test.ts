@@ -130,4 +130,13 @@ describe.skipIf(process.platform === 'win32')('standard input of produce', () =>
     expect(await valuesFrom(before)).toEqual(['whole']);
     expect(err).toContain('up to and including line 1.');
   });
+
+  it.each([
+    ['a directory', '"$@" < .'],
+    ['open only for writing', '"$@" 0> /dev/null'],
+  ])('is reported as unreadable if it is %s', async (_, script) => {
+    const { status, out } = await produceIn(script);
+    expect(status).toBe(2);
+    expect(lastLine(out)).toMatchObject({ error: { code: 'unreadable-file', appendedLines: 0 } });
+  });
 });
