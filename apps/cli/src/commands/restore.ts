@@ -74,7 +74,13 @@ async function restore(from: string, to: string, options: RestoreOptions, invoca
       logs: others.map((log) => ({ ...log, batches: counted(log.name, log.batches) })),
     },
     world,
-  ).finally(() => progress.end());
+  )
+    .catch((cause: unknown) => {
+      if (!hasErrorCode(cause, 'ERR_RAFT_NO_SPACE', 'ENOSPC', 'EDQUOT', 'EFBIG')) throw cause;
+      const message = `${dir} is incomplete: the disk, a quota or the file size limit is exhausted. Remove the directory, free some space, then try again`;
+      throw new CommandError('unwritable-file', message, { path: dir, cause });
+    })
+    .finally(() => progress.end());
   const more = missing.length > rowsMax ? ` and ${count(missing.length - rowsMax)} more` : '';
   const elsewhere = `${missing.slice(0, rowsMax).join(', ')}${more}: only other nodes have the records`;
   if (restored === undefined) {

@@ -1,7 +1,10 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { expect, it } from 'vitest';
-import { scratch, typed } from '../command-line.js';
+import { packageDirectory, program, scratch, typed } from '../command-line.js';
 import { oneNode } from '../one-node.js';
 
 const { environment } = oneNode();
@@ -71,3 +74,17 @@ it('restores a log that ends before the offset in BACKUP.json, with a warning', 
   expect(err).toMatch(/^commitlog: warning: the log "default" ends at offset \d+, but BACKUP.json expects 99/);
   expect(status).toBe(0);
 });
+
+it.skipIf(process.platform === 'win32').each([16, 1000])(
+  'reports a disk that is full after %i blocks',
+  async (blocks) => {
+    await typed(['produce'], { environment, input: [Buffer.from(`${'x'.repeat(999)}\n`.repeat(2000))] });
+    const { dir } = await backedUp();
+    const command = [process.execPath, program, '-C', dir, 'restore', ...usual];
+    // The limit on the file size acts like a full disk.
+    const child = spawn('sh', ['-c', `ulimit -f ${blocks}; exec "$@"`, 'sh', ...command], { cwd: packageDirectory });
+    const [err, [status]] = await Promise.all([text(child.stderr), once(child, 'close')]);
+    expect({ status, err }).toEqual({ status: 2, err: expect.stringMatching(/^commitlog: .*n1 is incomplete: .*\n$/) });
+    expect(await readdir(join(dir, 'n1'))).not.toContain('IDENTITY');
+  },
+);
