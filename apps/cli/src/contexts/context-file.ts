@@ -1,7 +1,7 @@
 import { dirname, join } from 'node:path';
 import { hasErrorCode, replaceFile } from '@commitlog/runtime';
 import { CommandError } from '../errors.js';
-import { readText, unreadable } from '../small-file.js';
+import { readText, unwritable } from '../small-file.js';
 import type { World } from '../world.js';
 import type { Context } from './context.js';
 
@@ -59,8 +59,8 @@ export async function writeContexts(contexts: Contexts, components: Components):
       permissions: 0o600,
     });
   } catch (error) {
-    const why = unreadable(error, path);
-    throw new CommandError('unwritable-file', `the context cannot be saved: ${(why as Error).message}`, {
+    const why = unwritable(error, path);
+    throw new CommandError('unwritable-file', `the context cannot be saved: ${why.message}`, {
       path,
       cause: error,
     });

@@ -1,4 +1,4 @@
-import { writeFile } from 'node:fs/promises';
+import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { lastLine, type Result, scratch, typed } from '../command-line.js';
@@ -51,6 +51,15 @@ describe('contexts', () => {
     ]);
     // The certificate is found, and only the server is missing.
     expect((await run('log info --servers 127.0.0.1:1 --deadline 200ms')).status).toBe(3);
+  });
+
+  it('says that the file cannot be written if saving fails', async () => {
+    const { dir, run } = await user();
+    await mkdir(join(dir, '.config/commitlog/contexts.json.new/other'), { recursive: true });
+    expect(await run('context add here --insecure')).toMatchObject({
+      status: 2,
+      err: expect.stringContaining('contexts.json cannot be written'),
+    });
   });
 
   it('refuses an unknown context, and a damaged file', async () => {
