@@ -1,3 +1,4 @@
+import { Buffer } from 'node:buffer';
 import { inspect } from 'node:util';
 import type { RecordInput, RecordView } from '@commitlog/record';
 import type { Clock } from '@commitlog/runtime';
@@ -108,6 +109,7 @@ export class TransformProcessor<T, U> implements Processor {
 
   #encoded(output: Output<U>): readonly RecordInput[] {
     if (output === undefined) return [];
+    const { outputCodec } = this.#init;
     const nowMs = this.#with.clock.wallMs();
     const records = isList(output) ? output : [output];
     if (records.some((record) => record === null || record === undefined)) {
@@ -115,7 +117,7 @@ export class TransformProcessor<T, U> implements Processor {
       const message = `result of the handler: expected { value }, a list of them, or undefined, got ${found}`;
       throw new CommitlogError('INVALID_ARGUMENT', message);
     }
-    return records.map((record) => recordOf(encodeValue(this.#init.outputCodec, record.value), record, nowMs));
+    return records.map((record) => copyOf(recordOf(encodeValue(outputCodec, record.value), record, nowMs)));
   }
 
   /** @returns false if the results cannot be written */
@@ -155,6 +157,21 @@ export class TransformProcessor<T, U> implements Processor {
 
 function isList<U>(output: NonNullable<Output<U>>): output is readonly OutputRecord<U>[] {
   return Array.isArray(output);
+}
+
+/** The handler and the codec may reuse their buffers before a result is written. */
+function copyOf({ value, key, headers, time }: RecordInput): RecordInput {
+  return {
+    value: copyOfBytes(value),
+    key: copyOfBytes(key),
+    headers: headers?.map((header) => ({ key: header.key, value: copyOfBytes(header.value) })),
+    time,
+  };
+}
+
+/** Returns other values unchanged, so that the producer refuses invalid ones. */
+function copyOfBytes<B>(bytes: B): B | Uint8Array {
+  return bytes instanceof Uint8Array ? Buffer.from(bytes) : bytes;
 }
 
 /** An upper limit for the size of an encoded record, in bytes. */

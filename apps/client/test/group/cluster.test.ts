@@ -68,6 +68,24 @@ test('transform writes results once, also when another consumer continues', asyn
   expect(results).toEqual(['0 a tax', '0 b tax', '1 a tax', '1 b tax']);
 });
 
+test('transform writes the right bytes when the handler reuses its buffer', async () => {
+  await Promise.all(['letters', 'copies'].map((log) => client.logs.create(log)));
+  await put('letters', 'a', 'b', 'c');
+  const buffer = Buffer.alloc(1);
+  const consumer = client.consumer({ group: 'copies', logs: 'letters' });
+  void consumer.transform({ to: 'copies', codec: bytes() }, ({ value }) => {
+    buffer.write(value);
+    return { value: buffer, key: buffer, headers: { letter: buffer } };
+  });
+  await until('all records are processed', () => consumer.logs[0]?.cursor === 3);
+  await consumer.close();
+  const results: string[] = [];
+  for await (const record of client.log('copies').read()) {
+    results.push(`${record.value} ${record.key} ${record.header('letter')}`);
+  }
+  expect(results).toEqual(['a a a', 'b b b', 'c c c']);
+});
+
 test('a read with a cursor continues where the last one has ended', async () => {
   await client.logs.create('visits');
   await put('visits', 'a', 'b', 'c');
