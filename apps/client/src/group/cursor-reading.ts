@@ -44,6 +44,8 @@ export class CursorReading<T> implements Reading<T> {
   /** Set once the stored cursor is known. */
   #place: Place | undefined;
   #isTaken = false;
+  /** Why the last call to the cluster has failed. */
+  #trouble: CommitlogError | undefined;
   /** Why the read was ended from outside. */
   #end: { readonly error: CommitlogError | undefined } | undefined;
 
@@ -161,24 +163,36 @@ export class CursorReading<T> implements Reading<T> {
 
   /** Waits for the stored cursor, or until the read is ended. */
   async #join(): Promise<void> {
-    const { cursor: group, log, from, deadlineMs, signal } = this.#init;
+    const { cursor: group, log, from } = this.#init;
     const { world, syncs } = this.#with;
-    let trouble: CommitlogError | undefined;
-    const changed = (): void => this.#changes.notify();
-    const timer = world.clock.after(deadlineMs, () => this.#stop(unavailable(group, log, trouble)));
-    signal?.addEventListener('abort', changed, { once: true });
     const id = Buffer.from(world.random.bytes(16)).toString('hex');
     this.#member = new Member(
       { id, group, logs: [log], from, matchesDeadLetters: false },
       {
-        ...{ world, syncs, begin: (assigned) => this.#begin(assigned), onSynced: changed },
+        ...{ world, syncs, begin: (assigned) => this.#begin(assigned), onSynced: () => this.#changes.notify() },
         onError: (error, isFinal) => {
-          trouble = error;
+          this.#trouble = error;
           if (isFinal) this.#stop(error);
         },
       },
     );
-    while (this.#place === undefined && this.#end === undefined) {
+    // The cluster assigns no log in both cases.
+    await this.#waitUntil(() => this.#place !== undefined, `another reader has it, or there is no log "${log}"`);
+  }
+
+  /**
+   * Waits for a condition. Ends the read if the deadline passes or the signal is aborted first.
+   *
+   * @param reason explains a missed deadline if no call has failed
+   */
+  async #waitUntil(isDone: () => boolean, reason: string): Promise<void> {
+    const { cursor, deadlineMs, signal } = this.#init;
+    const changed = (): void => this.#changes.notify();
+    const timer = this.#with.world.clock.after(deadlineMs, () =>
+      this.#stop(unavailable(cursor, reason, this.#trouble)),
+    );
+    signal?.addEventListener('abort', changed, { once: true });
+    while (!isDone() && this.#end === undefined) {
       if (signal?.aborted) this.#stop(aborted(signal));
       else await this.#changes.next();
     }
@@ -209,9 +223,12 @@ export class CursorReading<T> implements Reading<T> {
 
   /** Whether the read may go on. Waits while another reader may have the cursor. */
   async #isOwned(): Promise<boolean> {
-    const { clock } = this.#with.world;
-    while (this.#end === undefined && clock.monotonicMs() >= this.#member!.leaseEndMs) await this.#changes.next();
+    if (!this.#hasLease()) await this.#waitUntil(() => this.#hasLease(), 'the cluster did not renew its lease in time');
     return this.#end === undefined;
+  }
+
+  #hasLease(): boolean {
+    return this.#with.world.clock.monotonicMs() < this.#member!.leaseEndMs;
   }
 
   /** Continues at the first record left, if retention has removed the next one. */
@@ -224,10 +241,8 @@ export class CursorReading<T> implements Reading<T> {
   }
 }
 
-function unavailable(cursor: string, log: string, cause: CommitlogError | undefined): CommitlogError {
-  // The cluster assigns no log in both cases.
-  const why = cause?.message ?? `another reader has it, or there is no log "${log}"`;
-  const message = `the cursor "${cursor}" is not available: ${why}`;
+function unavailable(cursor: string, reason: string, cause: CommitlogError | undefined): CommitlogError {
+  const message = `the cursor "${cursor}" is not available: ${cause?.message ?? reason}`;
   return new CommitlogError('UNAVAILABLE', message, { retryable: true, cause });
 }
 

@@ -372,23 +372,48 @@ test('refuses a missing handler, before any record could become a dead letter', 
   await expect(new ModelWorld().consumer().run(missing)).rejects.toThrow('handler: expected a function, got undefined');
 });
 
+/** A read that always has the next record. */
+function endlessRead(first: number): Reading<string> {
+  const records = (async function* () {
+    for (let offset = first; ; offset += 1) yield { offset };
+  })();
+  return Object.assign(records, { close: async () => {} }) as unknown as Reading<string>;
+}
+
 test('a read with a cursor does not undo a reset', async () => {
   const world = new ModelWorld();
   world.assign('orders', { cursor: 5 });
-  const read = (first: number): Reading<string> => {
-    const records = (async function* () {
-      for (let offset = first; ; offset += 1) yield { offset };
-    })();
-    return Object.assign(records, { close: async () => {} }) as unknown as Reading<string>;
-  };
-  const init = { cursor: 'export', log: 'orders', from: undefined, deadlineMs: 1000, signal: undefined, read };
-  const reading = new CursorReading(init, { world, syncs: new GroupSyncs(world), onOver: () => {} });
+  const init = { cursor: 'export', log: 'orders', from: undefined, deadlineMs: 1000, signal: undefined };
+  const components = { world, syncs: new GroupSyncs(world), onOver: () => {} };
+  const reading = new CursorReading({ ...init, read: endlessRead }, components);
   const loop = reading[Symbol.asyncIterator]();
   await Promise.all([loop.next(), world.pass(0)]);
   world.assign('orders', { epoch: 2, resetEpoch: 2 });
   await world.pass(1000);
   await Promise.all([expect(loop.next()).rejects.toThrow('was reset'), world.pass(1000)]);
   expect(world.requests.at(-1)!.held).toMatchObject([{ epoch: 2, isReleased: true, cursor: undefined }]);
+});
+
+test.each([
+  ['UNAVAILABLE', 'after the deadline'],
+  ['ABORTED', 'when its signal is aborted'],
+])('a read with a cursor and no lease fails with %s %s', async (code) => {
+  const world = new ModelWorld();
+  world.assign('orders');
+  const abort = new AbortController();
+  const init = { cursor: 'export', log: 'orders', from: undefined, deadlineMs: 5000, signal: abort.signal };
+  const components = { world, syncs: new GroupSyncs(world), onOver: () => {} };
+  const loop = new CursorReading({ ...init, read: endlessRead }, components)[Symbol.asyncIterator]();
+  await Promise.all([loop.next(), world.pass(0)]);
+  world.trouble = new CommitlogError('UNAVAILABLE', 'no server responds', { retryable: true });
+  await world.pass(leaseMs);
+  const failed = vi.fn();
+  loop.next().catch(failed);
+  await world.pass(4000);
+  expect(failed).not.toHaveBeenCalled();
+  if (code === 'ABORTED') abort.abort();
+  await world.pass(code === 'ABORTED' ? 0 : 1000);
+  expect(failed).toHaveBeenCalledWith(expect.objectContaining({ code }));
 });
 
 test('reads a log although as many others as there are streams are paused', async () => {
