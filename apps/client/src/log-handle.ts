@@ -105,7 +105,8 @@ export class LogHandle<T> implements Commitlog<T> {
     const { init } = this.#session;
     return consumersOf(this.#session).read({
       ...{ cursor, log: init.log, from: wireFrom(from), deadlineMs: init.deadlineMs, signal: options.signal },
-      read: (offset, logId) => this.#read({ ...options, from: { offset }, logId }),
+      limit: options.limit,
+      read: (offset, logId, limit) => this.#read({ ...options, from: { offset }, logId, limit }),
     });
   }
 

@@ -17,8 +17,10 @@ export interface CursorReadingInit<T> {
   readonly from: groupsV1.GroupMember['from'];
   readonly deadlineMs: number;
   readonly signal: AbortSignal | undefined;
-  /** Reads the log from an offset. */
-  readonly read: (offset: number, logId: string) => Reading<T>;
+  /** Maximum number of records. Default: no limit. */
+  readonly limit?: number | undefined;
+  /** Reads up to `limit` records of the log from an offset. */
+  readonly read: (offset: number, logId: string, limit: number) => Reading<T>;
 }
 
 export interface CursorReadingComponents extends Pick<GroupComponents, 'world' | 'syncs'> {
@@ -44,7 +46,7 @@ export class CursorReading<T> implements Reading<T> {
   /** Set once the stored cursor is known. */
   #place: Place | undefined;
   #isTaken = false;
-  /** Why the last call to the cluster has failed. */
+  /** The error of the last call to the cluster, if it has failed. */
   #trouble: CommitlogError | undefined;
   /** Why the read was ended from outside. */
   #end: { readonly error: CommitlogError | undefined } | undefined;
@@ -138,15 +140,17 @@ export class CursorReading<T> implements Reading<T> {
   ): AsyncGenerator<I, undefined, undefined> {
     try {
       await this.#join();
+      let remaining = this.#init.limit ?? Number.POSITIVE_INFINITY;
       let isSkipping = this.#end === undefined;
       while (isSkipping) {
         isSkipping = false;
-        this.#reading = this.#init.read(this.#place!.cursor, this.#place!.logId);
+        this.#reading = this.#init.read(this.#place!.cursor, this.#place!.logId, remaining);
         try {
           for await (const item of itemsOf(this.#reading)) {
             if (!(await this.#isOwned())) break;
             yield item;
             // The loop asks for the next item, so it is done with this one.
+            remaining -= endOf(item) - this.#place!.cursor;
             this.#place!.cursor = endOf(item);
           }
         } catch (error) {
@@ -169,7 +173,11 @@ export class CursorReading<T> implements Reading<T> {
     this.#member = new Member(
       { id, group, logs: [log], from, matchesDeadLetters: false },
       {
-        ...{ world, syncs, begin: (assigned) => this.#begin(assigned), onSynced: () => this.#changes.notify() },
+        ...{ world, syncs, begin: (assigned) => this.#begin(assigned) },
+        onSynced: () => {
+          this.#trouble = undefined;
+          this.#changes.notify();
+        },
         onError: (error, isFinal) => {
           this.#trouble = error;
           if (isFinal) this.#stop(error);

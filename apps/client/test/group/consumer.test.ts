@@ -394,6 +394,29 @@ test('a read with a cursor does not undo a reset', async () => {
   expect(world.requests.at(-1)!.held).toMatchObject([{ epoch: 2, isReleased: true, cursor: undefined }]);
 });
 
+test('a read with a cursor keeps its limit when it skips trimmed records', async () => {
+  const world = new ModelWorld();
+  world.assign('orders');
+  // The log is trimmed up to offset 10 while its first two records are read.
+  const read = (first: number, _logId: string, limit = 5): Reading<string> => {
+    const records = (async function* () {
+      for (let offset = first; offset < first + limit; offset += 1) {
+        if (offset === 2) throw new CommitlogError('OFFSET_OUT_OF_RANGE', 'trimmed', { start: 10 });
+        yield { offset };
+      }
+    })();
+    return Object.assign(records, { close: async () => {} }) as unknown as Reading<string>;
+  };
+  const init = { cursor: 'export', log: 'orders', from: undefined, deadlineMs: 1000, signal: undefined };
+  const components = { world, syncs: new GroupSyncs(world), onOver: () => {} };
+  const offsets: number[] = [];
+  const loop = async (): Promise<void> => {
+    for await (const { offset } of new CursorReading({ ...init, limit: 5, read }, components)) offsets.push(offset);
+  };
+  await Promise.all([loop(), world.pass(1000)]);
+  expect(offsets).toEqual([0, 1, 10, 11, 12]);
+});
+
 test.each([
   ['UNAVAILABLE', 'after the deadline'],
   ['ABORTED', 'when its signal is aborted'],
@@ -558,7 +581,8 @@ test('stops when the promise of a callback rejects', async () => {
   world.assign('orders');
   const cause = new Error('no database');
   let failure: unknown;
-  const ended = world.consumer({ on: { assigned: () => Promise.reject(cause) } }).run(() => {});
+  const assigned = (): unknown => Promise.reject(cause);
+  const ended = world.consumer({ on: { assigned } }).run(() => {});
   ended.catch((error) => {
     failure = error;
   });
