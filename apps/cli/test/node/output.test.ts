@@ -14,7 +14,8 @@ const records = 10_000;
 
 beforeAll(async () => {
   const input = [Buffer.from(`${'x'.repeat(99)}\n`.repeat(records))];
-  expect(await typed(['produce'], { environment, input })).toMatchObject({ status: 0 });
+  const { status, err } = await typed(['produce'], { environment, input });
+  if (status !== 0) throw new Error(`produce has failed: ${err}`);
 });
 
 /** Runs a shell script in which `"$@"` is `commitlog consume` with these arguments. */
