@@ -8,6 +8,7 @@ import { describeThrown } from './failures.js';
  * support.
  */
 export interface Codec<T> {
+  /** Do not reuse the returned bytes: an append may wait before it copies them. */
   encode(value: T): Uint8Array;
   /** @param bytes a view of the batch; copy it to keep it */
   decode(bytes: Buffer): T;
