@@ -430,7 +430,7 @@ test.each([
   await Promise.all([loop.next(), world.pass(0)]);
   world.trouble = new CommitlogError('UNAVAILABLE', 'no server responds', { retryable: true });
   await world.pass(leaseMs);
-  const failed = vi.fn();
+  const failed = vi.fn<(error: unknown) => void>();
   loop.next().catch(failed);
   await world.pass(4000);
   expect(failed).not.toHaveBeenCalled();
