@@ -46,11 +46,20 @@ export class HardStateFile {
     await directory.replaceWith(names.hardState, bytes);
   }
 
+  /** @throws LogError as {@link HardStateFile.read} does */
+  static async open(directory: LogDirectory, fence: Fence): Promise<HardStateFile> {
+    const { newest, stale } = await HardStateFile.read(directory);
+    const file = await directory.open(names.hardState, 'write');
+    return new HardStateFile(directory, fence, file, newest, stale);
+  }
+
   /**
+   * Returns the newest copy, and which copy is stale: 0 or 1, or −1 if both are the newest.
+   *
    * @throws LogError `corrupt` if the file is missing or both copies are damaged: a forgotten vote
    * could elect two leaders
    */
-  static async open(directory: LogDirectory, fence: Fence): Promise<HardStateFile> {
+  static async read(directory: LogDirectory): Promise<{ readonly newest: HardStateCopy; readonly stale: number }> {
     const path = directory.pathOf(names.hardState);
     const copies = await HardStateFile.readCopies(directory);
     const newest = newestOf(copies);
@@ -62,9 +71,8 @@ export class HardStateFile {
         { path },
       );
     }
-    const file = await directory.open(names.hardState, 'write');
     const stale = copies?.findIndex((copy) => copy?.sequence !== newest.sequence) ?? -1;
-    return new HardStateFile(directory, fence, file, newest, stale);
+    return { newest, stale };
   }
 
   /**

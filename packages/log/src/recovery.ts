@@ -38,7 +38,7 @@ export async function recover(
   // Read everything first: a log that cannot be opened must stay unchanged.
   const mark = await readMark(home, manifest);
   const sealed = await openSealed(home, manifest.sealed);
-  const active = await openActive(home, manifest, mark);
+  const active = await openActive(home, manifest, mark, 'write');
   const all = [...sealed.map(({ segment }) => segment), active.segment];
   const opened: { close(): Promise<void> }[] = active.file === undefined ? [] : [active.file];
   try {
@@ -66,6 +66,21 @@ export async function recover(
     for (const file of opened) await file.close().catch(() => {});
     throw error;
   }
+}
+
+/**
+ * Returns the segments that {@link recover} would find, in log order, without changing a file. The
+ * last one ends before an incomplete write.
+ *
+ * @throws LogError `corrupt`, `wrong-directory`, `newer-format`, `io`
+ */
+export async function findSegments(home: SegmentHome, manifest: Manifest): Promise<readonly Segment[]> {
+  const mark = await readMark(home, manifest);
+  const sealed = await openSealed(home, manifest.sealed);
+  const active = await openActive(home, manifest, mark, 'read');
+  await letGo(active.file);
+  requireStart(home, manifest, active);
+  return [...sealed.map(({ segment }) => segment), active.segment];
 }
 
 /**
@@ -229,11 +244,16 @@ interface RecoveredActive {
   readonly isTorn: boolean;
 }
 
-async function openActive(home: SegmentHome, { active }: Manifest, mark: SyncedMark): Promise<RecoveredActive> {
+async function openActive(
+  home: SegmentHome,
+  { active }: Manifest,
+  mark: SyncedMark,
+  mode: 'read' | 'write',
+): Promise<RecoveredActive> {
   // The part that is known without reading: everything that was synced.
   const extent = { ...active, end: mark.end, bytes: mark.position };
   const expected = new Segment(extent, home);
-  const file = await openIfThere(home.directory.open(expected.file, 'write'));
+  const file = await openIfThere(home.directory.open(expected.file, mode));
   if (file === undefined) {
     const holes = [wholeSegment(expected.surveyed, 'the file is missing')];
     return { segment: new Segment(extent, home, { holes }), file, isDamaged: true, isTorn: false };

@@ -72,6 +72,14 @@ export interface Files {
    * @throws LockedError if another owner, in this process or another, has locked it
    */
   lock(directory: string): Promise<Lock>;
+
+  /**
+   * Checks that a directory is not locked, without writing to it. An owner may lock it right
+   * afterwards. Optional, because only programs that read without a lock need it.
+   *
+   * @throws LockedError if an owner, in this process or another, has locked it
+   */
+  requireUnlocked?(directory: string): Promise<void>;
 }
 
 /**

@@ -3,7 +3,7 @@ import { mkdir, open, readdir, rename, rmdir, stat, statfs, unlink } from 'node:
 import { dirname, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { type FileAccess, type Files, hasErrorCode, type OpenFile, type OpenMode } from '../files.js';
-import { lockDirectory } from './lock.js';
+import { lockDirectory, requireUnlocked } from './lock.js';
 
 /** The file system of this machine. */
 export const nodeFiles: Files = {
@@ -19,6 +19,7 @@ export const nodeFiles: Files = {
   freeBytes,
   versionOf,
   lock: lockDirectory,
+  requireUnlocked,
 };
 
 const flags: Record<OpenMode, string> = { read: 'r', write: 'r+', create: 'wx+' };

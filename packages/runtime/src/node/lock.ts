@@ -71,6 +71,13 @@ export async function lockDirectory(directory: string): Promise<Lock> {
   }
 }
 
+/** See {@link Files.requireUnlocked}. */
+export async function requireUnlocked(directory: string): Promise<void> {
+  const wanted = resolve(directory);
+  const newest = newestGeneration(await readdir(wanted));
+  if (newest > 0) await refuseIfHeld(wanted, newest);
+}
+
 /**
  * The file stays open as long as the lock is held, so that the lock can be released when no
  * descriptors are left, or when the directory has moved. It is overwritten in place, so that this
