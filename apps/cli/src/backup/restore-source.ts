@@ -1,5 +1,5 @@
 import type { GroupToRestore, LogToRestore, RecordsToRestore } from '@commitlog/agent';
-import { openLog } from '@commitlog/log';
+import { readLog } from '@commitlog/log';
 import { batchBytesMaxLargest, batches, batchTypes, typeOf } from '@commitlog/record';
 import { hasErrorCode } from '@commitlog/runtime';
 import { CommandError } from '../errors.js';
@@ -173,9 +173,7 @@ async function nodeIn(dir: string, logDir: string, components: Components): Prom
 const unused = { nextOffset: 0, term: 1 };
 
 async function endOf(settings: LogPlace, components: Components): Promise<NonNullable<RecordsToRestore['emptyAt']>> {
-  const log = await openLog({ ...settings, create: false, batchBytesMax: batchBytesMaxLargest }, components);
-  const { nextOffset, term } = log.tail;
-  await log.close();
+  const { nextOffset, term } = (await readLog(settings, components)).end;
   return { nextOffset, term: Math.max(term, 1) };
 }
 
@@ -184,20 +182,16 @@ interface LogPlace {
   readonly cluster?: string;
 }
 
-/** Opens a log when its first batch is read, and closes it after the last one. */
+/** Reads the data batches of a log, without changing its files. */
 async function* recordsIn(
   settings: LogPlace | undefined,
   components: Components,
 ): AsyncGenerator<Buffer, void, undefined> {
   if (settings === undefined) return;
-  const log = await openLog({ ...settings, create: false, batchBytesMax: batchBytesMaxLargest }, components);
-  try {
-    for await (const { bytes } of log.slices({ from: 'start' })) {
-      for (const batch of batches(bytes, { isChecked: true, batchBytesMax: batchBytesMaxLargest })) {
-        if (typeOf(batch) === batchTypes.data) yield batch;
-      }
+  const log = await readLog(settings, components);
+  for await (const bytes of log.slices()) {
+    for (const batch of batches(bytes, { isChecked: true, batchBytesMax: batchBytesMaxLargest })) {
+      if (typeOf(batch) === batchTypes.data) yield batch;
     }
-  } finally {
-    await log.close();
   }
 }

@@ -27,7 +27,11 @@ export function restoreCommand(parent: Command, invocation: Invocation): void {
   parent
     .command('restore')
     .description('create a new cluster from a backup, or from one remaining node after the loss of a quorum')
-    .argument('<source>', 'directory of a backup, or data directory of a stopped node; not changed', nonEmpty)
+    .argument(
+      '<source>',
+      'directory of a backup (only read), or data directory of a stopped node (must be writable)',
+      nonEmpty,
+    )
     .argument('<data-dir>', 'data directory to create, for the first node of the new cluster', nonEmpty)
     .requiredOption('--node-id <id>', 'id of that node, as in its certificate', nonEmpty)
     .option('--cluster-name <name>', 'name of the cluster, as in its certificates', nonEmpty, 'commitlog')
