@@ -9,7 +9,7 @@ import { segmentHeaderBytes, segmentHeaderProblem } from './format/segment-heade
 import { markOfActive, type SyncedMark } from './format/synced.js';
 import { identify, names } from './layout.js';
 import { letGo, reclaim } from './reclaim.js';
-import { readExactly, readRange, scan } from './scan.js';
+import { readExactly, readRange, type ScanOptions, scan } from './scan.js';
 import { Segment, type SegmentHome } from './segment.js';
 import { SegmentSet, writeManifest } from './segment-set.js';
 import { survey, wholeSegment } from './survey.js';
@@ -78,9 +78,15 @@ export async function findSegments(home: SegmentHome, manifest: Manifest): Promi
   const mark = await readMark(home, manifest);
   const sealed = await openSealed(home, manifest.sealed);
   const active = await openActive(home, manifest, mark, 'read');
-  await letGo(active.file);
-  requireStart(home, manifest, active);
-  return [...sealed.map(({ segment }) => segment), active.segment];
+  const { segment, file } = active;
+  try {
+    requireStart(home, manifest, active);
+    // This refuses a file whose batches do not continue at the mark, such as that of another log.
+    if (file !== undefined && segment.bytes > mark.position) await readAfterMark(home.directory, file, segment, mark);
+  } finally {
+    await letGo(file);
+  }
+  return [...sealed.map(({ segment }) => segment), segment];
 }
 
 /**
@@ -134,20 +140,32 @@ async function rewrite(directory: LogDirectory, file: OpenFile, segment: Segment
     if (batches.length > 0) directory.write(file, segment.file, batches, from);
     [batches, from] = [[], to];
   };
+  await readAfterMark(directory, file, segment, mark, (bytes, at) => {
+    batches.push(bytes.subarray(at, at + lengthOf(bytes, at)));
+    to += lengthOf(bytes, at);
+    if (to - from >= rewrittenAtOnce) write();
+    return undefined;
+  });
+  write();
+  await directory.sync(file, segment.file);
+}
+
+/**
+ * Reads and verifies the batches from the mark to the end of the active segment.
+ *
+ * @throws LogError `io` if they cannot be read, or do not continue at the mark
+ */
+async function readAfterMark(
+  directory: LogDirectory,
+  file: OpenFile,
+  segment: Segment,
+  mark: SyncedMark,
+  visit: ScanOptions['visit'] = () => undefined,
+): Promise<void> {
   const { position, problem } = await scan(
     file,
     { position: mark.position, previous: mark.end },
-    {
-      until: segment.bytes,
-      checkBodies: true,
-      read: readExactly,
-      visit: (bytes, at) => {
-        batches.push(bytes.subarray(at, at + lengthOf(bytes, at)));
-        to += lengthOf(bytes, at);
-        if (to - from >= rewrittenAtOnce) write();
-        return undefined;
-      },
-    },
+    { until: segment.bytes, checkBodies: true, read: readExactly, visit },
   ).catch((error: unknown) => {
     throw fileError(error, `read ${segment.file}`, directory.pathOf(segment.file));
   });
@@ -155,8 +173,6 @@ async function rewrite(directory: LogDirectory, file: OpenFile, segment: Segment
     const message = `expected the batches that were read before, found at byte ${position}: ${problem}. Check the disk, then start again`;
     throw fileError(new Error(message), `read ${segment.file}`, directory.pathOf(segment.file));
   }
-  write();
-  await directory.sync(file, segment.file);
 }
 
 /** @throws LogError `wrong-directory` if it belongs to another log */

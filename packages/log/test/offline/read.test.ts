@@ -1,7 +1,7 @@
 import { type ReadOnlyLog, readLog } from '@commitlog/log';
 import type { Files } from '@commitlog/runtime';
 import { expect, it } from 'vitest';
-import { appendBig, dir, refused, valuesIn, valuesOf, World, words } from '../world.js';
+import { appendBig, appendEach, dir, refused, valuesIn, valuesOf, World, words } from '../world.js';
 
 /** A closed log with `b1` to `b8` in three segments. */
 async function written() {
@@ -91,6 +91,25 @@ it.each(['SYNCED', 'HARDSTATE'])('refuses a log without %s', async (name) => {
 it('refuses the log of another cluster', async () => {
   const { world } = await written();
   await refused(readLog({ dir, cluster: 'a'.repeat(32) }, world.disk), 'wrong-directory');
+});
+
+/** Returns the first segment of another log. Logs in a backup all have the same segment header. */
+async function otherSegment(count: number, valueBytes: number): Promise<Buffer> {
+  const world = new World();
+  const log = await world.open({ segmentBytes: 1 << 20 });
+  await appendEach(log, ...words(1, count).map((word) => word.padEnd(valueBytes)));
+  await log.close();
+  return world.bytesOf(world.placeOf(log, 1).name);
+}
+
+it('refuses an active segment that does not match SYNCED, as openLog does', async () => {
+  const world = new World();
+  const log = await world.open();
+  await appendBig(log, 1, 1);
+  await log.close();
+  world.place(world.placeOf(log, 1).name, await otherSegment(3, 700));
+  await refused(read(world), 'io');
+  await refused(world.open(), 'io');
 });
 
 it('does not return batches that are appended later', async () => {
