@@ -1,11 +1,14 @@
+import { isDeepStrictEqual } from 'node:util';
 import type { Files } from '@commitlog/runtime';
-import { fileError } from '../errors.js';
+import { fileError, LogError } from '../errors.js';
 import { FilePool } from '../file-pool.js';
 import { HardStateFile } from '../hard-state-file.js';
 import { type LogPosition, positionOf } from '../position.js';
 import { findSegments, readManifest } from '../recovery.js';
+import type { ScanPoint } from '../scan.js';
 import type { Segment } from '../segment.js';
 import { type LogSettings, resolveSettings } from '../settings.js';
+import { wholeSegment } from '../survey.js';
 import { whileUnchanged } from './files-of-log.js';
 
 /** A log as {@link readLog} found it. It keeps no files open. */
@@ -16,7 +19,8 @@ export interface ReadOnlyLog {
    * Reads from the log's start to `end`. Each buffer has whole, verified batches, and is owned by
    * the caller.
    *
-   * @throws LogError `damaged`, also if another process has removed the batches meanwhile; `io`
+   * @throws LogError `damaged`, also if another process has removed or replaced batches
+   * meanwhile; `io`. Replaced batches may be returned before the error
    */
   slices(): AsyncGenerator<Buffer, void, undefined>;
 }
@@ -25,8 +29,9 @@ const sliceBytes = 1 << 20;
 
 /**
  * Finds the batches that `openLog` would find, with the same checks, but changes no file. It
- * refuses a locked log if `files` has `requireUnlocked`, and takes no lock itself. A process that
- * opens the log later does not change the result, because a batch is never replaced in its file.
+ * refuses a locked log if `files` has `requireUnlocked`, and takes no lock itself. Batches that
+ * another process appends after this call are not returned. If that process trims or truncates the
+ * log, `slices` returns the batches that were found, or fails.
  *
  * @throws LogError `settings`, `locked`, `wrong-directory`, `newer-format`, `corrupt`,
  * `permission`, `too-many-files`, `io`
@@ -58,10 +63,26 @@ async function* slicesOf(segments: readonly Segment[], start: LogPosition): Asyn
     // Build the index in memory. Otherwise `locate` would write the index file if it is missing.
     if (start.index > segment.base.index) await segment.survey();
     let point = await segment.locate({ index });
-    while (point.position < segment.bytes) {
+    while (point.position < segment.bytes && point.previous.index < segment.end.index) {
       const { bytes, next } = await segment.read(point, sliceBytes, segment.end.index);
       yield bytes;
       point = next;
     }
+    requireEnd(segment, point);
   }
+}
+
+/**
+ * Valid checksums do not show that these are the right batches: a file of another log may have the
+ * same header.
+ *
+ * @throws LogError `damaged` unless the batches that were read end where the segment ends
+ */
+function requireEnd(segment: Segment, { position, previous }: ScanPoint): void {
+  const [expected, found] = [positionOf(segment.end), positionOf(previous)];
+  if (position === segment.bytes && isDeepStrictEqual(found, expected)) return;
+  const { surveyed } = segment;
+  const reason = `expected the end ${JSON.stringify(expected)} at byte ${segment.bytes}, found ${JSON.stringify(found)} at byte ${position}`;
+  const message = `${surveyed.path} has other batches than its log lists: ${reason}. Copy the log again, or use another copy`;
+  throw new LogError('damaged', message, { damage: wholeSegment(surveyed, reason), path: surveyed.path });
 }

@@ -26,7 +26,10 @@ async function read({ disk: { files } }: World): Promise<ReadOnlyLog> {
 
 async function valuesRead(log: ReadOnlyLog): Promise<string[]> {
   const values: string[] = [];
-  for await (const bytes of log.slices()) values.push(...valuesIn(bytes));
+  for await (const bytes of log.slices()) {
+    expect(bytes.length).toBeGreaterThan(0);
+    values.push(...valuesIn(bytes));
+  }
   return values;
 }
 
@@ -110,6 +113,22 @@ it('refuses an active segment that does not match SYNCED, as openLog does', asyn
   world.place(world.placeOf(log, 1).name, await otherSegment(3, 700));
   await refused(read(world), 'io');
   await refused(world.open(), 'io');
+});
+
+it('refuses a sealed segment with more batches than the manifest lists', async () => {
+  const { world, fileOf } = await written();
+  world.place(fileOf(1), await otherSegment(40, 100));
+  await refused(read(world).then(valuesRead), 'damaged');
+});
+
+it('refuses batches that were replaced after the log was examined', async () => {
+  const world = new World();
+  const log = await world.open();
+  await appendBig(log, 1, 1);
+  const found = await read(world);
+  // After a failed write, the file is cut back, and the next batch gets the same index.
+  world.place(world.placeOf(log, 1).name, await otherSegment(20, 100));
+  await refused(valuesRead(found), 'damaged');
 });
 
 it('does not return batches that are appended later', async () => {
