@@ -60,7 +60,7 @@ describe.skipIf(process.platform === 'win32')('output to a reader that stalls', 
   /** Resolves when the member has stored a cursor, about a second after its output was full. */
   async function stalledMember(group: string): Promise<ChildProcessWithoutNullStreams> {
     const child = consume(['--group', group]);
-    await expect.poll(() => cursorOf(group), { timeout: 15_000 }).toBeGreaterThan(0);
+    await expect.poll(() => cursorOf(group)).toBeGreaterThan(0);
     return child;
   }
 
