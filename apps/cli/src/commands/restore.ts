@@ -12,6 +12,9 @@ import { table } from '../presentation/table.js';
 import { makeDirectory, requireDirectory, unreadable } from '../small-file.js';
 import type { World } from '../world.js';
 
+/** How the log, Raft and the file system report a full disk. */
+const noSpaceCodes = ['no-space', 'ERR_RAFT_NO_SPACE', 'ENOSPC', 'EDQUOT', 'EFBIG'];
+
 interface RestoreOptions {
   readonly nodeId: string;
   readonly clusterName: string;
@@ -80,7 +83,7 @@ async function restore(from: string, to: string, options: RestoreOptions, invoca
     world,
   )
     .catch((cause: unknown) => {
-      if (!hasErrorCode(cause, 'ERR_RAFT_NO_SPACE', 'ENOSPC', 'EDQUOT', 'EFBIG')) throw cause;
+      if (!hasErrorCode(cause, ...noSpaceCodes)) throw cause;
       const message = `${dir} is incomplete: the disk, a quota or the file size limit is exhausted. Remove the directory, free some space, then try again`;
       throw new CommandError('unwritable-file', message, { path: dir, cause });
     })

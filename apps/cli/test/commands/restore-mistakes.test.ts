@@ -75,7 +75,7 @@ it('restores a log that ends before the offset in BACKUP.json, with a warning', 
   expect(status).toBe(0);
 });
 
-it.skipIf(process.platform === 'win32').each([16, 1000])(
+it.skipIf(process.platform === 'win32').each([1, 4, 16, 1000])(
   'reports a disk that is full after %i blocks',
   async (blocks) => {
     await typed(['produce'], { environment, input: [Buffer.from(`${'x'.repeat(999)}\n`.repeat(2000))] });
