@@ -31,7 +31,7 @@ export interface PageEvents {
  * @returns undefined if the only record of a text ends within a character: read it again together
  *   with the next one
  */
-export function pageEvents(page: Page, cursor: number, isAfterReturn: boolean = false): PageEvents | undefined {
+export function pageEvents(page: Page, cursor: number, isAfterReturn: boolean): PageEvents | undefined {
   const { contentType } = page;
   const sent = isText(contentType) && !isJson(contentType) ? withWholeCharacters(page) : page;
   if (sent === undefined) return undefined;

@@ -18,7 +18,7 @@ export class TailPage {
   /** The page as server-sent events, encoded once for all readers with the current cursor. */
   events(cursor: number, isAfterReturn: boolean): PageEvents | undefined {
     if (isAfterReturn || cursor !== this.#cursor()) return pageEvents(this.page, cursor, isAfterReturn);
-    if (this.#encoded?.cursor !== cursor) this.#encoded = { events: pageEvents(this.page, cursor), cursor };
+    if (this.#encoded?.cursor !== cursor) this.#encoded = { events: pageEvents(this.page, cursor, false), cursor };
     return this.#encoded.events;
   }
 }
