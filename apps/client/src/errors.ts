@@ -45,6 +45,8 @@ export type CommitlogErrorCode =
    * an operator has made room.
    */
   | 'NO_SPACE'
+  /** The cluster has its maximum number of logs, or of groups and cursors: delete some. */
+  | 'LIMIT_REACHED'
   /** The call did not finish within the deadline. The message and `cause` name the last problem. */
   | 'DEADLINE_EXCEEDED'
   /** No suitable server was reached within the deadline. */

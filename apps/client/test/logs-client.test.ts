@@ -33,21 +33,17 @@ test.each<[string, unknown, string]>([
   await log.close();
 });
 
-test('asks again while the servers have no leader', async () => {
-  let asked = 0;
+/** A client of a server that answers each request to create or delete a log with `answer`. */
+async function connectTo(answer: () => { log: logsV1.LogDescription }) {
   const none = () => Promise.reject(new Error('not here'));
   const server = new ApiServer(
     { address: '127.0.0.1:0' },
     { credentials: ServerCredentials.createInsecure(), security: 'insecure', onDefect: console.error },
   );
-  const answer = () => {
-    asked += 1;
-    if (asked < 3) throw new ApiError('NO_LEADER', 'an election');
-    return { log: logsV1.LogDescription.fromPartial({ log: 'orders', state: logsV1.LogState.DELETED }) };
-  };
   server.serve(logsV1.LogsDefinition, {
-    ...{ createLog: none, listLogs: none, describeLog: none, changeLog: none, undeleteLog: none },
-    ...{ deleteLog: answer, createToken: none, trimLog: none, openPartitions: none },
+    ...{ listLogs: none, describeLog: none, changeLog: none, undeleteLog: none },
+    ...{ createLog: answer, deleteLog: answer },
+    ...{ createToken: none, trimLog: none, openPartitions: none },
   });
   server.serve(logV1.LogDefinition, {
     ...{ produce: none, produceStream: none, consume: none, consumeStream: none, append: none, read: none },
@@ -56,7 +52,25 @@ test('asks again while the servers have no leader', async () => {
   await server.start();
   onTestFinished(() => server.stop(0));
   const log = await connect({ servers: `127.0.0.1:${server.port}`, insecure: true, lazy: true, deadlineMs: 60_000 });
+  onTestFinished(() => log.close());
+  return log;
+}
+
+test('asks again while the servers have no leader', async () => {
+  let asked = 0;
+  const log = await connectTo(() => {
+    asked += 1;
+    if (asked < 3) throw new ApiError('NO_LEADER', 'an election');
+    return { log: logsV1.LogDescription.fromPartial({ log: 'orders', state: logsV1.LogState.DELETED }) };
+  });
   expect(await log.logs.delete('orders')).toMatchObject({ name: 'orders', state: 'deleted' });
   expect(asked).toBe(3);
-  await log.close();
+});
+
+test('reports a limit of the cluster with its own code', async () => {
+  const message = 'the cluster has 20000 logs';
+  const log = await connectTo(() => {
+    throw new ApiError('RESOURCE_EXHAUSTED', message);
+  });
+  await expect(log.logs.create('orders')).rejects.toMatchObject({ code: 'LIMIT_REACHED', message, retryable: false });
 });
