@@ -358,8 +358,8 @@ export class Agent {
   async #serveStreams(node: ClusterNode): Promise<void> {
     const configuration = this.#configuration;
     if (configuration['http.addr'] === undefined) return;
-    const { clock, random, descriptorsMax = Number.POSITIVE_INFINITY } = this.#with;
-    const access = new HttpAccess(configuration, { ...this.#security!, clock });
+    const { clock, random, logger, descriptorsMax = Number.POSITIVE_INFINITY } = this.#with;
+    const access = new HttpAccess(configuration, { ...this.#security!, clock, logger });
     this.#http = await HttpGateway.start(configuration, {
       ...{ ...this.#with, store: node.streams },
       connectionsMax: httpConnectionsMaxOf(descriptorsMax),

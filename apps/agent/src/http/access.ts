@@ -11,12 +11,14 @@ import type { Refusal, Visit, Visitor } from '@commitlog/http';
 import type { Clock } from '@commitlog/runtime';
 import { isIp, isLoopback } from '../configuration/kinds.js';
 import type { Configuration } from '../configuration/settings.js';
+import type { Logger } from '../observability/logger.js';
 import { RequestLimits } from './request-limits.js';
 
 export interface HttpAccessComponents {
   readonly tokens: Pick<Tokens, 'verify'>;
   readonly security: Security;
   readonly clock: Clock;
+  readonly logger: Pick<Logger, 'warn'>;
 }
 
 /** A visitor whose rights can also be asked for without an audit event. */
@@ -28,6 +30,8 @@ export interface HttpVisitor extends Visitor {
 const anyone: Principal = { kind: 'client', subject: anonymous };
 /** When to try again if the keys of an external issuer cannot be fetched. */
 const issuerRetryS = 5;
+/** Minimum time between two warnings about the external issuer. */
+const issuerWarningEveryMs = 60_000;
 
 /** Decides who may do what over HTTP: by token, policy, origin and limits. */
 export class HttpAccess {
@@ -36,6 +40,7 @@ export class HttpAccess {
   readonly #limits: RequestLimits;
   /** The last host that was accepted. Most requests have the same one. */
   #lastHost: string | undefined;
+  #issuerWarnedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(configuration: Configuration, components: HttpAccessComponents) {
     this.#configuration = configuration;
@@ -51,6 +56,7 @@ export class HttpAccess {
       answer = await this.#answerOf(visit);
     } catch (error) {
       if (!(error instanceof AuthError)) throw error;
+      this.#warnOfIssuer(error);
       return { status: 503, headers: { 'retry-after': `${issuerRetryS}` }, reason: error.message };
     }
     const token = answer !== undefined && 'token' in answer ? answer.token : undefined;
@@ -107,6 +113,14 @@ export class HttpAccess {
     const [, token] = /^Bearer +(\S+)$/i.exec(String(written)) ?? [];
     if (token === undefined) return { refused: 'expected the header "Authorization: Bearer TOKEN"' };
     return await this.#with.tokens.verify(token);
+  }
+
+  #warnOfIssuer(error: AuthError): void {
+    const { clock, logger } = this.#with;
+    const nowMs = clock.monotonicMs();
+    if (nowMs - this.#issuerWarnedAtMs < issuerWarningEveryMs) return;
+    this.#issuerWarnedAtMs = nowMs;
+    logger.warn({ error }, `${error.message}. Requests with its tokens get 503: check http.token-jwks and the issuer`);
   }
 
   #visitor(token: VerifiedToken | undefined, done: () => void): HttpVisitor {

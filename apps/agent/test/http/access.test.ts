@@ -1,9 +1,9 @@
 import type { Security } from '@commitlog/api';
-import { TokenKeys, Tokens } from '@commitlog/auth';
+import { AuthError, TokenKeys, Tokens } from '@commitlog/auth';
 import type { Refusal, Visitor } from '@commitlog/http';
 import { nodeRandom as random } from '@commitlog/runtime/node';
 import { SimulatedClock } from '@commitlog/simulation';
-import { beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { resolveConfiguration } from '../../src/configuration/configuration.js';
 import { HttpAccess } from '../../src/http/access.js';
 
@@ -13,6 +13,7 @@ const insecure = { insecure: true, 'node-id': 'n1' };
 let clock: SimulatedClock;
 let tokens: Tokens;
 let refusals: string[];
+let warnings: string[];
 /** What the policy allows, as `subject action log`. */
 let allowed: string[];
 
@@ -20,6 +21,7 @@ beforeEach(() => {
   clock = new SimulatedClock();
   tokens = new Tokens({ cluster: 'commitlog' }, { clock, random, keys: TokenKeys.random(random) });
   refusals = [];
+  warnings = [];
   allowed = ['shop consume chat/1', 'shop produce chat/1', 'anonymous consume news'];
 });
 
@@ -34,7 +36,13 @@ function accessWith(settings: Record<string, unknown>): HttpAccess {
     },
     onRefused: ({ why }) => refusals.push(why),
   };
-  return new HttpAccess(configuration, { tokens, clock, security: configuration.insecure ? 'insecure' : security });
+  const logger = { warn: (_fields: object, message: string) => warnings.push(message) };
+  return new HttpAccess(configuration, {
+    tokens,
+    clock,
+    logger,
+    security: configuration.insecure ? 'insecure' : security,
+  });
 }
 
 const send = (access: HttpAccess, headers: Record<string, string> = {}): Promise<Visitor | Refusal> =>
@@ -94,6 +102,22 @@ describe('a request without a token', () => {
     await admitted(send(access, { ...local, origin: 'http://localhost:3000' }));
     expect(await send(access, { ...local, origin: 'https://other.example' })).toMatchObject({ status: 401 });
     expect(await send(access, { host: 'other.example:7656' })).toMatchObject({ status: 401 });
+  });
+});
+
+describe('an outage of the external issuer', () => {
+  it('is answered with 503, and logged once a minute', async () => {
+    const problem = "cannot fetch the keys of the token's issuer: fetch failed (ECONNREFUSED)";
+    vi.spyOn(tokens, 'verify').mockRejectedValue(new AuthError('issuer', problem));
+    const access = accessWith(secure);
+    const counts: number[] = [];
+    for (const waitMs of [0, 59_999, 1]) {
+      clock.advanceTo(clock.monotonicMs() + waitMs);
+      expect(await send(access, await bearer())).toMatchObject({ status: 503, reason: problem });
+      counts.push(warnings.length);
+    }
+    expect(counts).toEqual([1, 1, 2]);
+    expect(warnings[0]).toContain(problem);
   });
 });
 
