@@ -80,6 +80,27 @@ test('releases the server when a loop is left in the middle of a batch', async (
   expect(() => reading[Symbol.asyncIterator]()).toThrow(expect.objectContaining({ code: 'INVALID_ARGUMENT' }));
 });
 
+/** Sends three batches of ten records in one response, and stays open. */
+const threeBatches: Read = async (_request, signal, responses) => {
+  await responses.write(response(Buffer.concat([0, 10, 20].map((base) => storedBatch(base, 10))), 30));
+  await gone(signal);
+};
+
+test.each([0, 3, 10])('releases the server when the value at offset %i cannot be decoded', async (offset) => {
+  const { server, log } = await given(threeBatches);
+  const decode = (bytes: Buffer): string => {
+    if (Number(bytes) === offset) throw new Error('unknown format');
+    return bytes.toString();
+  };
+  const reading = log.withCodec({ ...text(), decode }).read({ follow: true });
+  const records = reading[Symbol.asyncIterator]();
+  for (let count = 0; count < offset; count += 1) await records.next();
+  await expect(records.next()).rejects.toMatchObject({ code: 'DAMAGED', offset });
+  expect(reading.nextOffset).toBe(offset);
+  expect(await records.next()).toEqual({ done: true, value: undefined });
+  await until('its stream is released', () => server.openReads === 0);
+});
+
 test('continues without gaps or duplicates when streams keep breaking (nats.node 590, etcd3 78)', async () => {
   const { server, log } = await given(async ({ from }, _signal, responses) => {
     const offset = from?.$case === 'offset' ? Number(from.value) : 0;

@@ -80,7 +80,6 @@ export class LogReading<T> implements Reading<T> {
   async *#decoded(): AsyncGenerator<RecordBatch<T>, void, undefined> {
     const { codec } = this.#init;
     for await (const batch of this.#take()) {
-      this.#nextOffset = batch.firstOffset;
       const decoded: LogRecord<T>[] = [];
       let failure: CommitlogError | undefined;
       for (const view of wantedOf(batch)) {
@@ -132,7 +131,11 @@ export class LogReading<T> implements Reading<T> {
 
   async *#batches(): AsyncGenerator<StoredBatch, void, undefined> {
     try {
-      if (this.#ending === undefined) yield* this.#stream;
+      for await (const batch of this.#ending === undefined ? this.#stream : []) {
+        // The offset of the stream is after this batch already.
+        this.#nextOffset = batch.firstOffset;
+        yield batch;
+      }
     } finally {
       this.#over();
       // The read was closed while a stream was being opened.
@@ -199,8 +202,12 @@ class RecordIterator<T> implements AsyncIterator<LogRecord<T>, undefined> {
       if (next.done) return done;
       this.#batch = next.value;
       this.#views = wantedOf(next.value);
-      const record = this.#record();
-      if (record !== undefined) return { done: false, value: record };
+      try {
+        const record = this.#record();
+        if (record !== undefined) return { done: false, value: record };
+      } catch (error) {
+        return await this.#failed(error);
+      }
     }
   }
 
