@@ -101,6 +101,27 @@ test.each([0, 3, 10])('releases the server when the value at offset %i cannot be
   await until('its stream is released', () => server.openReads === 0);
 });
 
+describe.each([
+  ['records', 1],
+  ['batches', 10],
+])('a read of %s that has received more', (kind, offset) => {
+  test.each([
+    ['its signal is aborted', { code: 'ABORTED', offset }],
+    ['it is closed', { done: true }],
+    ['its log is closed', { code: 'CLOSED', offset }],
+  ])('delivers nothing after %s', async (how, ended) => {
+    const { log } = await given(threeBatches);
+    const abort = new AbortController();
+    const reading = log.read({ follow: true, signal: abort.signal });
+    const iterator = (kind === 'records' ? reading : reading.batches())[Symbol.asyncIterator]();
+    await iterator.next();
+    if (how === 'its signal is aborted') abort.abort();
+    else await (how === 'it is closed' ? reading : log).close();
+    expect(await iterator.next().catch((error: unknown) => error)).toMatchObject(ended);
+    expect(reading.nextOffset).toBe(offset);
+  });
+});
+
 test('continues without gaps or duplicates when streams keep breaking (nats.node 590, etcd3 78)', async () => {
   const { server, log } = await given(async ({ from }, _signal, responses) => {
     const offset = from?.$case === 'offset' ? Number(from.value) : 0;

@@ -60,7 +60,12 @@ export class LogReading<T> implements Reading<T> {
     const onRead = (nextOffset: number): void => {
       this.#nextOffset = nextOffset;
     };
-    return new RecordIterator(this.#take(), { codec: this.#init.codec, onRead, leave: () => this.end('left') });
+    return new RecordIterator(this.#take(), {
+      codec: this.#init.codec,
+      onRead,
+      isEnded: () => this.#ending !== undefined,
+      leave: () => this.end('left'),
+    });
   }
 
   batches(): AsyncIterableIterator<RecordBatch<T>> {
@@ -133,7 +138,8 @@ export class LogReading<T> implements Reading<T> {
     try {
       for await (const batch of this.#ending === undefined ? this.#stream : []) {
         // The offset of the stream is after this batch already.
-        this.#nextOffset = batch.firstOffset;
+        this.#nextOffset ??= batch.firstOffset;
+        if (this.#ending !== undefined) break;
         yield batch;
       }
     } finally {
@@ -161,6 +167,8 @@ interface RecordIteratorComponents<T> {
   readonly codec: Codec<T>;
   /** Called with the offset after each record. */
   readonly onRead: (nextOffset: number) => void;
+  /** Whether the read was ended from outside. The rest of the batch is dropped then. */
+  readonly isEnded: () => boolean;
   /**
    * Ends the read, also while it waits for a batch: a waiting generator does not react to
    * `return()`.
@@ -212,6 +220,7 @@ class RecordIterator<T> implements AsyncIterator<LogRecord<T>, undefined> {
   }
 
   #record(): LogRecord<T> | undefined {
+    if (this.#with.isEnded()) return undefined;
     const next = this.#views?.next();
     if (next === undefined || next.done) return undefined;
     const record = decode(next.value, this.#batch!, this.#with.codec);
