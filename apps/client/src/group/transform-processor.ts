@@ -68,6 +68,8 @@ export class TransformProcessor<T, U> implements Processor {
   async process(batch: StoredBatch): Promise<void> {
     this.#doneOffset ??= await this.#with.output.start();
     if (this.#doneOffset === undefined) return;
+    // Only a seek leads below the first cursor. It may have come before the first batch.
+    if (batch.firstOffset < Number(this.#worker.assigned.cursor)) this.#doneOffset = 0;
     this.#worker.processed(this.#doneOffset);
     for (const view of wantedOf(batch)) {
       if (view.offset < this.#doneOffset) continue;

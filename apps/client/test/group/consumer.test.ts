@@ -671,3 +671,21 @@ test('transform saves no cursor after a trimmed range before earlier results are
   expect([world.cursors.get('orders'), skipped]).toEqual([5, [2]]);
   expect(world.valuesOf('invoices')).toEqual(['a:0', 'a:1', 'a:4']);
 });
+
+test('transform writes results again after a seek back that precedes its first record', async () => {
+  const world = new ModelWorld();
+  const target = { to: 'invoices', codec: text() };
+  world.assign('orders');
+  world.put('orders', 'a:0', 'a:1');
+  const first = world.consumer({ logs: 'orders' });
+  void first.transform(target, ({ value }) => ({ value }));
+  await world.pass(1000);
+  await Promise.all([first.close(), world.pass(1000)]);
+  world.assign('orders', { epoch: 2, cursor: 2 });
+  const second = world.consumer({ logs: 'orders' });
+  void second.transform(target, ({ value }) => ({ value }));
+  await world.pass(1000);
+  second.seek('orders', 1);
+  await world.pass(1000);
+  expect(world.valuesOf('invoices')).toEqual(['a:0', 'a:1', 'a:1']);
+});
