@@ -142,6 +142,8 @@ class IterationProcessor<T> implements Processor {
   readonly #owner: RecordOwner;
   readonly #attempts: Attempts;
   readonly #on: IterationEvents<T>;
+  /** Offsets of dead letters that the cursor has not passed yet, in order. */
+  readonly #deadOffsets = new Set<number>();
   #batch: StoredBatch | undefined;
   #views: Iterator<RecordView> | undefined;
   /** Offset of the record of this log with which the loop is busy. */
@@ -151,7 +153,7 @@ class IterationProcessor<T> implements Processor {
   constructor(codec: Codec<T>, worker: LogWorker, attempts: Attempts, on: IterationEvents<T>) {
     this.#codec = codec;
     this.#worker = worker;
-    this.#owner = ownerOf(worker);
+    this.#owner = ownerOf(worker, () => this.#passDeadLetters());
     this.#attempts = attempts;
     this.#on = on;
   }
@@ -172,6 +174,7 @@ class IterationProcessor<T> implements Processor {
   async settled(): Promise<void> {
     // After `ack()`, the loop may wait until the consumer is closed.
     while (this.#taken !== undefined && this.#worker.cursor <= this.#taken) await this.#worker.changed();
+    this.#deadOffsets.clear();
   }
 
   /** The next record, if the loop may have one. */
@@ -203,14 +206,24 @@ class IterationProcessor<T> implements Processor {
     const { log } = this.#worker.assigned;
     const isGivenUp = await this.#attempts.giveUp(this.#worker, view, { log, offset: view.offset, error, attempts: 1 });
     this.#undecodable = undefined;
-    if (!isGivenUp) this.#views = undefined;
-    // Records before it may not be acknowledged yet.
-    else if (this.#worker.cursor === view.offset) this.#worker.processed(view.offset + 1);
+    if (isGivenUp) this.#deadOffsets.add(view.offset);
+    else this.#views = undefined;
+    this.#passDeadLetters();
     this.#on.ready(this);
+  }
+
+  /** Moves the cursor over each dead letter, once the records before it are acknowledged. */
+  #passDeadLetters(): void {
+    if (this.#deadOffsets.size === 0) return;
+    for (const offset of this.#deadOffsets) {
+      if (offset > this.#worker.cursor) return;
+      this.#deadOffsets.delete(offset);
+      this.#worker.processed(offset + 1);
+    }
   }
 }
 
-function ownerOf(worker: LogWorker): RecordOwner {
+function ownerOf(worker: LogWorker, onAcknowledged: () => void): RecordOwner {
   return {
     log: worker.assigned.log,
     get signal() {
@@ -218,6 +231,7 @@ function ownerOf(worker: LogWorker): RecordOwner {
     },
     processed: (nextOffset) => {
       worker.processed(nextOffset);
+      onAcknowledged();
       if (worker.isStopping) worker.touch();
     },
   };

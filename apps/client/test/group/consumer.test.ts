@@ -689,3 +689,22 @@ test('transform writes results again after a seek back that precedes its first r
   await world.pass(1000);
   expect(world.valuesOf('invoices')).toEqual(['a:0', 'a:1', 'a:1']);
 });
+
+test('a late ack moves the cursor over the dead letters after its record', async () => {
+  const world = new ModelWorld();
+  world.assign('orders');
+  world.put('orders', '"a"', 'x', 'y', '"b"', 'z');
+  const consumer = world.consumer({ codec: json<string>() });
+  const records: { ack(): void }[] = [];
+  void (async () => {
+    for await (const record of consumer) records.push(record);
+  })();
+  await world.pass(1000);
+  expect(world.valuesOf('orders.dead')).toEqual(['x', 'y', 'z']);
+  expect(consumer.logs[0]!.cursor).toBe(0);
+  records[0]!.ack();
+  expect(consumer.logs[0]!.cursor).toBe(3);
+  records[1]!.ack();
+  await Promise.all([consumer.close(), world.pass(1000)]);
+  expect(world.cursors.get('orders')).toBe(5);
+});
