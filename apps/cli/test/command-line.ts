@@ -45,6 +45,8 @@ export interface TypedOptions {
   readonly interruption?: AbortSignal;
   /** Receives standard error while the command runs. */
   readonly onErr?: (text: string) => void;
+  /** Default: the real files. */
+  readonly files?: World['files'];
   /** Starts fake agents. */
   readonly startAgent?: World['startAgent'];
 }
@@ -62,6 +64,7 @@ export async function typed(args: readonly string[], options: TypedOptions = {})
     isTerminal = false,
     interruption,
     onErr = () => {},
+    files = nodeFiles,
     startAgent,
   } = options;
   const [out, err]: [Buffer[], Buffer[]] = [[], []];
@@ -69,7 +72,7 @@ export async function typed(args: readonly string[], options: TypedOptions = {})
   // Like the real command: operations on a cluster add many listeners.
   setMaxListeners(0, patient.signal);
   const status = await run(args, {
-    files: nodeFiles,
+    files,
     clock: nodeClock,
     random: nodeRandom,
     crypto: globalThis.crypto,

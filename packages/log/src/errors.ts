@@ -74,6 +74,14 @@ export class LogError extends Error implements LogErrorFields {
 }
 
 /**
+ * Whether a write failed only because the disk is full: an error of the log or of the operating
+ * system.
+ */
+export function isNoSpace(error: unknown): boolean {
+  return error instanceof LogError ? error.code === 'no-space' : hasErrorCode(error, 'ENOSPC', 'EDQUOT', 'EFBIG');
+}
+
+/**
  * Converts an error of the file system.
  *
  * @param doing the failed action, such as `write MANIFEST`
@@ -83,7 +91,7 @@ export function fileError(error: unknown, doing: string, path: string): LogError
   const say = (code: LogErrorCode, advice: string): LogError =>
     new LogError(code, `cannot ${doing} (${path}): ${advice}`, { path, cause: error });
   if (error instanceof LockedError) return say('locked', error.message);
-  if (hasErrorCode(error, 'ENOSPC', 'EDQUOT', 'EFBIG')) {
+  if (isNoSpace(error)) {
     return say('no-space', 'the disk, a quota or the file size limit is exhausted. Free some space, then try again');
   }
   if (hasErrorCode(error, 'EROFS')) return say('read-only', 'the file system is mounted read-only. Mount it writable');

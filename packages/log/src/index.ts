@@ -17,7 +17,7 @@
  * @packageDocumentation
  */
 export type { Damage } from './damage.js';
-export { LogError, type LogErrorCode, type LogErrorFields } from './errors.js';
+export { isNoSpace, LogError, type LogErrorCode, type LogErrorFields } from './errors.js';
 export type { CheckpointKey } from './format/checkpoint.js';
 export { type HardState, initialHardState } from './format/hard-state.js';
 export type { SealedSegment } from './format/manifest.js';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { OpenFile } from '@commitlog/runtime';
 import { ActiveFile } from './active-file.js';
 import type { LogDirectory } from './directory.js';
-import { LogError } from './errors.js';
+import { isNoSpace, LogError } from './errors.js';
 import type { CheckpointKey } from './format/checkpoint.js';
 import { encodeCheckpoint } from './format/checkpoint.js';
 import { encodeManifest, type Manifest } from './format/manifest.js';
@@ -368,10 +368,6 @@ function described(segments: readonly Segment[]): Pick<Manifest, 'sealed' | 'act
 
 function isOf({ index, term }: CheckpointKey): (key: CheckpointKey) => boolean {
   return (key) => key.index === index && key.term === term;
-}
-
-function isNoSpace(error: unknown): boolean {
-  return error instanceof LogError && error.code === 'no-space';
 }
 
 /** Whether the new manifest may be in place: after a failed sync that is unknown. */

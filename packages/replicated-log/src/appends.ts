@@ -1,11 +1,10 @@
 import type { Buffer } from 'node:buffer';
-import { type Log, LogError } from '@commitlog/log';
+import { isNoSpace, type Log, LogError } from '@commitlog/log';
 import type { Entry, Index } from '@commitlog/raft';
 import { indexOf, termOf } from '@commitlog/record';
 import { bufferOf } from '@commitlog/runtime';
 import { isEssential } from './entries.js';
 import type { Reserve } from './reserve.js';
-import { isNoSpace } from './side-file.js';
 
 /** Part of the reserve for hard states, truncations and trims. */
 const leftBytes = 64 * 1024;

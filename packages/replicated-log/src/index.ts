@@ -15,6 +15,8 @@
  *
  * @packageDocumentation
  */
+
+export { isNoSpace } from '@commitlog/log';
 export type { LogDescription } from './administration.js';
 export { AppendTurns } from './append-turns.js';
 export { BatchFormat, type BatchFormatComponents } from './batch-format.js';
@@ -55,7 +57,7 @@ export type {
   RequestResult,
   ServedLog,
 } from './served-log.js';
-export { isNoSpace, SideFile } from './side-file.js';
+export { SideFile } from './side-file.js';
 export { type Snapshot, SnapshotFile } from './snapshot-file.js';
 export {
   isStoredClosed,

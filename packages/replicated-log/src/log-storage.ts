@@ -1,6 +1,6 @@
 import type { Buffer } from 'node:buffer';
 import { inspect } from 'node:util';
-import { type Log, LogError, type LogPosition, type LogSettings, openLog } from '@commitlog/log';
+import { isNoSpace, type Log, LogError, type LogPosition, type LogSettings, openLog } from '@commitlog/log';
 import {
   type Entry,
   type Index,
@@ -25,7 +25,7 @@ import { LogState } from './log-state.js';
 import { Repairs } from './repairs.js';
 import { Reserve } from './reserve.js';
 import { newestState } from './saved-state.js';
-import { isNoSpace, removeIfThere } from './side-file.js';
+import { removeIfThere } from './side-file.js';
 import { type Snapshot, SnapshotFile } from './snapshot-file.js';
 import {
   completeInstallation,

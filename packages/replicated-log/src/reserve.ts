@@ -1,6 +1,7 @@
 import { Buffer } from 'node:buffer';
+import { isNoSpace } from '@commitlog/log';
 import { type Files, hasErrorCode, type OpenFile } from '@commitlog/runtime';
-import { isNoSpace, removeIfThere, writeNew } from './side-file.js';
+import { removeIfThere, writeNew } from './side-file.js';
 
 /**
  * Sufficient for several new segments, manifests of some thousand segments, and thousands of small

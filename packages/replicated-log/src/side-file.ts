@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
 import { crc32 } from 'node:zlib';
-import { LogError } from '@commitlog/log';
+import { isNoSpace } from '@commitlog/log';
 import { RaftError } from '@commitlog/raft';
 import { type Files, hasErrorCode, replaceFile } from '@commitlog/runtime';
 
@@ -88,12 +88,4 @@ export async function removeIfThere(files: Files, path: string): Promise<boolean
     if (hasErrorCode(error, 'ENOENT')) return false;
     throw error;
   }
-}
-
-/**
- * Whether a write failed only because the disk is full: an error of the log or of the operating
- * system.
- */
-export function isNoSpace(error: unknown): boolean {
-  return error instanceof LogError ? error.code === 'no-space' : hasErrorCode(error, 'ENOSPC', 'EDQUOT', 'EFBIG');
 }

@@ -1,4 +1,4 @@
-import { type Log, LogError, type LogPosition } from '@commitlog/log';
+import { isNoSpace, type Log, LogError, type LogPosition } from '@commitlog/log';
 import { type Index, RaftError, type SnapshotMeta } from '@commitlog/raft';
 import type { Configurations } from './configurations.js';
 import { decodeState, encodeState } from './derived-state.js';
@@ -6,7 +6,6 @@ import type { LogState } from './log-state.js';
 import type { Repairs } from './repairs.js';
 import type { Reserve } from './reserve.js';
 import { stateAtStart } from './saved-state.js';
-import { isNoSpace } from './side-file.js';
 import type { Snapshot, SnapshotFile } from './snapshot-file.js';
 import type { StagedSnapshot } from './staged-snapshot.js';
 import { mayContain, termRuns } from './term-runs.js';

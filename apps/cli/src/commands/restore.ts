@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { isNoSpace } from '@commitlog/log';
 import { countOf } from '@commitlog/record';
 import { hasErrorCode } from '@commitlog/runtime';
 import type { Command } from 'commander';
@@ -11,9 +12,6 @@ import { count, moment, range, some } from '../presentation/quantity.js';
 import { table } from '../presentation/table.js';
 import { makeDirectory, requireDirectory, unreadable } from '../small-file.js';
 import type { World } from '../world.js';
-
-/** How the log, Raft and the file system report a full disk. */
-const noSpaceCodes = ['no-space', 'ERR_RAFT_NO_SPACE', 'ENOSPC', 'EDQUOT', 'EFBIG'];
 
 interface RestoreOptions {
   readonly nodeId: string;
@@ -83,7 +81,7 @@ async function restore(from: string, to: string, options: RestoreOptions, invoca
     world,
   )
     .catch((cause: unknown) => {
-      if (!hasErrorCode(cause, ...noSpaceCodes)) throw cause;
+      if (!isCausedByFullDisk(cause)) throw cause;
       const message = `${dir} is incomplete: the disk, a quota or the file size limit is exhausted. Remove the directory, free some space, then try again`;
       throw new CommandError('unwritable-file', message, { path: dir, cause });
     })
@@ -142,6 +140,11 @@ ${notHere}  may be lost  ${isNode ? lostFromNode : lostFromBackup}
 Start node ${options.nodeId} with this directory. Then start the other nodes with empty directories and --join.
 `,
   });
+}
+
+/** Raft's errors, and those of a failed sync, have the error of the disk as their cause. */
+function isCausedByFullDisk(error: unknown): boolean {
+  return error instanceof Error && (isNoSpace(error) || isCausedByFullDisk(error.cause));
 }
 
 /** @throws CommandError `usage` if a node cannot start with this id or cluster name */

@@ -3,6 +3,8 @@ import { once } from 'node:events';
 import { readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
+import type { Files } from '@commitlog/runtime';
+import { nodeFiles } from '@commitlog/runtime/node';
 import { expect, it } from 'vitest';
 import { packageDirectory, program, scratch, typed } from '../command-line.js';
 import { oneNode } from '../one-node.js';
@@ -88,3 +90,13 @@ it.skipIf(process.platform === 'win32').each([1, 4, 16, 1000])(
     expect(await readdir(join(dir, 'n1'))).not.toContain('IDENTITY');
   },
 );
+
+it('reports a full disk that only a sync notices', async () => {
+  const { dir } = await backedUp();
+  const syncDirectory: Files['syncDirectory'] = async (path) => {
+    if (path.endsWith('n1/logs/default/log')) throw Object.assign(new Error('over quota'), { code: 'EDQUOT' });
+    await nodeFiles.syncDirectory(path);
+  };
+  const result = await typed(['restore', ...usual], { cwd: dir, files: { ...nodeFiles, syncDirectory } });
+  expect(result).toMatchObject({ status: 2, err: expect.stringContaining('n1 is incomplete: the disk') });
+});
