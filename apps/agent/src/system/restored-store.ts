@@ -1,4 +1,5 @@
-import { KvStore, type KvStoreSettings, type Transaction } from '@commitlog/kv';
+import { KvError, KvStore, type KvStoreSettings, type Transaction } from '@commitlog/kv';
+import { LogError } from '@commitlog/log';
 import { MemoryNetwork, memberId, RaftHost } from '@commitlog/raft';
 import type { Clock, Files, Random } from '@commitlog/runtime';
 
@@ -13,6 +14,8 @@ const raft = { electionTimeoutMs: 200, heartbeatMs: 100 };
 /**
  * Creates the directory of the first member of a new store, with content. The member is the only
  * voter.
+ *
+ * @throws errors of the disk; LogError `no-space`
  */
 export async function restoreStore(
   {
@@ -27,13 +30,18 @@ export async function restoreStore(
   const { node, storageId } = settings;
   const host = new RaftHost({}, { transport: new MemoryNetwork({ clock }).transport(node), clock });
   let store: KvStore | undefined;
+  let failure: unknown;
   try {
     const founders = { voters: [memberId(node, storageId)], learners: [] };
     await new Promise<void>((resolve, reject) => {
       const onRole = (role: string): void => {
         if (role === 'leader') resolve();
       };
-      const components = { host, files, clock, random, onRole, onFailed: reject };
+      const onFailed = (error: unknown): void => {
+        failure = error;
+        reject(error);
+      };
+      const components = { host, files, clock, random, onRole, onFailed };
       KvStore.open({ ...settings, founders, raft }, components).then((opened) => {
         store = opened;
         host.start();
@@ -44,8 +52,18 @@ export async function restoreStore(
       const puts = part.map(([key, value]) => ({ kind: 'put', key, value }) as const);
       await store!.transact({ do: puts } satisfies Transaction);
     }
+  } catch (error) {
+    // The error of a write does not say why the member has failed.
+    throw failure ?? explained(error, settings.dir);
   } finally {
     await store?.close();
     await host.stop();
   }
+}
+
+/** The only voter refuses a write, drops it or stops leading only if its disk is full. */
+function explained(error: unknown, path: string): unknown {
+  if (!(error instanceof KvError && (error.code === 'unavailable' || error.code === 'not-leader'))) return error;
+  const message = `cannot write the store (${path}): the disk, a quota or the file size limit is exhausted. Free some space, then try again`;
+  return new LogError('no-space', message, { path, cause: error });
 }
