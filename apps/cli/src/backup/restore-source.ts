@@ -1,5 +1,6 @@
+import { isDeepStrictEqual } from 'node:util';
 import type { GroupToRestore, LogToRestore, RecordsToRestore } from '@commitlog/agent';
-import { readLog } from '@commitlog/log';
+import { LogError, type ReadOnlyLog, readLog } from '@commitlog/log';
 import { batchBytesMaxLargest, batches, batchTypes, typeOf } from '@commitlog/record';
 import { hasErrorCode } from '@commitlog/runtime';
 import { CommandError } from '../errors.js';
@@ -189,9 +190,28 @@ async function* recordsIn(
 ): AsyncGenerator<Buffer, void, undefined> {
   if (settings === undefined) return;
   const log = await readLog(settings, components);
-  for await (const bytes of log.slices()) {
-    for (const batch of batches(bytes, { isChecked: true, batchBytesMax: batchBytesMaxLargest })) {
-      if (typeOf(batch) === batchTypes.data) yield batch;
+  try {
+    for await (const bytes of log.slices()) {
+      for (const batch of batches(bytes, { isChecked: true, batchBytesMax: batchBytesMaxLargest })) {
+        if (typeOf(batch) === batchTypes.data) yield batch;
+      }
     }
+  } catch (error) {
+    await requireUnchanged(log, settings, components);
+    throw error;
   }
+}
+
+/**
+ * A log is read without a lock. Batches that another process removes meanwhile look like damage.
+ *
+ * @throws LogError `locked` if another process has the log open, or has changed its end
+ */
+async function requireUnchanged({ end }: ReadOnlyLog, settings: LogPlace, components: Components): Promise<void> {
+  const now = await readLog(settings, components).catch((error: unknown) => {
+    if (error instanceof LogError && error.code === 'locked') throw error;
+  });
+  if (now === undefined || isDeepStrictEqual(now.end, end)) return;
+  const message = `${settings.dir} was changed while it was read: stop the process that writes to it, remove the new directory, then try again`;
+  throw new LogError('locked', message, { path: settings.dir });
 }

@@ -1,9 +1,9 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
+import { cp, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import type { Files } from '@commitlog/runtime';
+import type { Files, Lock } from '@commitlog/runtime';
 import { nodeFiles } from '@commitlog/runtime/node';
 import { expect, it } from 'vitest';
 import { packageDirectory, program, scratch, typed } from '../command-line.js';
@@ -99,4 +99,47 @@ it('reports a full disk that only a sync notices', async () => {
   };
   const result = await typed(['restore', ...usual], { cwd: dir, files: { ...nodeFiles, syncDirectory } });
   expect(result).toMatchObject({ status: 2, err: expect.stringContaining('n1 is incomplete: the disk') });
+});
+
+/** Restores a backup, and calls `change` just before the records of its only log are read. */
+async function restoreDuring(dir: string, change: (logDir: string) => Promise<void>) {
+  const logDir = join(dir, 'backup/logs/default');
+  let [opened, last] = [0, 0];
+  const open: Files['open'] = async (path, ...rest) => {
+    if (path.startsWith(logDir) && path.endsWith('.log') && ++opened === last) await change(logDir);
+    return await nodeFiles.open(path, ...rest);
+  };
+  const restore = (to: string) =>
+    typed(['restore', 'backup', to, '--node-id', 'n1'], { cwd: dir, files: { ...nodeFiles, open } });
+  await restore('counted');
+  [opened, last] = [0, opened];
+  return await restore('n1');
+}
+
+/** A directory with a backup in `backup`, and its log as of the run before in `earlier`. */
+async function backedUpTwice(): Promise<string> {
+  const { dir, run } = await backedUp();
+  await cp(join(dir, 'backup/logs/default'), join(dir, 'earlier'), { recursive: true });
+  await typed(['produce'], { environment, input: [Buffer.from('milk\n')] });
+  await run('backup', 'backup');
+  return dir;
+}
+
+it('says that a backup was changed while it was read', async () => {
+  const dir = await backedUpTwice();
+  // Like a run of `backup` that cuts the file back after a failed write.
+  const result = await restoreDuring(dir, (logDir) => cp(join(dir, 'earlier'), logDir, { recursive: true }));
+  expect(result).toMatchObject({ status: 2, err: expect.stringContaining('was changed while it was read') });
+  expect(await readdir(join(dir, 'n1'))).not.toContain('IDENTITY');
+});
+
+it('names the process that is still changing a backup', async () => {
+  const dir = await backedUpTwice();
+  let lock: Lock | undefined;
+  const result = await restoreDuring(dir, async (logDir) => {
+    await cp(join(dir, 'earlier'), logDir, { recursive: true });
+    lock = await nodeFiles.lock(logDir);
+  });
+  await lock?.release();
+  expect(result).toMatchObject({ status: 2, err: expect.stringContaining('is in use by process') });
 });
