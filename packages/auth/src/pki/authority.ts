@@ -15,7 +15,7 @@ import {
   X509Certificate,
   X509CertificateGenerator,
 } from '../x509.js';
-import { createKey, locked, names, requireNone, requireNoneIssued } from './directory.js';
+import { createKey, locked, names, removeUnusedKey, requireNone, requireNoneIssued } from './directory.js';
 import { publicPermissions, secretPermissions, writeDurably } from './durable-file.js';
 import { exportKey, importKey, makeKeys, type PrivateKey, signature, type WebCrypto } from './keys.js';
 import {
@@ -105,10 +105,16 @@ export async function createAuthority(
     const keyPem = await exportKey(keys.pair.privateKey, crypto);
     await createKey(files, { path: join(dir, names.key), text: keyPem, permissions: secretPermissions });
     const list = { path: join(dir, names.revocations), issuer: certificate, key: keys.pair.privateKey };
-    await new RevocationList(list, components).write({ entries: [], number: 1n });
-    // Written last, so that a directory with a certificate is complete.
-    const certificatePath = join(dir, names.certificate);
-    await writeDurably(files, { path: certificatePath, text: pem(certificate), permissions: publicPermissions });
+    try {
+      await new RevocationList(list, components).write({ entries: [], number: 1n });
+      // Written last, so that a directory with a certificate is complete.
+      const certificatePath = join(dir, names.certificate);
+      await writeDurably(files, { path: certificatePath, text: pem(certificate), permissions: publicPermissions });
+    } catch (error) {
+      // The caller must see the first error.
+      await removeUnusedKey(files, dir).catch(() => {});
+      throw error;
+    }
     return new Authority(dir, certificate, keys.pair.privateKey, components);
   });
 }

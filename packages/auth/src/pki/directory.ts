@@ -52,6 +52,12 @@ export async function createKey(files: Files, key: FileReplacement): Promise<voi
   }
 }
 
+/** Removes the key of a CA that could not be created, because it would block the next attempt. */
+export async function removeUnusedKey(files: Files, dir: string): Promise<void> {
+  // The certificate is there if only the last sync failed.
+  if (!(await files.list(dir)).includes(names.certificate)) await files.remove(join(dir, names.key));
+}
+
 /** Runs a change while holding the lock of the directory, which all processes share. */
 export async function locked<Result>(files: Files, dir: string, change: () => Promise<Result>): Promise<Result> {
   let lock: Lock;

@@ -32,12 +32,18 @@ export async function createDurably(files: Files, newFile: FileReplacement): Pro
   await writing(newFile, async () => {
     const file = await files.open(path, 'create', permissions);
     try {
-      file.write([Buffer.from(text)], 0);
-      await file.sync();
-    } finally {
-      await file.close();
+      try {
+        file.write([Buffer.from(text)], 0);
+        await file.sync();
+      } finally {
+        await file.close();
+      }
+      await files.syncDirectory(dirname(path));
+    } catch (error) {
+      // An incomplete file would block the next attempt.
+      await files.remove(path).catch(() => {});
+      throw error;
     }
-    await files.syncDirectory(dirname(path));
   });
 }
 

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import type { Files } from '@commitlog/runtime';
 import { nodeClock, nodeFiles, nodeRandom } from '@commitlog/runtime/node';
-import { SeededRandom, type SimulatedDisk } from '@commitlog/simulation';
+import { SeededRandom, SimulatedDisk } from '@commitlog/simulation';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { keyDigest } from '../../src/crl/certificate-name.js';
 import { RevocationList } from '../../src/crl/revocation-list.js';
@@ -363,6 +363,30 @@ describe('a CA', () => {
     expect(`${await readSmallFile(files, { path: '/ca/ca.key', bytesMax: 1000 })}`).toBe(theirs);
   });
 
+  it.each([
+    ['write', '/ca/ca.key'],
+    ['sync', '/ca/ca.key'],
+    ['write', '/ca/ca.crl.new'],
+    ['write', '/ca/ca.crt.new'],
+    ['rename', '/ca/ca.crt.new'],
+  ] as const)('can be created after a failed %s of %s', async (method, path) => {
+    const disk = new SimulatedDisk();
+    const create = () => createAuthority({ dir: '/ca', name: 'x' }, { ...components, files: disk.files });
+    disk.inject({ method, path, code: 'ENOSPC' });
+    await expect(create()).rejects.toMatchObject({ code: 'file' });
+    await (await create()).refreshRevocations();
+  });
+
+  it('keeps the key if creating it fails after the certificate has its name', async () => {
+    const disk = new SimulatedDisk();
+    const world = { ...components, files: disk.files };
+    disk.onOperation = ({ to }) => {
+      if (to === '/ca/ca.crt') disk.inject({ method: 'syncDirectory', code: 'EIO' });
+    };
+    await expect(createAuthority({ dir: '/ca', name: 'x' }, world)).rejects.toMatchObject({ code: 'file' });
+    await openAuthority({ dir: '/ca' }, world);
+  });
+
   it('lists issued and revoked certificates', async () => {
     const one = await authority.issue(node);
     const two = await authority.issue(client);
@@ -476,7 +500,7 @@ describe('a CA', () => {
         absolute: (path) => files.absolute(path),
         list: (directory) => files.list(directory),
         makeDirectory: (directory) => files.makeDirectory(directory),
-        remove: (path) => files.remove(path),
+        remove: (path) => change(() => files.remove(path)),
         lock: (directory) => files.lock(directory),
       };
       const world = { files, clock, random: new SeededRandom(1), crypto };
