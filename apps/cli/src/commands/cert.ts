@@ -157,14 +157,35 @@ async function issueAll(orders: readonly Order[], options: CertOptions, invocati
   const { saveIssued } = await auth();
   const done: object[] = [];
   const lines: string[] = [];
-  for (const { name, issue, paths } of placed) {
-    const issued = await issue(authority);
-    await saveIssued(issued, paths, world);
-    const { serialNumber, expiresMs } = issued;
-    done.push({ name, ...paths, serialNumber, expires: moment(expiresMs) });
-    lines.push(`${name}: ${paths.certificate} and its private key, valid until ${moment(expiresMs)}\n`);
-  }
+  await reportingDone(lines, invocation, async () => {
+    for (const { name, issue, paths } of placed) {
+      const issued = await issue(authority);
+      await saveIssued(issued, paths, world);
+      const { serialNumber, expiresMs } = issued;
+      done.push({ name, ...paths, serialNumber, expires: moment(expiresMs) });
+      lines.push(`${name}: ${paths.certificate} and its private key, valid until ${moment(expiresMs)}\n`);
+    }
+  });
   print({ json: { certificates: done }, lines: done, text: lines.join('') });
+}
+
+/**
+ * Runs changes to several certificates. If one fails, the earlier ones stay in effect, so their
+ * lines are printed before the error.
+ *
+ * @param lines `change` adds one for each certificate
+ */
+async function reportingDone(
+  lines: readonly string[],
+  { world }: Invocation,
+  change: () => Promise<void>,
+): Promise<void> {
+  try {
+    await change();
+  } catch (error) {
+    for (const line of lines) world.err.write(line);
+    throw error;
+  }
 }
 
 /** @throws CommandError `usage` when two certificates would be written to the same file */
@@ -206,18 +227,20 @@ function renewCommand(parent: Command, invocation: Invocation): void {
       const done: object[] = [];
       const lines: string[] = [];
       const replaced: string[] = [];
-      for (const file of files) {
-        const certificate = pathOf(file);
-        const [before] = await certificatesIn(certificate, world);
-        const paths = { certificate, key: `${certificate.replace(/\.(crt|pem|cert)$/, '')}.key` };
-        await requireKeyOf(before!, paths, world);
-        const issued = await authority.renew(before!.serialNumber, { days });
-        await saveIssued(issued, paths, world);
-        const { serialNumber, expiresMs } = issued;
-        done.push({ ...paths, serialNumber, replaced: before!.serialNumber, expires: moment(expiresMs) });
-        lines.push(`renewed ${certificate} and its private key, valid until ${moment(expiresMs)}\n`);
-        replaced.push(before!.serialNumber);
-      }
+      await reportingDone(lines, invocation, async () => {
+        for (const file of files) {
+          const certificate = pathOf(file);
+          const [before] = await certificatesIn(certificate, world);
+          const paths = { certificate, key: `${certificate.replace(/\.(crt|pem|cert)$/, '')}.key` };
+          await requireKeyOf(before!, paths, world);
+          const issued = await authority.renew(before!.serialNumber, { days });
+          await saveIssued(issued, paths, world);
+          const { serialNumber, expiresMs } = issued;
+          done.push({ ...paths, serialNumber, replaced: before!.serialNumber, expires: moment(expiresMs) });
+          lines.push(`renewed ${certificate} and its private key, valid until ${moment(expiresMs)}\n`);
+          replaced.push(before!.serialNumber);
+        }
+      });
       const one = replaced.length === 1;
       const text = `${lines.join('')}The previous ${one ? 'certificate stays' : 'certificates stay'} valid until ${one ? 'it expires' : 'they expire'}. If ${one ? 'its key' : 'their keys'} may have leaked: commitlog cert revoke ${replaced.join(' ')}\n`;
       print({ json: { certificates: done }, lines: done, text });
@@ -252,11 +275,19 @@ Examples:
     )
     .action(async (named: string[], { caDir, all = false }: RevokeOptions) => {
       const authority = await openedAuthority(caDir, invocation);
-      const revoked: string[] = [];
-      for (const each of named) revoked.push(...(await serialNumbersOf(each, { authority, isAll: all }, invocation)));
-      for (const serialNumber of revoked) await authority.revoke(serialNumber);
-      if (named.length === 0) await authority.refreshRevocations();
+      const found: string[] = [];
+      for (const each of named) found.push(...(await serialNumbersOf(each, { authority, isAll: all }, invocation)));
+      // A holder and a file may name the same certificate.
+      const revoked = [...new Set(found)];
       const list = authority.revocationsPath;
+      const lines: string[] = [];
+      await reportingDone(lines, invocation, async () => {
+        for (const serialNumber of revoked) {
+          await authority.revoke(serialNumber);
+          lines.push(`revoked ${serialNumber}: ${list}\n`);
+        }
+      });
+      if (named.length === 0) await authority.refreshRevocations();
       const what = named.length === 0 ? 'renewed the list' : `revoked ${some(revoked.length, 'certificate')}`;
       const text = `${what}: ${list}. Copy it to the path in --tls-crl on every server, which reads it within 2 seconds\n`;
       print({ json: { revoked, list }, text });

@@ -211,3 +211,34 @@ describe('renew refuses a certificate without its private key', () => {
     expect(await readdir(join(dir, 'ca/issued'))).toHaveLength(2);
   });
 });
+
+it('names the certificates that it has issued before an error', async () => {
+  const { run } = await authority();
+  const { status, err } = await run('cert', 'node', 'n1', 'node 2');
+  expect(err).toMatch(/^n1: .*n1\.crt and its private key.*\ncommitlog: .*no valid node id/);
+  expect(status).toBe(2);
+});
+
+it('names the certificates that it has renewed before an error', async () => {
+  const { run } = await authority();
+  await run('cert', 'node', 'n1');
+  const { status, err } = await run('cert', 'renew', 'n1.crt', 'n2.crt');
+  expect(err).toMatch(/^renewed .*n1\.crt and its private key.*\ncommitlog: .*n2\.crt cannot be read/);
+  expect(status).toBe(2);
+});
+
+it('names the certificates that it has revoked before an error', async () => {
+  const { run, read } = await authority();
+  await run('cert', 'client', 'a', 'b');
+  await run('cert', 'revoke', 'b');
+  const { status, err } = await run('cert', 'revoke', 'a', 'b');
+  expect(err).toMatch(new RegExp(`^revoked ${(await read('a.crt')).serialNumber}.*\ncommitlog: .*was revoked before`));
+  expect(status).toBe(2);
+});
+
+it('revokes all certificates if one of them is named twice', async () => {
+  const { run } = await authority();
+  await run('cert', 'client', 'a', 'b');
+  const result = await run('cert', 'revoke', 'a', 'a.crt', 'b');
+  expect(result).toMatchObject({ status: 0, out: expect.stringContaining('revoked 2 certificates') });
+});
