@@ -153,6 +153,12 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
     return page;
   }
 
+  async function enterToken(page: Page, token: string): Promise<void> {
+    await page.getByRole('button', { name: 'Enter a token' }).click();
+    await page.getByLabel('Token', { exact: true }).fill(token);
+    await page.keyboard.press('Enter');
+  }
+
   test('shows the records of a log as text, and new ones as they come', async () => {
     const page = await open();
     const { errors } = listen(page);
@@ -279,6 +285,41 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
     await page.keyboard.press('Enter');
     await page.getByText('searched up to offset').waitFor();
     expect(await page.locator('.records li').count()).toBe(1);
+    await page.close();
+  });
+
+  test('reads from the place that was chosen while the server did not answer', async () => {
+    const page = await open();
+    await page.getByRole('link', { name: 'chat/42' }).click();
+    await page.locator('.records li').nth(1).waitFor();
+    await page.route('**/console/records?*', (route) => route.abort());
+    await page.getByText('The server does not answer.').waitFor();
+    await page.getByLabel('From').selectOption('offset');
+    await page.getByLabel('Offset').fill('1');
+    await page.getByRole('button', { name: 'Read' }).click();
+    await page.unrouteAll();
+    await expect.poll(() => page.locator('.records .offset').first().textContent()).toBe('1');
+    await page.close();
+  });
+
+  test('reads the next page of records only when the visitor asks for it', async () => {
+    const page = await open();
+    const asked: number[] = [];
+    await page.route('**/console/records?*', (route) => {
+      const from = Number(new URL(route.request().url()).searchParams.get('offset'));
+      asked.push(from);
+      const records = Array.from({ length: 100 }, (_, at) => ({ ...log.records[0], offset: from + at }));
+      return route.fulfill({ json: { records, next: from + 100, end: 1000 } });
+    });
+    await page.goto(`${url}#/log/chat%2F42?from=offset&offset=0&live=no`);
+    await page.getByRole('button', { name: 'More' }).waitFor();
+    await enterToken(page, 'secret');
+    // The view has started again when it repeats this request.
+    await page.waitForResponse('**/console/log?*');
+    await page.waitForResponse('**/console/log?*');
+    expect(asked).toEqual([0]);
+    await page.getByRole('button', { name: 'More' }).click();
+    await page.getByText('200 records').waitFor();
     await page.close();
   });
 

@@ -36,11 +36,13 @@ export class RecordList {
   readonly #isLive = element('input', { type: 'checkbox' });
   readonly #status = element('p', { role: 'status' });
   readonly #records = element('ol', { class: 'records' });
-  readonly #more = button('More', { press: () => this.#restart.abort('more') });
+  readonly #more = button('More', { press: () => this.#readMore() });
   /** Aborted when the visitor wants other records, or more of them. */
   #restart = new AbortController();
   /** Where to continue after an error. */
   #next: Parameters | undefined;
+  /** Whether all requested records are shown. A live read is never complete. */
+  #isComplete = false;
 
   constructor(log: string, { parameters }: Address, server: Server) {
     this.#log = log;
@@ -54,7 +56,7 @@ export class RecordList {
     const read = (event: Event): void => {
       event.preventDefault();
       this.#remember();
-      this.#restart.abort('read');
+      this.reset();
     };
     this.#more.hidden = true;
     this.root = element(
@@ -78,19 +80,30 @@ export class RecordList {
 
   async run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      const restart = new AbortController();
-      this.#restart = restart;
-      const either = AbortSignal.any([signal, restart.signal]);
+      this.#restart = new AbortController();
+      const either = AbortSignal.any([signal, this.#restart.signal]);
       try {
-        await this.#read(this.#next ?? this.#start(), either);
+        if (!this.#isComplete) await this.#read(this.#next ?? this.#start(), either);
         await aborted(either);
       } catch (error) {
         if (!either.aborted) throw error;
       }
-      if (signal.aborted || restart.signal.reason === 'more') continue;
-      this.#next = undefined;
-      this.#records.replaceChildren();
     }
+  }
+
+  /** Removes the records. Reading starts again at the place that the visitor has chosen. */
+  reset(): void {
+    this.#next = undefined;
+    this.#isComplete = false;
+    this.#records.replaceChildren();
+    this.#status.textContent = '';
+    this.#more.hidden = true;
+    this.#restart.abort();
+  }
+
+  #readMore(): void {
+    this.#isComplete = false;
+    this.#restart.abort();
   }
 
   /** Shows records from a place on: a page of them, or all that follow. */
@@ -121,6 +134,7 @@ export class RecordList {
       signal.throwIfAborted();
       if (isLive || (!isAtEnd && shown < pageRecords)) continue;
       this.#more.hidden = isAtEnd;
+      this.#isComplete = true;
       return;
     }
   }
