@@ -323,6 +323,31 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
     await page.close();
   });
 
+  test('offers the actions of a log only while the visitor may administer it', async () => {
+    const page = await open();
+    const asReader = (): Promise<unknown> =>
+      page.route('**/console/log?*', (route) => route.fulfill({ json: { name: 'chat/42', bytes: 7, groups: [] } }));
+    const change = page.getByRole('button', { name: 'Change' });
+    await asReader();
+    await page.getByRole('link', { name: 'chat/42' }).click();
+    await page.getByText('7 B').waitFor();
+    await page.unrouteAll();
+    await enterToken(page, 'secret');
+    await change.waitFor();
+    await asReader();
+    await enterToken(page, 'secret');
+    await change.waitFor({ state: 'hidden' });
+    await page.close();
+  });
+
+  test('asks again for a token that cannot be sent in a header', async () => {
+    const page = await open();
+    await enterToken(page, 'sec…');
+    await page.getByText('Expected a token of ASCII characters').waitFor();
+    await page.getByLabel('Token', { exact: true }).waitFor();
+    await page.close();
+  });
+
   test('fits a phone, and has a dark mode', async () => {
     const page = await open();
     const colors = (): Promise<string> =>

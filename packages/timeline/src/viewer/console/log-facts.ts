@@ -64,18 +64,19 @@ export class LogFacts {
     // What stays the same can be selected and clicked.
     const isSame = shown.length === before.length && shown.every((fact, at) => fact.isEqualNode(before[at]!));
     if (!isSame) this.#facts.replaceChildren(...shown);
-    if (this.#answer === undefined) this.#addActions(answer);
+    // Another token may allow more, or less.
+    if (settings?.isFixed !== this.#answer?.settings?.isFixed) this.#showActions(answer);
     this.#answer = answer;
   }
 
-  #addActions({ settings }: LogAnswer): void {
+  #showActions({ settings }: LogAnswer): void {
+    this.#actions.hidden = settings === undefined;
     if (settings === undefined) return;
     const name = this.#name;
     const change = actionButton('Change', () => changeLog(name, this.#answer!.settings!), this.#with);
     const remove = actionButton('Delete the log', () => deleteLog(name), this.#with);
     const trim = actionButton('Delete old records', () => trimLog(name), this.#with);
-    this.#actions.append(...(settings.isFixed ? [trim] : [change, trim, remove]));
-    this.#actions.hidden = false;
+    this.#actions.replaceChildren(...(settings.isFixed ? [trim] : [change, trim, remove]));
   }
 }
 

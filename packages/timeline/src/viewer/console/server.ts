@@ -58,6 +58,10 @@ export class Server {
   }
 
   async #send(method: string, what: string, parameters: Parameters, signal: AbortSignal): Promise<unknown> {
+    // `fetch` rejects some of these characters in a header, as if the network had failed.
+    if (/[^ -~]/.test(this.#token ?? '')) {
+      throw new AccessError('Expected a token of ASCII characters: copy it again, and enter it.');
+    }
     const headers: Record<string, string> = this.#token === null ? {} : { authorization: `Bearer ${this.#token}` };
     const url = `console/${what}?${new URLSearchParams(parameters)}`;
     const response = await fetch(url, { method, headers, signal }).catch(() => {
