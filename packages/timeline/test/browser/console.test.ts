@@ -348,6 +348,35 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
     await page.close();
   });
 
+  test('forgets the records of a deleted log, and shows a new one from its start', async () => {
+    const page = await open();
+    await page.getByRole('link', { name: 'chat/42' }).click();
+    const records = page.locator('.records li');
+    await records.nth(1).waitFor();
+    await page.route(/console\/(log|records)\?/, (route) => route.fulfill({ status: 400, body: 'there is no log' }));
+    await page.getByText('there is no log').waitFor();
+    expect(await records.count()).toBe(0);
+    expect(await page.getByRole('button', { name: 'Delete the log' }).count()).toBe(0);
+    await page.unrouteAll();
+    await expect.poll(() => records.count()).toBe(log.records.length);
+    await page.getByRole('button', { name: 'Delete the log' }).waitFor();
+    await page.close();
+  });
+
+  test('offers the actions of a log to an administrator who may not read it', async () => {
+    const page = await open();
+    // The first request for the settings is still open when the records are refused.
+    const asked = new Promise((resolve) => void page.route('**/console/log?*', resolve, { times: 1 }));
+    await page.route('**/console/records?*', async (route) => {
+      await asked;
+      await route.fulfill({ status: 401, body: 'no permission' });
+    });
+    await page.getByRole('link', { name: 'chat/42' }).click();
+    await page.getByText('no permission').waitFor();
+    await page.getByRole('button', { name: 'Delete the log' }).waitFor();
+    await page.close();
+  });
+
   test('fits a phone, and has a dark mode', async () => {
     const page = await open();
     const colors = (): Promise<string> =>

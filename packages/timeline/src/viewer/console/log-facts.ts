@@ -3,6 +3,7 @@ import { element } from '../dom.js';
 import { type ActionDialogComponents, actionButton } from './action-dialog.js';
 import { addressOf } from './address.js';
 import { changeLog, deleteLog, trimLog } from './log-actions.js';
+import { RequestError } from './server.js';
 import { countText, sizeText } from './shown.js';
 import { Polling } from './view.js';
 
@@ -37,9 +38,17 @@ export class LogFacts {
   }
 
   run(signal: AbortSignal): Promise<void> {
-    return this.#polling.run(signal, async (current) => {
-      this.#show(await this.#with.server.get('log', { log: this.#name }, current));
-    });
+    return this.#polling.run(signal, (current) => this.refresh(current));
+  }
+
+  /** Requests the facts once. If the log does not exist, it removes them. */
+  async refresh(signal: AbortSignal): Promise<void> {
+    try {
+      this.#show(await this.#with.server.get('log', { log: this.#name }, signal));
+    } catch (error) {
+      if (error instanceof RequestError) this.#show({ name: this.#name, groups: [] });
+      throw error;
+    }
   }
 
   #show(answer: LogAnswer): void {

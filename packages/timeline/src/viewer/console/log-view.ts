@@ -3,6 +3,7 @@ import type { ActionDialogComponents } from './action-dialog.js';
 import type { Address } from './address.js';
 import { LogFacts } from './log-facts.js';
 import { RecordList } from './record-list.js';
+import { AccessError, RequestError } from './server.js';
 import type { View } from './view.js';
 
 /** A log: its state, and its records. */
@@ -23,8 +24,13 @@ export class LogView implements View {
     const either = AbortSignal.any([signal, stopped.signal]);
     try {
       await Promise.all([this.#facts.run(either), this.#records.run(either)]);
-    } finally {
+    } catch (error) {
       stopped.abort();
+      // The log was deleted or trimmed. A new log with its name must not continue this list.
+      if (error instanceof RequestError) this.#records.reset();
+      // A visitor who cannot read these records may still be allowed to administer the log.
+      if (error instanceof RequestError || error instanceof AccessError) await this.#facts.refresh(signal);
+      throw error;
     }
   }
 }

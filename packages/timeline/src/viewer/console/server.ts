@@ -22,6 +22,9 @@ export type Parameters = Readonly<Record<string, string>>;
 /** The server does not allow this to the visitor. */
 export class AccessError extends Error {}
 
+/** The request cannot succeed as it is: for example, the log or the offset does not exist. */
+export class RequestError extends Error {}
+
 const storedAs = 'commitlog-token';
 
 /** Sends requests to the server that has served the page. */
@@ -39,7 +42,7 @@ export class Server {
     else sessionStorage.setItem(storedAs, this.#token);
   }
 
-  /** @throws AccessError; Error with the message of the server */
+  /** @throws AccessError, RequestError; Error with the message of the server */
   async get<What extends keyof Answers>(
     what: What,
     parameters: Parameters,
@@ -48,7 +51,7 @@ export class Server {
     return (await this.#send('GET', what, parameters, signal)) as Answers[What];
   }
 
-  /** Changes something. @throws AccessError; Error with the message of the server */
+  /** Changes something. @throws AccessError, RequestError; Error with the message of the server */
   async act<Name extends keyof ActionResults>(
     name: Name,
     parameters: Parameters,
@@ -70,6 +73,7 @@ export class Server {
     });
     if (response.ok) return await response.json();
     const reason = (await response.text()).trim();
+    if (response.status === 400) throw new RequestError(reason);
     throw response.status === 401 ? new AccessError(reason) : new Error(reason);
   }
 }
