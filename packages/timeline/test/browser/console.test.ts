@@ -377,6 +377,22 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
     await page.close();
   });
 
+  test.each(['chat/42', 'chat%2'])('takes the name %s from an address that was typed', async (name) => {
+    const page = await open();
+    await page.goto(`${url}#/log/${name}`);
+    await page.getByRole('heading', { name, exact: true }).waitFor();
+    await page.close();
+  });
+
+  test('closes a dialog when the visitor goes back', async () => {
+    const page = await open();
+    await page.getByRole('link', { name: 'chat/42' }).click();
+    await page.getByRole('button', { name: 'Delete the log' }).click();
+    await page.goBack();
+    await page.getByRole('dialog').waitFor({ state: 'detached' });
+    await page.close();
+  });
+
   test('fits a phone, and has a dark mode', async () => {
     const page = await open();
     const colors = (): Promise<string> =>

@@ -9,7 +9,19 @@ type Parameters = Readonly<Record<string, string>>;
 
 export function addressNow(): Address {
   const [path = '', parameters] = location.hash.replace(/^#\/?/, '').split('?', 2);
-  return { path: path.split('/').map(decodeURIComponent), parameters: new URLSearchParams(parameters) };
+  // In an address that was typed, the slashes of a name are not encoded.
+  const [view = '', ...name] = path.split('/');
+  const parts = name.length === 0 ? [view] : [view, name.join('/')];
+  return { path: parts.map(decoded), parameters: new URLSearchParams(parameters) };
+}
+
+/** Returns a text with a malformed escape as it is. The server then refuses it as a name. */
+function decoded(text: string): string {
+  try {
+    return decodeURIComponent(text);
+  } catch {
+    return text;
+  }
 }
 
 /** An address for links. Empty parameters are left out. */

@@ -88,6 +88,8 @@ function viewOf(address: Address): View {
 
 /** Shows the view that the address names. */
 function show(): void {
+  // The buttons "Back" and "Forward" work while a dialog of the previous view is open.
+  document.querySelector('dialog')?.close();
   const address = addressNow();
   view = viewOf(address);
   place.replaceChildren(view.root);
