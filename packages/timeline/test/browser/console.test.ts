@@ -393,6 +393,26 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
     await page.close();
   });
 
+  test('warns before it sets a limit that deletes records', async () => {
+    const page = await open();
+    await page.getByRole('link', { name: 'chat/42' }).click();
+    await page.getByRole('button', { name: 'Change' }).click();
+    await page.getByLabel('Keep records for').fill('');
+    await page.keyboard.press('Enter');
+    await page.getByText('Changed the log chat/42.').waitFor();
+    expect(log.actions.splice(0)).toEqual(['change-log?log=chat/42&retention=unlimited']);
+    await page.getByRole('button', { name: 'Change' }).click();
+    await page.getByLabel('Keep records for').fill('30s');
+    await page.getByLabel('Maximum size').fill('1GiB');
+    await page.keyboard.press('Enter');
+    await page.getByText(/older than 30s will be deleted.*beyond 1GiB will be deleted/).waitFor();
+    expect(log.actions).toEqual([]);
+    await page.getByRole('dialog').getByRole('button', { name: 'Change', exact: true }).click();
+    await page.getByRole('dialog').waitFor({ state: 'detached' });
+    expect(log.actions.splice(0)).toEqual(['change-log?log=chat/42&retention=30s&max-bytes=1GiB']);
+    await page.close();
+  });
+
   test('fits a phone, and has a dark mode', async () => {
     const page = await open();
     const colors = (): Promise<string> =>

@@ -61,14 +61,15 @@ class ActionDialog {
   }
 
   async #run(): Promise<void> {
-    const { warning, run, goTo } = this.#action;
+    const { run, goTo } = this.#action;
+    const warning = this.#pendingWarning();
     const { server, onDone } = this.#with;
     const { signal } = this.#stopped;
     const parameters = parametersOf(this.#action);
     const call = { parameters, server, signal, onProgress: (text: string) => this.#say(text) };
     this.#submit.disabled = true;
     try {
-      if (warning !== undefined && !this.#isWarned) {
+      if (warning !== undefined) {
         const lost = await warning(call);
         this.#isWarned = true;
         this.#say(lost, true);
@@ -86,12 +87,18 @@ class ActionDialog {
     }
   }
 
+  /** The warning that the visitor has yet to read. */
+  #pendingWarning(): Action['warning'] {
+    const { warning, needsWarning = () => true } = this.#action;
+    return !this.#isWarned && needsWarning(parametersOf(this.#action)) ? warning : undefined;
+  }
+
   #say(text: string, isProblem = false): void {
-    const { warning, label } = this.#action;
+    const { label } = this.#action;
     this.#message.textContent = text;
     this.#message.classList.toggle('problem', isProblem);
     // With an ellipsis, the button asks first.
-    this.#submit.textContent = warning === undefined || this.#isWarned ? label : `${label}…`;
+    this.#submit.textContent = this.#pendingWarning() === undefined ? label : `${label}…`;
   }
 
   #closed(): void {

@@ -26,6 +26,8 @@ export interface Action {
   readonly label: string;
   /** Says what will be lost. The visitor has to agree. */
   readonly warning?: (call: ActionCall) => Promise<string>;
+  /** Whether these values need the warning. Default: all values do. */
+  readonly needsWarning?: (parameters: Parameters) => boolean;
   /** Returns what was done, in words. */
   readonly run: (call: ActionCall) => Promise<string>;
   /** The address to go to then. Default: the visitor stays. */

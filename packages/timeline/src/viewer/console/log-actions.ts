@@ -3,6 +3,7 @@ import { element } from '../dom.js';
 import type { Action } from './action.js';
 import { addressOf } from './address.js';
 import { choiceField, limitField, requiredField } from './fields.js';
+import type { Parameters } from './server.js';
 import { countText, sizeText } from './shown.js';
 
 const replicas = { 1: '1', 3: '3', 5: '5' };
@@ -44,11 +45,21 @@ export function changeLog(log: string, settings: ShownSettings): Action {
       limitField('max-bytes', 'Maximum size on a node', before(settings.maxBytes)),
     ],
     label: 'Change',
+    needsWarning: (parameters) => lossesOf(parameters).length > 0,
+    warning: async ({ parameters }) => lossesOf(parameters).join(' '),
     run: async ({ parameters, server, signal }) => {
       await server.act('change-log', parameters, signal);
       return `Changed the log ${log}.`;
     },
   };
+}
+
+/** Says what each new limit deletes. */
+function lossesOf({ retention = 'unlimited', 'max-bytes': maxBytes = 'unlimited' }: Parameters): string[] {
+  const losses: string[] = [];
+  if (retention !== 'unlimited') losses.push(`Records older than ${retention} will be deleted for good.`);
+  if (maxBytes !== 'unlimited') losses.push(`The oldest records beyond ${maxBytes} will be deleted for good.`);
+  return losses;
 }
 
 export function trimLog(log: string): Action {
