@@ -283,7 +283,7 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
     await page.keyboard.press('/');
     await page.keyboard.type('ALICE');
     await page.keyboard.press('Enter');
-    await page.getByText('searched up to offset').waitFor();
+    await page.getByText('1 record, searched up to offset').waitFor();
     expect(await page.locator('.records li').count()).toBe(1);
     await page.close();
   });
@@ -410,6 +410,18 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
     await page.getByRole('dialog').getByRole('button', { name: 'Change', exact: true }).click();
     await page.getByRole('dialog').waitFor({ state: 'detached' });
     expect(log.actions.splice(0)).toEqual(['change-log?log=chat/42&retention=30s&max-bytes=1GiB']);
+    await page.close();
+  });
+
+  test('says that a search has found nothing', async () => {
+    const page = await open();
+    await page.getByRole('searchbox').fill('missing');
+    await page.getByText('No name matches the search.').waitFor();
+    await page.route('**/console/groups?*', (route) => route.fulfill({ json: { groups: [], next: '' } }));
+    await page.getByRole('link', { name: 'Groups' }).click();
+    await page.getByText('There are no groups that you may use.').waitFor();
+    await page.getByRole('searchbox').fill('missing');
+    await page.getByText('No name matches the search.').waitFor();
     await page.close();
   });
 

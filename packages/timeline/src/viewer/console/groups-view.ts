@@ -27,7 +27,7 @@ export class GroupsView implements View {
     return this.#polling.run(signal, async (current) => {
       const { groups, next } = await this.#server.get('groups', this.#pages.wanted, current);
       this.#pages.show(next);
-      this.#table.show(groups.map(rowOf));
+      this.#table.show(groups.map(rowOf), this.#pages.search);
     });
   }
 }

@@ -4,7 +4,7 @@ import type { Action } from './action.js';
 import { addressOf } from './address.js';
 import { choiceField, limitField, requiredField } from './fields.js';
 import type { Parameters } from './server.js';
-import { countText, sizeText } from './shown.js';
+import { countText, recordsText, sizeText } from './shown.js';
 
 const replicas = { 1: '1', 3: '3', 5: '5' };
 const types = ['application/json', 'text/plain', 'application/octet-stream'];
@@ -73,7 +73,7 @@ export function trimLog(log: string): Action {
       const { start = 0, end = 0 } = await server.get('log', { log }, signal);
       const count = Math.max(Math.min(Number(parameters.before), end) - start, 0);
       if (count === 0) return `The log starts at offset ${countText(start)}, so nothing will be deleted.`;
-      return `Up to ${countText(count)} records will be deleted for good.`;
+      return `Up to ${recordsText(count)} will be deleted for good.`;
     },
     run: async ({ parameters, server, signal }) => {
       const { start } = await server.act('trim-log', parameters, signal);
@@ -91,7 +91,7 @@ export function deleteLog(log: string): Action {
     warning: async ({ server, signal }) => {
       const { start = 0, end = 0, bytes = 0, groups } = await server.get('log', { log }, signal);
       const readers = groups.length === 0 ? '' : ` Groups that read it: ${groups.map(({ name }) => name).join(', ')}.`;
-      return `The log with its ${countText(end - start)} records (${sizeText(bytes)}) will be deleted.${readers}`;
+      return `The log with its ${recordsText(end - start)} (${sizeText(bytes)}) will be deleted.${readers}`;
     },
     run: async ({ parameters, server, signal }) => {
       await server.act('delete-log', parameters, signal);

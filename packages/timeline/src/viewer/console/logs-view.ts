@@ -48,7 +48,8 @@ export class LogsView implements View {
     this.#pages.show(next);
     this.#create.hidden = !mayCreate;
     const atMs = performance.now();
-    this.#table.show(logs.map((log) => this.#rowOf(log, atMs)));
+    const rows = logs.map((log) => this.#rowOf(log, atMs));
+    this.#table.show(rows, this.#pages.search);
     this.#ends = new Map(logs.flatMap(({ name, end }) => (end === undefined ? [] : [[name, { end, atMs }]])));
   }
 

@@ -3,7 +3,7 @@ import { button, element } from '../dom.js';
 import { type Address, addressOf, remember } from './address.js';
 import { commandLine, commandText } from './command.js';
 import type { Parameters, Server } from './server.js';
-import { bytesText, countText, foldedOut, sizeText, timeText } from './shown.js';
+import { bytesText, countText, foldedOut, recordsText, sizeText, timeText } from './shown.js';
 import { aborted, pause } from './view.js';
 
 /** Number of records that are shown before the visitor asks for more. */
@@ -126,9 +126,9 @@ export class RecordList {
       missing = isBehind ? next : undefined;
       place = isBehind ? { last: String(pageRecords) } : { offset: String(next) };
       this.#next = place;
-      const count = countText(this.#records.childElementCount);
+      const count = recordsText(this.#records.childElementCount);
       const searched = filter === '' ? '' : `, searched up to offset ${countText(next)}`;
-      this.#status.textContent = `${count} records${searched}; the log ends at ${countText(end)}`;
+      this.#status.textContent = `${count}${searched}; the log ends at ${countText(end)}`;
       const isAtEnd = next >= end;
       if (isLive && (isAtEnd || isBehind)) await pause(everyMs, signal);
       signal.throwIfAborted();

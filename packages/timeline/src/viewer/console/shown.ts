@@ -7,6 +7,10 @@ export function countText(count: number): string {
   return number.format(count);
 }
 
+export function recordsText(count: number): string {
+  return count === 1 ? '1 record' : `${countText(count)} records`;
+}
+
 /** A size with three digits, such as `1.25 MiB`. */
 export function sizeText(bytes: number): string {
   const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];

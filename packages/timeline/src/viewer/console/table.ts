@@ -20,11 +20,12 @@ export class Table {
   readonly #rows: Map<string, HTMLTableRowElement> = new Map();
   readonly #body = element('tbody');
   readonly #note = element('p');
+  readonly #empty: string;
 
   /** @param empty text for a table without rows */
   constructor(headings: readonly string[], empty: string) {
     const head = element('tr', {}, ...headings.map((text) => element('th', { scope: 'col' }, text)));
-    this.#note.textContent = empty;
+    this.#empty = empty;
     this.#note.hidden = true;
     this.root = element(
       'div',
@@ -34,7 +35,8 @@ export class Table {
     );
   }
 
-  show(rows: readonly Row[]): void {
+  /** @param search the text that the rows were searched for */
+  show(rows: readonly Row[], search = ''): void {
     const kept = new Set(rows.map(({ key }) => key));
     for (const [key, row] of this.#rows) {
       if (kept.has(key)) continue;
@@ -49,6 +51,7 @@ export class Table {
       const place = this.#body.children[at] ?? null;
       if (place !== row) this.#body.insertBefore(row, place);
     }
+    fill(this.#note, search === '' ? this.#empty : 'No name matches the search.');
     this.#note.hidden = rows.length > 0;
   }
 }
@@ -57,7 +60,7 @@ function emptyCell(at: number): HTMLTableCellElement {
   return at === 0 ? element('th', { scope: 'row' }) : element('td');
 }
 
-function fill(cell: HTMLTableCellElement, content: Cell): void {
+function fill(cell: HTMLElement, content: Cell): void {
   if (typeof content === 'string') {
     if (cell.textContent !== content) cell.textContent = content;
   } else if (!content.isEqualNode(cell.firstChild)) cell.replaceChildren(content);
