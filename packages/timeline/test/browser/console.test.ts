@@ -425,6 +425,27 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
     await page.close();
   });
 
+  test('fits long keys, header names and messages on a phone', async () => {
+    const page = await open();
+    await page.setViewportSize({ width: 360, height: 700 });
+    const long = 'x'.repeat(100);
+    const text = { text: long, bytes: long.length, isCut: false };
+    const record = { offset: 0, timeMs, key: text, value: text, headers: [{ name: long, value: text }] };
+    await page.route('**/console/records?*', (route) =>
+      route.fulfill({ json: { records: [record], next: 1, end: 1 } }),
+    );
+    await page.goto(`${url}#/log/chat%2F42?live=no`);
+    await page.locator('summary').click();
+    await page.locator('.records dl').waitFor();
+    const overflowOf = (selector: string): Promise<number> =>
+      page.locator(selector).evaluate((box) => box.scrollWidth - box.clientWidth);
+    expect(await overflowOf('.records')).toBe(0);
+    await page.route('**/console/log?*', (route) => route.fulfill({ status: 400, body: `no log ${long}` }));
+    await page.getByText('no log').waitFor();
+    expect(await overflowOf('html')).toBe(0);
+    await page.close();
+  });
+
   test('fits a phone, and has a dark mode', async () => {
     const page = await open();
     const colors = (): Promise<string> =>
