@@ -356,23 +356,25 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
     await page.route(/console\/(log|records)\?/, (route) => route.fulfill({ status: 400, body: 'there is no log' }));
     await page.getByText('there is no log').waitFor();
     expect(await records.count()).toBe(0);
-    expect(await page.getByRole('button', { name: 'Delete the log' }).count()).toBe(0);
+    await page.getByRole('button', { name: 'Delete the log' }).waitFor({ state: 'hidden' });
     await page.unrouteAll();
     await expect.poll(() => records.count()).toBe(log.records.length);
     await page.getByRole('button', { name: 'Delete the log' }).waitFor();
     await page.close();
   });
 
-  test('offers the actions of a log to an administrator who may not read it', async () => {
+  test.each([401, 503])('shows the facts and actions of a log whose records get %i', async (status) => {
     const page = await open();
-    // The first request for the settings is still open when the records are refused.
+    // A hidden tab does not retry, so the facts cannot come from a second attempt.
+    await page.evaluate(() => void Object.defineProperty(document, 'hidden', { value: true }));
+    // The first request for the facts is still open when the records fail.
     const asked = new Promise((resolve) => void page.route('**/console/log?*', resolve, { times: 1 }));
     await page.route('**/console/records?*', async (route) => {
       await asked;
-      await route.fulfill({ status: 401, body: 'no permission' });
+      await route.fulfill({ status, body: 'no records' });
     });
     await page.getByRole('link', { name: 'chat/42' }).click();
-    await page.getByText('no permission').waitFor();
+    await page.getByText('no records').waitFor();
     await page.getByRole('button', { name: 'Delete the log' }).waitFor();
     await page.close();
   });

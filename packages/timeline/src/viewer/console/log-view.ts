@@ -3,7 +3,7 @@ import type { ActionDialogComponents } from './action-dialog.js';
 import type { Address } from './address.js';
 import { LogFacts } from './log-facts.js';
 import { RecordList } from './record-list.js';
-import { AccessError, RequestError } from './server.js';
+import { RequestError } from './server.js';
 import type { View } from './view.js';
 
 /** A log: its state, and its records. */
@@ -28,8 +28,9 @@ export class LogView implements View {
       stopped.abort();
       // The log was deleted or trimmed. A new log with its name must not continue this list.
       if (error instanceof RequestError) this.#records.reset();
-      // A visitor who cannot read these records may still be allowed to administer the log.
-      if (error instanceof RequestError || error instanceof AccessError) await this.#facts.refresh(signal);
+      // The facts may be available without the records: to an administrator who may not read them,
+      // or without a quorum. They can take long then, so the first error is shown at once.
+      this.#facts.refresh(signal).catch(() => {});
       throw error;
     }
   }
