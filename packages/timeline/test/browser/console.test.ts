@@ -3,7 +3,7 @@ import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { fileURLToPath } from 'node:url';
 import type { Page } from 'playwright-core';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import type {
   ActionResults,
   GroupAnswer,
@@ -40,6 +40,8 @@ class ManyLogs {
   /** What visitors have changed: the requests after `console/`. */
   readonly actions: string[] = [];
   isWell = true;
+  /** Whether a node with the log answers, so that its offsets and size are known. */
+  isReached = true;
   readonly #server: Server = createServer((request, response) => {
     const { pathname, searchParams } = new URL(request.url!, 'http://localhost');
     const { html, headers } = consolePage();
@@ -94,7 +96,8 @@ class ManyLogs {
       const limits = { replicas: 3, nodes: ['n1', 'n2', 'n3'], retention: '30d' };
       const settings = { ...limits, isFixed: false, contentType: 'application/json' };
       const groups = [{ name: 'mailer', lag: 7 }];
-      return { name: 'chat/42', start: 0, end, bytes: end * 256, groups, settings, ...this.#risk } satisfies LogAnswer;
+      const state = this.isReached && { start: 0, end, bytes: end * 256 };
+      return { name: 'chat/42', ...state, groups, settings, ...this.#risk } satisfies LogAnswer;
     }
     if (path === '/console/trim-log') return { start: 1 } satisfies ActionResults['trim-log'];
     if (path === '/console/replay-group') {
@@ -392,6 +395,24 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
     await page.getByRole('button', { name: 'Delete the log' }).click();
     await page.goBack();
     await page.getByRole('dialog').waitFor({ state: 'detached' });
+    await page.close();
+  });
+
+  test('does not call a log empty in a warning if its nodes do not answer', async () => {
+    log.isReached = false;
+    onTestFinished(() => {
+      log.isReached = true;
+    });
+    const page = await open();
+    await page.getByRole('link', { name: 'chat/42' }).click();
+    const warning = page.getByRole('dialog').locator('.problem');
+    await page.getByRole('button', { name: 'Delete the log' }).click();
+    await page.getByRole('button', { name: 'Delete…', exact: true }).click();
+    expect(await warning.textContent()).toMatch(/^The log with all its records will be deleted\. Its size is unknown/);
+    await page.keyboard.press('Escape');
+    await page.getByRole('button', { name: 'Delete old records' }).click();
+    await page.keyboard.type('5\n');
+    expect(await warning.textContent()).toBe('All records before offset 5 will be deleted for good.');
     await page.close();
   });
 

@@ -70,7 +70,8 @@ export function trimLog(log: string): Action {
     fields: [requiredField('before', 'First offset to keep', { inputmode: 'numeric', pattern: '[0-9]+' })],
     label: 'Delete',
     warning: async ({ parameters, server, signal }) => {
-      const { start = 0, end = 0 } = await server.get('log', { log }, signal);
+      const { start = 0, end } = await server.get('log', { log }, signal);
+      if (end === undefined) return `All records before offset ${parameters.before} will be deleted for good.`;
       const count = Math.max(Math.min(Number(parameters.before), end) - start, 0);
       if (count === 0) return `The log starts at offset ${countText(start)}, so nothing will be deleted.`;
       return `Up to ${recordsText(count)} will be deleted for good.`;
@@ -89,8 +90,11 @@ export function deleteLog(log: string): Action {
     subject: log,
     label: 'Delete',
     warning: async ({ server, signal }) => {
-      const { start = 0, end = 0, bytes = 0, groups } = await server.get('log', { log }, signal);
+      const { start = 0, end, bytes = 0, groups } = await server.get('log', { log }, signal);
       const readers = groups.length === 0 ? '' : ` Groups that read it: ${groups.map(({ name }) => name).join(', ')}.`;
+      if (end === undefined) {
+        return `The log with all its records will be deleted. Its size is unknown: no node with the log answers.${readers}`;
+      }
       return `The log with its ${recordsText(end - start)} (${sizeText(bytes)}) will be deleted.${readers}`;
     },
     run: async ({ parameters, server, signal }) => {
