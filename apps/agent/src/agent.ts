@@ -368,6 +368,7 @@ export class Agent {
       isTrustedOrigin: (origin) => access.isTrustedOrigin(origin),
       routes: consoleRoutes({
         ...{ access, services: node, clock, random },
+        hasLeader: () => node.view.leader !== undefined,
         findLog: (name) => node.logs.catalog.find(name),
         riskOf: (log) => node.logs.riskOf(log),
         searchNames: (search) => searchNames(search, { store: node.system.store, clock }),

@@ -1,7 +1,9 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
 import { ApiError } from '@commitlog/api';
+import { SimulatedClock } from '@commitlog/simulation';
 import { expect, it, onTestFinished } from 'vitest';
 import { logOf } from '../../src/http/console/logs.js';
 import type { ConsoleRequest } from '../../src/http/console/request.js';
@@ -9,6 +11,21 @@ import { type ConsoleComponents, consoleRoutes } from '../../src/http/console/ro
 import { createAgent } from '../../src/index.js';
 import type { CatalogEntry } from '../../src/logs/catalog-types.js';
 import { Endpoints, type EndpointsComponents } from '../../src/observability/endpoints.js';
+
+const entry: CatalogEntry = {
+  log: { id: 'a', name: 'chat', group: 'a', state: 'active', createdMs: 0, settings: { replicas: 3, retention: {} } },
+  replicas: ['n1', 'n2'].map((node) => ({ log: 'a', id: node, node, state: 'wanted' })),
+};
+
+/** Calls the handler of a route, with components that have only what it needs. */
+async function ask(components: object, url: string, query: object): Promise<unknown> {
+  type Handler = (request: object, reply: object) => Promise<unknown>;
+  const handlers = new Map<string, Handler>();
+  const route = ({ url: at, handler }: { readonly url: string; readonly handler: Handler }) =>
+    handlers.set(at, handler);
+  consoleRoutes(components as ConsoleComponents)({ get: () => {}, route } as never);
+  return await handlers.get(url)!({ headers: {}, ip: '', query }, { header: () => {}, raw: { once: () => {} } });
+}
 
 it('the console shows and changes the logs of a running server', async () => {
   const dir = await mkdtemp(join(tmpdir(), 'commitlog-console-'));
@@ -46,6 +63,7 @@ it('the console shows and changes the logs of a running server', async () => {
       timeline: `http://${agent.adminAddress}/timeline`,
     });
   expect((await fetch(`http://${agent.adminAddress}/console`)).url).toBe(`${agent.httpUrl}/console`);
+  expect((await fetch(`${agent.httpUrl}/console/`)).url).toBe(`${agent.httpUrl}/console`);
   expect(await get('groups')).toEqual({ groups: [], next: '' });
   expect((await fetch(`${agent.httpUrl}/console/records?log=chat/42&offset=x`)).status).toBe(400);
 
@@ -90,7 +108,6 @@ it('the console shows and changes the logs of a running server', async () => {
 
 it('a token for one log shows and changes nothing else, although its creator may', async () => {
   const answerTo = async (url: string, query: object, mayUse: (name: string) => boolean): Promise<unknown> => {
-    const answers = new Map<string, (request: object, reply: object) => Promise<unknown>>();
     const visitor = { subject: 'root', mayUse, may: (_action: string, name: string) => mayUse(name), done: () => {} };
     const groupsService = {
       listGroups: async ({ after }: { after: string }) =>
@@ -100,12 +117,10 @@ it('a token for one log shows and changes nothing else, although its creator may
     const components = {
       access: { authorize: () => visitor },
       services: { groupsService },
+      hasLeader: () => true,
       clock: { after: () => ({ cancel: () => {} }), wallMs: () => 0 },
     };
-    type Route = { readonly url: string; readonly handler: () => Promise<unknown> };
-    const server = { get: () => {}, route: ({ url: at, handler }: Route) => answers.set(at, handler) };
-    consoleRoutes(components as unknown as ConsoleComponents)(server as never);
-    return await answers.get(url)!({ headers: {}, ip: '', query }, { header: () => {}, raw: { once: () => {} } });
+    return await ask(components, url, query);
   };
   const isChat = (name: string): boolean => name === 'chat';
   expect(await answerTo('/console/groups', {}, isChat)).toEqual({ groups: [{ name: 'chat' }], next: '' });
@@ -121,10 +136,6 @@ it('a token for one log shows and changes nothing else, although its creator may
 });
 
 it('shows a log without a quorum, as the node knows it', async () => {
-  const entry: CatalogEntry = {
-    log: { id: 'a', name: 'chat', group: 'a', state: 'active', createdMs: 0, settings: { replicas: 3, retention: {} } },
-    replicas: ['n1', 'n2'].map((node) => ({ log: 'a', id: node, node, state: 'wanted' })),
-  };
   const request = {
     parameters: { log: 'chat' },
     context: { mayUse: () => true },
@@ -140,6 +151,22 @@ it('shows a log without a quorum, as the node knows it', async () => {
     ...{ name: 'chat', start: 0, end: 2, risk: 'stopped' },
     settings: { replicas: 3, nodes: ['n1', 'n2'] },
   });
+});
+
+it('answers after 2 s without a leader, with what the node knows', async () => {
+  const clock = new SimulatedClock();
+  const never = () => new Promise<never>(() => {});
+  const components = {
+    access: { authorize: () => ({ subject: 'root', mayUse: () => true, done: () => {} }) },
+    services: { logsService: { describeLog: never }, adminService: { getLogInfo: never } },
+    ...{ findLog: async () => entry, searchNames: async () => ['chat'], cursorsIn: async () => [] },
+    ...{ riskOf: () => 'stopped', hasLeader: () => false, clock },
+  };
+  const answers = Promise.all(['logs', 'log'].map((what) => ask(components, `/console/${what}`, { log: 'chat' })));
+  await setImmediate();
+  clock.advanceTo(clock.monotonicMs() + 2000);
+  const log = { name: 'chat', risk: 'stopped' };
+  expect(await answers).toMatchObject([{ logs: [log] }, { ...log, settings: { replicas: 3 } }]);
 });
 
 it('the admin address links to the console, under the name that the browser has used', async () => {

@@ -6,6 +6,7 @@ import type { CatalogEntry } from '../../logs/catalog-types.js';
 import { anyAction } from '../../logs/missing-log.js';
 import { withCatalog } from '../../service/catalog-errors.js';
 import { describedEntry } from '../../service/logs-service.js';
+import { untilAborted } from '../../until-aborted.js';
 import type { ConsoleRequest } from './request.js';
 
 const pageLogs = 50;
@@ -65,7 +66,7 @@ async function descriptionOf(
   { services, context }: ConsoleRequest,
 ): Promise<logsV1.DescribeLogResponse> {
   try {
-    return await services.logsService.describeLog({ log: name }, context);
+    return await untilAborted(services.logsService.describeLog({ log: name }, context), context.signal);
   } catch (error) {
     const isPassing = error instanceof ApiError && error.retry !== 'no';
     if (known === undefined || !isPassing) throw error;
@@ -81,7 +82,7 @@ function riskIn(entry: CatalogEntry, { riskOf }: ConsoleRequest): Pick<ShownLog,
 /** Offsets and size of a log; nothing if no node with the log answers. */
 export async function stateOf(log: string, { services, context }: ConsoleRequest): Promise<Omit<ShownLog, 'name'>> {
   try {
-    const info = await services.adminService.getLogInfo({ log }, context);
+    const info = await untilAborted(services.adminService.getLogInfo({ log }, context), context.signal);
     const { startOffset, endOffset, bytes, lastAppendTimeMs: last } = info;
     const counts = { start: Number(startOffset), end: Number(endOffset), bytes: Number(bytes) };
     return { ...counts, ...(last !== undefined && { lastAppendMs: Number(last) }) };

@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events';
 import { ApiError, type CallContext } from '@commitlog/api';
 import { type GatewayComponents, StreamError } from '@commitlog/http';
 import { consolePage } from '@commitlog/timeline';
@@ -11,6 +12,8 @@ import type { Answer, ConsoleRequest } from './request.js';
 
 export interface ConsoleComponents extends Omit<ConsoleRequest, 'parameters' | 'visitor' | 'context' | 'host'> {
   readonly access: Pick<HttpAccess, 'authorize'>;
+  /** Whether this node knows a leader of the cluster. */
+  readonly hasLeader: () => boolean;
 }
 
 const queries: Readonly<Record<string, Answer>> = {
@@ -23,12 +26,18 @@ const queries: Readonly<Record<string, Answer>> = {
 };
 
 const deadlineMs = 10_000;
+/** Without a leader, a query soon answers with what this node knows. */
+const leaderlessDeadlineMs = 2000;
 
 /** Serves the console at `/console`, the data that it shows, and its actions. */
-export function consoleRoutes({ access, ...components }: ConsoleComponents): NonNullable<GatewayComponents['routes']> {
+export function consoleRoutes({
+  access,
+  hasLeader,
+  ...components
+}: ConsoleComponents): NonNullable<GatewayComponents['routes']> {
   const { clock } = components;
   return (server) => {
-    server.get('/', (_request, reply) => reply.redirect('/console'));
+    for (const url of ['/', '/console/']) server.get(url, (_request, reply) => reply.redirect('/console'));
     server.get('/console', (_request, reply) => {
       const { html, headers } = consolePage();
       return reply.headers(headers).type('text/html; charset=utf-8').send(html);
@@ -46,7 +55,10 @@ export function consoleRoutes({ access, ...components }: ConsoleComponents): Non
             return reply.code(visitor.status).headers(visitor.headers).type('text/plain').send(`${visitor.reason}\n`);
           }
           const ended = new AbortController();
-          const timer = clock.after(deadlineMs, () =>
+          // Each log of a page listens.
+          setMaxListeners(0, ended.signal);
+          const timeoutMs = method === 'GET' && !hasLeader() ? leaderlessDeadlineMs : deadlineMs;
+          const timer = clock.after(timeoutMs, () =>
             ended.abort(new ApiError('DEADLINE_EXCEEDED', 'no answer in time')),
           );
           reply.raw.once('close', () => ended.abort(new ApiError('CANCELLED', 'the visitor has left')));
@@ -55,7 +67,7 @@ export function consoleRoutes({ access, ...components }: ConsoleComponents): Non
               method: `HTTP ${what}`,
               principal: { kind: 'client', subject: visitor.subject },
               peer: remoteAddress,
-              deadlineMs: clock.wallMs() + deadlineMs,
+              deadlineMs: clock.wallMs() + timeoutMs,
               signal: ended.signal,
               mayUse: visitor.mayUse,
               timesForwarded: 0,
