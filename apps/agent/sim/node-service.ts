@@ -72,7 +72,7 @@ export class NodeService implements Service {
     const { directory, log, wakeup } = parts;
     this.host = host;
     this.identity = directory.identity!;
-    this.removals = new Removals({ log, roster, wakeup });
+    this.removals = new Removals({ log, roster, wakeup, isSilent: (node) => host.isSilent(node) });
     this.#parts = parts;
     this.#clock = clock;
   }

@@ -148,7 +148,7 @@ export class ClusterNode implements ClientServices {
     const { clusterId, clusterName, nodeId } = identity;
     const founding = foundingState(configuration, identity);
     const view = new ClusterView({ log, roster, gossip: () => gossip.members() });
-    const removals = new Removals({ log, roster, wakeup });
+    const removals = new Removals({ log, roster, wakeup, isSilent: (node) => parts.host.isSilent(node) });
     const gossipKeys = new GossipKeys({
       ...{ self, keyring, peers, logger },
       nodes: () => view.nodes().filter((node) => !removals.removed.has(node)),

@@ -1,6 +1,7 @@
 import { ApiError } from '@commitlog/api';
-import { isJoint, membersOf, nodeOf } from '@commitlog/raft';
+import { isJoint, type MemberId, membersOf, nodeOf } from '@commitlog/raft';
 import type { ReplicatedLog } from '@commitlog/replicated-log';
+import { isRunning } from '../voters/reconcile.js';
 import { type ClusterState, decodeClusterState, encodeClusterState, removedMax } from './cluster-state.js';
 import type { Roster } from './roster.js';
 import type { Wakeup } from './wakeup.js';
@@ -8,6 +9,8 @@ import type { Wakeup } from './wakeup.js';
 export interface RemovalsComponents {
   readonly log: Pick<ReplicatedLog, 'member' | 'metadata' | 'changeMetadata'>;
   readonly roster: Pick<Roster, 'known'>;
+  /** Whether a node sends no heartbeats. Gossip needs longer to notice a failure. */
+  readonly isSilent: (node: string) => boolean;
   readonly wakeup: Wakeup;
 }
 
@@ -33,8 +36,9 @@ export class Removals {
   /**
    * Removes a node. Resolves when the configuration without it is committed.
    *
-   * @throws ApiError `MEMBER_NOT_FOUND`; `FAILED_PRECONDITION` for the only voter, or if too many
-   * nodes are removed already; ReplicatedLogError as `changeMetadata` does; the signal's reason
+   * @throws ApiError `MEMBER_NOT_FOUND`; `FAILED_PRECONDITION` for the only voter, if the other
+   * voters would have no quorum, or if too many nodes are removed already; ReplicatedLogError as
+   * `changeMetadata` does; the signal's reason
    */
   async remove(node: string, signal: AbortSignal): Promise<void> {
     const { log, wakeup } = this.#with;
@@ -46,7 +50,10 @@ export class Removals {
       const message = `"${node}" is the only voter: the cluster cannot work without it`;
       throw new ApiError('FAILED_PRECONDITION', message, { metadata: { node } });
     }
-    await this.#change((removed) => removed.add(node));
+    await this.#change((removed) => {
+      if (!removed.has(node)) this.#requireQuorumWithout(node, removed);
+      removed.add(node);
+    });
     await wakeup.until(() => this.#isOut(node), { everyMs, signal });
   }
 
@@ -80,6 +87,30 @@ export class Removals {
       return encodeClusterState({ ...state, removed });
     });
     wakeup.ring();
+  }
+
+  /**
+   * A removal takes effect when it is appended. Without a quorum of the remaining voters, the
+   * cluster stops, and cannot undo it (etcd: strict reconfiguration check).
+   */
+  #requireQuorumWithout(node: string, removed: ReadonlySet<string>): void {
+    const { log, roster, isSilent } = this.#with;
+    const { configuration } = log.member.status.configuration;
+    if (!configuration.voters.some((voter) => nodeOf(voter) === node)) return;
+    const known = roster.known(membersOf(configuration));
+    const stays = (member: MemberId): boolean => nodeOf(member) !== node && !removed.has(nodeOf(member));
+    const isUp = (member: MemberId): boolean => isRunning(member, known) && !isSilent(nodeOf(member));
+    const voters = configuration.voters.filter(stays);
+    const down = voters.filter((voter) => !isUp(voter)).map(nodeOf);
+    const successors = configuration.learners
+      .filter((learner) => stays(learner) && isUp(learner) && !down.includes(nodeOf(learner)))
+      .slice(0, configuration.voters.length - voters.length);
+    if (voters.length + successors.length > 2 * down.length) return;
+    const message =
+      down.length === 0
+        ? `"${node}" is the last voter that is not being removed: the cluster cannot work without it`
+        : `without "${node}", too few voters are running, and the cluster would stop: start or remove ${down.join(' and ')} first`;
+    throw new ApiError('FAILED_PRECONDITION', message, { metadata: { node } });
   }
 
   #isKnown(node: string): boolean {

@@ -73,7 +73,8 @@ export function reconcile(view: ClusterView, settings: ReconcileSettings): Chang
 /**
  * Removes nodes, including all removed voters at once. Learners that have the whole log replace
  * them. If there are none, fewer nodes vote: two of three voters still keep every record on two
- * disks, a single voter would not. The last voter stays.
+ * disks, a single voter would not. The last voter stays. The change waits until a majority of the
+ * new voters is running: it could not be committed, and the group could not take it back.
  */
 function removeNodes(view: ClusterView, settings: ReconcileSettings): Change | undefined {
   const { configuration, removed } = view;
@@ -84,9 +85,19 @@ function removeNodes(view: ClusterView, settings: ReconcileSettings): Change | u
   const ready = readyLearners(view, settings)
     .filter(stays)
     .slice(0, configuration.voters.length - voters.length);
-  if (voters.length + ready.length === 0) return undefined;
+  if (!hasQuorum([...voters, ...ready], view.nodes)) return undefined;
   const learners = configuration.learners.filter((learner) => stays(learner) && !ready.includes(learner));
   return { wanted: { voters: [...voters, ...ready], learners }, why: `removed: ${out.join(', ')}` };
+}
+
+/** Whether a member's node is up, and still has that member's disk. */
+export function isRunning(member: MemberId, nodes: ClusterView['nodes']): boolean {
+  const node = nodes.get(nodeOf(member));
+  return node?.member === member && node.failedSinceMs === undefined;
+}
+
+function hasQuorum(voters: readonly MemberId[], nodes: ClusterView['nodes']): boolean {
+  return voters.filter((voter) => isRunning(voter, nodes)).length > voters.length / 2;
 }
 
 /**
@@ -205,12 +216,10 @@ function readyLearners(view: ClusterView, settings: ReconcileSettings): MemberId
 
 function isReady(view: ClusterView, { stableMs }: ReconcileSettings, member: MemberId): boolean {
   const { nowMs, configuration, nodes, caughtUpSinceMs } = view;
-  const node = nodes.get(nodeOf(member));
   const caughtUpSince = caughtUpSinceMs.get(member);
   return (
     configuration.learners.includes(member) &&
-    node?.member === member &&
-    node.failedSinceMs === undefined &&
+    isRunning(member, nodes) &&
     caughtUpSince !== undefined &&
     nowMs - caughtUpSince >= stableMs
   );

@@ -150,6 +150,15 @@ describe('reconcile', () => {
     expect(after(cluster('abc', '', '', removed('b', 'c')))).toBe('a@1 | ');
   });
 
+  it('delays a removal while the remaining voters would have no quorum', () => {
+    const removed = new Set(['c']);
+    expect(after(withFailed(cluster('abc', '', '', { removed }), 'b'))).toBeUndefined();
+    expect(after(withFailed(cluster('abc', 'd', '', { removed, caughtUpSinceMs: new Map() }), 'b'))).toBeUndefined();
+    expect(after(withFailed(cluster('abc', 'd', '', { removed }), 'b'))).toBe('a@1 b@1 d@1 | ');
+    expect(after(withNewDisk(cluster('abc', '', '', { removed }), 'b'))).toBe('a@1 b@1 c@1 | b@2');
+    expect(after(withFailed(cluster('abc', '', '', { removed: new Set(['b', 'c']) }), 'b'))).toBe('a@1 | ');
+  });
+
   it('the next learner with the log completes two voters to three', () => {
     expect(after(cluster('ab', 'c'))).toBe('a@1 b@1 c@1 | ');
   });

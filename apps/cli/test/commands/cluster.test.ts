@@ -207,6 +207,11 @@ describe('changes of the membership', () => {
       .toMatch(new RegExp(`^2 of 3 voters are up \\(${follower} is (stopped|down)\\): appends stop if one more fails`));
     expect((await run('cluster', 'status')).status).toBe(1);
 
+    const running = [...cluster.agents.keys()][0]!;
+    expect(await run('cluster', 'remove', running)).toMatchObject({
+      status: 4,
+      err: expect.stringContaining(`start or remove ${follower} first`),
+    });
     expect(await run('cluster', 'remove', follower)).toMatchObject({
       status: 0,
       out: expect.stringContaining('was removed'),
