@@ -165,6 +165,7 @@ export class ClusterNode implements ClientServices {
       ...{ self, log, system, logs, gossip, peers, wakeup, clock, logger },
       reconciler: this.#reconciler,
       leaderAddress: () => view.leader?.address,
+      remove: (node, signal) => this.#remove(node, signal),
     });
     this.#connections = new PeerConnections({ log, transport, wakeup });
     this.#catchUp = new CatchUp({

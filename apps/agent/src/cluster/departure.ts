@@ -1,4 +1,3 @@
-import { ApiError } from '@commitlog/api';
 import type { peerV1 } from '@commitlog/api/peer';
 import { type Clock, sleep } from '@commitlog/runtime';
 import type { NodeLogs } from '../logs/node-logs.js';
@@ -18,6 +17,8 @@ export interface DepartureComponents {
   readonly log: Group;
   /** The address of the leader of `default`, if known. */
   readonly leaderAddress: () => string | undefined;
+  /** Removes a node, while this one leads `default`. */
+  readonly remove: (node: string, signal: AbortSignal) => Promise<void>;
   readonly system: SystemGroup;
   readonly logs: NodeLogs;
   readonly reconciler: Reconciler;
@@ -47,10 +48,30 @@ export class Departure {
    * if no node takes over in time.
    */
   async handOver(): Promise<void> {
-    const { log, system, logs, reconciler, clock } = this.#with;
-    this.#hasBegun = true;
+    const { system, reconciler } = this.#with;
     reconciler.stop();
     system.stop();
+    await this.#handOverAll();
+  }
+
+  /**
+   * Removes this node from the cluster permanently. It may become the leader again, for example as
+   * the successor of another node that stops. So its reconcilers continue until it closes.
+   *
+   * @throws if the leader refuses, or no leader removes it in time
+   */
+  async leave(): Promise<void> {
+    const { self, wakeup, log, leaderAddress, remove, gossip, clock, peers } = this.#with;
+    await this.#handOverAll();
+    const isLeader = () => log.member.isLeader;
+    const leaving = { self, isLeader, leaderAddress, remove, credentials: peers.ofAnyNode, wakeup };
+    await leaveCluster(leaving, abortedAfter(clock, 2 * handOverMsMax));
+    await gossip.leave();
+  }
+
+  async #handOverAll(): Promise<void> {
+    const { log, system, logs, clock } = this.#with;
+    this.#hasBegun = true;
     const pauseMs = leadsOthers(log) || logs.replicas.leadsOthers ? lingerMs : 0;
     const pause = () => sleep(pauseMs, clock);
     await Promise.all([
@@ -59,18 +80,6 @@ export class Departure {
       // The store comes later: its election would slow the first appends at the new leader.
       pause().then(() => system.opened && this.#handOver(system.opened)),
     ]);
-  }
-
-  /** Removes this node from the cluster permanently. @throws if no leader does so in time */
-  async leave(): Promise<void> {
-    const { self, wakeup, log, system, gossip, clock, peers } = this.#with;
-    await this.handOver();
-    if (log.member.isLeader || system.isLeader)
-      throw new ApiError('FAILED_PRECONDITION', 'this node is the leader, and no other node can take over');
-    const leaderAddress = () => (log.member.isLeader ? undefined : this.#with.leaderAddress());
-    const leaving = { self, leaderAddress, credentials: peers.ofAnyNode, wakeup };
-    await leaveCluster(leaving, abortedAfter(clock, 2 * handOverMsMax));
-    await gossip.leave();
   }
 
   async #handOver(group: Group): Promise<void> {

@@ -6,6 +6,10 @@ export interface LeavingComponents {
   readonly self: peerV1.Handshake;
   /** Address of the leader as `host:port`; `undefined` while it is unknown. */
   readonly leaderAddress: () => string | undefined;
+  /** Whether this node is the leader. */
+  readonly isLeader: () => boolean;
+  /** Removes a node, while this one is the leader. */
+  readonly remove: (node: string, signal: AbortSignal) => Promise<void>;
   readonly credentials: ChannelCredentials;
   readonly wakeup: Wakeup;
 }
@@ -17,22 +21,30 @@ const askAgainMs = 100;
  * the leader refuses; the signal's reason on timeout
  */
 export async function leaveCluster(components: LeavingComponents, signal: AbortSignal): Promise<void> {
-  const { self, leaderAddress, credentials, wakeup } = components;
+  const { self, isLeader, leaderAddress, remove, wakeup } = components;
   for (;;) {
     signal.throwIfAborted();
     const target = leaderAddress();
-    if (target !== undefined) {
-      const channel = new ApiChannel({ target }, { credentials });
-      try {
-        await channel.client(membershipV1.MembershipServiceDefinition).leave({ handshake: self }, { signal });
-        return;
-      } catch (error) {
-        if (error instanceof ApiError && error.retry === 'no') throw error;
-        // It may no longer be the leader: ask the next one.
-      } finally {
-        channel.close();
-      }
+    try {
+      if (isLeader()) return await remove(self.nodeId, signal);
+      if (target !== undefined) return await askToLeave(target, components, signal);
+    } catch (error) {
+      if (error instanceof ApiError && error.retry === 'no') throw error;
+      // It may no longer be the leader: ask the next one.
     }
     await wakeup.next(askAgainMs, signal);
+  }
+}
+
+async function askToLeave(
+  target: string,
+  { self, credentials }: LeavingComponents,
+  signal: AbortSignal,
+): Promise<void> {
+  const channel = new ApiChannel({ target }, { credentials });
+  try {
+    await channel.client(membershipV1.MembershipServiceDefinition).leave({ handshake: self }, { signal });
+  } finally {
+    channel.close();
   }
 }
