@@ -26,6 +26,8 @@ interface DrainOptions extends ConnectionOptions {
 
 const waitDefault = '60s';
 const askAgainMs = 200;
+/** Minimum time for the answers to a repeated request, also at the end of `--wait`. */
+const answerMsMin = 5000;
 /** Maximum number of logs that a warning names. */
 const namesMax = 5;
 /** Interval at which the progress of a drained node is checked. */
@@ -159,13 +161,13 @@ async function status(options: StatusOptions, invocation: Invocation): Promise<v
   const { wait: waitMs } = options;
   const endMs = clock.monotonicMs() + (waitMs ?? 0);
   const progress = new Progress(err, clock);
-  for (;;) {
+  for (let leastMs = askAgainMs; ; leastMs = answerMsMin) {
     const leftMs = endMs - clock.monotonicMs();
-    const deadline = waitMs === undefined ? {} : { deadline: Math.max(leftMs, askAgainMs) };
+    const deadline = waitMs === undefined ? {} : { deadline: Math.max(leftMs, leastMs) };
     const { isWell, result } = await withAdmin({ ...options, ...deadline }, invocation, (admin) =>
       statusOf(admin, invocation),
     );
-    if (isWell || leftMs <= askAgainMs) {
+    if (isWell || endMs - clock.monotonicMs() <= askAgainMs) {
       progress.end();
       if (!isWell) invocation.status = exitStatus.negative;
       return invocation.print(result);
@@ -221,7 +223,14 @@ async function statusOf(admin: Admin, invocation: Invocation) {
   );
   const answerOf = new Map(answers);
   const isRefusing = answers.some(([, answer]) => answer?.isRefusingAppends);
-  const withDisks = voters.map((voter) => ({ ...voter, isDiskFull: answerOf.get(voter.nodeId)?.isDiskFull === true }));
+  // Gossip needs seconds to notice that a node has stopped. If no node answers at its own address,
+  // this client has another way to the cluster, such as a forwarded port, and gossip must do.
+  const reachesNodes = answers.some(([, answer]) => answer !== undefined);
+  const withDisks = voters.map((voter) => {
+    const answer = answerOf.get(voter.nodeId);
+    const isSilent = reachesNodes && voter.health === 'alive' && voter.address !== '' && answer === undefined;
+    return { ...voter, health: isSilent ? 'suspect' : voter.health, isDiskFull: answer?.isDiskFull === true };
+  });
   const standing = standingOf({
     voters: withDisks,
     leaderId: cluster.leaderId,

@@ -1,0 +1,35 @@
+import { createTestCluster, type TestCluster } from '@commitlog/agent';
+import { sleep } from '@commitlog/runtime';
+import { nodeClock } from '@commitlog/runtime/node';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { type Result, typed } from '../command-line.js';
+
+function status(cluster: TestCluster, ...args: string[]): Promise<Result> {
+  return typed(['cluster', 'status', ...args, '--insecure', '--servers', cluster.addresses.join(',')]);
+}
+
+it('is not healthy after a node has stopped, before gossip has noticed it', async () => {
+  const cluster = await createTestCluster({ nodes: 3, settings: { 'gossip.profile': 'wan' } });
+  onTestFinished(() => cluster.stop());
+  expect(await status(cluster, '--wait', '2min')).toMatchObject({ status: 0 });
+
+  await cluster.stopNode('n3');
+
+  expect(await status(cluster)).toMatchObject({ status: 1, out: expect.stringMatching(/^2 of 3 voters are up \(n3 /) });
+});
+
+it('--wait ends with the state of an unhealthy cluster whose servers are slow', async () => {
+  const cluster = await createTestCluster({ nodes: 1, settings: { 'target-voters': 3 } });
+  onTestFinished(() => cluster.stop());
+  const { adminService } = (await cluster.leader()).node;
+  const listMembers = adminService.listMembers.bind(adminService);
+  vi.spyOn(adminService, 'listMembers').mockImplementation(async (request, context) => {
+    await sleep(300, nodeClock);
+    return await listMembers(request, context);
+  });
+
+  expect(await status(cluster, '--wait', '5s')).toMatchObject({
+    status: 1,
+    out: expect.stringContaining('The cluster needs 3 voters'),
+  });
+});
