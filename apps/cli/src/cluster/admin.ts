@@ -74,6 +74,23 @@ export class Admin {
     return this.#anyServer((server, timeoutMs) => ask(this.#client(server), timeoutMs), 0);
   }
 
+  /**
+   * Like {@link anyone}, but prefers a server that knows a leader. A server that was removed from
+   * the cluster still answers, with an outdated view.
+   */
+  async informed<T>(ask: (client: AdminClient, timeoutMs: number) => Promise<T>): Promise<T> {
+    const { servers } = this.#connection;
+    const [answering, { leaderId }] = await this.#anyServer(
+      async (server, timeoutMs) => [servers.indexOf(server), await this.#leaderKnownTo(server, timeoutMs)] as const,
+      0,
+    );
+    const others = leaderId === '' ? servers.slice(answering + 1) : [];
+    const views = await Promise.all(others.map((server) => this.one(server)));
+    const better = others.find((_, at) => views[at]?.leaderId);
+    const first = better === undefined ? answering : servers.indexOf(better);
+    return await this.#anyServer((server, timeoutMs) => ask(this.#client(server), timeoutMs), first);
+  }
+
   /** @param first index of the server that is asked first */
   async #anyServer<T>(ask: (server: string, timeoutMs: number) => Promise<T>, first: number): Promise<T> {
     const { servers: all, deadlineMs } = this.#connection;

@@ -184,7 +184,7 @@ async function drain(nodeId: string, { cancel = false, ...options }: DrainOption
   const knownMs = clock.monotonicMs() + drainKnownMs;
   for (let isDryRun = false; ; isDryRun = true) {
     const { logsLeft, logsStuck, isDraining } = await withAdmin(options, invocation, (admin) =>
-      admin.anyone((client, timeoutMs) => client.drainNode({ nodeId, cancel, isDryRun }, { timeoutMs })),
+      admin.informed((client, timeoutMs) => client.drainNode({ nodeId, cancel, isDryRun }, { timeoutMs })),
     );
     if (isDryRun && isDraining === false) {
       progress.end();
@@ -207,7 +207,7 @@ async function drain(nodeId: string, { cancel = false, ...options }: DrainOption
 }
 
 async function statusOf(admin: Admin, invocation: Invocation) {
-  const [cluster, { members: listed }, logs] = await admin.anyone(async (client, timeoutMs) => [
+  const [cluster, { members: listed }, logs] = await admin.informed(async (client, timeoutMs) => [
     await client.getClusterStatus({}, { timeoutMs }),
     await client.listMembers({}, { timeoutMs }),
     // Unknown to earlier releases, and to a node that has no copy of the catalog yet.
@@ -300,7 +300,7 @@ function named(nodes: readonly { readonly nodeId: string }[]): string {
 async function members(admin: Admin, { print }: Invocation): Promise<void> {
   // The leader knows the progress of each node. Without a leader, any server can list the nodes.
   const list = (client: AdminClient, timeoutMs: number) => client.listMembers({}, { timeoutMs });
-  const { leaderId } = await admin.anyone((client, timeoutMs) => client.getClusterStatus({}, { timeoutMs }));
+  const { leaderId } = await admin.informed((client, timeoutMs) => client.getClusterStatus({}, { timeoutMs }));
   const answer = leaderId === '' ? await admin.anyone(list) : await admin.leader(list);
   const nodes = answer.members.map(shownMember);
   const hasZones = nodes.some(({ zone }) => zone !== null);

@@ -33,3 +33,16 @@ it('--wait ends with the state of an unhealthy cluster whose servers are slow', 
     out: expect.stringContaining('The cluster needs 3 voters'),
   });
 });
+
+it('passes over a server that was removed and still runs', async () => {
+  const cluster = await createTestCluster({ nodes: 4 });
+  onTestFinished(() => cluster.stop());
+  const run = (...args: string[]) =>
+    typed(['cluster', ...args, '--insecure', '--servers', cluster.addresses.join(',')]);
+  expect(await run('remove', 'n1', '--deadline', '2min')).toMatchObject({ status: 0 });
+  await expect.poll(() => cluster.agents.get('n1')!.node.log.member.leader).toBeNull();
+
+  expect(await status(cluster, '--wait', '2min')).toMatchObject({ status: 0 });
+  expect((await run('members')).out).toMatch(/^ +n\d +\S+ +leader/m);
+  expect(await run('drain', 'n2', '--cancel')).toMatchObject({ status: 0 });
+});
