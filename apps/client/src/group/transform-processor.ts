@@ -66,11 +66,16 @@ export class TransformProcessor<T, U> implements Processor {
   }
 
   async process(batch: StoredBatch): Promise<void> {
-    this.#doneOffset ??= await this.#with.output.start();
-    if (this.#doneOffset === undefined) return;
-    // Only a seek leads below the first cursor. It may have come before the first batch.
-    if (batch.firstOffset < Number(this.#worker.assigned.cursor)) this.#doneOffset = 0;
-    this.#worker.processed(this.#doneOffset);
+    const worker = this.#worker;
+    if (this.#doneOffset === undefined) {
+      const doneOffset = await this.#with.output.start();
+      // A seek during the wait counts as one before the first batch: the cursor has not moved yet.
+      const isSeeking = worker.isStopping && !worker.isEnding;
+      if (doneOffset === undefined || isSeeking) return;
+      // Only a seek back leads below the first cursor.
+      this.#doneOffset = batch.firstOffset < Number(worker.assigned.cursor) ? 0 : doneOffset;
+    }
+    worker.processed(this.#doneOffset);
     for (const view of wantedOf(batch)) {
       if (view.offset < this.#doneOffset) continue;
       const records = await this.#resultsOf(view, batch);

@@ -708,3 +708,26 @@ test('a late ack moves the cursor over the dead letters after its record', async
   await Promise.all([consumer.close(), world.pass(1000)]);
   expect(world.cursors.get('orders')).toBe(5);
 });
+
+test('transform writes no result twice after a seek forward while it opens its output', async () => {
+  const world = new ModelWorld();
+  const target = { to: 'invoices', codec: text() };
+  world.assign('orders');
+  world.put('orders', 'a:0', 'a:1', 'a:2');
+  const first = world.consumer({ logs: 'orders' });
+  void first.transform(target, ({ value }) => ({ value }));
+  await world.pass(1000);
+  await Promise.all([first.close(), world.pass(1000)]);
+  // The saved cursor is behind the results, as after a crash.
+  world.assign('orders', { epoch: 2, cursor: 0 });
+  world.put('orders', 'a:3');
+  const second = world.consumer({ logs: 'orders' });
+  const get = world.get.bind(world);
+  vi.spyOn(world, 'get').mockImplementationOnce((log, offset) => {
+    second.seek('orders', second.logs[0]!.cursor + 1);
+    return get(log, offset);
+  });
+  void second.transform(target, ({ value }) => ({ value }));
+  await world.pass(1000);
+  expect(world.valuesOf('invoices')).toEqual(['a:0', 'a:1', 'a:2', 'a:3']);
+});
