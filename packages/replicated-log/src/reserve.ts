@@ -202,8 +202,8 @@ export class Reserve {
       await file.sync();
       return true;
     }).catch((error: unknown) => {
-      // There is no space even for an empty file.
-      if (isNoSpace(error)) return false;
+      // There is no space even for an empty file, or there was none for its directory.
+      if (isNoSpace(error) || hasErrorCode(error, 'ENOENT')) return false;
       throw error;
     });
   }

@@ -1,5 +1,5 @@
 import { SimulatedClock, SimulatedDisk } from '@commitlog/simulation';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { LogStorage } from '../src/log-storage.js';
 import { Reserve } from '../src/reserve.js';
 import { writeNew } from '../src/side-file.js';
@@ -103,4 +103,11 @@ test('writes one probe for the logs that ask for space at about the same time', 
   };
   for (const nowMs of [0, 100, 249, 250]) expect(await reserve.hasRoom(1000, nowMs)).toBe(true);
   expect(probes).toBe(2);
+});
+
+test('reports a full disk that has no space for the directory of a new log', async () => {
+  const { disk, open } = withLogs();
+  const full = Object.assign(new Error('no space left on device'), { code: 'ENOSPC' });
+  vi.spyOn(disk.files, 'makeDirectory').mockRejectedValue(full);
+  await expect(open('new')).rejects.toMatchObject({ code: 'no-space' });
 });

@@ -101,6 +101,16 @@ it('reports a full disk that only a sync notices', async () => {
   expect(result).toMatchObject({ status: 2, err: expect.stringContaining('n1 is incomplete: the disk') });
 });
 
+it('reports a disk that has no space for the directory of a log', async () => {
+  const { dir } = await backedUp();
+  const makeDirectory: Files['makeDirectory'] = async (path, ...rest) => {
+    if (path.includes('n1/logs/default')) throw Object.assign(new Error('no space'), { code: 'ENOSPC' });
+    await nodeFiles.makeDirectory(path, ...rest);
+  };
+  const result = await typed(['restore', ...usual], { cwd: dir, files: { ...nodeFiles, makeDirectory } });
+  expect(result).toMatchObject({ status: 2, err: expect.stringContaining('n1 is incomplete: the disk') });
+});
+
 /** Restores a backup, and calls `change` just before the records of its only log are read. */
 async function restoreDuring(dir: string, change: (logDir: string) => Promise<void>) {
   const logDir = join(dir, 'backup/logs/default');
