@@ -16,7 +16,13 @@ export const publicPermissions = 0o644;
  */
 export async function writeDurably(files: Files, ...all: readonly FileReplacement[]): Promise<void> {
   const staged: (FileReplacement & StagedFile)[] = [];
-  for (const file of all) staged.push({ ...file, ...(await writing(file, () => stageFile(files, file))) });
+  try {
+    for (const file of all) staged.push({ ...file, ...(await writing(file, () => stageFile(files, file))) });
+  } catch (error) {
+    // A staged file may be a private key.
+    for (const { path } of staged) await files.remove(`${path}.new`).catch(() => {});
+    throw error;
+  }
   for (const file of staged) await writing(file, () => file.commit());
 }
 

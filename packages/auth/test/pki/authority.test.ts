@@ -552,6 +552,15 @@ describe('a CA', () => {
     }
   });
 
+  it('leaves no private key behind if the certificate cannot be written', async () => {
+    const disk = new SimulatedDisk();
+    await disk.files.makeDirectory('/out');
+    disk.inject({ method: 'write', path: '/out/n1.crt.new', code: 'ENOSPC' });
+    const paths = { certificate: '/out/n1.crt', key: '/out/n1.key' };
+    await expect(saveIssued(await authority.issue(node), paths, disk)).rejects.toMatchObject({ code: 'file' });
+    expect(await disk.files.list('/out')).toEqual([]);
+  });
+
   it('saves a matching pair, or leaves the matching certificate in a new file, after any power cut', async () => {
     const { disk, files, clock } = new World();
     const [random, paths] = [new SeededRandom(1), { certificate: '/ca/n1.crt', key: '/ca/n1.key' }];
