@@ -339,6 +339,11 @@ function holderOf({ uris, commonName }: IssuedBefore): string {
   return uris[0] ?? commonName;
 }
 
+interface InspectOptions {
+  readonly caDir: string;
+  readonly crl: string | true | undefined;
+}
+
 function inspectCommand(parent: Command, invocation: Invocation): void {
   const { world, pathOf, print } = invocation;
   parent
@@ -351,8 +356,8 @@ function inspectCommand(parent: Command, invocation: Invocation): void {
       'after',
       '\nExamples:\n  commitlog cert inspect n1.crt ca/ca.crt\n  commitlog cert inspect n1.crt --crl /etc/commitlog/ca.crl\n  commitlog cert inspect --ca-dir ca',
     )
-    .action(async (named: string[], { caDir, crl }: CertOptions & { readonly crl?: string | true }) => {
-      if (named.length === 0) return await listIssued(caDir, invocation);
+    .action(async (named: string[], { caDir, crl }: InspectOptions) => {
+      if (named.length === 0) return await listIssued({ caDir, crl }, invocation);
       const { inspected } = await import('../certificates/inspected.js');
       const revoked = await revocationsIn({ caDir, crl }, invocation);
       const found: (Inspected & { readonly file: string })[] = [];
@@ -369,7 +374,7 @@ function inspectCommand(parent: Command, invocation: Invocation): void {
 
 /** The revocation lists to check. Only a list that the user names must be there. */
 async function revocationsIn(
-  { caDir, crl }: { readonly caDir: string; readonly crl: string | true | undefined },
+  { caDir, crl }: InspectOptions,
   { world, pathOf }: Invocation,
 ): Promise<ListedCertificates | undefined> {
   const path = typeof crl === 'string' ? pathOf(crl) : `${pathOf(caDir)}/ca.crl`;
@@ -384,11 +389,12 @@ async function revocationsIn(
   return readListedCertificates(content, path);
 }
 
-async function listIssued(caDir: string, invocation: Invocation): Promise<void> {
+async function listIssued({ caDir, crl }: InspectOptions, invocation: Invocation): Promise<void> {
   const { world, pathOf, print } = invocation;
   const dir = pathOf(caDir);
   const authority = await openedAuthority(caDir, invocation);
-  const issued = (await authority.list()).map(({ expiresMs, uris, ...each }) => ({
+  const listed = typeof crl === 'string' ? await revocationsIn({ caDir, crl }, invocation) : undefined;
+  const issued = (await authority.list(listed)).map(({ expiresMs, uris, ...each }) => ({
     ...each,
     uris,
     expires: moment(expiresMs),

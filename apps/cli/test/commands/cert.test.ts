@@ -242,3 +242,18 @@ it('revokes all certificates if one of them is named twice', async () => {
   const result = await run('cert', 'revoke', 'a', 'a.crt', 'b');
   expect(result).toMatchObject({ status: 0, out: expect.stringContaining('revoked 2 certificates') });
 });
+
+it('inspect checks all issued certificates against the list in --crl', async () => {
+  const { dir, run } = await authority();
+  await run('cert', 'client', 'a', 'b');
+  await run('cert', 'revoke', 'a');
+  await copyFile(join(dir, 'ca/ca.crl'), join(dir, 'copied.crl'));
+  await run('cert', 'revoke', 'b');
+  const { out } = await run('cert', 'inspect', '--crl', 'copied.crl');
+  expect(out).toMatch(/^ +a +revoked /m);
+  expect(out).toMatch(/^ +b +good /m);
+  expect(await run('cert', 'inspect', '--crl', 'nowhere.crl')).toMatchObject({
+    status: 2,
+    err: expect.stringContaining('nowhere.crl cannot be read'),
+  });
+});

@@ -2,6 +2,7 @@ import { createPrivateKey, X509Certificate as OpenSslCertificate } from 'node:cr
 import { join } from 'node:path';
 import type { Clock, Files, Random } from '@commitlog/runtime';
 import { normalSerialNumber } from '../crl/certificate-name.js';
+import type { ListedCertificates } from '../crl/listed-certificates.js';
 import { listGoodForDays, RevocationList } from '../crl/revocation-list.js';
 import { entryOf, type ListEntry } from '../crl/signed-list.js';
 import { AuthError, fileError, wordsOf } from '../errors.js';
@@ -273,8 +274,12 @@ export class Authority {
     });
   }
 
-  /** Returns all issued certificates, ordered by serial number. */
-  async list(): Promise<IssuedBefore[]> {
+  /**
+   * Returns all issued certificates, ordered by serial number.
+   *
+   * @param listed the revocation list that decides `isRevoked`. Default: the CA's own
+   */
+  async list(listed?: ListedCertificates): Promise<IssuedBefore[]> {
     const revoked = await this.#revocations.serials();
     const found: IssuedBefore[] = [];
     for await (const { serialNumber, certificate, isRetired } of this.#register.all()) {
@@ -284,7 +289,7 @@ export class Authority {
         commonName: commonNameOf(certificate),
         uris: uris.filter(({ type }) => type === 'url').map(({ value }) => value),
         expiresMs: certificate.notAfter.getTime(),
-        isRevoked: isRetired || revoked.has(serialNumber),
+        isRevoked: isRetired || (listed?.has(new Uint8Array(certificate.rawData)) ?? revoked.has(serialNumber)),
       });
     }
     return found;
