@@ -57,7 +57,10 @@ export type CommitlogErrorCode =
   | 'CLOSED'
   /** A server sent data that is not a valid record batch, or was changed since it was appended. */
   | 'DAMAGED'
-  /** The cluster cannot do this until all of its servers run a newer release. */
+  /**
+   * The cluster cannot do this until all of its servers run a newer release, or its state does not
+   * allow it: for example, the dead-letter log belongs to an earlier log with the same name.
+   */
   | 'UNSUPPORTED'
   /** A handler or callback of a consumer has failed, and the consumer stopped: see `cause`. */
   | 'HANDLER_FAILED'
