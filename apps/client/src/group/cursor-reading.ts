@@ -46,6 +46,8 @@ export class CursorReading<T> implements Reading<T> {
   /** Set once the stored cursor is known. */
   #place: Place | undefined;
   #isTaken = false;
+  /** Whether the item at the cursor was read, but the loop has not got it. */
+  #isWithholding = false;
   /** The error of the last call to the cluster, if it has failed. */
   #trouble: CommitlogError | undefined;
   /** Why the read was ended from outside. */
@@ -57,6 +59,7 @@ export class CursorReading<T> implements Reading<T> {
   }
 
   get nextOffset(): number | undefined {
+    if (this.#isWithholding) return this.#place!.cursor;
     return this.#reading?.nextOffset ?? this.#place?.cursor;
   }
 
@@ -147,7 +150,9 @@ export class CursorReading<T> implements Reading<T> {
         this.#reading = this.#init.read(this.#place!.cursor, this.#place!.logId, remaining);
         try {
           for await (const item of itemsOf(this.#reading)) {
+            this.#isWithholding = true;
             if (!(await this.#isOwned())) break;
+            this.#isWithholding = false;
             yield item;
             // The loop asks for the next item, so it is done with this one.
             remaining -= endOf(item) - this.#place!.cursor;

@@ -374,10 +374,14 @@ test('refuses a missing handler, before any record could become a dead letter', 
 
 /** A read that always has the next record. */
 function endlessRead(first: number): Reading<string> {
-  const records = (async function* () {
-    for (let offset = first; ; offset += 1) yield { offset };
-  })();
-  return Object.assign(records, { close: async () => {} }) as unknown as Reading<string>;
+  const reading = {
+    nextOffset: first,
+    close: async () => {},
+    async *[Symbol.asyncIterator]() {
+      for (;;) yield { offset: this.nextOffset++ };
+    },
+  };
+  return reading as unknown as Reading<string>;
 }
 
 test('a read with a cursor does not undo a reset', async () => {
@@ -426,7 +430,8 @@ test.each([
   const abort = new AbortController();
   const init = { cursor: 'export', log: 'orders', from: undefined, deadlineMs: 5000, signal: abort.signal };
   const components = { world, syncs: new GroupSyncs(world), onOver: () => {} };
-  const loop = new CursorReading({ ...init, read: endlessRead }, components)[Symbol.asyncIterator]();
+  const reading = new CursorReading({ ...init, read: endlessRead }, components);
+  const loop = reading[Symbol.asyncIterator]();
   await Promise.all([loop.next(), world.pass(0)]);
   world.trouble = new CommitlogError('UNAVAILABLE', 'no server responds', { retryable: true });
   await world.pass(leaseMs);
@@ -437,6 +442,7 @@ test.each([
   if (code === 'ABORTED') abort.abort();
   await world.pass(code === 'ABORTED' ? 0 : 1000);
   expect(failed).toHaveBeenCalledWith(expect.objectContaining({ code }));
+  expect(reading.nextOffset).toBe(1);
 });
 
 test('reads a log although as many others as there are streams are paused', async () => {
