@@ -214,8 +214,8 @@ describe('renew refuses a certificate without its private key', () => {
 
 it('names the certificates that it has issued before an error', async () => {
   const { run } = await authority();
-  const { status, err } = await run('cert', 'node', 'n1', 'node 2');
-  expect(err).toMatch(/^n1: .*n1\.crt and its private key.*\ncommitlog: .*no valid node id/);
+  const { status, err } = await run('cert', 'client', 'a', 'b'.repeat(65));
+  expect(err).toMatch(/^a: .*a\.crt and its private key.*\ncommitlog: .*cannot be a subject/);
   expect(status).toBe(2);
 });
 
@@ -256,4 +256,11 @@ it('inspect checks all issued certificates against the list in --crl', async () 
     status: 2,
     err: expect.stringContaining('nowhere.crl cannot be read'),
   });
+});
+
+it.each(['n'.repeat(65), 'node 2'])('refuses the node id %s before it issues a certificate', async (id) => {
+  const { dir, run } = await authority();
+  const result = await run('cert', 'node', 'n1', id);
+  expect(result).toMatchObject({ status: 2, err: expect.stringContaining('expected 1 to 64 letters') });
+  expect(await readdir(dir)).toEqual(['ca']);
 });
