@@ -14,8 +14,8 @@ import { type LogWorker, type Processor, sliceMs } from './log-worker.js';
 export interface RecordOwner {
   readonly log: string;
   readonly signal: AbortSignal;
-  /** All records before this offset are processed. */
-  processed(nextOffset: number): void;
+  /** This record and all before it are processed. */
+  acknowledged(record: LogRecord<unknown>): void;
 }
 
 /** A record of a `for await` loop over a consumer. */
@@ -40,7 +40,7 @@ export class ConsumedRecord<T> extends LogRecord<T> {
    * cursor is saved in the background.
    */
   ack(): void {
-    this.#owner.processed(this.offset + 1);
+    this.#owner.acknowledged(this);
   }
 }
 
@@ -142,8 +142,13 @@ class IterationProcessor<T> implements Processor {
   readonly #owner: RecordOwner;
   readonly #attempts: Attempts;
   readonly #on: IterationEvents<T>;
-  /** Offsets of dead letters that the cursor has not passed yet, in order. */
-  readonly #deadOffsets = new Set<number>();
+  /**
+   * For a record that dead letters follow, the offset after them: its `ack()` moves the cursor
+   * there. The map is weak, because a loop need not acknowledge its records.
+   */
+  readonly #offsetsAfterDead = new WeakMap<LogRecord<unknown>, number>();
+  /** The newest record that the loop has got since the start or the last seek. */
+  #last: LogRecord<unknown> | undefined;
   #batch: StoredBatch | undefined;
   #views: Iterator<RecordView> | undefined;
   /** Offset of the record of this log with which the loop is busy. */
@@ -153,7 +158,7 @@ class IterationProcessor<T> implements Processor {
   constructor(codec: Codec<T>, worker: LogWorker, attempts: Attempts, on: IterationEvents<T>) {
     this.#codec = codec;
     this.#worker = worker;
-    this.#owner = ownerOf(worker, () => this.#passDeadLetters());
+    this.#owner = ownerOf(worker, this.#offsetsAfterDead);
     this.#attempts = attempts;
     this.#on = on;
   }
@@ -174,7 +179,7 @@ class IterationProcessor<T> implements Processor {
   async settled(): Promise<void> {
     // After `ack()`, the loop may wait until the consumer is closed.
     while (this.#taken !== undefined && this.#worker.cursor <= this.#taken) await this.#worker.changed();
-    this.#deadOffsets.clear();
+    this.#last = undefined;
   }
 
   /** The next record, if the loop may have one. */
@@ -189,6 +194,7 @@ class IterationProcessor<T> implements Processor {
     try {
       const record = new ConsumedRecord(next.value, this.#batch!, this.#codec, this.#owner);
       this.#taken = record.offset;
+      this.#last = record;
       return record;
     } catch (error) {
       this.#undecodable = { view: next.value, error };
@@ -206,32 +212,22 @@ class IterationProcessor<T> implements Processor {
     const { log } = this.#worker.assigned;
     const isGivenUp = await this.#attempts.giveUp(this.#worker, view, { log, offset: view.offset, error, attempts: 1 });
     this.#undecodable = undefined;
-    if (isGivenUp) this.#deadOffsets.add(view.offset);
-    else this.#views = undefined;
-    this.#passDeadLetters();
+    if (!isGivenUp) this.#views = undefined;
+    else if (this.#worker.cursor >= view.offset) this.#worker.processed(view.offset + 1);
+    // The record before it is not acknowledged yet.
+    else if (this.#last !== undefined) this.#offsetsAfterDead.set(this.#last, view.offset + 1);
     this.#on.ready(this);
-  }
-
-  /** Moves the cursor over each dead letter, once the records before it are acknowledged. */
-  #passDeadLetters(): void {
-    if (this.#deadOffsets.size === 0) return;
-    for (const offset of this.#deadOffsets) {
-      if (offset > this.#worker.cursor) return;
-      this.#deadOffsets.delete(offset);
-      this.#worker.processed(offset + 1);
-    }
   }
 }
 
-function ownerOf(worker: LogWorker, onAcknowledged: () => void): RecordOwner {
+function ownerOf(worker: LogWorker, offsetsAfterDead: WeakMap<LogRecord<unknown>, number>): RecordOwner {
   return {
     log: worker.assigned.log,
     get signal() {
       return worker.context.signal;
     },
-    processed: (nextOffset) => {
-      worker.processed(nextOffset);
-      onAcknowledged();
+    acknowledged: (record) => {
+      worker.processed(offsetsAfterDead.get(record) ?? record.offset + 1);
       if (worker.isStopping) worker.touch();
     },
   };

@@ -737,3 +737,22 @@ test('transform writes no result twice after a seek forward while it opens its o
   await world.pass(1000);
   expect(world.valuesOf('invoices')).toEqual(['a:0', 'a:1', 'a:2', 'a:3']);
 });
+
+test('a late ack moves the cursor over dead letters and trimmed records between them', async () => {
+  const world = new ModelWorld();
+  world.assign('orders');
+  world.put('orders', '"a"', 'w', '"b"', 'x');
+  const consumer = world.consumer({ codec: json<string>() });
+  const records: { ack(): void }[] = [];
+  void (async () => {
+    for await (const record of consumer) records.push(record);
+  })();
+  await world.pass(1000);
+  world.starts.set('orders', 5);
+  world.put('orders', '"trimmed"', 'y', '"c"', 'z');
+  await world.pass(1000);
+  records[1]!.ack();
+  await world.pass(2000);
+  expect(world.requests.at(-1)!.held).toMatchObject([{ skipped: 1n }]);
+  expect(world.cursors.get('orders')).toBe(6);
+});
