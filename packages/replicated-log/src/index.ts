@@ -15,7 +15,6 @@
  *
  * @packageDocumentation
  */
-
 export { isNoSpace } from '@commitlog/log';
 export type { LogDescription } from './administration.js';
 export { AppendTurns } from './append-turns.js';
