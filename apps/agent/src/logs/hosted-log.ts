@@ -64,7 +64,8 @@ export interface HostedLogComponents extends Pick<ArrivalComponents, 'carrierOf'
 }
 
 interface OpenReplica {
-  readonly id: string;
+  /** As the catalog described it when it was opened. */
+  readonly replica: CatalogReplica;
   readonly log: ReplicatedLog;
   readonly changes: GroupChanges;
   readonly leaderReturn: LeaderReturn;
@@ -187,12 +188,20 @@ export class HostedLog {
   async #pass(): Promise<void> {
     if (this.#isClosed) return;
     if (this.#open?.log.member.state === 'failed') await this.#close();
+    if (this.#open !== undefined && (await this.#isForgotten(this.#open.replica))) await this.#close();
     for (const replica of this.#own) if (replica.state === 'left') await this.#delete(replica);
     // A replica with data first: of several replicas of a group, a node can open only one.
     const inOrder = [...this.#own].sort((one, other) => Number(!one.disk) - Number(!other.disk));
     for (const replica of inOrder) if (this.#open === undefined) await this.#openReplica(replica);
     this.#open?.log.changeRetention(retentionOf(this.#entry.log));
     this.#checkGroup();
+  }
+
+  /** The catalog forgets the replicas of a removed node, which may return with its old disk. */
+  async #isForgotten(replica: CatalogReplica): Promise<boolean> {
+    if (this.#own.some(({ id }) => id === replica.id)) return false;
+    // The entry may be older than the replica.
+    return (await this.#with.register.current(replica)) === undefined;
   }
 
   async #openReplica(seen: CatalogReplica): Promise<void> {
@@ -270,7 +279,7 @@ export class HostedLog {
     const departures = log.isCarrier
       ? new Departures({ carrier: log.id, smallBytesMax }, { ...this.#with, log: replicated })
       : undefined;
-    this.#open = { id: replica.id, log: replicated, changes, leaderReturn, departures };
+    this.#open = { replica, log: replicated, changes, leaderReturn, departures };
     departures?.checkAll();
     // The others need not wait for an election timeout.
     if (isNew && founders?.[0] === memberOf(replica)) replicated.found();
@@ -289,7 +298,7 @@ export class HostedLog {
 
   async #delete(replica: CatalogReplica): Promise<void> {
     const { files, register, logger } = this.#with;
-    if (this.#open?.id === replica.id) await this.#close();
+    if (this.#open?.replica.id === replica.id) await this.#close();
     await deleteDirectory(this.#directoryOf(replica), files);
     await register.forget(replica);
     logger.info({ log: this.#entry.log.name }, 'deleted a replica that has left its group');

@@ -41,6 +41,33 @@ test('replaces the replica of a node that is gone, and deletes it when the node 
   await nodes.stop();
 });
 
+test('gives a removed node a new replica when it returns with its old disk', async () => {
+  const nodes = await LogNodes.open('returns');
+  const log = await nodes.create('orders');
+  await nodes.settled(log, wanted('abc'));
+  await nodes.cutPower('c');
+  const { store } = nodes.system;
+  let copy = await nodes.withOldCopy();
+  nodes.setState('c', 'removed');
+  await nodes.settled(log, wanted('ab'));
+  await nodes.append(log, 'second');
+
+  // Until it is a member again, the node has the catalog in which its replica is wanted.
+  const replicas = await nodes.start('c', {
+    ...store,
+    get: (key, options) => copy.get(key, options),
+    range: (options) => copy.range(options),
+  });
+  nodes.setState('c', 'removed');
+  await nodes.system.until('the old replica is open', () => replicas.openReplicaOf(log) !== undefined);
+  copy = store;
+  nodes.setState('c', 'up');
+
+  await nodes.settled(log, wanted('abc'));
+  await nodes.system.until('the node has both records', () => replicas.openReplicaOf(log)?.endOffset === 2);
+  await nodes.stop();
+});
+
 test('gives a new node its share of the logs', async () => {
   const nodes = await LogNodes.open('share');
   const logs = [await nodes.create('one'), await nodes.create('two'), await nodes.create('three')];
