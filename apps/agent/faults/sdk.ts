@@ -9,6 +9,7 @@ interface Sdk {
 export interface SdkConnection extends SdkLog {
   readonly logs: { create(name: string, settings: object): Promise<unknown> };
   log(name: string): SdkLog;
+  producer(): Pick<SdkLog, 'append'>;
 }
 
 export interface SdkLog {
@@ -21,6 +22,12 @@ export interface SdkLog {
  * The SDK's sources. The SDK's tests depend on the agent, so the agent cannot import it by name.
  */
 export const sdkOfThisTree: string = new URL('../../client/src/index.ts', import.meta.url).href;
+
+/**
+ * The SDK that users install, bundled by `npm run prepare`. Benchmarks use it, because the loader
+ * of the sources makes closures slower.
+ */
+export const installedSdk: string = new URL('../../../dist/lib/index.js', import.meta.url).href;
 
 /**
  * Connects an application to all nodes of a cluster.

@@ -1,15 +1,8 @@
 import type { ProcessCluster } from '../../faults/cluster.js';
-import { connectSdk, type SdkConnection, type SdkLog } from '../../faults/sdk.js';
+import { connectSdk, installedSdk } from '../../faults/sdk.js';
 import { measureClient, type PeerClient, value } from './measure.js';
 import type { System } from './system.js';
 
-type Log = SdkConnection & { producer(): Pick<SdkLog, 'append'> };
-
-/**
- * The SDK that users install, bundled by `npm run prepare`. The loader of the sources would make
- * its closures slower, but not those of the other clients.
- */
-const installedSdk = new URL('../../../../dist/lib/index.js', import.meta.url).href;
 const batchRecords = 1000;
 
 export const commitlog: System = {
@@ -26,7 +19,7 @@ export const commitlog: System = {
 
 /** The SDK, connected to a running cluster. */
 export async function connectCommitlog(cluster: ProcessCluster): Promise<PeerClient> {
-  const log = (await connectSdk(installedSdk, cluster)) as Log;
+  const log = await connectSdk(installedSdk, cluster);
   const producer = log.producer();
   return {
     append: () => log.append(value),
