@@ -20,7 +20,9 @@ const lastMatchFromEnd = 12;
 /** Each half of a token has four bits. With this value, more bytes of the length follow. */
 const lengthContinues = 15;
 /** Up to this length, a loop is faster than a call that copies. */
-const loopBytesMax = 32;
+const loopBytesMax = 64;
+/** Loops compare and copy this many bytes at a time. */
+const wordBytes = 4;
 
 const hashBits = 12;
 /** The last position of four bytes, by their hash. One table serves all calls. */
@@ -32,7 +34,7 @@ const positions = new Int32Array(2 ** hashBits);
  * @returns the length of the block; `undefined` if it does not fit into `block`
  */
 export function compressBlock(plain: Buffer, block: Buffer): number | undefined {
-  const words = new DataView(plain.buffer, plain.byteOffset, plain.length);
+  const words = wordsOf(plain);
   const writer = new SequenceWriter(plain, block);
   const [startMax, endMax] = [plain.length - lastMatchFromEnd, plain.length - lastLiteralBytes];
   positions.fill(-distanceMax - 1);
@@ -50,6 +52,8 @@ export function compressBlock(plain: Buffer, block: Buffer): number | undefined 
       continue;
     }
     let end = at + matchBytesMin;
+    while (end + wordBytes <= endMax && words.getInt32(end, true) === words.getInt32(end - distance, true))
+      end += wordBytes;
     while (end < endMax && plain[end] === plain[end - distance]) end += 1;
     while (at > literalsAt && at > distance && plain[at - 1] === plain[at - 1 - distance]) at -= 1;
     writer.write(literalsAt, at, end - at, distance);
@@ -63,12 +67,12 @@ export function compressBlock(plain: Buffer, block: Buffer): number | undefined 
 /** Writes sequences. Bytes beyond the end of the block are counted, and dropped. */
 class SequenceWriter {
   at = 0;
-  readonly #plain: Buffer;
   readonly #block: Buffer;
+  readonly #literals: Copier;
 
   constructor(plain: Buffer, block: Buffer) {
-    this.#plain = plain;
     this.#block = block;
+    this.#literals = new Copier(plain, block);
   }
 
   /** @param distance 0 for the last sequence */
@@ -76,7 +80,7 @@ class SequenceWriter {
     const [literals, match] = [literalsEnd - literalsAt, matchBytes - matchBytesMin];
     this.#byte((Math.min(literals, lengthContinues) << 4) | Math.min(match, lengthContinues));
     this.#length(literals);
-    if (this.at + literals <= this.#block.length) copy(this.#plain, literalsAt, this.#block, this.at, literals);
+    if (this.at + literals <= this.#block.length) this.#literals.copy(literalsAt, this.at, literals);
     this.at += literals;
     if (distance === 0) return;
     this.#byte(distance & 0xff);
@@ -100,46 +104,89 @@ class SequenceWriter {
  * @returns whether the block is valid, and fills `plain` exactly
  */
 export function decompressBlock(block: Buffer, plain: Buffer): boolean {
-  let from = 0;
+  const reader = new SequenceReader(block);
+  const [literalCopier, matchCopier] = [new Copier(block, plain), new Copier(plain, plain)];
+  const [blockBytes, plainBytes] = [block.length, plain.length];
   let to = 0;
-  /** Returns infinity if the block ends inside the length. */
-  const lengthOf = (ofToken: number): number => {
-    let length = ofToken;
-    for (let byte = ofToken === lengthContinues ? 255 : 0; byte === 255; from += 1) {
-      if (from >= block.length) return Number.POSITIVE_INFINITY;
-      byte = block[from]!;
-      length += byte;
-    }
-    return length;
-  };
-  while (from < block.length) {
-    const token = block[from]!;
-    from += 1;
-    const literals = lengthOf(token >> 4);
-    if (literals > block.length - from || literals > plain.length - to) return false;
-    copy(block, from, plain, to, literals);
-    from += literals;
+  while (reader.at < blockBytes) {
+    const token = reader.byte();
+    const literals = reader.length(token >> 4);
+    if (literals > blockBytes - reader.at || literals > plainBytes - to) return false;
+    literalCopier.copy(reader.at, to, literals);
+    reader.at += literals;
     to += literals;
-    if (from === block.length) return to === plain.length;
-    if (from + 2 > block.length) return false;
-    const distance = block[from]! | (block[from + 1]! << 8);
-    from += 2;
-    const match = lengthOf(token & lengthContinues) + matchBytesMin;
+    if (reader.at === blockBytes) return to === plainBytes;
+    if (reader.at + 2 > blockBytes) return false;
+    const distance = reader.byte() | (reader.byte() << 8);
+    const match = reader.length(token & lengthContinues) + matchBytesMin;
     if (distance === 0 || distance > to) return false;
     // Other decoders refuse a match that is too close to the end.
-    if (to > plain.length - lastMatchFromEnd || to + match > plain.length - lastLiteralBytes) return false;
-    repeat(plain, to, distance, match);
+    if (to > plainBytes - lastMatchFromEnd || to + match > plainBytes - lastLiteralBytes) return false;
+    if (distance >= match) matchCopier.copy(to - distance, to, match);
+    else repeat(plain, to, distance, match);
     to += match;
   }
   return false;
 }
 
-function copy(source: Buffer, from: number, target: Buffer, to: number, bytes: number): void {
-  if (bytes > loopBytesMax) source.copy(target, to, from, from + bytes);
-  else for (let at = 0; at < bytes; at += 1) target[to + at] = source[from + at]!;
+/** Reads the numbers of sequences. */
+class SequenceReader {
+  at = 0;
+  readonly #block: Buffer;
+
+  constructor(block: Buffer) {
+    this.#block = block;
+  }
+
+  /** The block must have another byte. */
+  byte(): number {
+    this.at += 1;
+    return this.#block[this.at - 1]!;
+  }
+
+  /** Returns infinity if the block ends inside the length. */
+  length(ofToken: number): number {
+    let length = ofToken;
+    for (let byte = ofToken === lengthContinues ? 255 : 0; byte === 255; length += byte) {
+      if (this.at >= this.#block.length) return Number.POSITIVE_INFINITY;
+      byte = this.byte();
+    }
+    return length;
+  }
 }
 
-/** A match may overlap its own output. Then it repeats the bytes before it. */
+/** Copies many short ranges from one buffer to another. */
+class Copier {
+  readonly #source: Buffer;
+  readonly #target: Buffer;
+  readonly #sourceWords: DataView;
+  readonly #targetWords: DataView;
+
+  constructor(source: Buffer, target: Buffer) {
+    this.#source = source;
+    this.#target = target;
+    this.#sourceWords = wordsOf(source);
+    this.#targetWords = wordsOf(target);
+  }
+
+  /** May overwrite three more bytes of the target. The two ranges must not overlap. */
+  copy(from: number, to: number, bytes: number): void {
+    const touched = bytes + wordBytes - 1;
+    if (bytes > loopBytesMax || from + touched > this.#source.length || to + touched > this.#target.length) {
+      this.#source.copy(this.#target, to, from, from + bytes);
+      return;
+    }
+    for (let at = 0; at < bytes; at += wordBytes) {
+      this.#targetWords.setInt32(to + at, this.#sourceWords.getInt32(from + at, true), true);
+    }
+  }
+}
+
+function wordsOf({ buffer, byteOffset, length }: Buffer): DataView {
+  return new DataView(buffer, byteOffset, length);
+}
+
+/** A match that overlaps its own output repeats the bytes before it. */
 function repeat(plain: Buffer, to: number, distance: number, bytes: number): void {
   const from = to - distance;
   if (bytes <= loopBytesMax) {
