@@ -216,8 +216,9 @@ async function statusOf(admin: Admin, invocation: Invocation) {
   const nodes = listed.map(shownMember);
   const voters = nodes.filter(({ role }) => role === 'voter');
   const learning = nodes.filter(({ role }) => role === 'learner');
-  // Each node knows its own disk, and whether it has caught up.
-  const running = [...voters, ...learning].filter(({ health }) => health === 'alive');
+  // Each node knows its own disk, and whether it has caught up. For a client outside, a node
+  // without an external address has no address.
+  const running = [...voters, ...learning].filter(({ health, address }) => health === 'alive' && address !== '');
   const answers = await Promise.all(
     running.map(async ({ nodeId, address }) => [nodeId, await admin.one(address)] as const),
   );

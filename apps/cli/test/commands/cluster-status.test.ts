@@ -46,3 +46,14 @@ it('passes over a server that was removed and still runs', async () => {
   expect((await run('members')).out).toMatch(/^ +n\d +\S+ +leader/m);
   expect(await run('drain', 'n2', '--cancel')).toMatchObject({ status: 0 });
 });
+
+it('answers a client outside while only some nodes have an external address', async () => {
+  const cluster = await createTestCluster({ nodes: 3 });
+  onTestFinished(() => cluster.stop());
+  await cluster.stopNode('n3');
+  const { externalAddress } = await cluster.startNode('n3', { 'external.listen': '127.0.0.1:0' });
+
+  const result = await typed(['cluster', 'status', '--wait', '2min', '--insecure', '--servers', externalAddress!]);
+
+  expect(result).toMatchObject({ status: 0, out: expect.stringMatching(/^All 3 voters are up/) });
+});
