@@ -43,6 +43,10 @@ const noHosts: HostNames = {
 };
 /** How often this node's own name is looked up again. */
 const lookUpEveryMs = 2000;
+/** Interval between checks for packets that cannot be decrypted. */
+const checkPacketsEveryMs = 5000;
+/** Minimum interval between two warnings about such packets. */
+const warnEveryMs = 60_000;
 
 /** Membership by gossip. UDP has the same port as gRPC. */
 export class Gossip {
@@ -55,6 +59,7 @@ export class Gossip {
   #lastMembers: readonly Member[] | undefined;
   #contacts: NamedContacts | undefined;
   #lookUp: Timer | undefined;
+  #packetCheck: Timer | undefined;
 
   constructor(configuration: Configuration, identity: Identity, components: GossipComponents) {
     this.#configuration = configuration;
@@ -121,6 +126,7 @@ export class Gossip {
     await membership.start();
     this.#membership = membership;
     void this.#listen(membership.events());
+    this.#checkPackets(membership, 0);
     if (followsName(place)) this.#followName(place);
     if (join.length === 0) return;
     // The other nodes may start later: gossip retries while this node is alone.
@@ -129,20 +135,35 @@ export class Gossip {
 
   /** Announces that this node leaves permanently. */
   async leave(): Promise<void> {
-    this.#endLookUps();
+    this.#cancelTimers();
     this.#lastMembers ??= this.members();
     await this.#membership?.leave();
   }
 
   async stop(): Promise<void> {
-    this.#endLookUps();
+    this.#cancelTimers();
     this.#lastMembers ??= this.members();
     await this.#membership?.stop();
   }
 
-  #endLookUps(): void {
+  #cancelTimers(): void {
     this.#lookUp?.cancel();
     this.#lookUp = undefined;
+    this.#packetCheck?.cancel();
+  }
+
+  /** Warns about packets that cannot be decrypted, beyond the number that is already `reported`. */
+  #checkPackets(membership: Membership, reported: number): void {
+    const { clock, logger } = this.#with;
+    const { unauthenticated } = membership.counters;
+    const packets = unauthenticated - reported;
+    if (packets > 0) {
+      const message =
+        'gossip: cannot decrypt packets: their sender uses a key that this node lacks, or belongs to another cluster. Compare the keys with `commitlog keyring list`';
+      logger.warn({ packets }, message);
+    }
+    const delayMs = packets > 0 ? warnEveryMs : checkPacketsEveryMs;
+    this.#packetCheck = clock.after(delayMs, () => this.#checkPackets(membership, unauthenticated));
   }
 
   /** Tells the other nodes when this node's name has moved to another address. */

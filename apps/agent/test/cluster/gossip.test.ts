@@ -2,13 +2,48 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ChannelCredentials } from '@commitlog/api';
-import type { Clock } from '@commitlog/runtime';
+import { Keyring } from '@commitlog/membership';
+import { SealedEnvelope } from '@commitlog/membership/seal';
+import type { Clock, Datagrams } from '@commitlog/runtime';
 import { nodeClock, nodeFiles, nodeRandom } from '@commitlog/runtime/node';
-import { expect, it, onTestFinished } from 'vitest';
-import { Gossip } from '../../src/cluster/gossip.js';
+import { SimulatedClock } from '@commitlog/simulation';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { Gossip, type GossipComponents } from '../../src/cluster/gossip.js';
 import type { Configuration } from '../../src/configuration/settings.js';
 import { createTestCluster } from '../../src/index.js';
 import { handshakeOf } from '../../src/peers/handshake.js';
+
+const listen = { host: '0.0.0.0', port: 7654 };
+const socket = { local: listen, send: () => {}, close: async () => {} };
+const silent = { debug() {}, info() {}, warn() {}, error() {} };
+
+/** The gossip of a node that is alone, without a network. */
+async function started(components: Partial<GossipComponents>): Promise<Gossip> {
+  const directory = await mkdtemp(join(tmpdir(), 'commitlog-gossip-'));
+  onTestFinished(() => rm(directory, { recursive: true }));
+  const configuration = {
+    ...{ listen, advertise: { host: 'n1.example', port: 7654 }, join: [], 'gossip.profile': 'local' },
+    ...{ 'data-dir': directory, 'insecure-remote': true },
+  } as unknown as Configuration;
+  const identity = {
+    clusterId: 'c',
+    clusterName: 'c',
+    nodeId: 'n1',
+    storageId: 'd',
+    state: 'whole',
+    protocol: 5,
+  } as const;
+  const gossip = new Gossip(configuration, identity, {
+    ...{ files: nodeFiles, random: nodeRandom, clock: nodeClock, keyring: undefined, onNews: () => {} },
+    ...{ self: handshakeOf(identity), credentials: ChannelCredentials.createInsecure() },
+    logger: silent,
+    datagrams: { bind: async () => socket },
+    hosts: { resolve: async () => ['192.0.2.1'], own: () => [] },
+    ...components,
+  });
+  await gossip.start({ port: 7654, address: 'n1.example:7654', externalAddress: undefined });
+  return gossip;
+}
 
 it('still knows the other nodes while a node stops, because its connections ask for them', async () => {
   const cluster = await createTestCluster({ nodes: 2 });
@@ -31,31 +66,31 @@ it('does not look up the name of a node that has left', async () => {
       return { cancel: () => void due.delete(run) };
     },
   };
-  const directory = await mkdtemp(join(tmpdir(), 'commitlog-gossip-'));
-  onTestFinished(() => rm(directory, { recursive: true }));
-  const listen = { host: '0.0.0.0', port: 7654 };
-  const configuration = {
-    ...{ listen, advertise: { host: 'n1.example', port: 7654 }, join: [], 'gossip.profile': 'local' },
-    ...{ 'data-dir': directory, 'insecure-remote': true },
-  } as unknown as Configuration;
-  const identity = {
-    clusterId: 'c',
-    clusterName: 'c',
-    nodeId: 'n1',
-    storageId: 'd',
-    state: 'whole',
-    protocol: 5,
-  } as const;
-  const gossip = new Gossip(configuration, identity, {
-    ...{ files: nodeFiles, random: nodeRandom, clock, keyring: undefined, onNews: () => {} },
-    ...{ self: handshakeOf(identity), credentials: ChannelCredentials.createInsecure() },
-    logger: { debug() {}, info() {}, warn() {}, error() {} },
-    datagrams: { bind: async () => ({ local: listen, send: () => {}, close: async () => {} }) },
-    hosts: { resolve: async () => ['192.0.2.1'], own: () => [] },
-  });
-  await gossip.start({ port: 7654, address: 'n1.example:7654', externalAddress: undefined });
+  const gossip = await started({ clock });
   expect(due.size).toBe(1);
   await gossip.leave();
   expect(due.size).toBe(0);
+  await gossip.stop();
+});
+
+it('warns at most once a minute about packets that it cannot decrypt', async () => {
+  const clock = new SimulatedClock();
+  const warn = vi.fn<GossipComponents['logger']['warn']>();
+  const bind = vi.fn<Datagrams['bind']>(async () => socket);
+  const gossip = await started({ clock, logger: { ...silent, warn }, datagrams: { bind } });
+  const [, receive] = bind.mock.calls[0]!;
+  const keyring = new Keyring(nodeRandom.bytes(32));
+  const other = new SealedEnvelope({ cluster: 'c', peersMax: 1 }, { keyring, random: nodeRandom, clock });
+
+  for (let second = 0; second < 100; second += 1) {
+    receive(other.seal(listen, Buffer.from('ping')), { host: '192.0.2.2', port: 7654 });
+    clock.advance(1000);
+  }
+  expect(warn).toHaveBeenCalledTimes(2);
+  expect(warn).toHaveBeenLastCalledWith(expect.anything(), expect.stringContaining('cannot decrypt'));
+
+  // The last packets are reported once more.
+  clock.advance(100_000);
+  expect(warn).toHaveBeenCalledTimes(3);
   await gossip.stop();
 });
