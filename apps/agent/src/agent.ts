@@ -181,6 +181,7 @@ export class Agent {
   /** Why clients should use other nodes; `undefined` if they can use this one. */
   get #notReady(): string | undefined {
     if (this.#phase !== 'serving') return this.#phase;
+    if (this.#node?.isRemoved) return 'removed from the cluster';
     return this.#node?.hasCaughtUp ? undefined : 'catching up';
   }
 

@@ -412,6 +412,11 @@ export class ClusterNode implements ClientServices {
     return this.#catchUp.isDone;
   }
 
+  /** Whether this node was removed. It does not learn of a removal while it is disconnected. */
+  get isRemoved(): boolean {
+    return this.#removals.removed.has(this.identity.nodeId);
+  }
+
   /** Takes part in the cluster. Call this when the services are served. */
   async start(addresses: NodeAddresses): Promise<void> {
     const { gossip, host, system, logs } = this.#parts;

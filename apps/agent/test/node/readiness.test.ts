@@ -1,3 +1,4 @@
+import type { CallContext } from '@commitlog/api';
 import { encodeBatch } from '@commitlog/record';
 import { expect, it, vi } from 'vitest';
 import { createTestCluster } from '../../src/index.js';
@@ -24,6 +25,24 @@ it('/readyz is 503 until a restarted node has caught up, and 200 from then on', 
   await cluster.stopNode('n1');
   await vi.waitFor(() => expect(cluster.agents.get('n3')!.node.log.member.leader).toBeNull(), patience);
   expect(await readiness()).toBe('200 ok');
+});
+
+it('/readyz is 503 on a node that was removed, until it is added again', async () => {
+  await using cluster = await createTestCluster({ nodes: 3 });
+  const { adminService, identity } = (await cluster.leader()).node;
+  const nodeId = identity.nodeId === 'n3' ? 'n2' : 'n3';
+  const readiness = async (): Promise<string> => {
+    const answer = await fetch(`http://${cluster.agents.get(nodeId)!.adminAddress}/readyz`);
+    return `${answer.status} ${(await answer.text()).trim()}`;
+  };
+  const context = { signal: new AbortController().signal } as CallContext;
+  await expect.poll(readiness).toBe('200 ok');
+
+  await adminService.removeMember({ nodeId }, context);
+  await expect.poll(readiness).toBe('503 removed from the cluster');
+
+  await adminService.addMember({ nodeId }, context);
+  await expect.poll(readiness).toBe('200 ok');
 });
 
 it('a restarted node is ready once it has the records of all its logs', async () => {
