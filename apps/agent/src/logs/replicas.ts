@@ -1,12 +1,13 @@
 import { setMaxListeners } from 'node:events';
 import { KvError } from '@commitlog/kv';
 import { AppendTurns, type ReplicatedLog, Reserve, type ServedLog } from '@commitlog/replicated-log';
+import { sleep } from '@commitlog/runtime';
 import { abortedAfter, handOver, handOverMsMax, leadsOthers } from '../cluster/hand-over.js';
 import { Wakeup } from '../cluster/wakeup.js';
 import type { SystemStore } from '../system/system-store.js';
 import { untilAborted } from '../until-aborted.js';
 import { CarriedIndex } from './carried-index.js';
-import { entryOf, isForksOnly, isPlaced, prefixes, readEntry } from './catalog-records.js';
+import { entryOf, isForksOnly, isPlaced, keys, logsPerTurn, ownCopy, prefixes, readEntry } from './catalog-records.js';
 import type { Catalog, CatalogEntry, CatalogLog } from './catalog-types.js';
 import { HostedLog, type HostedLogComponents, type HostedLogInit } from './hosted-log.js';
 import type { LogChanges } from './log-changes.js';
@@ -39,6 +40,7 @@ const creatingMax = 64;
 const sharedReserve = { name: 'RESERVE-OTHERS', bytes: 2 * 1024 * 1024, answerMs: 250 };
 const watchAgainMs = 1000;
 const pruneEveryMs = 3_600_000;
+const closeForgottenEveryMs = 60_000;
 /** Number of logs that are confirmed at the same time. */
 const confirmingMax = 64;
 const confirmAgainMs = 100;
@@ -56,7 +58,7 @@ export class Replicas {
   readonly #carried = new CarriedIndex();
   readonly #closed = new AbortController();
   #following: Promise<void> | undefined;
-  #pruning: Promise<void> | undefined;
+  #pruning: Promise<unknown> | undefined;
 
   constructor(init: HostedLogInit, components: ReplicasComponents) {
     this.#init = init;
@@ -84,7 +86,10 @@ export class Replicas {
 
   start(): void {
     this.#following ??= this.#follow();
-    this.#pruning ??= this.#prune();
+    this.#pruning ??= Promise.all([
+      this.#repeat(pruneEveryMs, () => this.#pruneCarried()),
+      this.#repeat(closeForgottenEveryMs, () => this.#closeForgotten()),
+    ]);
   }
 
   /** The replica on this node if it is open already. */
@@ -240,16 +245,32 @@ export class Replicas {
     }
   }
 
-  /** A watch does not report a log that has disappeared from the catalog. */
-  async #prune(): Promise<void> {
+  async #repeat(everyMs: number, work: () => Promise<void>): Promise<void> {
     const { signal } = this.#closed;
     const wakeup = new Wakeup(this.#with);
+    while (!signal.aborted) {
+      await wakeup.next(everyMs, signal);
+      // After an error, the next round tries again.
+      if (!signal.aborted) await work().catch(() => {});
+    }
+  }
+
+  /** A watch does not report a log that has disappeared from the catalog. */
+  #pruneCarried(): Promise<void> {
     // The carrier's previous leader may have failed before it released the log.
     const check = ({ id, carrier }: CatalogLog): void => this.#logs.get(carrier!)?.checkCarried(id);
-    while (!signal.aborted) {
-      await wakeup.next(pruneEveryMs, signal);
-      // After an error, the next round tries again.
-      await this.#carried.prune(this.#with.store, this.#with.clock, check).catch(() => {});
+    return this.#carried.prune(this.#with.store, this.#with.clock, check);
+  }
+
+  /** A log with a replica on this node disappears if it is purged while the node is removed. */
+  async #closeForgotten(): Promise<void> {
+    const { store, clock } = this.#with;
+    for (const [at, { described: log }] of [...this.#logs.values()].entries()) {
+      if (at % logsPerTurn === logsPerTurn - 1) await sleep(0, clock);
+      const key = keys.log(log.id);
+      // This node's copy may be older than the log, so the leader confirms that it is gone.
+      const found = (await store.get(key, ownCopy)) ?? (await store.get(key));
+      if (found === undefined) await this.#settle({ log, replicas: [] });
     }
   }
 

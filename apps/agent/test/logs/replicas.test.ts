@@ -2,7 +2,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { membersOf, nodeOf } from '@commitlog/raft';
 import { SimulatedClock } from '@commitlog/simulation';
 import { expect, test, vi } from 'vitest';
-import { memberOf } from '../../src/logs/catalog-records.js';
+import { keys, memberOf } from '../../src/logs/catalog-records.js';
 import type { CatalogEntry } from '../../src/logs/catalog-types.js';
 import { deleteDirectory } from '../../src/logs/delete-directory.js';
 import { Replicas } from '../../src/logs/replicas.js';
@@ -65,6 +65,36 @@ test('gives a removed node a new replica when it returns with its old disk', asy
 
   await nodes.settled(log, wanted('abc'));
   await nodes.system.until('the node has both records', () => replicas.openReplicaOf(log)?.endOffset === 2);
+  await nodes.stop();
+});
+
+test('closes the replica of a log that was purged while its node was removed', async () => {
+  const nodes = await LogNodes.open('purged');
+  const log = await nodes.create('orders');
+  const kept = await nodes.create('payments');
+  await nodes.settled(log, wanted('abc'));
+  await nodes.cutPower('c');
+  const { system } = nodes;
+  const { store } = system;
+  let copy = await nodes.withOldCopy();
+  nodes.setState('c', 'removed');
+  await system.result(system.catalog.delete('orders'));
+  await system.pass(15_000);
+  expect(await system.result(store.get(keys.log(log.id)))).toBeUndefined();
+
+  const replicas = await nodes.start('c', {
+    ...store,
+    get: (key, options) => copy.get(key, options),
+    range: (options) => copy.range(options),
+  });
+  nodes.setState('c', 'removed');
+  await system.until('the old replica is open', () => replicas.openReplicaOf(log) !== undefined);
+  copy = store;
+  nodes.setState('c', 'up');
+
+  await system.pass(5000);
+  await system.until('the old replica is closed', () => replicas.openReplicaOf(log) === undefined);
+  await nodes.settled(kept, wanted('abc'));
   await nodes.stop();
 });
 
