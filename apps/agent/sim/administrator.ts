@@ -1,7 +1,7 @@
 import { ApiError } from '@commitlog/api';
 import { KvError } from '@commitlog/kv';
 import { ReplicatedLogError } from '@commitlog/replicated-log';
-import type { Sometimes } from '@commitlog/simulation';
+import type { SeededRandom, Sometimes } from '@commitlog/simulation';
 import type { NoAnswer, World } from '@commitlog/simulation/cluster';
 import { CatalogError } from '../src/logs/catalog-error.js';
 import type { Fleet } from './fleet.js';
@@ -20,6 +20,8 @@ type Expected = ApiError | CatalogError | KvError | ReplicatedLogError;
 
 /** Maximum time between two changes, in ms. */
 const everyMs = 12_000;
+/** Maximum time until a node that was not drained is added again, in ms. */
+const removedMsMax = 30_000;
 /** With fewer nodes, none is drained. */
 const nodesMin = 5;
 /** A node has these groups even if it stores no log of the catalog: `default` and `system`. */
@@ -29,9 +31,11 @@ const ownGroups = 2;
 export class Administrator {
   isDone = false;
   readonly #with: AdministratorComponents;
+  readonly #returns: SeededRandom;
 
   constructor(components: AdministratorComponents) {
     this.#with = components;
+    this.#returns = components.world.random.fork('returns');
   }
 
   /** Starts new nodes, and stops those that were removed. */
@@ -63,6 +67,7 @@ export class Administrator {
   async #change(): Promise<void> {
     const { world, sometimes, fleet } = this.#with;
     const { random } = world;
+    if (world.plan.hasReturns && this.#returns.chance(0.4)) return await this.#removeAndAdd();
     const dead = fleet.nodes.find(({ fate }) => fate === 'dead');
     if (dead !== undefined && random.chance(0.1)) return await this.#remove(dead);
     const drained = fleet.nodes.find(({ fate }) => fate === 'drained');
@@ -94,19 +99,40 @@ export class Administrator {
     return left === 0;
   }
 
-  /** Removes a node from the cluster. Only the leader of `default` does that. */
-  async #remove(removed: SimulatedNode): Promise<void> {
+  /** Removes a node that was not drained, if possible one that is down, and adds it again later. */
+  async #removeAndAdd(): Promise<void> {
+    const { world, sometimes, fleet } = this.#with;
+    const nodes = fleet.nodes.filter(({ fate }) => fate === 'member');
+    const node = nodes.find(({ startsAtMs }) => startsAtMs !== undefined) ?? this.#returns.pick(nodes);
+    // It may start before or after it is added.
+    node.startsAtMs &&= world.nowMs + this.#returns.below(removedMsMax);
+    await this.#setRemoved(node, true);
+    await world.wait(removedMsMax);
+    await this.#setRemoved(node, false);
+    node.hasReturned = true;
+    sometimes.reached('a removed node was added again');
+  }
+
+  async #remove(node: SimulatedNode): Promise<void> {
+    node.fate = 'removed';
+    await this.#setRemoved(node, true);
+  }
+
+  /** Removes a node from the cluster, or adds it again. Only the leader of `default` does that. */
+  async #setRemoved({ node }: SimulatedNode, isRemoved: boolean): Promise<void> {
     const { world, fleet } = this.#with;
-    const { node } = removed;
-    world.trace('removed', { node });
-    const remove = async ({ removals }: NodeService, signal: AbortSignal): Promise<'done'> => {
+    world.trace(isRemoved ? 'removed' : 'added', { node });
+    const set = async (service: NodeService, signal: AbortSignal): Promise<'done'> => {
+      const { removals } = service;
+      // A new or deposed leader may not know of the removal yet.
+      if (!isRemoved) await service.confirm();
       // An earlier attempt may have had no answer.
-      if (!removals.removed.has(node)) await removals.remove(node, signal);
+      if (removals.removed.has(node) === isRemoved) return 'done';
+      await (isRemoved ? removals.remove(node, signal) : removals.add(node));
       return 'done';
     };
-    removed.fate = 'removed';
     const leader = () => fleet.nodes.find(({ isLeader }) => isLeader);
-    while ((await this.#ask(leader(), remove)) !== 'done') await world.wait(500);
+    while ((await this.#ask(leader(), set)) !== 'done') await world.wait(500);
   }
 
   get #any(): SimulatedNode | undefined {

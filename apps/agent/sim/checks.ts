@@ -1,5 +1,5 @@
 import { KvError } from '@commitlog/kv';
-import { memberId, membersOf, type RaftGroup } from '@commitlog/raft';
+import { memberId, membersOf, type RaftGroup, storageOf } from '@commitlog/raft';
 import { Violation, type World } from '@commitlog/simulation/cluster';
 import { balancingMoves, leaderChanges } from '../src/logs/balance.js';
 import { entryOf, memberOf, prefixes, readEntry } from '../src/logs/catalog-records.js';
@@ -222,15 +222,20 @@ export class Checks {
     ];
   }
 
-  /** Each node stores the replicas that the catalog has assigned to it, and nothing else. */
+  /**
+   * Each node stores and runs the replicas that the catalog has assigned to it, and nothing else. A
+   * node that was removed keeps the directories of those that the catalog has forgotten.
+   */
   async #wrongDirectories(entries: readonly CatalogEntry[]): Promise<readonly string[]> {
     const problems: string[] = [];
-    for (const { node, disk } of this.#with.fleet.expected) {
+    for (const { node, disk, service, hasReturned } of this.#with.fleet.expected) {
       const stored = (await disk.files.list(logsPath)).filter((name) => name !== 'default');
       const assigned = entries.flatMap(({ replicas }) => replicas.filter((replica) => replica.node === node));
       const left = stored.filter((name) => !assigned.some(({ id }) => id === name));
       const missing = assigned.filter(({ id }) => !stored.includes(id));
-      if (left.length > 0) problems.push(`${node} still stores ${left}`);
+      const open = [...(service?.host.groups.values() ?? [])].filter(({ self }) => left.includes(storageOf(self)));
+      if (left.length > 0 && !hasReturned) problems.push(`${node} still stores ${left}`);
+      if (open.length > 0) problems.push(`${node} still runs ${open.map(({ self }) => self)}`);
       if (missing.length > 0) problems.push(`${node} does not store ${missing.map(({ id }) => id)}`);
     }
     return problems;

@@ -72,7 +72,7 @@ export class Faults {
     }
   }
 
-  /** Ends all faults. Nodes that are dead or removed do not return. */
+  /** Ends all faults. Nodes that are dead or removed for good do not return. */
   async heal(): Promise<void> {
     const { world, fleet } = this.#with;
     this.#healLinks();

@@ -152,6 +152,11 @@ export class NodeService implements Service {
     return this.#parts.log.member;
   }
 
+  /** Waits until this node knows every change of `default` that was answered before. */
+  confirm(): Promise<void> {
+    return this.#parts.log.confirm();
+  }
+
   get system(): SystemGroup {
     return this.#parts.system;
   }

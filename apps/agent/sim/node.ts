@@ -35,6 +35,8 @@ export type Fate = 'member' | 'drained' | 'removed' | 'dead';
 /** A node of the cluster: its disk, and the processes that run on it. */
 export class SimulatedNode extends SimulatedMember<NodeService, Plan> {
   fate: Fate = 'member';
+  /** Whether it was removed and added again. Its fate stays `member` meanwhile. */
+  hasReturned = false;
   /** When its next process starts, on the world's clock; `undefined` if none is planned. */
   startsAtMs: number | undefined;
   readonly zone: string | undefined;

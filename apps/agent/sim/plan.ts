@@ -25,6 +25,8 @@ export interface Plan extends WorldPlan {
   readonly awaitsLeaders: boolean;
   /** Size up to which logs share a Raft group; 0 if each has its own. */
   readonly smallBytesMax: number;
+  /** Whether nodes are removed without being drained, and added again with their disks. */
+  readonly hasReturns: boolean;
 }
 
 /** The generator of a seed, from which those of each purpose are forked. */
@@ -54,6 +56,7 @@ export function drawPlan(seed: string): Plan {
     hasNights: random.chance(0.5),
     awaitsLeaders: random.chance(0.25),
     smallBytesMax: random.pick([0, 3000, 12_000, 50_000]),
+    hasReturns: random.fork('returns').chance(0.25),
   };
 }
 

@@ -17,6 +17,7 @@ export const states: readonly string[] = [
   'a node joined',
   'a node was drained',
   'a node left',
+  'a removed node was added again',
   'a log got another number of replicas',
   'a log was deleted',
   'a log was undeleted',

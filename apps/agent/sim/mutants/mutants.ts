@@ -66,6 +66,17 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
+    name: 'forgotten-replica-stays-open',
+    trap: 'a removed node that is added again keeps its old replicas open, and cannot open new ones',
+    patches: [
+      {
+        file: 'apps/agent/src/logs/hosted-log.ts',
+        find: 'if (this.#open !== undefined && (await this.#isForgotten(this.#open.replica))) await this.#close();',
+        replace: '',
+      },
+    ],
+  },
+  {
     name: 'left-replica-keeps-its-data',
     trap: 'the catalog forgets a replica whose directory was not deleted',
     patches: [
