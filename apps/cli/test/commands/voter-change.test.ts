@@ -14,7 +14,7 @@ async function sentenceWith(n2: Partial<adminV1.Member>, isChanging: boolean): P
   );
   const cluster = adminV1.GetClusterStatusResponse.fromPartial({ targetVoters: 3, isChanging });
   const spies = [
-    vi.spyOn(Admin.prototype, 'anyone').mockResolvedValue([cluster, { members }, undefined]),
+    vi.spyOn(Admin.prototype, 'informed').mockResolvedValue([cluster, { members }, undefined]),
     vi.spyOn(Admin.prototype, 'one').mockResolvedValue(undefined),
   ];
   onTestFinished(() => {
