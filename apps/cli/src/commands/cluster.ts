@@ -225,7 +225,7 @@ async function statusOf(admin: Admin, invocation: Invocation) {
   const answerOf = new Map(answers);
   const isRefusing = answers.some(([, answer]) => answer?.isRefusingAppends);
   // Gossip needs seconds to notice that a node has stopped. If no node answers at its own address,
-  // this client has another way to the cluster, such as a forwarded port, and gossip must do.
+  // this client connects in another way, such as a forwarded port. Then only gossip counts.
   const reachesNodes = answers.some(([, answer]) => answer !== undefined);
   const withDisks = voters.map((voter) => {
     const answer = answerOf.get(voter.nodeId);

@@ -55,7 +55,7 @@ export function consoleRoutes({
             return reply.code(visitor.status).headers(visitor.headers).type('text/plain').send(`${visitor.reason}\n`);
           }
           const ended = new AbortController();
-          // Each log of a page listens.
+          // The list of logs adds a listener for each log on its page.
           setMaxListeners(0, ended.signal);
           const timeoutMs = method === 'GET' && !hasLeader() ? leaderlessDeadlineMs : deadlineMs;
           const timer = clock.after(timeoutMs, () =>
