@@ -14,6 +14,8 @@ export interface SomeRecords {
   readonly next: number;
   /** Offset of the next record that is appended. */
   readonly end: number;
+  /** Id of the log, for the request that continues. Absent for `default`. */
+  readonly logId?: string;
 }
 
 /**
@@ -30,7 +32,9 @@ export async function readSome(
   const full = new AbortController();
   const records: RecordView[] = [];
   let [next, end, bytes] = [0, 0, 0];
-  const write = async ({ batches, nextOffset, endOffset }: logV1.ReadResponse): Promise<void> => {
+  let logId: string | undefined;
+  const write = async ({ batches, nextOffset, endOffset, logId: id }: logV1.ReadResponse): Promise<void> => {
+    logId ??= id;
     // A batch may begin before the requested offset.
     for (const record of recordsFrom(Buffer.from(batches), next)) {
       if (records.length < recordsMax) records.push(record);
@@ -46,5 +50,5 @@ export async function readSome(
   await service.read(wanted, { ...context, signal }, { write }).catch((error: unknown) => {
     if (!full.signal.aborted) throw error;
   });
-  return { records, next, end };
+  return { records, next, end, ...(logId !== undefined && { logId }) };
 }

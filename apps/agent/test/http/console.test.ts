@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { ApiError } from '@commitlog/api';
 import { SimulatedClock } from '@commitlog/simulation';
+import type { RecordsAnswer } from '@commitlog/timeline';
 import { expect, it, onTestFinished } from 'vitest';
 import { logOf } from '../../src/http/console/logs.js';
 import type { ConsoleRequest } from '../../src/http/console/request.js';
@@ -98,6 +99,20 @@ it('the console shows and changes the logs of a running server', async () => {
   expect(await act('delete-log?log=orders', foreign)).toMatch('401 pages of this origin need a token');
   expect(await act('delete-log?log=orders')).toEqual({});
   expect(await get('logs?contains=orders')).toEqual({ logs: [], next: '', mayCreate: true });
+
+  // A page that follows a log does not continue in another one with the same name.
+  const { logId } = (await get('records?log=chat/42&offset=start')) as RecordsAnswer;
+  const following = `${agent.httpUrl}/console/records?log=chat/42&offset=2&log-id=${logId}`;
+  expect((await fetch(following)).status).toBe(200);
+  expect(await act('delete-log?log=chat/42')).toEqual({});
+  expect((await fetch(stream, { method: 'PUT' })).status).toBe(201);
+  for (const body of ['a\tb\r\n', '\u001b[1mé', '\0\0\0\u0007'])
+    await fetch(stream, { method: 'POST', body: new Blob([body], { type: 'application/octet-stream' }) });
+  expect((await fetch(following)).status).toBe(400);
+  // A small integer is valid UTF-8, but would be invisible.
+  expect(await get('records?log=chat/42&offset=start')).toMatchObject({
+    records: [{ value: { text: 'a\tb\r\n' } }, { value: { text: '\u001b[1mé' } }, { value: { hex: '00000007' } }],
+  });
 
   const page = await fetch(`${agent.httpUrl}/`);
   expect([page.url, page.headers.get('content-type')]).toEqual([

@@ -61,6 +61,8 @@ export interface RecordsAnswer {
   readonly next: number;
   /** Offset of the next record that is appended. */
   readonly end: number;
+  /** With this as `log-id`, a request fails if another log has taken the name. */
+  readonly logId?: string;
 }
 
 export interface ShownRecord {

@@ -366,6 +366,17 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
     await page.close();
   });
 
+  test('names the log by its id when it asks for more records', async () => {
+    const page = await open();
+    await page.route('**/console/records?*', (route) =>
+      route.fulfill({ json: { records: [], next: 0, end: 0, logId: 'a1' } }),
+    );
+    const next = page.waitForRequest(/console\/records\?.*offset=0/);
+    await page.getByRole('link', { name: 'chat/42' }).click();
+    expect(new URL((await next).url()).searchParams.get('log-id')).toBe('a1');
+    await page.close();
+  });
+
   test.each([401, 503])('shows the facts and actions of a log whose records get %i', async (status) => {
     const page = await open();
     // A hidden tab does not retry, so the facts cannot come from a second attempt.

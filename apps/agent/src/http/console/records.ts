@@ -14,9 +14,9 @@ export async function recordsOf(request: ConsoleRequest): Promise<RecordsAnswer>
   const { parameters, context, services } = request;
   const log = requireLogName(parameters.log ?? '');
   requirePermission(request, 'consume', log);
-  const wanted = logV1.ReadRequest.fromPartial({ log, from: fromOf(parameters) });
-  const { records, next, end } = await readSome(wanted, limits, context, services.logService);
-  return { records: records.map(shownRecord), next, end };
+  const wanted = logV1.ReadRequest.fromPartial({ log, logId: parameters['log-id'], from: fromOf(parameters) });
+  const { records, ...place } = await readSome(wanted, limits, context, services.logService);
+  return { records: records.map(shownRecord), ...place };
 }
 
 /** @throws ApiError `INVALID_REQUEST` */
@@ -50,5 +50,11 @@ function shownBytes(all: Buffer): ShownBytes {
   // The last character of the part may be incomplete.
   const part = all.subarray(0, shownBytesMax);
   const size = { bytes: all.length, isCut };
-  return isUtf8(all) ? { text: part.toString(), ...size } : { hex: part.toString('hex'), ...size };
+  const isText = isUtf8(all) && !part.some(isBinary);
+  return isText ? { text: part.toString(), ...size } : { hex: part.toString('hex'), ...size };
+}
+
+/** A control character that text does not have (WHATWG MIME Sniffing, "binary data byte"). */
+function isBinary(byte: number): boolean {
+  return byte < 0x20 && !'\t\n\f\r\u001b'.includes(String.fromCharCode(byte));
 }

@@ -116,7 +116,7 @@ export class RecordList {
     /** Offset of the first record that was not shown. */
     let missing: number | undefined;
     for (let shown = 0; ; ) {
-      const { records, next, end } = await this.#server.get('records', { log: this.#log, ...place }, signal);
+      const { records, next, end, logId } = await this.#server.get('records', { log: this.#log, ...place }, signal);
       const found = records.filter((record) => includes(record, filter));
       if (found[0] !== undefined && missing !== undefined) this.#records.append(gapOf(found[0].offset - missing));
       this.#show(found);
@@ -125,6 +125,7 @@ export class RecordList {
       const isBehind = isLive && isNewest && end - next > rowsMax;
       missing = isBehind ? next : undefined;
       place = isBehind ? { last: String(pageRecords) } : { offset: String(next) };
+      if (logId !== undefined) place = { ...place, 'log-id': logId };
       this.#next = place;
       const count = recordsText(this.#records.childElementCount);
       const searched = filter === '' ? '' : `, searched up to offset ${countText(next)}`;
