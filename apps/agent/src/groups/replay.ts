@@ -113,7 +113,7 @@ class Replay {
       // Records that fail again become new dead letters. They are left for the next replay.
       let endOffset: number | undefined;
       while (clock.monotonicMs() < endMs) {
-        const page = await this.#pageFrom(cursor);
+        const page = await this.#pageFrom(cursor, assigned.logId);
         endOffset ??= page.end;
         if (page.next === cursor || cursor >= endOffset) return { replayed, isDone: true };
         const { letters, next } = this.#batchOf(page, endOffset);
@@ -184,9 +184,10 @@ class Replay {
   }
 
   /** Reads from `offset`, or from the start of the log if retention has removed that record. */
-  async #pageFrom(offset: number): Promise<SomeRecords> {
+  async #pageFrom(offset: number, logId: string): Promise<SomeRecords> {
     const request = logV1.ReadRequest.fromPartial({
       log: this.#init.from,
+      logId,
       from: { $case: 'offset', value: BigInt(offset) },
       consistency: logV1.Consistency.LINEARIZABLE,
     });
@@ -195,7 +196,7 @@ class Replay {
     } catch (error) {
       const start =
         error instanceof ApiError && error.code === 'OFFSET_OUT_OF_RANGE' ? Number(error.metadata.start) : 0;
-      if (start > offset) return this.#pageFrom(start);
+      if (start > offset) return this.#pageFrom(start, logId);
       throw error;
     }
   }

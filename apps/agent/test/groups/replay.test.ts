@@ -1,0 +1,35 @@
+import { ApiError, type CallContext, type logV1 } from '@commitlog/api';
+import { encodeBatch } from '@commitlog/record';
+import { nodeRandom } from '@commitlog/runtime/node';
+import { SimulatedClock } from '@commitlog/simulation';
+import { expect, it, vi } from 'vitest';
+import { type ReplayComponents, replayDeadLetters } from '../../src/groups/replay.js';
+
+it('does not replay a log that has taken the name of the dead-letter log', async () => {
+  const assigned = { logId: 'old', cursor: 0n, epoch: 1n, resetEpoch: 0n, skipped: 0n };
+  const appendBatch = vi.fn(async () => ({}));
+  // The log is replaced after the group has assigned it.
+  const read = async (
+    request: logV1.ReadRequest,
+    _: CallContext,
+    { write }: { write: (response: object) => unknown },
+  ) => {
+    if ((request.logId ?? 'new') !== 'new') throw new ApiError('LOG_NOT_FOUND', 'it was created again');
+    await write({ batches: encodeBatch([{ value: Buffer.from('foreign') }]), nextOffset: 1n, endOffset: 1n });
+  };
+  const components = {
+    groupsService: {
+      describeGroup: async () => ({ logs: [{ log: 'orders', logId: 'a' }], next: '' }),
+      sync: async () => ({ members: [{ logs: [assigned] }] }),
+    },
+    logService: { read, appendBatch, openProducer: async () => ({ producerId: 1n, epoch: 0 }) },
+    findLog: async () => ({ log: { deadLettersOf: 'a' } }),
+    clock: new SimulatedClock(),
+    random: nodeRandom,
+  } as unknown as ReplayComponents;
+  const context = { signal: new AbortController().signal } as CallContext;
+
+  const replayed = replayDeadLetters({ group: 'shop', after: '', onLogs: () => {} }, context, components);
+  await expect(replayed).rejects.toMatchObject({ code: 'LOG_NOT_FOUND' });
+  expect(appendBatch).not.toHaveBeenCalled();
+});
