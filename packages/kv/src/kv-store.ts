@@ -1,6 +1,6 @@
 import { Watermark } from '@commitlog/log';
 import { type MemberId, memberId, RaftError, type RaftGroup } from '@commitlog/raft';
-import type { Timer } from '@commitlog/runtime';
+import { type Timer, untilAborted } from '@commitlog/runtime';
 import { closed, failed, KvError, notLeader } from './errors.js';
 import { KvMachine, type KvMachineEvents } from './kv-machine.js';
 import { LeaseKeeper } from './lease-keeper.js';
@@ -259,7 +259,7 @@ export class KvStore implements Store {
   async #read({ consistency = 'linearizable', signal }: ReadOptions): Promise<KvState> {
     signal?.throwIfAborted();
     if (this.#end !== undefined) throw this.#end;
-    if (consistency === 'linearizable') await aborting(this.#confirm(), signal);
+    if (consistency === 'linearizable') await untilAborted(this.#confirm(), signal);
     else if (consistency !== 'serializable') {
       throw new KvError('invalid', `consistency: expected "linearizable" or "serializable", got "${consistency}"`);
     }
@@ -356,17 +356,4 @@ function changeOf(event: StateEvent): Change['events'][number] {
 function unconfirmed(cause: unknown): KvError {
   const reason = cause instanceof RaftError ? cause.message : String(cause);
   return new KvError('unavailable', `no leader has confirmed the read (${reason}): try again`, { cause });
-}
-
-/** Waits for a promise, or until the signal is aborted. */
-async function aborting(promise: Promise<unknown>, signal: AbortSignal | undefined): Promise<void> {
-  if (signal === undefined) {
-    await promise;
-    return;
-  }
-  await new Promise((resolve, reject) => {
-    const abort = (): void => reject(signal.reason as Error);
-    signal.addEventListener('abort', abort, { once: true });
-    promise.finally(() => signal.removeEventListener('abort', abort)).then(resolve, reject);
-  });
 }

@@ -1,4 +1,5 @@
 import { inspect } from 'node:util';
+import { untilAborted } from '@commitlog/runtime';
 import { LogError } from './errors.js';
 import { type FetchBatches, mendSegment } from './mending.js';
 import type { Segment, SegmentHome } from './segment.js';
@@ -24,7 +25,9 @@ export class Mender {
   /** @throws LogError `mend`: nothing was changed */
   async mend(segmentId: number, fetch: FetchBatches): Promise<void> {
     const stopping = new AbortController();
-    const mending = this.#mend(segmentId, (first, last) => untilAborted(() => fetch(first, last), stopping.signal));
+    const mending = this.#mend(segmentId, (first, last) =>
+      batchesUntilAborted(() => fetch(first, last), stopping.signal),
+    );
     const underWay = { stopping, settled: mending.catch(() => {}) };
     this.#underWay.add(underWay);
     try {
@@ -59,7 +62,7 @@ export class Mender {
 }
 
 /** Iterates until the signal is aborted, without waiting for an answer that may never come. */
-async function* untilAborted<T>(
+async function* batchesUntilAborted<T>(
   iterate: () => AsyncIterable<T>,
   signal: AbortSignal,
 ): AsyncGenerator<T, void, undefined> {
@@ -74,30 +77,12 @@ async function* untilAborted<T>(
   const iterator = batches[Symbol.asyncIterator]();
   try {
     for (;;) {
-      const { done, value } = await unlessAborted(iterator.next(), signal);
+      const { done, value } = await untilAborted(iterator.next(), signal);
       if (done) return;
       yield value;
     }
   } finally {
     // Not awaited, because it may wait for the same answer.
     iterator.return?.()?.catch(() => {});
-  }
-}
-
-/**
- * The result, or the signal's reason as an error. `Promise.race` with a promise for the signal
- * would keep every result in memory until the signal is aborted.
- */
-async function unlessAborted<T>(result: Promise<T>, signal: AbortSignal): Promise<T> {
-  let stop: (() => void) | undefined;
-  try {
-    return await new Promise<T>((resolve, reject) => {
-      stop = () => reject(signal.reason);
-      signal.addEventListener('abort', stop);
-      if (signal.aborted) stop();
-      result.then(resolve, reject);
-    });
-  } finally {
-    signal.removeEventListener('abort', stop!);
   }
 }

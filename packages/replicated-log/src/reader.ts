@@ -2,6 +2,7 @@ import { inspect } from 'node:util';
 import { LogError, type Watermark } from '@commitlog/log';
 import type { Index, RaftGroup } from '@commitlog/raft';
 import { baseOffsetOf, indexOf } from '@commitlog/record';
+import { untilAborted } from '@commitlog/runtime';
 import type { ReadableLog } from './carried-batches.js';
 import { type DataSlice, dataSlices, endOffsetOf, type Unwanted } from './data-slices.js';
 import { closed, ReplicatedLogError } from './errors.js';
@@ -266,14 +267,4 @@ function emptyAt(offset: number): DataSlice {
 function requireInteger(name: string, value: number): void {
   if (Number.isSafeInteger(value) && value >= 0) return;
   throw new ReplicatedLogError('invalid', `${name}: expected a whole number from 0 to 2^53-1, got ${inspect(value)}`);
-}
-
-/** Awaits a promise, unless the signal is aborted first. */
-async function untilAborted<T>(promise: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
-  if (signal === undefined) return await promise;
-  return await new Promise((resolve, reject) => {
-    const abort = (): void => reject(signal.reason);
-    signal.addEventListener('abort', abort, { once: true });
-    promise.then(resolve, reject).finally(() => signal.removeEventListener('abort', abort));
-  });
 }

@@ -21,3 +21,4 @@ export type { Address, ByteStream, DatagramSocket, Datagrams, StreamListener, St
 export { type Random, randomBelow } from './random.js';
 export { exposureOf } from './secret-file.js';
 export { decodeText } from './text-file.js';
+export { untilAborted } from './until-aborted.js';

@@ -9,12 +9,11 @@ import {
   type RequestResult,
   type ServedLog,
 } from '@commitlog/replicated-log';
-import type { Clock, Random } from '@commitlog/runtime';
+import { type Clock, type Random, untilAborted } from '@commitlog/runtime';
 import type { Wakeup } from '../cluster/wakeup.js';
 import type { Forwarding } from '../peers/forwarding.js';
 import { RequestStream } from '../peers/request-stream.js';
 import { needsUpgrade, toApiError } from '../service/errors.js';
-import { untilAborted } from '../until-aborted.js';
 import { startOf } from './catalog-records.js';
 import { GatewayProducers, isGatewayProducer } from './gateway-producers.js';
 import type { LogRouter, WantedLog } from './log-router.js';

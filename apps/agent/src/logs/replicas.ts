@@ -1,11 +1,10 @@
 import { setMaxListeners } from 'node:events';
 import { KvError } from '@commitlog/kv';
 import { AppendTurns, type ReplicatedLog, Reserve, type ServedLog } from '@commitlog/replicated-log';
-import { sleep } from '@commitlog/runtime';
+import { sleep, untilAborted } from '@commitlog/runtime';
 import { abortedAfter, handOver, handOverMsMax, leadsOthers } from '../cluster/hand-over.js';
 import { Wakeup } from '../cluster/wakeup.js';
 import type { SystemStore } from '../system/system-store.js';
-import { untilAborted } from '../until-aborted.js';
 import { CarriedIndex } from './carried-index.js';
 import { entryOf, isForksOnly, isPlaced, keys, logsPerTurn, ownCopy, prefixes, readEntry } from './catalog-records.js';
 import type { Catalog, CatalogEntry, CatalogLog } from './catalog-types.js';

@@ -12,8 +12,8 @@ import {
 } from '@commitlog/api';
 import { subjectOf } from '@commitlog/auth/server';
 import { batchBytesMaxDefault } from '@commitlog/record';
+import { untilAborted } from '@commitlog/runtime';
 import type { LogLocations } from '../logs/log-locations.js';
-import { untilAborted } from '../until-aborted.js';
 import { concurrently } from './concurrently.js';
 import type { RoutedLogService } from './routed-log-service.js';
 

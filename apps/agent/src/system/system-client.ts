@@ -11,9 +11,8 @@ import {
   type TransactionResult,
   type WatchOptions,
 } from '@commitlog/kv';
-import type { Clock } from '@commitlog/runtime';
+import { type Clock, untilAborted } from '@commitlog/runtime';
 import type { Wakeup } from '../cluster/wakeup.js';
-import { untilAborted } from '../until-aborted.js';
 import { requireOpen, type SystemLeader } from './system-leader.js';
 import type { SystemStore } from './system-store.js';
 

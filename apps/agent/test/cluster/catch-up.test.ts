@@ -1,10 +1,10 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { untilAborted } from '@commitlog/runtime';
 import { SimulatedClock } from '@commitlog/simulation';
 import { expect, it, vi } from 'vitest';
 import { CatchUp } from '../../src/cluster/catch-up.js';
 import { Wakeup } from '../../src/cluster/wakeup.js';
 import type { Logger } from '../../src/observability/logger.js';
-import { untilAborted } from '../../src/until-aborted.js';
 
 it('does not report that it has caught up if it is stopped before', async () => {
   const clock = new SimulatedClock();

@@ -92,9 +92,9 @@ export const mutants: readonly Mutant[] = [
     patches: [
       {
         file: 'kv/src/kv-store.ts',
-        find: "if (consistency === 'linearizable') await aborting(this.#confirm(), signal);",
+        find: "if (consistency === 'linearizable') await untilAborted(this.#confirm(), signal);",
         replace:
-          "if (consistency === 'linearizable') { if (!this.#group.isLeader) await aborting(this.#confirm(), signal); }",
+          "if (consistency === 'linearizable') { if (!this.#group.isLeader) await untilAborted(this.#confirm(), signal); }",
       },
     ],
   },

@@ -1,4 +1,5 @@
 import { ApiError, type logsV1, requireLogName } from '@commitlog/api';
+import { untilAborted } from '@commitlog/runtime';
 import type { LogAnswer, LogsAnswer, ShownLog, ShownSettings } from '@commitlog/timeline';
 import { byteUnits, exactText, timeUnits } from '../../configuration/quantity.js';
 import type { GroupCursor } from '../../groups/group-cursors.js';
@@ -6,7 +7,6 @@ import type { CatalogEntry } from '../../logs/catalog-types.js';
 import { anyAction } from '../../logs/missing-log.js';
 import { withCatalog } from '../../service/catalog-errors.js';
 import { describedEntry } from '../../service/logs-service.js';
-import { untilAborted } from '../../until-aborted.js';
 import type { ConsoleRequest } from './request.js';
 
 const pageLogs = 50;

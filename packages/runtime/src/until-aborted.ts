@@ -1,5 +1,6 @@
 /**
- * Waits for a promise, or until the signal is aborted. The work itself goes on.
+ * Waits for a promise, or until the signal is aborted. The work itself goes on. `Promise.race` with
+ * a promise for the signal would keep every result in memory until the signal is aborted.
  *
  * @throws errors of the promise; the signal's reason
  */
