@@ -1,5 +1,4 @@
-import { dirname } from 'node:path';
-import { decodeText, type Files, hasErrorCode, type OpenFile } from '@commitlog/runtime';
+import { createFile, decodeText, type Files, hasErrorCode, type OpenFile } from '@commitlog/runtime';
 import { CommandError } from './errors.js';
 import type { Invocation } from './invocation.js';
 
@@ -95,22 +94,10 @@ export async function writeNew(
   { text, permissions }: { readonly text: string; readonly permissions: number },
   { files }: { readonly files: Files },
 ): Promise<void> {
-  let isMade = false;
   try {
-    const file = await files.open(path, 'create', permissions);
-    isMade = true;
-    try {
-      file.write([Buffer.from(text)], 0);
-      await file.sync();
-    } finally {
-      await file.close();
-    }
-    await files.syncDirectory(dirname(path));
+    await createFile(files, { path, text, permissions });
   } catch (error) {
-    if (hasErrorCode(error, 'EEXIST')) throw fileExists(path);
-    // An incomplete file would block the next attempt.
-    if (isMade) await files.remove(path).catch(() => {});
-    throw unwritable(error, path);
+    throw hasErrorCode(error, 'EEXIST') ? fileExists(path) : unwritable(error, path);
   }
 }
 

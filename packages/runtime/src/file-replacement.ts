@@ -17,6 +17,18 @@ export interface FileReplacement {
 export interface StagedFile {
   /** Replaces the file atomically and durably. */
   commit(): Promise<void>;
+  /** Removes the new content instead. The present file is unchanged. */
+  discard(): Promise<void>;
+}
+
+/**
+ * Creates a file durably. When several processes do so at once, one succeeds. A failed write
+ * removes the file, but a power cut may leave a part of it.
+ *
+ * @throws errors of the file system; `EEXIST` if the file exists, which is then unchanged
+ */
+export function createFile(files: Files, newFile: FileReplacement): Promise<void> {
+  return create(files, newFile);
 }
 
 /**
@@ -42,25 +54,39 @@ export async function stageFile(files: Files, { path, text, permissions }: FileR
   await files.remove(stagedPath).catch((error: unknown) => {
     if (!hasErrorCode(error, 'ENOENT')) throw error;
   });
-  const file = await files.open(stagedPath, 'create', permissions);
-  try {
+  await create(files, { path: stagedPath, text, permissions }, async (file) => {
     if (present !== undefined) await keepAccess(file, present, { path, permissions });
-    file.write([typeof text === 'string' ? new TextEncoder().encode(text) : text], 0);
-    await file.sync();
-  } catch (error) {
-    await files.remove(stagedPath).catch(() => {});
-    throw error;
-  } finally {
-    await file.close();
-  }
-  const directory = directoryOf(path);
-  await files.syncDirectory(directory);
+  });
   return {
     async commit() {
       await files.rename(stagedPath, path);
-      await files.syncDirectory(directory);
+      await files.syncDirectory(directoryOf(path));
     },
+    discard: () => files.remove(stagedPath),
   };
+}
+
+/** @param prepare runs while the file is still empty */
+async function create(
+  files: Files,
+  { path, text, permissions }: FileReplacement,
+  prepare?: (file: OpenFile) => Promise<void>,
+): Promise<void> {
+  const file = await files.open(path, 'create', permissions);
+  try {
+    try {
+      await prepare?.(file);
+      file.write([typeof text === 'string' ? new TextEncoder().encode(text) : text], 0);
+      await file.sync();
+    } finally {
+      await file.close();
+    }
+    await files.syncDirectory(directoryOf(path));
+  } catch (error) {
+    // An incomplete file would block the next attempt.
+    await files.remove(path).catch(() => {});
+    throw error;
+  }
 }
 
 async function accessOf(files: Files, path: string): Promise<FileAccess | undefined> {

@@ -7,7 +7,7 @@
  */
 export { bufferOf } from './buffer-of.js';
 export { type Clock, sleep, type Timer } from './clock.js';
-export { type FileReplacement, replaceFile, type StagedFile, stageFile } from './file-replacement.js';
+export { createFile, type FileReplacement, replaceFile, type StagedFile, stageFile } from './file-replacement.js';
 export {
   type FileAccess,
   type Files,

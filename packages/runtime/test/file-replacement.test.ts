@@ -2,7 +2,7 @@ import { chmod, chown, mkdtemp, readdir, readFile, rm, stat, writeFile } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { type Files, replaceFile } from '../src/index.js';
+import { createFile, type Files, replaceFile, stageFile } from '../src/index.js';
 import { nodeFiles } from '../src/node/index.js';
 
 let directory: string;
@@ -58,4 +58,24 @@ test('leaves the file unchanged when its owner cannot be kept', async () => {
     message: expect.stringMatching(/cannot keep the owner of .*keys \(user \d+, group \d+\)/),
   });
   expect([await readFile(path, 'utf8'), await readdir(directory)]).toEqual(['old', ['keys']]);
+});
+
+test('discards a staged file', async () => {
+  await writeFile(path, 'old');
+  const staged = await stageFile(nodeFiles, { path, text: 'new', permissions: 0o600 });
+  await staged.discard();
+  expect([await readFile(path, 'utf8'), await readdir(directory)]).toEqual(['old', ['keys']]);
+});
+
+test('createFile does not change a file that exists', async () => {
+  await createFile(nodeFiles, { path, text: 'first', permissions: 0o600 });
+  const second = createFile(nodeFiles, { path, text: 'second', permissions: 0o644 });
+  await expect(second).rejects.toMatchObject({ code: 'EEXIST' });
+  expect([await readFile(path, 'utf8'), await modeOf(path)]).toEqual(['first', 0o600]);
+});
+
+test.each([createFile, replaceFile])('leaves no file after a failed sync: %o', async (write) => {
+  const files: Files = { ...nodeFiles, syncDirectory: () => Promise.reject(new Error('I/O error')) };
+  await expect(write(files, { path, text: 'new', permissions: 0o600 })).rejects.toThrow('I/O error');
+  expect(await readdir(directory)).toEqual([]);
 });

@@ -1,7 +1,6 @@
 import { join } from 'node:path';
-import { type FileReplacement, type Files, hasErrorCode, type Lock } from '@commitlog/runtime';
+import { createFile, type FileReplacement, type Files, hasErrorCode, type Lock } from '@commitlog/runtime';
 import { AuthError, fileError } from '../errors.js';
-import { createDurably } from './durable-file.js';
 
 /** Files in the directory of a CA. */
 export const names = { certificate: 'ca.crt', key: 'ca.key', revocations: 'ca.crl', issued: 'issued' } as const;
@@ -41,14 +40,11 @@ export function requireNoneIssued(found: readonly string[], dir: string): void {
  */
 export async function createKey(files: Files, key: FileReplacement): Promise<void> {
   try {
-    await createDurably(files, key);
-  } catch (error) {
-    if (error instanceof AuthError && hasErrorCode(error.cause, 'EEXIST'))
-      throw new AuthError('authority-exists', `${key.path} exists already: choose another directory`, {
-        path: key.path,
-        cause: error.cause,
-      });
-    throw error;
+    await createFile(files, key);
+  } catch (cause) {
+    const { path } = key;
+    if (!hasErrorCode(cause, 'EEXIST')) throw fileError(cause, 'write', path);
+    throw new AuthError('authority-exists', `${path} exists already: choose another directory`, { path, cause });
   }
 }
 
