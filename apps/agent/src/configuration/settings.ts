@@ -89,7 +89,7 @@ const tebibyte = 2 ** 40;
 /** All settings by their paths. `names.ts` derives flags and environment variables from them. */
 export const settings: Settings = {
   'node-id': {
-    kind: text('1 to 64 letters, digits, ".", "_" or "-"', /^(?!\.{1,2}$)[A-Za-z0-9._-]{1,64}$/),
+    kind: text('1 to 64 letters, digits, ".", "_" or "-", but not "." or ".."', /^(?!\.{1,2}$)[A-Za-z0-9._-]{1,64}$/),
     what: "this node's id; taken from its certificate, if it has one",
   },
   'data-dir': { kind: path('a directory'), what: 'directory for all data of this node', default: 'data' },

@@ -49,7 +49,7 @@ describe('resolveConfiguration', () => {
     expect(problems).toEqual([
       "--frobnicate (the command line): expected a flag that --help lists, got '--frobnicate'",
       "segment.colour (agent.yaml:4): expected the path of a setting that --help lists, got 'red'",
-      'node-id (--node-id): expected 1 to 64 letters, digits, ".", "_" or "-", got \'..\'',
+      'node-id (--node-id): expected 1 to 64 letters, digits, ".", "_" or "-", but not "." or "..", got \'..\'',
       "bootstrap (agent.yaml:5): expected true or false, got 'maybe'",
       "target-voters (COMMITLOG_TARGET_VOTERS): expected 1, 3 or 5, got '4'",
       `segment.max-bytes (agent.yaml:3): expected a size from 1 MiB to 2 GiB, such as "512 MiB" (units: B, kB, KiB, MB, MiB, GB, GiB, TB, TiB), got '10 parsecs'`,

@@ -1,6 +1,7 @@
 import type { Authority, Issued, IssuedBefore, ListedCertificates } from '@commitlog/auth';
 import { hasErrorCode } from '@commitlog/runtime';
 import type { Command } from 'commander';
+import { requireValidSetting } from '../agent-settings.js';
 import type { Inspected } from '../certificates/inspected.js';
 import { certificatesIn, requireKeyOf } from '../certificates/pem.js';
 import { offerContext } from '../contexts/context-file.js';
@@ -20,7 +21,6 @@ const loopback = ['localhost', '127.0.0.1', '::1'];
 const caDirDefault = 'ca';
 const caDirOption = ['--ca-dir <dir>', 'directory of the certificate authority', caDirDefault] as const;
 const daysMax = 3650;
-const nodeIdRule = '1 to 64 letters, digits, ".", "_" or "-"';
 const revocationsBytesMax = 16 * 1024 * 1024;
 
 interface CertOptions {
@@ -68,7 +68,7 @@ function authorityCommand(parent: Command, { world, pathOf, print }: Invocation)
 function nodeCommand(parent: Command, invocation: Invocation): void {
   issuing(parent.command('node'))
     .description('issue certificates for nodes, each with a new private key: ID.crt and ID.key')
-    .argument('<id...>', `node ids: ${nodeIdRule}`)
+    .argument('<id...>', 'node ids: 1 to 64 letters, digits, ".", "_" or "-"')
     .option(
       '--host <name,…>',
       'DNS names and IP addresses at which clients reach the nodes (default: localhost,127.0.0.1,::1)',
@@ -85,7 +85,8 @@ Examples:
   commitlog cert node n1 --host n1.example.com,10.0.0.1`,
     )
     .action(async (ids: string[], options: CertOptions & { host?: readonly string[]; clusterName: string }) => {
-      for (const id of ids) requireNodeId(id);
+      for (const id of ids) await requireValidSetting('node-id', id, 'node id');
+      await requireValidSetting('cluster-name', options.clusterName);
       const hosts = [...new Set([...(options.host ?? loopback), ...sharedNames(options.clusterName)])];
       const orders = ids.map((nodeId) => ({
         name: nodeId,
@@ -94,16 +95,6 @@ Examples:
       }));
       await issueAll(orders, options, invocation);
     });
-}
-
-/**
- * A certificate can have a longer id, but gossip does not accept it as the name of a node.
- *
- * @throws CommandError `usage`
- */
-function requireNodeId(id: string): void {
-  if (/^[A-Za-z0-9._-]{1,64}$/.test(id)) return;
-  throw new CommandError('usage', `node id: expected ${nodeIdRule}, got ${JSON.stringify(id)}`);
 }
 
 /**

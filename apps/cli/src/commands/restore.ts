@@ -3,6 +3,7 @@ import { isNoSpace } from '@commitlog/log';
 import { countOf } from '@commitlog/record';
 import { hasErrorCode } from '@commitlog/runtime';
 import type { Command } from 'commander';
+import { requireValidSetting } from '../agent-settings.js';
 import { sourceIn } from '../backup/restore-source.js';
 import { CommandError } from '../errors.js';
 import type { Invocation } from '../invocation.js';
@@ -53,7 +54,8 @@ Examples:
 async function restore(from: string, to: string, options: RestoreOptions, invocation: Invocation): Promise<void> {
   const { world, pathOf, print } = invocation;
   const [source, dir] = [pathOf(from), pathOf(to)];
-  await requireValidNames(options);
+  await requireValidSetting('node-id', options.nodeId);
+  await requireValidSetting('cluster-name', options.clusterName);
   await requireDirectory(source, world);
   await requireNew(dir, world);
   const { isNode, first, others, groups, missing, warnings = [] } = await sourceIn(source, world);
@@ -145,18 +147,6 @@ Start node ${options.nodeId} with this directory. Then start the other nodes wit
 /** Raft's errors, and those of a failed sync, have the error of the disk as their cause. */
 function isCausedByFullDisk(error: unknown): boolean {
   return error instanceof Error && (isNoSpace(error) || isCausedByFullDisk(error.cause));
-}
-
-/** @throws CommandError `usage` if a node cannot start with this id or cluster name */
-async function requireValidNames({ nodeId, clusterName }: RestoreOptions): Promise<void> {
-  const { ConfigurationError, resolveConfiguration } = await import('@commitlog/agent');
-  try {
-    resolveConfiguration({ settings: { 'node-id': nodeId, 'cluster-name': clusterName, insecure: true } });
-  } catch (error) {
-    if (!(error instanceof ConfigurationError)) throw error;
-    const { path, expected, value } = error.problems[0]!;
-    throw new CommandError('usage', `--${path}: expected ${expected}, got "${String(value)}"`, { cause: error });
-  }
 }
 
 /** @throws CommandError `file-exists` unless the directory is missing or empty */

@@ -258,9 +258,16 @@ it('inspect checks all issued certificates against the list in --crl', async () 
   });
 });
 
-it.each(['n'.repeat(65), 'node 2'])('refuses the node id %s before it issues a certificate', async (id) => {
+it.each(['n'.repeat(65), 'node 2', '.', '..'])('refuses the node id %s before it issues a certificate', async (id) => {
   const { dir, run } = await authority();
   const result = await run('cert', 'node', 'n1', id);
   expect(result).toMatchObject({ status: 2, err: expect.stringContaining('expected 1 to 64 letters') });
+  expect(await readdir(dir)).toEqual(['ca']);
+});
+
+it('refuses a cluster name that no node accepts before it creates a directory', async () => {
+  const { dir, run } = await authority();
+  const result = await run('cert', 'node', 'n1', '--cluster-name', 'Prod', '--out', 'nodes');
+  expect(result).toMatchObject({ status: 2, err: expect.stringContaining('--cluster-name: expected 1 to 255') });
   expect(await readdir(dir)).toEqual(['ca']);
 });
