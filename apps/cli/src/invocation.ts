@@ -29,7 +29,11 @@ export interface Result {
 /** What each command gets: the world, how to print, and where to put its exit status. */
 export interface Invocation {
   readonly world: World;
-  /** The absolute form of a path on the command line. */
+  /**
+   * The absolute form of a path on the command line.
+   *
+   * @throws CommandError `usage` if the path or `--cwd` is empty
+   */
   readonly pathOf: (path: string) => string;
   /** Valid once an action runs. */
   format: Format;

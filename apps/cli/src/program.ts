@@ -39,6 +39,10 @@ export async function run(args: readonly string[], world: World): Promise<number
     world,
     pathOf: (path) => {
       const { cwd } = program.opts<GlobalOptions>();
+      if (path === '' || cwd === '') {
+        const message = 'expected a path, found an empty string. Is a variable not set? The current directory is "."';
+        throw new CommandError('usage', message);
+      }
       return world.absolutePath(inHome(path, world), cwd && inHome(cwd, world));
     },
     format: 'table',

@@ -1,0 +1,25 @@
+import { readdir } from 'node:fs/promises';
+import { expect, it } from 'vitest';
+import { scratch, typed } from './command-line.js';
+
+it.each([
+  [['cert', 'ca', '--ca-dir', '']],
+  [['cert', 'node', 'n1', '--out', '']],
+  [['cert', 'client', 'root', '--out=']],
+  [['cert', 'inspect', '--crl', '']],
+  [['cert', 'renew', '']],
+  [['-C', '', 'keyring', 'generate', 'keys']],
+  [['-C', '', 'agent']],
+  [['keyring', 'generate', '']],
+  [['log', 'verify', '']],
+  [['log', 'inspect', '']],
+  [['import', '', '--insecure']],
+  [['produce', '--file', '', '--insecure']],
+  [['cluster', 'status', '--tls-ca', '', '--tls-cert', 'a.crt', '--tls-key', 'a.key']],
+])('refuses the empty path in %j', async (args) => {
+  const { dir } = await scratch();
+  await typed(['cert', 'ca'], { cwd: dir });
+  const result = await typed(args, { cwd: dir });
+  expect(result).toMatchObject({ status: 2, err: expect.stringContaining('expected a path, found an empty string') });
+  expect(await readdir(dir)).toEqual(['ca']);
+});
