@@ -39,6 +39,8 @@ export interface StandingInit {
   readonly voters: readonly VoterStanding[];
   /** Empty if there is none. */
   readonly leaderId: string;
+  /** Id of the node that reports this state, if it was removed from the cluster. */
+  readonly removedId?: string | undefined;
   /** Number of voters that the cluster should have; 0 while it is being created. */
   readonly votersWanted: number;
   /** Running nodes that do not vote. They become voters where some are missing. */
@@ -65,6 +67,7 @@ export function standingOf(init: StandingInit): Standing {
   const {
     voters,
     leaderId,
+    removedId,
     votersWanted,
     learners = [],
     changing = [],
@@ -110,7 +113,10 @@ export function standingOf(init: StandingInit): Standing {
       catchingUp.length === 0 &&
       catalog.length === 0 &&
       atRisk.length === 0,
-    sentence: [state, ...missing, ...behind, ...catalog, ...atRisk].join(' '),
+    sentence:
+      removedId !== undefined && !hasLeader
+        ? `${removedId} was removed from the cluster, so it does not know the current state: ask another node.`
+        : [state, ...missing, ...behind, ...catalog, ...atRisk].join(' '),
   };
 }
 

@@ -104,6 +104,13 @@ describe('the summary of the state of a cluster', () => {
     });
   });
 
+  it('announces no election on a node that was removed', () => {
+    expect(standing('uuu', { leaderId: '', removedId: 'n4' })).toMatchObject({
+      isWell: false,
+      sentence: 'n4 was removed from the cluster, so it does not know the current state: ask another node.',
+    });
+  });
+
   it('is not well when disks are full, and says whose and what to do', () => {
     const full = voters('uuu').map((voter) => ({ ...voter, isDiskFull: voter.nodeId !== 'n3' }));
     expect(standing('uuu', { voters: full, isRefusingAppends: true })).toMatchObject({

@@ -235,6 +235,7 @@ async function statusOf(admin: Admin, invocation: Invocation) {
   const standing = standingOf({
     voters: withDisks,
     leaderId: cluster.leaderId,
+    removedId: nodes.find(({ nodeId, role }) => nodeId === cluster.nodeId && role === 'removed')?.nodeId,
     votersWanted: cluster.targetVoters,
     changing: cluster.isChanging ? [...voters, ...learning] : undefined,
     learners: learning.filter(({ health }) => health === 'alive').map(({ nodeId }) => nodeId),

@@ -42,6 +42,10 @@ it('passes over a server that was removed and still runs', async () => {
   expect(await run('remove', 'n1', '--deadline', '2min')).toMatchObject({ status: 0 });
   await expect.poll(() => cluster.agents.get('n1')!.node.log.member.leader).toBeNull();
 
+  expect(await typed(['cluster', 'status', '--insecure', '--servers', cluster.addresses[0]!])).toMatchObject({
+    status: 1,
+    out: expect.stringMatching(/^n1 was removed from the cluster/),
+  });
   expect(await status(cluster, '--wait', '2min')).toMatchObject({ status: 0 });
   expect((await run('members')).out).toMatch(/^ +n\d +\S+ +leader/m);
   expect(await run('drain', 'n2', '--cancel')).toMatchObject({ status: 0 });

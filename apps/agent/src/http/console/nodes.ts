@@ -60,6 +60,7 @@ export async function nodesOf(request: ConsoleRequest): Promise<NodesAnswer> {
     voters: standings.filter(({ role }) => role === 'voter'),
     changing: status.isChanging ? standings.filter(({ role }) => role === 'voter' || role === 'learner') : undefined,
     leaderId: status.leaderId,
+    removedId: nodes.find(({ id, role }) => id === status.nodeId && role === 'removed')?.id,
     votersWanted: status.targetVoters,
     learners: nodes.filter(({ role, health }) => role === 'learner' && health === 'alive').map(({ id }) => id),
     catchingUp: answered.flatMap(({ node, own }) => (own?.isCatchingUp ? [node.id] : [])),
