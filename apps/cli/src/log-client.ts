@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { type Connection, type ConnectionOptions, connectionOf, withConnection } from './connection.js';
 import type { Invocation } from './invocation.js';
 import { nonEmpty } from './kinds.js';
-import { requireGoing } from './pause.js';
+import { requireGoing, unlessAborted } from './pause.js';
 
 export interface LogClientOptions extends ConnectionOptions {
   readonly log: string;
@@ -34,8 +34,23 @@ export function withLogs(
   return withClient(options, invocation, (client) => run(client.logs));
 }
 
-/** Runs an operation with a client that needs no access to the records of `default`. */
+/**
+ * Runs an operation with a client that needs no access to the records of `default`. A signal closes
+ * the client, which ends its requests.
+ */
 export function withClient(
+  options: ConnectionOptions,
+  invocation: Invocation,
+  run: (client: Commitlog, signal: AbortSignal) => Promise<void>,
+): Promise<void> {
+  return withGroupClient(options, invocation, (client, signal) => {
+    signal.addEventListener('abort', () => void client.close(), { once: true });
+    return run(client, signal);
+  });
+}
+
+/** Like {@link withClient}, but the client stays open after a signal, so that cursors are saved. */
+export function withGroupClient(
   options: ConnectionOptions,
   invocation: Invocation,
   run: (client: Commitlog, signal: AbortSignal) => Promise<void>,
@@ -62,7 +77,13 @@ export async function withConnectedLog(
   // Loaded on demand: most commands never need it.
   const { connect } = await import('@commitlog/client');
   try {
-    const log = await connect({ servers, deadlineMs, ...settings, ...(tls ? { tls } : { insecure: true }) });
+    const connecting = connect({ servers, deadlineMs, ...settings, ...(tls ? { tls } : { insecure: true }) });
+    const log = await unlessAborted(connecting, signal);
+    if (log === undefined) {
+      // A connection attempt cannot be cancelled.
+      connecting.then((late) => late.close()).catch(() => {});
+      throw signal.reason;
+    }
     try {
       await run(log, signal);
     } finally {

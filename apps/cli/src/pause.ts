@@ -32,3 +32,21 @@ export async function untilAborted(signal: AbortSignal): Promise<void> {
     signal.addEventListener('abort', resolve, { once: true });
   });
 }
+
+/**
+ * The result, or `undefined` as soon as the signal is aborted. `Promise.race` with a promise for
+ * the signal would keep every result in memory until the signal is aborted.
+ */
+export async function unlessAborted<T>(result: Promise<T>, signal: AbortSignal): Promise<T | undefined> {
+  let stop: (() => void) | undefined;
+  try {
+    return await new Promise<T | undefined>((resolve, reject) => {
+      stop = () => resolve(undefined);
+      signal.addEventListener('abort', stop);
+      if (signal.aborted) stop();
+      result.then(resolve, reject);
+    });
+  } finally {
+    signal.removeEventListener('abort', stop!);
+  }
+}

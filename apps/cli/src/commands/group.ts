@@ -5,7 +5,7 @@ import { type ConnectionOptions, withConnection } from '../connection.js';
 import { type ReplayedLog, replay } from '../groups/replay.js';
 import type { Invocation } from '../invocation.js';
 import { listOf, nonEmpty } from '../kinds.js';
-import { withClient } from '../log-client.js';
+import { withClient, withGroupClient } from '../log-client.js';
 import { requireGoing } from '../pause.js';
 import { count, delay, moment, some } from '../presentation/quantity.js';
 import { table } from '../presentation/table.js';
@@ -87,7 +87,7 @@ Example:
   commitlog group replay billing`,
     )
     .action((name: string, { log: logs, ...options }: ReplayOptions) =>
-      withClient(options, invocation, async (client, signal) => {
+      withGroupClient(options, invocation, async (client, signal) => {
         const { clock, err } = invocation.world;
         const found: ReplayedLog[] = [];
         const isWanted = (log: string): boolean => logs?.includes(log) ?? true;

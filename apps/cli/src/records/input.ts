@@ -1,3 +1,4 @@
+import { unlessAborted } from '../pause.js';
 import { unreadable } from '../small-file.js';
 import type { Input, World } from '../world.js';
 
@@ -47,23 +48,5 @@ export async function* until<T>(source: AsyncIterable<T>, signal: AbortSignal): 
   } finally {
     // Not awaited: the source may be waiting for input that never comes.
     void iterator.return?.().catch(() => {});
-  }
-}
-
-/**
- * The result, or `undefined` as soon as the signal is aborted. `Promise.race` with a promise for
- * the signal would keep every result in memory until the signal is aborted.
- */
-async function unlessAborted<T>(result: Promise<T>, signal: AbortSignal): Promise<T | undefined> {
-  let stop: (() => void) | undefined;
-  try {
-    return await new Promise<T | undefined>((resolve, reject) => {
-      stop = () => resolve(undefined);
-      signal.addEventListener('abort', stop);
-      if (signal.aborted) stop();
-      result.then(resolve, reject);
-    });
-  } finally {
-    signal.removeEventListener('abort', stop!);
   }
 }

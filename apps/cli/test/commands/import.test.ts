@@ -1,7 +1,8 @@
 import { mkdir, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { logV1 } from '@commitlog/api';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { OlderLog } from '../../src/older-log/older-log.js';
 import { lastLine, scratch, typed } from '../command-line.js';
 import { oneNode } from '../one-node.js';
 
@@ -60,7 +61,15 @@ it('continues an import that was interrupted', async () => {
   const dir = await olderDirectory();
   const args = ['import', dir, '--name', 'resumed'];
   expect((await typed([...args, '--before', '4'], { environment })).status).toBe(0);
-  const stopped = await typed(args, { environment, interruption: AbortSignal.abort() });
+  const stop = new AbortController();
+  const { records } = OlderLog.prototype;
+  // The first pass checks the records. The second begins after the command has connected.
+  const spy = vi.spyOn(OlderLog.prototype, 'records').mockImplementation(function (this: OlderLog, ...rest) {
+    if (spy.mock.calls.length === 2) stop.abort();
+    return records.apply(this, rest);
+  });
+  onTestFinished(() => spy.mockRestore());
+  const stopped = await typed(args, { environment, interruption: stop.signal });
   expect(stopped).toMatchObject({ status: 130, out: expect.stringContaining('interrupted after 4 of 5 records') });
   expect((await typed(args, { environment })).status).toBe(0);
   expect(await imported('resumed')).toEqual(['0 tea', '1 milk', '2 sugar', '3 tea', '4 ']);
