@@ -1,6 +1,7 @@
 import { createFile, decodeText, type Files, hasErrorCode, type OpenFile } from '@commitlog/runtime';
 import { CommandError } from './errors.js';
 import type { Invocation } from './invocation.js';
+import type { World } from './world.js';
 
 const chunkBytes = 64 * 1024;
 
@@ -92,10 +93,12 @@ function tooLong(name: string, bytesMax: number): CommandError {
 export async function writeNew(
   path: string,
   { text, permissions }: { readonly text: string; readonly permissions: number },
-  { files }: { readonly files: Files },
+  world: Pick<World, 'files' | 'interruption'>,
 ): Promise<void> {
+  // Finish despite a signal: an incomplete file blocks the next attempt.
+  world.interruption();
   try {
-    await createFile(files, { path, text, permissions });
+    await createFile(world.files, { path, text, permissions });
   } catch (error) {
     throw hasErrorCode(error, 'EEXIST') ? fileExists(path) : unwritable(error, path);
   }

@@ -43,6 +43,8 @@ export interface TypedOptions {
   /** Whether a person types the input. */
   readonly isTerminal?: boolean;
   readonly interruption?: AbortSignal;
+  /** Called when the command begins to handle signals. */
+  readonly onListening?: () => void;
   /** Receives standard error while the command runs. */
   readonly onErr?: (text: string) => void;
   /** Default: the real files. */
@@ -63,6 +65,7 @@ export async function typed(args: readonly string[], options: TypedOptions = {})
     input = [],
     isTerminal = false,
     interruption,
+    onListening = () => {},
     onErr = () => {},
     files = nodeFiles,
     startAgent,
@@ -109,9 +112,32 @@ export async function typed(args: readonly string[], options: TypedOptions = {})
       out.push(Buffer.from(`agent ${agentArgs.join(' ')}\n`));
       return Promise.resolve(0);
     },
-    interruption: () => interruption ?? patient.signal,
+    interruption: () => {
+      onListening();
+      return interruption ?? patient.signal;
+    },
   });
   return { status, out: Buffer.concat(out).toString(), err: Buffer.concat(err).toString() };
+}
+
+/**
+ * Runs a command, and interrupts it when it creates a file whose path has this ending. Fails if the
+ * command does not handle signals by then, because the real process would end at once.
+ */
+export async function typedUntil(ending: string, args: readonly string[], options: TypedOptions): Promise<Result> {
+  const stop = new AbortController();
+  let isListening = false;
+  const open: World['files']['open'] = (path, mode, permissions) => {
+    if (isListening && mode === 'create' && path.endsWith(ending)) stop.abort();
+    return nodeFiles.open(path, mode, permissions);
+  };
+  const onListening = (): void => {
+    isListening = true;
+  };
+  const files = { ...nodeFiles, open };
+  const result = await typed(args, { ...options, files, onListening, interruption: stop.signal });
+  expect(stop.signal.aborted, `the command handles signals when it creates ${ending}`).toBe(true);
+  return result;
 }
 
 /** An output that keeps what is written to it. */

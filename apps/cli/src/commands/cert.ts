@@ -8,6 +8,7 @@ import { offerContext } from '../contexts/context-file.js';
 import { CommandError, exitStatus } from '../errors.js';
 import type { Invocation } from '../invocation.js';
 import { integer, listOf } from '../kinds.js';
+import { requireGoing } from '../pause.js';
 import { facts } from '../presentation/facts.js';
 import { moment, some } from '../presentation/quantity.js';
 import { table } from '../presentation/table.js';
@@ -58,6 +59,8 @@ function authorityCommand(parent: Command, { world, pathOf, print }: Invocation)
     .action(async ({ caDir, name, days }: CertOptions & { name: string }) => {
       const dir = pathOf(caDir);
       const { createAuthority } = await auth();
+      // Finish despite a signal: a private key without its certificate blocks the next attempt.
+      world.interruption();
       await createAuthority({ dir, name, days }, world);
       const files = { certificate: `${dir}/ca.crt`, key: `${dir}/ca.key`, revocations: `${dir}/ca.crl` };
       const text = `created "${name}" in ${dir}. Copy ca.crt to all nodes and clients. Keep ca.key here: servers do not need it\n`;
@@ -159,32 +162,37 @@ async function issueAll(orders: readonly Order[], options: CertOptions, invocati
   for (const { paths } of placed) for (const path of Object.values(paths)) await requireAbsent(path, world);
   const { saveIssued } = await auth();
   const done: object[] = [];
-  const lines: string[] = [];
-  await reportingDone(lines, invocation, async () => {
-    for (const { name, issue, paths } of placed) {
-      const issued = await issue(authority);
-      await saveIssued(issued, paths, world);
-      const { serialNumber, expiresMs } = issued;
-      done.push({ name, ...paths, serialNumber, expires: moment(expiresMs) });
-      lines.push(`${name}: ${paths.certificate} and its private key, valid until ${moment(expiresMs)}\n`);
-    }
+  const lines = await changeEach(placed, invocation, async ({ name, issue, paths }) => {
+    const issued = await issue(authority);
+    await saveIssued(issued, paths, world);
+    const { serialNumber, expiresMs } = issued;
+    done.push({ name, ...paths, serialNumber, expires: moment(expiresMs) });
+    return `${name}: ${paths.certificate} and its private key, valid until ${moment(expiresMs)}\n`;
   });
   print({ json: { certificates: done }, lines: done, text: lines.join('') });
 }
 
 /**
- * Runs changes to several certificates. If one fails, the earlier ones stay in effect, so their
- * lines are printed before the error.
+ * Changes certificates one after the other. A signal takes effect between two of them, so that each
+ * key stays with its certificate. After a signal or a failure, the earlier changes stay in effect,
+ * so their lines are printed before the error.
  *
- * @param lines `change` adds one for each certificate
+ * @param change returns a line that says what it did
+ * @returns the lines of all changes
  */
-async function reportingDone(
-  lines: readonly string[],
+async function changeEach<T>(
+  certificates: readonly T[],
   { world }: Invocation,
-  change: () => Promise<void>,
-): Promise<void> {
+  change: (certificate: T) => Promise<string>,
+): Promise<string[]> {
+  const signal = world.interruption();
+  const lines: string[] = [];
   try {
-    await change();
+    for (const certificate of certificates) {
+      requireGoing(signal);
+      lines.push(await change(certificate));
+    }
+    return lines;
   } catch (error) {
     for (const line of lines) world.err.write(line);
     throw error;
@@ -228,21 +236,18 @@ function renewCommand(parent: Command, invocation: Invocation): void {
       const authority = await openedAuthority(caDir, invocation);
       const { saveIssued } = await auth();
       const done: object[] = [];
-      const lines: string[] = [];
       const replaced: string[] = [];
-      await reportingDone(lines, invocation, async () => {
-        for (const file of files) {
-          const certificate = pathOf(file);
-          const [before] = await certificatesIn(certificate, world);
-          const paths = { certificate, key: `${certificate.replace(/\.(crt|pem|cert)$/, '')}.key` };
-          await requireKeyOf(before!, paths, world);
-          const issued = await authority.renew(before!.serialNumber, { days });
-          await saveIssued(issued, paths, world);
-          const { serialNumber, expiresMs } = issued;
-          done.push({ ...paths, serialNumber, replaced: before!.serialNumber, expires: moment(expiresMs) });
-          lines.push(`renewed ${certificate} and its private key, valid until ${moment(expiresMs)}\n`);
-          replaced.push(before!.serialNumber);
-        }
+      const lines = await changeEach(files, invocation, async (file) => {
+        const certificate = pathOf(file);
+        const [before] = await certificatesIn(certificate, world);
+        const paths = { certificate, key: `${certificate.replace(/\.(crt|pem|cert)$/, '')}.key` };
+        await requireKeyOf(before!, paths, world);
+        const issued = await authority.renew(before!.serialNumber, { days });
+        await saveIssued(issued, paths, world);
+        const { serialNumber, expiresMs } = issued;
+        done.push({ ...paths, serialNumber, replaced: before!.serialNumber, expires: moment(expiresMs) });
+        replaced.push(before!.serialNumber);
+        return `renewed ${certificate} and its private key, valid until ${moment(expiresMs)}\n`;
       });
       const one = replaced.length === 1;
       const text = `${lines.join('')}The previous ${one ? 'certificate stays' : 'certificates stay'} valid until ${one ? 'it expires' : 'they expire'}. If ${one ? 'its key' : 'their keys'} may have leaked: commitlog cert revoke ${replaced.join(' ')}\n`;
@@ -283,12 +288,9 @@ Examples:
       // A holder and a file may name the same certificate.
       const revoked = [...new Set(found)];
       const list = authority.revocationsPath;
-      const lines: string[] = [];
-      await reportingDone(lines, invocation, async () => {
-        for (const serialNumber of revoked) {
-          await authority.revoke(serialNumber);
-          lines.push(`revoked ${serialNumber}: ${list}\n`);
-        }
+      await changeEach(revoked, invocation, async (serialNumber) => {
+        await authority.revoke(serialNumber);
+        return `revoked ${serialNumber}: ${list}\n`;
       });
       if (named.length === 0) await authority.refreshRevocations();
       const what = named.length === 0 ? 'renewed the list' : `revoked ${some(revoked.length, 'certificate')}`;
