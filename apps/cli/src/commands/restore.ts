@@ -60,11 +60,13 @@ async function restore(from: string, to: string, options: RestoreOptions, invoca
   await requireNew(dir, world);
   const { isNode, first, others, groups, missing, warnings = [] } = await sourceIn(source, world);
   for (const warning of warnings) world.err.write(`commitlog: warning: ${warning}: the records in between are lost\n`);
+  const signal = world.interruption();
   await makeDirectory(dir, world);
   const progress = new Progress(world.err, world.clock);
   const counts = new Map<string, number>();
   const counted = async function* (name: string, batches: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
     for await (const batch of batches) {
+      signal.throwIfAborted();
       const records = (counts.get(name) ?? 0) + countOf(batch);
       counts.set(name, records);
       progress.show(() => `restoring ${name}: ${some(records, 'record')}`);
@@ -83,6 +85,10 @@ async function restore(from: string, to: string, options: RestoreOptions, invoca
     world,
   )
     .catch((cause: unknown) => {
+      if (signal.aborted) {
+        const message = `${dir} is incomplete: the command was interrupted. Remove the directory, then try again`;
+        throw new CommandError('interrupted', message, { path: dir, cause });
+      }
       if (!isCausedByFullDisk(cause)) throw cause;
       const message = `${dir} is incomplete: the disk, a quota or the file size limit is exhausted. Remove the directory, free some space, then try again`;
       throw new CommandError('unwritable-file', message, { path: dir, cause });

@@ -6,7 +6,7 @@ import { text } from 'node:stream/consumers';
 import type { Files, Lock } from '@commitlog/runtime';
 import { nodeFiles } from '@commitlog/runtime/node';
 import { expect, it } from 'vitest';
-import { packageDirectory, program, scratch, typed } from '../command-line.js';
+import { packageDirectory, program, scratch, typed, typedUntil } from '../command-line.js';
 import { oneNode } from '../one-node.js';
 
 const { environment } = oneNode();
@@ -109,6 +109,18 @@ it('reports a disk that has no space for the directory of a log', async () => {
   };
   const result = await typed(['restore', ...usual], { cwd: dir, files: { ...nodeFiles, makeDirectory } });
   expect(result).toMatchObject({ status: 2, err: expect.stringContaining('n1 is incomplete: the disk') });
+});
+
+it('says what to do after it was interrupted', async () => {
+  const { dir, run } = await backedUp();
+  const stopped = await typedUntil('n1/RESERVE', ['restore', ...usual], { cwd: dir });
+  expect(stopped).toMatchObject({
+    status: 130,
+    err: expect.stringMatching(/n1 is incomplete: .*Remove the directory/),
+  });
+  expect(await readdir(join(dir, 'n1'))).not.toContain('IDENTITY');
+  await rm(join(dir, 'n1'), { recursive: true });
+  expect(await run('restore', ...usual)).toMatchObject({ status: 0 });
 });
 
 /** Restores a backup, and calls `change` just before the records of its only log are read. */
