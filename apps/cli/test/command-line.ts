@@ -122,7 +122,7 @@ export async function typed(args: readonly string[], options: TypedOptions = {})
 
 /**
  * Runs a command, and interrupts it when it creates a file whose path has this ending. Fails if the
- * command does not handle signals by then, because the real process would end at once.
+ * command does not handle signals yet, because the real process would end at once.
  */
 export async function typedUntil(ending: string, args: readonly string[], options: TypedOptions): Promise<Result> {
   const stop = new AbortController();
