@@ -7,20 +7,14 @@ import { aborted, closed, isWorthWaiting, refused, rejected, tooLarge, tooLate, 
 import type { Appended } from '../record.js';
 import { Callers } from './callers.js';
 import { Deadlines, type TimedAppends } from './deadlines.js';
-import { invalidJsonOf } from './json-refusal.js';
+import { InFlight } from './in-flight.js';
 import { LimitRefresh } from './limit-refresh.js';
 import { Openers } from './openers.js';
 import type { PendingAppend, PendingBatch } from './pending.js';
+import { Refusals } from './refusals.js';
 import type { BatchPosition, ProducerIdentity, SenderComponents, SenderSettings } from './sender-components.js';
 import { Unsent } from './unsent.js';
 
-/** Maximum number of batches in flight, even if the log allows more. It bounds memory. */
-const inFlightMax = 8;
-/**
- * While other batches are in flight, a batch is sent once it has this size. Smaller batches collect
- * more records.
- */
-const concurrentBytesMin = 64 * 1024;
 /**
  * Number of open appends above which a producer waits. An open append takes about 1 kB besides its
  * record, so that many small records need more memory than `pendingBytesMax`.
@@ -54,22 +48,23 @@ type Phase = 'closed' | 'opening' | 'ready' | 'draining' | 'waiting' | 'over';
  * have given up, or the log cannot tell its outcome, the sender opens the producer again before it
  * sends newer batches. The log refuses late batches of the older epoch. So no older record can
  * appear after a newer one, and none twice.
+ *
+ * An append waits in {@link Unsent}, and then in {@link InFlight} until its outcome is known.
+ * {@link Refusals} decides which appends a refusal fails.
  */
 export class Sender {
   readonly #settings: SenderSettings;
   readonly #with: SenderComponents;
   /** Appends without a sequence. */
   readonly #unsent: Unsent;
+  /** Batches with a sequence. */
+  readonly #inFlight: InFlight;
+  readonly #refusals: Refusals;
   readonly #deadlines: Deadlines;
-  /** Batches with a sequence whose outcome is open, in order. */
-  #owed: PendingBatch[] = [];
-  /** The batches of `#owed` that are on the current stream, without a response. */
-  #onStream: PendingBatch[] = [];
   #phase: Phase = 'closed';
   #identity: ProducerIdentity | undefined;
   /** Start of the last request to open the producer, by the monotonic clock. */
   #openingSinceMs = 0;
-  #nextSequence = 0;
   #isPumpDue = false;
   /**
    * Whether the producer must be given up once all responses have arrived, and the error that
@@ -94,6 +89,9 @@ export class Sender {
     this.#openers = new Openers(components.clock);
     this.#limitRefresh = new LimitRefresh(components, () => this.#pump());
     this.#unsent = new Unsent(settings.pendingBytesMax, (entry, error) => this.#refuseInvalid(entry, error));
+    this.#inFlight = new InFlight(this.#unsent, components);
+    const { observer } = components;
+    this.#refusals = new Refusals(settings, { callers: this.#callers, unsent: this.#unsent, observer });
     this.#deadlines = new Deadlines({
       clock: components.clock,
       appends: () => this.#timedAppends(),
@@ -179,14 +177,14 @@ export class Sender {
   abandon(error: CommitlogError): void {
     this.#end ??= error;
     this.#openers.settle(this.#end);
-    this.#rejectUnsent((outcome) => new CommitlogError(error.code, error.message, { outcome, cause: error.cause }));
-    const owed = this.#owed.splice(0);
-    this.#onStream = [];
+    const { code, message, cause } = error;
+    this.#refusals.rejectUnsent(new CommitlogError(code, message, { outcome: 'not-applied', cause }));
+    const sent = this.#inFlight.takeAll();
     this.#phase = 'over';
     this.#retryTimer?.cancel();
     this.#reset();
-    for (const batch of owed) {
-      this.#reject(batch, new CommitlogError(error.code, error.message, { outcome: 'unknown', cause: error.cause }));
+    for (const batch of sent) {
+      this.#refusals.rejectBatch(batch, new CommitlogError(code, message, { outcome: 'unknown', cause }));
     }
     this.#afterSettling();
   }
@@ -202,7 +200,7 @@ export class Sender {
   opened(identity: ProducerIdentity): void {
     if (this.#phase !== 'opening') return;
     this.#identity = identity;
-    this.#nextSequence = 0;
+    this.#inFlight.restartSequences();
     this.#phase = 'ready';
     this.#openers.settle();
     this.#pump();
@@ -217,20 +215,19 @@ export class Sender {
       this.#phase = 'closed';
       const refusal = refused(error, 'not-applied');
       if (this.#settings.mode === 'stream') this.#fail(refusal);
-      else if (error.code === 'LOG_NOT_FOUND') this.#rejectBeforeOpening(refusal);
-      else this.#rejectUnsent(() => refusal);
+      else this.#refusals.rejectUnopened(refusal, this.#openingSinceMs);
     }
     this.#afterSettling();
   }
 
   /** The oldest batch on the stream was appended or refused. */
   answered(answer: BatchPosition | ApiError): void {
-    const batch = this.#onStream.shift();
+    const batch = this.#inFlight.answered();
     if (batch === undefined) return;
     this.#hasAnswered = true;
     if (answer instanceof ApiError) this.#refusedBy(answer, batch);
     else this.#applied(batch, answer);
-    if (this.#phase === 'draining' && this.#onStream.length === 0) this.#drained();
+    if (this.#phase === 'draining' && this.#inFlight.unanswered === 0) this.#drained();
     this.#afterSettling();
     this.#schedulePump();
   }
@@ -239,12 +236,12 @@ export class Sender {
   broke(error: ApiError): void {
     // The server refused the stream before it accepted a batch, so nothing was appended. But for
     // lack of memory, it may refuse a large batch after it has accepted others.
-    const mayHaveOthers = error.code === 'OVERLOADED' && this.#onStream.length > 1;
+    const mayHaveOthers = error.code === 'OVERLOADED' && this.#inFlight.unanswered > 1;
     const isUntaken = error.retry === 'yes' && !this.#hasAnswered && !mayHaveOthers;
     this.#hasAnswered = false;
-    if (this.#onStream.length === 0) return;
-    if (!isUntaken) for (const batch of this.#onStream) batch.isMaybe = true;
-    this.#onStream = [];
+    const unanswered = this.#inFlight.streamEnded();
+    if (unanswered.length === 0) return;
+    if (!isUntaken) for (const batch of unanswered) batch.isMaybe = true;
     this.#trouble = error;
     if (!isWorthWaiting(error)) this.#isAbandoning = true;
     this.#drained();
@@ -316,9 +313,10 @@ export class Sender {
     }
     while (this.#phase === 'ready') {
       const batch = this.#unsent.batches[0];
-      if (batch === undefined || !this.#maySend(batch) || this.#limitRefresh.delays(batch)) return;
+      if (batch === undefined || !this.#inFlight.maySend(batch, this.#identity!)) return;
+      if (this.#limitRefresh.delays(batch)) return;
       this.#unsent.shift();
-      if (batch.byteLength <= this.#with.wire.batchBytesMax) this.#number(batch);
+      if (batch.byteLength <= this.#with.wire.batchBytesMax) this.#inFlight.send(batch, this.#identity!);
       else this.#refuseTooLarge(batch);
     }
   }
@@ -326,48 +324,22 @@ export class Sender {
   /** A server of an older release would end the stream, and with it the appends of others. */
   #refuseTooLarge(batch: PendingBatch): void {
     const error = tooLarge(batch.byteLength, this.#with.wire.batchBytesMax);
-    this.#reject(batch, error);
+    this.#refusals.rejectBatch(batch, error);
     if (this.#settings.mode === 'stream') this.#fail(error);
     this.#afterSettling();
     // An invalid record that got the freed space leaves an empty batch, which cannot be sent.
     this.#unsent.removeEmpty();
   }
 
-  /**
-   * A batch must be large enough to send while others are in flight. A conditional batch travels
-   * alone, because a refusal would leave a gap for the batches after it.
-   */
-  #maySend(batch: PendingBatch): boolean {
-    if (this.#owed.length === 0) return true;
-    if (batch.isConditional || this.#owed[0]!.isConditional) return false;
-    const isFull = batch.byteLength >= concurrentBytesMin || this.#unsent.batches.length > 1;
-    return isFull && this.#owed.length < Math.min(inFlightMax, this.#identity!.inFlightMax);
-  }
-
-  #number(batch: PendingBatch): void {
-    const { producerId, producerEpoch } = this.#identity!;
-    this.#unsent.seal(batch, { producerId, producerEpoch, baseSequence: this.#nextSequence });
-    this.#nextSequence = (this.#nextSequence + batch.count) % 2 ** 32;
-    this.#owed.push(batch);
-    this.#send(batch);
-  }
-
-  #send(batch: PendingBatch): void {
-    this.#onStream.push(batch);
-    this.#with.wire.send(batch.bytes, batch.expectedOffset);
-    this.#with.observer?.sent?.(batch);
-  }
-
   #applied(batch: PendingBatch, position: BatchPosition): void {
-    if (this.#owed[0] === batch) this.#owed.shift();
-    else this.#owed.splice(this.#owed.indexOf(batch), 1);
+    this.#inFlight.remove(batch);
     if (this.#phase === 'ready') this.#backoff.reset();
     this.#unsent.release(batch);
     this.#callers.resolve(batch.entries, position);
     this.#with.observer?.settled?.(batch, undefined);
   }
 
-  /** @param batch removed from the stream, but still in `#owed` */
+  /** @param batch removed from the stream, but still in flight */
   #refusedBy(error: ApiError, batch: PendingBatch): void {
     if (error.code === 'OFFSET_MISMATCH') {
       this.#mismatched(error, batch);
@@ -376,20 +348,7 @@ export class Sender {
     const isFirst = this.#phase !== 'draining';
     if (isFirst) this.#trouble = error;
     this.#phase = 'draining';
-    // After a refused batch, the batches behind it cause a gap. A gap without a refusal means that
-    // the log lost track of the producer.
-    if (error.code === 'SEQUENCE_GAP') this.#isAbandoning ||= isFirst;
-    else if (error.code === 'UNKNOWN_PRODUCER' || error.code === 'PRODUCER_FENCED') {
-      this.#isAbandoning = true;
-      // Opening the name again would fence the process that has it now.
-      if (this.#settings.isNamed) batch.refusal = error;
-    } else if (error.code === 'SEQUENCE_FORGOTTEN') {
-      batch.isMaybe = true;
-      this.#isAbandoning = true;
-    } else if (!isWorthWaiting(error)) {
-      batch.refusal = error;
-      this.#isAbandoning = true;
-    } else if (error.retry !== 'yes') batch.isMaybe = true;
+    if (this.#refusals.classify(batch, error, isFirst) === 'give-up-producer') this.#isAbandoning = true;
   }
 
   /**
@@ -406,9 +365,8 @@ export class Sender {
       this.#phase = 'draining';
       return;
     }
-    this.#owed.shift();
-    this.#nextSequence = batch.baseSequence;
-    this.#reject(batch, refusal);
+    this.#inFlight.takeRefused();
+    this.#refusals.rejectBatch(batch, refusal);
   }
 
   /** All responses have arrived, and at least one batch failed. */
@@ -417,14 +375,13 @@ export class Sender {
       this.#abandonIdentity(this.#trouble!);
       return;
     }
-    if (this.#owed.length === 0) {
+    if (this.#inFlight.isEmpty) {
       this.#phase = 'ready';
       return;
     }
-    if (!this.#owed.some(({ isMaybe }) => isMaybe)) {
+    if (!this.#inFlight.batches.some(({ isMaybe }) => isMaybe)) {
       // Every copy of these batches was refused, so their sequences are free.
-      this.#nextSequence = this.#owed[0]!.baseSequence;
-      this.#requeue(this.#owed.splice(0));
+      this.#requeue(this.#inFlight.takeRefused());
     }
     this.#retryLater();
   }
@@ -434,21 +391,7 @@ export class Sender {
    * sent under a new epoch, which prevents late copies.
    */
   #abandonIdentity(error: ApiError): void {
-    const owed = this.#owed.splice(0);
-    const again: PendingBatch[] = [];
-    let mayBeIn = true;
-    let failure: CommitlogError | undefined;
-    for (const batch of owed) {
-      // After a batch that is not in the log, no later one can be.
-      mayBeIn &&= batch.isMaybe;
-      if (!mayBeIn && (batch.refusal === undefined || this.#rejectInvalidJson(batch))) {
-        again.push(batch);
-        continue;
-      }
-      const refusal = refused(batch.refusal ?? error, mayBeIn ? 'unknown' : 'not-applied');
-      failure ??= refusal;
-      this.#reject(batch, refusal);
-    }
+    const { again, failure } = this.#refusals.rejectInFlight(this.#inFlight.takeAll(), error);
     this.#isAbandoning = false;
     this.#identity = undefined;
     this.#reset();
@@ -458,24 +401,11 @@ export class Sender {
     else this.#retryLater();
   }
 
-  /**
-   * Rejects only the appends that caused the refusal of a batch, if appends are independent.
-   *
-   * @param batch not in the log
-   * @returns whether the batch has other appends, which must be sent again
-   */
-  #rejectInvalidJson(batch: PendingBatch): boolean {
-    if (this.#settings.mode === 'stream') return false;
-    const invalid = invalidJsonOf(batch);
-    for (const [entry, error] of invalid) this.#callers.reject(entry, refused(error, 'not-applied'));
-    return invalid.size > 0 && batch.hasWaiting;
-  }
-
   /** Puts batches back before those that were never sent. */
   #requeue(batches: readonly PendingBatch[]): void {
     this.#unsent.putBack(batches);
     // After a failure in `stream` mode, nothing is sent for the first time.
-    if (this.#isFailed) this.#rejectUnsent(() => this.#end!);
+    if (this.#isFailed) this.#refusals.rejectUnsent(this.#end!);
   }
 
   #retryLater(): void {
@@ -492,7 +422,7 @@ export class Sender {
     this.#retryTimer?.cancel();
     this.#reset();
     this.#phase = this.#identity === undefined ? 'closed' : 'ready';
-    for (const batch of this.#owed) this.#send(batch);
+    this.#inFlight.sendAgain();
     this.#pump();
   }
 
@@ -506,37 +436,8 @@ export class Sender {
     const behind = new CommitlogError('PRODUCER_FAILED', message, { outcome: 'not-applied', cause: error });
     this.#end = behind;
     this.#openers.settle(error);
-    this.#rejectUnsent(() => behind);
-    if (this.#owed.length === 0) this.#phase = 'over';
-  }
-
-  #rejectUnsent(errorOf: (outcome: 'not-applied') => CommitlogError): void {
-    const { batches, outside } = this.#unsent.takeAll();
-    for (const batch of batches) this.#reject(batch, errorOf('not-applied'));
-    for (const entry of outside) this.#callers.reject(entry, errorOf('not-applied'));
-  }
-
-  /**
-   * Rejects the appends that began before the request to open the producer. Later ones need another
-   * request, because their callers may have created or undeleted the log in the meantime.
-   */
-  #rejectBeforeOpening(error: CommitlogError): void {
-    const reject = (entries: Iterable<PendingAppend>): void => {
-      for (const entry of entries) if (entry.sinceMs <= this.#openingSinceMs) this.#callers.reject(entry, error);
-    };
-    for (const batch of this.#unsent.batches) {
-      reject(batch.entries);
-      if (!batch.hasWaiting) this.#with.observer?.settled?.(batch, error);
-    }
-    reject(this.#unsent.outside());
-    this.#unsent.removeSettled();
-  }
-
-  /** @param batch removed from all lists */
-  #reject(batch: PendingBatch, error: CommitlogError): void {
-    for (const entry of batch.entries) this.#callers.reject(entry, error);
-    this.#with.observer?.settled?.(batch, error);
-    this.#unsent.release(batch);
+    this.#refusals.rejectUnsent(behind);
+    if (this.#inFlight.isEmpty) this.#phase = 'over';
   }
 
   /** All open appends. Sent ones have more time, to learn their outcome. */
@@ -544,7 +445,7 @@ export class Sender {
     const { deadlineMs, settleMs, pendingBytesMax } = this.#settings;
     const sentMs = deadlineMs + settleMs;
     return [
-      ...this.#owed.map(({ entries }) => ({
+      ...this.#inFlight.batches.map(({ entries }) => ({
         entries,
         timeoutMs: sentMs,
         errorOf: () => tooLate(sentMs, 'unknown', this.#trouble),
@@ -568,12 +469,11 @@ export class Sender {
    */
   #afterExpiring(): void {
     this.#unsent.removeSettled();
-    if (this.#owed.length > 0 && !this.#owed.some(({ hasWaiting }) => hasWaiting)) {
-      for (const batch of this.#owed.splice(0)) {
+    if (!this.#inFlight.isEmpty && !this.#inFlight.batches.some(({ hasWaiting }) => hasWaiting)) {
+      for (const batch of this.#inFlight.takeAll()) {
         this.#with.observer?.settled?.(batch, tooLate(this.#settings.deadlineMs, 'unknown', this.#trouble));
         this.#unsent.release(batch);
       }
-      this.#onStream = [];
       this.#identity = undefined;
       this.#isAbandoning = false;
       this.#retryTimer?.cancel();
@@ -593,7 +493,7 @@ export class Sender {
       // Delays that earlier appends caused must not use up the deadline of the next one.
       this.#backoff.reset();
     }
-    if (this.#isFailed && this.#owed.length === 0) this.#phase = 'over';
+    if (this.#isFailed && this.#inFlight.isEmpty) this.#phase = 'over';
     this.#tellWatchers();
   }
 
