@@ -19,6 +19,7 @@ export const anyAction: readonly string[] = ['produce', 'consume', 'admin'];
 /**
  * The error for a log that does not exist. It names similar logs that the caller may use, and the
  * command that creates the log. For the name of a partitioned log, it names a partition instead.
+ * For a deleted partition, it names the command that restores it.
  *
  * @param catalog absent if the cluster has only `default`
  */
@@ -46,6 +47,10 @@ export async function missingLog(
     .filter((other) => mayUse(other, anyAction))
     .slice(0, namedMax);
   if (similar.includes(name)) return notFound(`there was no log "${name}" when the call began: try again`);
+  if (catalog !== undefined && mayUse(name, anyAction) && (await isDeletedPartition(name, catalog))) {
+    // A new log would lack the records and settings of the partition, and prevent its undeletion.
+    return notFound(`there is no log "${name}": it was deleted. Restore it with \`commitlog log undelete ${name}\``);
+  }
   const command = `create it with \`commitlog log create ${name}\``;
   const mayCreate = catalog !== undefined && mayUse(name, ['admin']);
   const hints = [
@@ -60,6 +65,13 @@ export async function missingLog(
 async function exists(name: string, catalog: Pick<Catalog, 'list'>): Promise<boolean> {
   const { logs } = await catalog.list({ prefix: name, limit: 1 });
   return logs[0]?.name === name;
+}
+
+/** Whether the name is like that of a partition, and a log with it can be undeleted. */
+async function isDeletedPartition(name: string, catalog: Pick<Catalog, 'list'>): Promise<boolean> {
+  if (!/\/\d+$/.test(name)) return false;
+  const [log] = (await catalog.list({ prefix: name, isDeleted: true, limit: 1 })).logs;
+  return log?.name === name && log.stream?.fork === undefined && log.stream?.expiresAtMs === undefined;
 }
 
 /** Names with the same first letter, small or capital, which is rarely the wrong one. */

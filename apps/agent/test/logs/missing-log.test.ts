@@ -20,3 +20,17 @@ test('does not tell a caller without permission that the log exists now', async 
 
   expect((await system.result(missingLog('orders', caller, system.catalog))).message).toBe('there is no log "orders"');
 });
+
+test('advises to undelete a deleted partition, if the caller may know of it', async () => {
+  const system = await TestSystem.open('partition');
+  await system.result(system.catalog.openPartitions('orders', { count: 11, settings: {}, onCreate() {} }));
+  await system.result(system.catalog.delete('orders/10'));
+  const messageOf = async (name: string, isAllowed: boolean): Promise<string> =>
+    (await system.result(missingLog(name, { mayUse: () => isAllowed, timesForwarded: 0 }, system.catalog))).message;
+
+  expect(await messageOf('orders/10', true)).toBe(
+    'there is no log "orders/10": it was deleted. Restore it with `commitlog log undelete orders/10`',
+  );
+  expect(await messageOf('orders/10', false)).toBe('there is no log "orders/10"');
+  expect(await messageOf('orders/11', true)).not.toContain('undelete');
+});
