@@ -22,7 +22,7 @@ export interface LogLocation {
 export interface LogLocationsComponents {
   /** `undefined` until every node knows more than one log. */
   readonly logs: () => Logs | undefined;
-  readonly router: Pick<LogRouter, 'wouldCreate'>;
+  readonly router: Pick<LogRouter, 'wouldCreate' | 'appendError'>;
   readonly clock: Clock;
 }
 
@@ -61,7 +61,9 @@ export class LogLocations {
     const locations: Promise<LogLocation | ApiError>[] = [];
     for (const [at, name] of names.entries()) {
       if (at % logsPerTurn === logsPerTurn - 1) await this.#pause();
-      const location = withCatalog(() => search.locate(name, isForAppend), name).catch(refusal);
+      const location = withCatalog(() => search.locate(name, isForAppend), name).catch((error: unknown) =>
+        refusal(this.#with.router.appendError(error, name, context)),
+      );
       // Avoid an unhandled rejection: a defect is thrown below.
       location.catch(() => {});
       locations.push(location);

@@ -162,12 +162,31 @@ export class LogRouter {
   }
 
   /**
+   * The error for an append that has failed. If the append would create its log, the log is missing
+   * only because it was deleted during the call. Then the client can retry, which creates it again.
+   */
+  appendError(error: unknown, name: string, context: CallContext): unknown {
+    if (!isMissing(error) || !this.wouldCreate(name, context)) return error;
+    // Clients of all releases know that nothing was appended after this code.
+    return new ApiError('NO_LEADER', `the log "${name}" was deleted during the call: try again`, { retryAfterMs });
+  }
+
+  /**
    * Finds out who appends to a log. The first append chooses the nodes that store the log, and
    * waits for its leader.
    */
   async appenderOf(name: string, context: CallContext, wanted?: WantedLog): Promise<Appender> {
+    try {
+      return await this.#findAppender(name, context, wanted);
+    } catch (error) {
+      throw wanted?.logId === undefined ? this.appendError(error, name, context) : error;
+    }
+  }
+
+  async #findAppender(name: string, context: CallContext, wanted?: WantedLog): Promise<Appender> {
     let found = await this.locate(name, context, wanted).catch(async (error: unknown) => {
-      if (!isMissing(error) || !this.wouldCreate(name, context)) throw error;
+      // A new log would not have the wanted id.
+      if (!isMissing(error) || wanted?.logId !== undefined || !this.wouldCreate(name, context)) throw error;
       await withCatalog(() => this.#with.logs()!.catalog.create(name, {}), name);
       return await this.locate(name, context, wanted);
     });

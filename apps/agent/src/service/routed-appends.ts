@@ -50,7 +50,7 @@ export class RoutedAppends {
         uses.use(appender.log);
         return await serviceOf(appender.replica).answerAppend(request, this.#context);
       }
-      return this.#translated(await this.#passOn(request, appender));
+      return this.#translated(request.log, await this.#passOn(request, appender));
     } catch (error) {
       if (!(error instanceof ApiError) || this.#context.signal.aborted) throw error;
       return { result: { $case: 'error', value: toStatus(error) } };
@@ -140,11 +140,12 @@ export class RoutedAppends {
     return stream;
   }
 
-  /** The client may need another address of the leader. */
-  #translated(response: logV1.AppendResponse): logV1.AppendResponse {
+  /** The client may need another address of the leader, or a retry that creates the log. */
+  #translated(log: string, response: logV1.AppendResponse): logV1.AppendResponse {
     const { result } = response;
     if (result?.$case !== 'error') return response;
-    const error = this.#with.router.translated(fromStatus(result.value));
+    const { router } = this.#with;
+    const error = router.appendError(router.translated(fromStatus(result.value)), log, this.#context);
     return { result: { $case: 'error', value: toStatus(error as ApiError) } };
   }
 }

@@ -60,8 +60,8 @@ export class RoutedLogService implements Handlers<Definition> {
       this.#with.uses.use(appender.log);
       return await this.#with.serviceOf(appender.replica).produce(request, context);
     }
-    return await this.#with.router.passOn(appender.node, context, (other, settings) =>
-      clientOf(other).produce(request, settings),
+    return await this.#passOnAppend(request.log, appender.node, context, (client, settings) =>
+      client.produce(request, settings),
     );
   }
 
@@ -247,9 +247,24 @@ export class RoutedLogService implements Handlers<Definition> {
     // The id of the producer is valid in one log only. It must not be a deleted log with this name.
     const { replica, node } = await this.#with.router.appenderOf(request.log, context, { isCurrent: true });
     if (replica !== undefined) return await this.#with.serviceOf(replica).openProducer(request, context);
-    return await this.#with.router.passOn(node, context, (other, settings) =>
-      clientOf(other).openProducer(request, settings),
+    return await this.#passOnAppend(request.log, node, context, (client, settings) =>
+      client.openProducer(request, settings),
     );
+  }
+
+  /** Passes on a call that may create its log. The other node may know of a later deletion. */
+  async #passOnAppend<T>(
+    log: string,
+    node: string,
+    context: CallContext,
+    call: (client: Client, settings: CallSettings) => Promise<T>,
+  ): Promise<T> {
+    const { router } = this.#with;
+    try {
+      return await router.passOn(node, context, (other, settings) => call(clientOf(other), settings));
+    } catch (error) {
+      throw router.appendError(error, log, context);
+    }
   }
 
   /**

@@ -21,7 +21,7 @@ function given(leaders: Readonly<Record<string, readonly [string, number]>> = {}
   };
   const locations = new LogLocations({
     logs: () => ({ catalog, replicas: { openReplicaOf } }) as never,
-    router: { wouldCreate: () => false },
+    router: { wouldCreate: () => false, appendError: (error) => error },
     clock,
   });
   return { catalog, clock, locations };

@@ -3,15 +3,17 @@ import type { ServedLog } from '@commitlog/replicated-log';
 import { SimulatedClock } from '@commitlog/simulation';
 import { expect, it } from 'vitest';
 import { Wakeup } from '../../src/cluster/wakeup.js';
+import { notFound } from '../../src/logs/catalog-error.js';
 import { LogChanges } from '../../src/logs/log-changes.js';
+import { LogLocations } from '../../src/logs/log-locations.js';
 import { LogRouter } from '../../src/logs/log-router.js';
 import { MemoryCatalog } from './memory-catalog.js';
 
-function routerOf(catalog: MemoryCatalog, replica?: ServedLog) {
+function routerOf(catalog: MemoryCatalog, replica?: ServedLog, createsLogs = false) {
   const clock = new SimulatedClock();
   const changes = new LogChanges({ clock });
   const router = new LogRouter({
-    ...{ self: 'n1', clock, wakeup: new Wakeup({ clock }) },
+    ...{ self: 'n1', createsLogs, clock, wakeup: new Wakeup({ clock }) },
     logs: () => ({ catalog, replicas: { replicaOf: async () => replica, openReplicaOf: () => replica }, changes }),
     forwarding: { open: () => expect.unreachable() },
     ...{ serverOf: () => undefined, isDown: () => false, isSilent: () => false },
@@ -23,7 +25,11 @@ function routerOf(catalog: MemoryCatalog, replica?: ServedLog) {
   return { router, changes, pass };
 }
 
-const context = { signal: new AbortController().signal } as unknown as CallContext;
+const context = {
+  signal: new AbortController().signal,
+  timesForwarded: 0,
+  mayUse: () => true,
+} as unknown as CallContext;
 
 it('a read that follows a log ends when the log is deleted, also if it returns under another name', async () => {
   const catalog = new MemoryCatalog(['n1']);
@@ -111,4 +117,44 @@ it('a reader of an empty log fails if another empty log has taken its name', asy
   changes.ring(log.id);
   await pass(60_000);
   expect(failure).toMatchObject({ code: 'LOG_NOT_FOUND', metadata: { log: 'orders' } });
+});
+
+/** A catalog with the empty log `orders`, which is deleted just before its first append. */
+async function deletedBeforeActivation(): Promise<MemoryCatalog> {
+  const catalog = new MemoryCatalog(['n2']);
+  const log = await catalog.create('orders', {});
+  const activate = catalog.activate.bind(catalog);
+  catalog.activate = async (id) => {
+    if (id !== log.id) return await activate(id);
+    await catalog.delete('orders');
+    throw notFound(`with the id "${id}"`);
+  };
+  return catalog;
+}
+
+it('with auto-create, an append that races a deletion can be retried', async () => {
+  const { router } = routerOf(await deletedBeforeActivation(), undefined, true);
+  await expect(router.appenderOf('orders', context)).rejects.toMatchObject({ retry: 'yes' });
+  expect(await router.appenderOf('orders', context)).toMatchObject({ node: 'n2' });
+});
+
+it('with auto-create, a lookup for an append that races a deletion can be retried', async () => {
+  const catalog = await deletedBeforeActivation();
+  const { router } = routerOf(catalog, undefined, true);
+  const locations = new LogLocations({ logs: () => ({ catalog }) as never, router, clock: new SimulatedClock() });
+  expect(await locations.locate(['orders'], context, { isForAppend: true })).toMatchObject([{ retry: 'yes' }]);
+});
+
+it('without auto-create, an append that races a deletion fails', async () => {
+  const { router } = routerOf(await deletedBeforeActivation());
+  await expect(router.appenderOf('orders', context)).rejects.toMatchObject({ code: 'LOG_NOT_FOUND' });
+});
+
+it('with auto-create, an append to the id of a deleted log creates no log', async () => {
+  const catalog = new MemoryCatalog(['n2']);
+  const { id: logId } = await catalog.create('orders', {});
+  await catalog.delete('orders');
+  const { router } = routerOf(catalog, undefined, true);
+  await expect(router.appenderOf('orders', context, { logId })).rejects.toMatchObject({ code: 'LOG_NOT_FOUND' });
+  expect(await catalog.find('orders')).toBeUndefined();
 });

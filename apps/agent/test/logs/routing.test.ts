@@ -227,6 +227,27 @@ describe('a log on three of four nodes', () => {
     await other!.produce({ record, log: 'new' });
   });
 
+  it('lets clients retry on a node that may create logs and has missed a deletion', async () => {
+    const behind = new MemoryCatalog(['n2']);
+    await behind.activate((await behind.create('gone', {})).id);
+    const front = await Front.start('n5', behind, addresses, cluster.nodes[0]!, {
+      isStoring: false,
+      createsLogs: true,
+    });
+    try {
+      const stream = front.log.append();
+      await stream.write({ log: 'gone', batch: encodeBatch([{ value: Buffer.from('tea') }]) });
+      stream.end();
+      const errors: unknown[] = [];
+      for await (const { result } of stream) errors.push(result?.$case === 'error' && fromStatus(result.value));
+      errors.push(await front.log.produce({ log: 'gone', record: recordOf('tea') }).catch((error: unknown) => error));
+      errors.push(await front.log.openProducer({ log: 'gone', name: 'p' }).catch((error: unknown) => error));
+      expect(errors).toMatchObject([{ retry: 'yes' }, { retry: 'yes' }, { retry: 'yes' }]);
+    } finally {
+      await front.stop();
+    }
+  });
+
   it('is suggested for a misspelt name', async () => {
     for (const name of ['ordres', 'Orders']) {
       await expect(fronts[3]!.log.produce({ record: recordOf('x'), log: name })).rejects.toMatchObject({

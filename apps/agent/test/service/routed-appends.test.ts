@@ -26,6 +26,7 @@ class Node {
         requireForwardable() {},
         isSilent: () => false,
         translated: (error: unknown) => error,
+        appendError: (error: unknown) => error,
       },
       forwarding: { open: (node: string) => this.#callTo(node) },
       serviceOf: () => ({ answerAppend: async (request: logV1.AppendRequest) => this.#store(request) }),
