@@ -108,6 +108,8 @@ interface Parts {
 const logName = 'default';
 /** Timeout of a handshake with a node. On a busy machine, TLS alone takes more than a second. */
 const proveMs = 5000;
+const entriesLost =
+  'this node lacks records that it has acknowledged: is its data directory an older copy? See "A node was started from an older copy" in docs/operations.md';
 
 /**
  * This node's part in a cluster: its log, gossip, membership changes, and the services for them.
@@ -283,7 +285,8 @@ export class ClusterNode implements ClientServices {
     );
     const onProblem = (problem: Problem | ScrubProblem): void => {
       metrics.problem(problem.kind);
-      logger.warn({ problem }, 'a problem that the node recovers from');
+      if (problem.kind === 'entries-lost') logger.error({ problem }, entriesLost);
+      else logger.warn({ problem }, 'a problem that the node recovers from');
     };
     const isUnderstood = (): boolean => protocol() >= protocolNumbers.sleepingGroups;
     const host = new RaftHost(

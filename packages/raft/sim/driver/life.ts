@@ -113,7 +113,7 @@ export class Life {
           this.failure = error;
         },
         onProblem: (problem) => {
-          if (problem.kind === 'message-dropped' || problem.kind === 'callback-threw') {
+          if (['message-dropped', 'callback-threw', 'entries-lost'].includes(problem.kind)) {
             world.violated('no problem of its own making', JSON.stringify(problem));
           }
         },

@@ -35,7 +35,7 @@ export function everyMessage(from: string, to: string): Message[] {
     'append-rejected': { kind: 'append-rejected', ...header, rejected: high, hintIndex: 5, hintTerm: 0 },
     'commit-notice': { kind: 'commit-notice', ...header, commit: high },
     heartbeat: { kind: 'heartbeat', ...header, round: high, commit: 0 },
-    'heartbeat-ack': { kind: 'heartbeat-ack', ...header, round: 1, permit: high },
+    'heartbeat-ack': { kind: 'heartbeat-ack', ...header, round: 1, permit: high, hasLostEntries: true },
     sleep: { kind: 'sleep', ...header, permit: high, index: high },
     'stale-term': { kind: 'stale-term', ...header },
     'timeout-now': { kind: 'timeout-now', ...header },

@@ -3,7 +3,7 @@ import { hasQuorum } from './configuration.js';
 import type { Index } from './entry.js';
 import type { MemberId } from './member.js';
 import type { CommitNotice, Heartbeat, HeartbeatAck } from './message.js';
-import type { Progress } from './progress.js';
+import { Progress } from './progress.js';
 import type { Raft } from './raft.js';
 import { becomeFollower } from './roles.js';
 import { answerReads } from './rounds.js';
@@ -11,23 +11,41 @@ import { isFollowerIdle, nextPermit, noteAnswer } from './sleep.js';
 import { maybeResendChunk } from './snapshot-source.js';
 
 export function handleHeartbeat(raft: Raft, message: Heartbeat): void {
-  raft.commitTo(Math.min(message.commit, raft.lastIndex), 'heartbeat');
-  const permit = nextPermit(raft, message.from, isFollowerIdle(raft));
+  const hasLostEntries = isPastEnd(raft, message);
+  if (!hasLostEntries) raft.commitTo(message.commit, 'heartbeat');
+  const permit = nextPermit(raft, message.from, !hasLostEntries && isFollowerIdle(raft));
   const { term } = raft;
   const { round } = message;
-  raft.send({ kind: 'heartbeat-ack', term, round, ...(permit > 0 && { permit }) }, message.from);
+  raft.send(
+    { kind: 'heartbeat-ack', term, round, ...(permit > 0 && { permit }), ...(hasLostEntries && { hasLostEntries }) },
+    message.from,
+  );
 }
 
 export function handleCommitNotice(raft: Raft, message: CommitNotice): void {
-  raft.commitTo(Math.min(message.commit, raft.lastIndex), 'notice');
+  if (!isPastEnd(raft, message)) raft.commitTo(message.commit, 'notice');
+}
+
+/**
+ * These messages commit only entries that the receiver has acknowledged. If its log is shorter, the
+ * storage has lost them: for example, it was replaced by an older copy. The remaining entries may
+ * then differ from the leader's, so the message commits none of them.
+ */
+function isPastEnd({ lastIndex }: Raft, { commit }: Heartbeat | CommitNotice): boolean {
+  return commit > lastIndex;
 }
 
 export function handleHeartbeatAck(raft: Raft, message: HeartbeatAck): void {
-  const progress = raft.progress.get(message.from);
+  let progress = raft.progress.get(message.from);
   if (progress === undefined) return;
   if (message.round > raft.round) {
     raft.trace?.('drop', 'answers a round that has not begun', { message: message.id, from: message.from });
     return;
+  }
+  if (message.hasLostEntries === true) {
+    // Its acknowledgements no longer hold. Find the end of its log again, as a new leader does.
+    progress = new Progress(raft.lastIndex, raft.nowMs, raft.settings);
+    raft.progress.set(message.from, progress);
   }
   noteAnswer(raft, message, progress);
   progress.heard(raft.nowMs);

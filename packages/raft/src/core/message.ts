@@ -99,6 +99,8 @@ export interface HeartbeatAck extends Header {
    * Missing or 0: this member must not sleep.
    */
   readonly permit?: number | undefined;
+  /** The log lacks entries that this member has acknowledged. Missing: false. */
+  readonly hasLostEntries?: boolean | undefined;
 }
 /**
  * The group has no work, so the leader sends no further heartbeats until it has. The heartbeats of

@@ -77,6 +77,7 @@ export class RaftGroup {
   #proposedAtMs = Number.NEGATIVE_INFINITY;
   /** Whether appends follow each other closely. */
   #isBusy = false;
+  #isLossReported = false;
   #failure: unknown = null;
   #stopping: Promise<void> | null = null;
 
@@ -372,8 +373,20 @@ export class RaftGroup {
    */
   receive(message: Message): void {
     const reason = messageProblem(message, this.#components.format) ?? falseClaim(message, this.#core);
-    if (reason === null) this.#step({ kind: 'message', message });
-    else this.#report({ group: this.id, kind: 'message-dropped', reason });
+    if (reason !== null) {
+      this.#report({ group: this.id, kind: 'message-dropped', reason });
+      return;
+    }
+    if (message.kind === 'heartbeat') this.#checkLoss(message);
+    this.#step({ kind: 'message', message });
+  }
+
+  /** A heartbeat commits only entries that its receiver has acknowledged. */
+  #checkLoss({ to, commit }: Extract<Message, { kind: 'heartbeat' }>): void {
+    const isPastEnd = commit > this.#core.commitIndex && this.#core.termAt(commit) === undefined;
+    if (!isPastEnd || to !== this.self || this.#isLossReported) return;
+    this.#isLossReported = true;
+    this.#report({ group: this.id, kind: 'entries-lost' });
   }
 
   /**

@@ -23,6 +23,7 @@ const isString: Check = (value) => typeof value === 'string';
 const isText: Check = (value) => isString(value) && value !== '';
 const isMaybeCount: Check = (value) => value === undefined || isCount(value);
 const isFlag: Check = (value) => typeof value === 'boolean';
+const isMaybeFlag: Check = (value) => value === undefined || isFlag(value);
 const isBytes: Check = (value) => value instanceof Uint8Array || types.isUint8Array(value);
 
 /** Whether a value has the form of a member id: a node id, `@`, and a storage id. */
@@ -98,6 +99,7 @@ const fields: { readonly [Kind in Message['kind']]: readonly (readonly [string, 
   'heartbeat-ack': [
     ['round', isCount],
     ['permit', isMaybeCount],
+    ['hasLostEntries', isMaybeFlag],
   ],
   sleep: [
     ['permit', isCount],

@@ -9,6 +9,11 @@ export type Problem = {
   { readonly kind: 'snapshot-failed'; readonly error: unknown }
   /** The snapshot on this disk cannot be read. A new one is written in its place. */
   | { readonly kind: 'snapshot-unreadable'; readonly error: unknown }
+  /**
+   * The storage lacks entries that this member has acknowledged: it may be an older copy. The
+   * leader sends them again. Reported once after the member was opened.
+   */
+  | { readonly kind: 'entries-lost' }
   /** A peer sent an impossible message, which was ignored. */
   | { readonly kind: 'message-dropped'; readonly reason: string }
   /**

@@ -7,6 +7,7 @@ import {
   MemoryNetwork,
   MemoryStorage,
   memberId,
+  type Problem,
   type RaftGroup,
   RaftHost,
   type StateMachine,
@@ -57,6 +58,7 @@ export class DriverRig {
   hosts: RaftHost[] = [];
   groups: RaftGroup[] = [];
   readonly failures: unknown[] = [];
+  readonly problems: Problem[] = [];
   /** Called when a group has no work. */
   onIdle: (() => void) | undefined;
   readonly #init: Partial<GroupInit>;
@@ -108,6 +110,7 @@ export class DriverRig {
         ...{ storage, machine },
         random: new SeededRandom(seed),
         onFailed: (error) => void this.failures.push(error),
+        onProblem: (problem) => void this.problems.push(problem),
         onIdle: () => this.onIdle?.(),
       },
     );

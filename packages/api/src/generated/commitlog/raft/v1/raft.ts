@@ -184,7 +184,11 @@ export interface HeartbeatAck {
   /** 0: answers no heartbeat, but wakes the receiver. The term is 0, too. */
   round: number;
   /** The sender has no work. `Sleep` must repeat this number. Absent: it must not sleep. */
-  permit?: number | undefined;
+  permit?:
+    | number
+    | undefined;
+  /** The sender's log lacks entries that it has acknowledged. Absent: false. */
+  hasLostEntries?: boolean | undefined;
 }
 
 /** The group has no work, so its leader sends no further heartbeats until it has. */
@@ -2052,7 +2056,7 @@ export const Heartbeat: MessageFns<Heartbeat> = {
 };
 
 function createBaseHeartbeatAck(): HeartbeatAck {
-  return { round: 0, permit: undefined };
+  return { round: 0, permit: undefined, hasLostEntries: undefined };
 }
 
 export const HeartbeatAck: MessageFns<HeartbeatAck> = {
@@ -2062,6 +2066,9 @@ export const HeartbeatAck: MessageFns<HeartbeatAck> = {
     }
     if (message.permit !== undefined) {
       writer.uint32(16).uint64(message.permit);
+    }
+    if (message.hasLostEntries !== undefined) {
+      writer.uint32(24).bool(message.hasLostEntries);
     }
     return writer;
   },
@@ -2095,6 +2102,14 @@ export const HeartbeatAck: MessageFns<HeartbeatAck> = {
             message.permit = longToNumber(reader.uint64());
             continue;
           }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.hasLostEntries = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2114,6 +2129,7 @@ export const HeartbeatAck: MessageFns<HeartbeatAck> = {
     const message = createBaseHeartbeatAck();
     message.round = object.round ?? 0;
     message.permit = object.permit ?? undefined;
+    message.hasLostEntries = object.hasLostEntries ?? undefined;
     return message;
   },
 };
