@@ -39,7 +39,7 @@ export async function run(args: readonly string[], world: World): Promise<number
     world,
     pathOf: (path) => {
       const { cwd } = program.opts<GlobalOptions>();
-      if (path === '' || cwd === '') {
+      if (path === '') {
         const message = 'expected a path, found an empty string. Is a variable not set? The current directory is "."';
         throw new CommandError('usage', message);
       }

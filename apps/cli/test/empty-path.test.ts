@@ -8,8 +8,6 @@ it.each([
   [['cert', 'client', 'root', '--out=']],
   [['cert', 'inspect', '--crl', '']],
   [['cert', 'renew', '']],
-  [['-C', '', 'keyring', 'generate', 'keys']],
-  [['-C', '', 'agent']],
   [['keyring', 'generate', '']],
   [['log', 'verify', '']],
   [['log', 'inspect', '']],
@@ -22,4 +20,10 @@ it.each([
   const result = await typed(args, { cwd: dir });
   expect(result).toMatchObject({ status: 2, err: expect.stringContaining('expected a path, found an empty string') });
   expect(await readdir(dir)).toEqual(['ca']);
+});
+
+it('takes an empty -C as the current directory, as git does', async () => {
+  const { dir } = await scratch();
+  expect(await typed(['-C', '', 'keyring', 'generate', 'keys'], { cwd: dir })).toMatchObject({ status: 0 });
+  expect(await readdir(dir)).toEqual(['keys']);
 });
