@@ -19,7 +19,7 @@ import {
 } from '@commitlog/api/peer';
 import type { Tokens } from '@commitlog/auth/server';
 import { memberId, type Problem, RaftHost } from '@commitlog/raft';
-import { ReplicatedLog, type ScrubProblem } from '@commitlog/replicated-log';
+import { ReplicatedLog, ScrubPace, type ScrubProblem } from '@commitlog/replicated-log';
 import type { Clock, Datagrams, Files, Random } from '@commitlog/runtime';
 import { CatchUp } from './cluster/catch-up.js';
 import { decodeClusterState } from './cluster/cluster-state.js';
@@ -293,9 +293,11 @@ export class ClusterNode implements ClientServices {
       { tickMs: configuration['raft.heartbeat'] / 2, electionTimeoutMs: configuration['raft.election-timeout'] },
       { transport, clock, onProblem, sleep: { random: components.random, isUnderstood } },
     );
+    const scrubPace = new ScrubPace();
     const log = await ReplicatedLog.open(defaultLogSettings(configuration, identity, directory.logPath(logName)), {
       ...components,
       host,
+      scrubPace,
       onRole: (role, term, leader, cause) => {
         logger.info({ role, term, leader }, `raft: ${role} in term ${term}, since ${cause}`);
         wakeup.ring();
@@ -339,7 +341,7 @@ export class ClusterNode implements ClientServices {
       },
       {
         ...components,
-        ...{ host, log, system, onProblem, onLeader: () => wakeup.ring() },
+        ...{ host, log, system, scrubPace, onProblem, onLeader: () => wakeup.ring() },
         isUp: (other) => other === node || gossip.member(other)?.status === 'alive',
       },
     );

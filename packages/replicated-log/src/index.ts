@@ -47,7 +47,7 @@ export {
 export { Reserve, type ReserveOptions } from './reserve.js';
 export { type RestoreSettings, restoreLog } from './restored-log.js';
 export type { RetentionSettings } from './retention.js';
-export type { ScrubProblem, ScrubProgress, ScrubSettings } from './scrub.js';
+export { ScrubPace, type ScrubProblem, type ScrubProgress, type ScrubSettings } from './scrub.js';
 export type {
   AppendOptions,
   Member,

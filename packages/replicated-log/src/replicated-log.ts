@@ -26,7 +26,7 @@ import { LogStorage, type LogStorageComponents, type LogStorageSettings } from '
 import { randomProducerId } from './producer-table.js';
 import { Reader } from './reader.js';
 import { Retention, type RetentionSettings } from './retention.js';
-import { Scrub, type ScrubProblem, type ScrubProgress, type ScrubSettings } from './scrub.js';
+import { Scrub, ScrubPace, type ScrubProblem, type ScrubProgress, type ScrubSettings } from './scrub.js';
 import { ServedLog } from './served-log.js';
 
 /**
@@ -74,6 +74,8 @@ export interface ReplicatedLogComponents extends LogStorageComponents {
   readonly random: Random;
   /** Pass the same one to all logs of a node that has hundreds. */
   readonly turns?: AppendTurns;
+  /** Pass the same one to all logs on a disk, so that together they keep the rate of `scrub`. */
+  readonly scrubPace?: ScrubPace;
   /** Needed if logs that share this log's Raft group move to groups of their own. */
   readonly moves?: LogMoves;
   /** Called when a log that shares this log's Raft group has changed. It must not throw. */
@@ -138,7 +140,16 @@ export class ReplicatedLog extends ServedLog {
     storage: LogStorage,
     group: RaftGroup,
     settings: ReplicatedLogSettings,
-    { host, clock, random, turns, moves, onCarried = () => {}, onProblem = () => {} }: ReplicatedLogComponents,
+    {
+      host,
+      clock,
+      random,
+      turns,
+      scrubPace,
+      moves,
+      onCarried = () => {},
+      onProblem = () => {},
+    }: ReplicatedLogComponents,
   ) {
     const { log, state, format } = storage;
     const { pendingBytesMax = pendingBytesMaxDefault, retention = {}, scrub = { bytesPerSecond: 0 } } = settings;
@@ -175,7 +186,8 @@ export class ReplicatedLog extends ServedLog {
     };
     this.#onCarried = onCarried;
     const trim = appender.trim.bind(appender);
-    this.#scrub = new Scrub(scrub, { log, state, group, clock, reportDamage, onProblem });
+    const pace = scrubPace ?? new ScrubPace();
+    this.#scrub = new Scrub(scrub, { log, state, group, clock, pace, reportDamage, onProblem });
     const { carried } = storage;
     const compaction = new Compaction({ log, state, carried, group, format, clock, trim, reportDamage });
     this.#retention = new Retention(retention, {

@@ -36,11 +36,28 @@ export interface ScrubProblem {
   readonly error: unknown;
 }
 
+/** Lets the searches of several logs share one rate. Without it, each log reads at the full rate. */
+export class ScrubPace {
+  #busyUntilMs = Number.NEGATIVE_INFINITY;
+
+  /**
+   * Adds a pause after those that other logs have asked for.
+   *
+   * @returns the time until it ends, in ms
+   * @internal
+   */
+  reserve(pauseMs: number, nowMs: number): number {
+    this.#busyUntilMs = Math.max(this.#busyUntilMs, nowMs) + pauseMs;
+    return this.#busyUntilMs - nowMs;
+  }
+}
+
 export interface ScrubComponents {
   readonly log: Log;
   readonly state: LogState;
   readonly group: Pick<RaftGroup, 'id'>;
   readonly clock: Clock;
+  readonly pace: ScrubPace;
   /**
    * Requests known damaged batches from other members. Returns whether all were included, because
    * the number per request is limited.
@@ -128,12 +145,12 @@ export class Scrub {
     try {
       const { bytes, next } = await this.#with.log.read({ from, maxBytes: chunkBytes, throughIndex: last });
       this.#count({ bytes: bytes.length });
-      await this.#pause((bytes.length * 1000) / this.#bytesPerSecond);
+      await this.#pauseAfter(bytes.length);
       return next;
     } catch (error) {
       if (this.#isStopped) return from;
       const index = this.#behind(from.index, last, error);
-      await this.#pause(index === from.index ? mendingMs : (chunkBytes * 1000) / this.#bytesPerSecond);
+      await (index === from.index ? this.#pause(mendingMs) : this.#pauseAfter(chunkBytes));
       return { index };
     }
   }
@@ -161,6 +178,11 @@ export class Scrub {
       rounds: rounds + (more.rounds ?? 0),
       damagedBatches: damagedBatches + (more.damagedBatches ?? 0),
     };
+  }
+
+  #pauseAfter(readBytes: number): Promise<void> {
+    const { pace, clock } = this.#with;
+    return this.#pause(pace.reserve((readBytes * 1000) / this.#bytesPerSecond, clock.monotonicMs()));
   }
 
   async #pause(ms: number): Promise<void> {

@@ -7,6 +7,7 @@ import {
   type OpenedProducer,
   ReplicatedLog,
   type ReplicatedLogSettings,
+  type ScrubPace,
   type ServedLog,
 } from '../src/index.js';
 
@@ -27,6 +28,8 @@ export class Logs {
   readonly random: SeededRandom;
   /** Set this before the members start. */
   moves: LogMoves | undefined;
+  /** Shared by all members. Set this before they start. */
+  scrubPace: ScrubPace | undefined;
   readonly #hosts: RaftHost[] = [];
   readonly #paused: Set<number> = new Set();
   readonly #settings: Partial<ReplicatedLogSettings>;
@@ -58,6 +61,7 @@ export class Logs {
       files: this.disks[at]!.files,
       random: this.random.fork(`start ${this.#starts}`),
       ...(this.moves && { moves: this.moves }),
+      ...(this.scrubPace && { scrubPace: this.scrubPace }),
       onFailed: (error) => {
         if (this.logs[at] === opened) this.failures.push(error);
       },

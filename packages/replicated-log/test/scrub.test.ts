@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { ReplicatedLog, ScrubSettings } from '../src/index.js';
+import { type ReplicatedLog, ScrubPace, type ScrubSettings } from '../src/index.js';
 import { batchOf, Logs, valuesIn } from './logs.js';
 
 /** About eight batches fill a segment. */
@@ -7,8 +7,10 @@ const batchBytes = 1000;
 const batchCount = 60;
 const quick: ScrubSettings = { bytesPerSecond: 2 ** 20, everyMs: 1000 };
 
-async function withBatches(seed: string, scrub: ScrubSettings): Promise<Logs> {
-  const logs = await new Logs(seed, { scrub }).startAll();
+async function withBatches(seed: string, scrub: ScrubSettings, pace?: ScrubPace): Promise<Logs> {
+  const logs = new Logs(seed, { scrub });
+  logs.scrubPace = pace;
+  await logs.startAll();
   for (let at = 0; at < batchCount; at += 1) {
     await logs.settled((await logs.leading()).append(batchOf([`${at}`.padEnd(batchBytes, '.')])));
   }
@@ -125,6 +127,19 @@ test('keeps the configured rate, and finishes a round in the expected time', asy
   // Nothing more is read until the next round is due.
   await logs.pass(60_000);
   expect(log.scrubbed).toEqual({ bytes: sealed, rounds: 1, damagedBatches: 0 });
+  await logs.stop();
+});
+
+test('logs with the same pace keep the rate together', async () => {
+  const bytesPerSecond = 10_000;
+  const logs = await withBatches('shared', { bytesPerSecond, everyMs: 3_600_000 }, new ScrubPace());
+  const bytes = (): number => logs.logs.reduce((sum, log) => sum + log!.scrubbed.bytes, 0);
+  await logs.pass(40_000);
+  await logs.until('it has begun', () => bytes() > 0);
+  const beganMs = logs.clock.monotonicMs();
+  while (logs.logs.some((log) => rounds(log) === 0)) await logs.pass(50);
+  const bytesPerMs = bytes() / (logs.clock.monotonicMs() - beganMs);
+  expect(bytesPerMs * 1000).toBeCloseTo(bytesPerSecond, -3);
   await logs.stop();
 });
 

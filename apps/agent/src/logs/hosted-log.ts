@@ -6,6 +6,7 @@ import {
   ReplicatedLog,
   type ReplicatedLogSettings,
   type Reserve,
+  type ScrubPace,
   type ScrubProblem,
 } from '@commitlog/replicated-log';
 import type { Clock, Files, Random, Timer } from '@commitlog/runtime';
@@ -47,6 +48,7 @@ export interface HostedLogComponents extends Pick<ArrivalComponents, 'carrierOf'
   /** Space for a full disk, which all replicas of this node share. */
   readonly reserve: Reserve;
   readonly turns: AppendTurns;
+  readonly scrubPace?: ScrubPace;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
