@@ -378,12 +378,10 @@ export class ClusterNode implements ClientServices {
   async groupLags(): Promise<readonly GroupLag[]> {
     const { log, logs, system } = this.#parts;
     if (system.opened === undefined) return [];
+    const main = log.member.isLeader ? { name: logName, log } : undefined;
     return await groupLags({
       ...{ store: system.store, clock: this.#with.clock },
-      ledLog: (id) => {
-        const replica = id === logName ? log : logs.replicas.openReplicaOf({ id });
-        return replica?.member.isLeader === true ? replica : undefined;
-      },
+      ledLog: (id) => (id === logName ? main : logs.replicas.ledLog(id)),
     });
   }
 

@@ -1,6 +1,6 @@
-import type { ReplicatedLog } from '@commitlog/replicated-log';
+import type { ServedLog } from '@commitlog/replicated-log';
 import type { Clock } from '@commitlog/runtime';
-import { decodeLog, keys, ownCopy } from '../logs/catalog-records.js';
+import { ownCopy } from '../logs/catalog-records.js';
 import { pagesOf } from '../system/pages.js';
 import type { SystemStore } from '../system/system-store.js';
 import { CursorScan, groupKeys } from './group-records.js';
@@ -18,8 +18,8 @@ export interface GroupLag {
 export interface GroupLagComponents {
   readonly store: SystemStore;
   readonly clock: Clock;
-  /** The replica of a log that this node leads. */
-  readonly ledLog: (id: string) => Pick<ReplicatedLog, 'firstOffset' | 'endOffset'> | undefined;
+  /** The log with this id if this node leads it, unless it was deleted. */
+  readonly ledLog: (id: string) => { readonly name: string; readonly log: ServedLog } | undefined;
 }
 
 /** Maximum number of results, so that the metrics of a node stay small. */
@@ -30,25 +30,17 @@ const lagsMax = 1000;
  * is reported by one node, and no node asks another.
  */
 export async function groupLags({ store, clock, ledLog }: GroupLagComponents): Promise<readonly GroupLag[]> {
-  const found: (Omit<GroupLag, 'log'> & { readonly id: string })[] = [];
+  const found: GroupLag[] = [];
   const scan = new CursorScan();
   for await (const { entries } of pagesOf({ prefix: groupKeys.prefix, ...ownCopy }, { store, clock })) {
     for (const entry of entries) {
       const next = scan.next(entry, (id) => ledLog(id) !== undefined);
-      const log = next && ledLog(next.log);
-      if (next === undefined || log === undefined) continue;
-      const { group, log: id, stored } = next;
-      const { cursor, skipped, skippedBefore } = stored;
-      const lag = Math.max(log.endOffset - Math.max(cursor, log.firstOffset), 0);
-      found.push({ group, id, lag, skipped: skipped + skippedBefore });
+      const led = next && ledLog(next.log);
+      if (next === undefined || led === undefined) continue;
+      const { cursor, skipped, skippedBefore } = next.stored;
+      const lag = Math.max(led.log.endOffset - Math.max(cursor, led.log.firstOffset), 0);
+      found.push({ group: next.group, log: led.name, lag, skipped: skipped + skippedBefore });
     }
   }
-  const largest = found.sort((one, other) => other.lag - one.lag).slice(0, lagsMax);
-  return await Promise.all(
-    largest.map(async ({ id, ...lag }) => {
-      // `default` is not in the catalog's store.
-      const record = await store.get(keys.log(id), ownCopy);
-      return { ...lag, log: record === undefined ? id : decodeLog(record).name };
-    }),
-  );
+  return found.sort((one, other) => other.lag - one.lag).slice(0, lagsMax);
 }

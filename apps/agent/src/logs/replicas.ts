@@ -107,10 +107,16 @@ export class Replicas {
    * far as this node knows.
    */
   leaderOf({ id, name }: CatalogLog): ServedLog | undefined {
+    const led = this.ledLog(id);
+    return led?.name === name ? led.log : undefined;
+  }
+
+  /** The log with this id if this node leads it, unless it was deleted. */
+  ledLog(id: string): { readonly name: string; readonly log: ServedLog } | undefined {
     const described = this.#serving(id)?.described ?? this.#carried.get(id);
-    if (described?.name !== name || described.state !== 'active' || isForksOnly(described)) return undefined;
+    if (described?.state !== 'active' || isForksOnly(described)) return undefined;
     const log = this.openReplicaOf(described);
-    return log?.member.isLeader === true ? log : undefined;
+    return log?.member.isLeader === true ? { name: described.name, log } : undefined;
   }
 
   /** The replicas that are open on this node, except those of deleted logs. */
