@@ -21,6 +21,29 @@ tests:
               summary: The cluster a has no leader
               description: Appends fail. See "No quorum".
 
+  - name: some logs have no leader, and one node is cut off
+    interval: 1m
+    input_series:
+      - series: commitlog_raft_leaderless_groups{job="a", instance="n1"}
+        values: 0 2 2 2 2
+      - series: commitlog_raft_has_leader{job="a", instance="n1"}
+        values: 1 1 1 1 1
+      - series: commitlog_raft_leaderless_groups{job="a", instance="n2"}
+        values: 0 9 9 9 9
+      - series: commitlog_raft_has_leader{job="a", instance="n2"}
+        values: 1 0 0 0 0
+    alert_rule_test:
+      - alertname: CommitlogLogsStopped
+        eval_time: 2m
+        exp_alerts: []
+      - alertname: CommitlogLogsStopped
+        eval_time: 4m
+        exp_alerts:
+          - exp_labels: { severity: critical, job: a, instance: n1 }
+            exp_annotations:
+              summary: 2 Raft groups on n1 have no leader
+              description: Appends to their logs fail. See "Logs at risk".
+
   - name: the leader has records that it cannot commit
     interval: 1m
     input_series:

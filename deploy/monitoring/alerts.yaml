@@ -12,6 +12,16 @@ groups:
           summary: The cluster {{ $labels.job }} has no leader
           description: Appends fail. See "No quorum".
 
+      # A node that knows no leader of `default` is cut off or removed, or the alert above fires.
+      - alert: CommitlogLogsStopped
+        expr: commitlog_raft_leaderless_groups > 0 and commitlog_raft_has_leader == 1
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $value }} Raft groups on {{ $labels.instance }} have no leader"
+          description: Appends to their logs fail. See "Logs at risk".
+
       - alert: CommitlogAppendsStalled
         expr: >
           commitlog_raft_is_leader == 1

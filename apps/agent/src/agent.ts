@@ -207,8 +207,10 @@ export class Agent {
       { node: nodeId, version },
       {
         log: () => this.#node?.log,
+        replicas: () => this.#node?.replicas ?? [],
         store: () => this.#node?.system.opened,
         gossip: () => this.#node?.gossip.membership,
+        isRemoved: (node) => this.#node?.removed.has(node) === true,
         sleepingGroups: () => this.#node?.sleepingGroups,
         tls: this.#security.tls,
         audit: this.#security.audit,

@@ -364,6 +364,11 @@ export class ClusterNode implements ClientServices {
     return this.#parts.logs;
   }
 
+  /** The open replicas that are Raft groups: `default`, other logs, and carriers. */
+  get replicas(): readonly ReplicatedLog[] {
+    return [this.log, ...Array.from(this.logs.replicas.groups(), ([, log]) => log)];
+  }
+
   /** Asks another node for its view of the cluster, for a client of this one. */
   async statusOf(node: string, context: CallContext): Promise<adminV1.GetClusterStatusResponse> {
     const { channel, settings, release } = this.#forwarding.open(node, context);
@@ -415,9 +420,14 @@ export class ClusterNode implements ClientServices {
     return this.#catchUp.isDone;
   }
 
+  /** The nodes that were removed from the cluster, as far as this one knows. */
+  get removed(): ReadonlySet<string> {
+    return this.#removals.removed;
+  }
+
   /** Whether this node was removed. It does not learn of a removal while it is disconnected. */
   get isRemoved(): boolean {
-    return this.#removals.removed.has(this.identity.nodeId);
+    return this.removed.has(this.identity.nodeId);
   }
 
   /** Takes part in the cluster. Call this when the services are served. */

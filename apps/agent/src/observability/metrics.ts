@@ -15,9 +15,13 @@ import { processMetrics } from './process-metrics.js';
  */
 export interface MetricsComponents {
   readonly log: () => ReplicatedLog | undefined;
+  /** The replicas on this node that are Raft groups: `default`, other logs, and carriers. */
+  readonly replicas: () => readonly Pick<ReplicatedLog, 'member' | 'scrubbed'>[];
   /** The key-value store of the cluster. */
   readonly store: () => Pick<KvStore, 'member'> | undefined;
   readonly gossip: () => Membership | undefined;
+  /** Whether a node was removed from the cluster. */
+  readonly isRemoved: (node: string) => boolean;
   /** Number of Raft groups without work. */
   readonly sleepingGroups: () => number | undefined;
   readonly tls: ServerTls | undefined;
@@ -89,9 +93,10 @@ export class Metrics {
     this.#ofLog(components.log);
     registerLogMetrics(this.registry, components.logs);
     this.#ofStore(components.store);
-    this.#ofScrub(components.log);
+    this.#ofReplicas(components);
+    this.#ofScrub(components);
     this.#ofGroups(components.groupLags);
-    this.#ofGossip(components.gossip);
+    this.#ofGossip(components);
     this.#ofSecurity(components);
   }
 
@@ -136,11 +141,6 @@ export class Metrics {
       ({ member }) => member.status.lastIndex,
     );
     of(
-      'commitlog_raft_unreadable_batches',
-      'Damaged batches on this disk that other nodes are asked for.',
-      ({ member }) => member.status.unreadable,
-    );
-    of(
       'commitlog_raft_voters',
       'Number of Raft voters.',
       ({ member }) => member.status.configuration.configuration.voters.length,
@@ -183,23 +183,47 @@ export class Metrics {
     );
   }
 
-  #ofScrub(log: MetricsComponents['log']): void {
+  /** Sums over all Raft groups on this node. */
+  #ofReplicas({ replicas, store }: MetricsComponents): void {
+    const sum = (name: string, help: string, read: (member: KvStore['member']) => number) =>
+      this.#gauge(name, help, () => {
+        const groups = [...replicas(), store()].filter((group) => group !== undefined);
+        return groups.length === 0 ? undefined : groups.reduce((total, { member }) => total + read(member), 0);
+      });
+    sum('commitlog_raft_leaderless_groups', 'Number of Raft groups on this node that know no leader.', ({ leader }) =>
+      Number(leader === null),
+    );
+    sum(
+      'commitlog_raft_unreadable_batches',
+      'Damaged batches on this disk that other nodes are asked for.',
+      ({ status }) => status.unreadable,
+    );
+  }
+
+  #ofScrub({ replicas }: MetricsComponents): void {
     const counter = (name: string, help: string, read: (progress: ScrubProgress) => number): void => {
+      // The counter grows by differences, so that it does not fall when a replica leaves this node.
+      const counted = new WeakMap<object, number>();
+      let total: number | undefined;
       new Counter({
         name,
         help,
         registers: [this.registry],
         collect() {
-          const open = log();
+          for (const replica of replicas()) {
+            const value = read(replica.scrubbed);
+            total = (total ?? 0) + value - (counted.get(replica) ?? 0);
+            counted.set(replica, value);
+          }
           // Without labels, a counter that is reset has the value 0.
           this.reset();
-          if (open === undefined) this.remove();
-          else this.inc(read(open.scrubbed));
+          if (total === undefined) this.remove();
+          else this.inc(total);
         },
       });
     };
     counter('commitlog_scrub_bytes_total', 'Undamaged bytes read by the background check.', ({ bytes }) => bytes);
-    counter('commitlog_scrub_rounds_total', 'Completed background checks of the whole log.', ({ rounds }) => rounds);
+    counter('commitlog_scrub_rounds_total', 'Completed background checks of a whole log.', ({ rounds }) => rounds);
     counter(
       'commitlog_scrub_damaged_batches_total',
       'Damaged batches found by the background check.',
@@ -239,7 +263,7 @@ export class Metrics {
     });
   }
 
-  #ofGossip(gossip: MetricsComponents['gossip']): void {
+  #ofGossip({ gossip, isRemoved }: MetricsComponents): void {
     new Gauge({
       name: 'commitlog_gossip_members',
       help: 'Nodes known to gossip, by status.',
@@ -248,9 +272,9 @@ export class Metrics {
       collect() {
         const members = gossip()?.members();
         if (members === undefined) return this.reset();
-        for (const status of gossipStatuses) {
-          this.set({ status }, members.filter((member) => member.status === status).length);
-        }
+        // Gossip remembers a removed node that was stopped, but the cluster does not miss it.
+        const statuses = members.map(({ name, status }) => (status === 'failed' && isRemoved(name) ? 'left' : status));
+        for (const status of gossipStatuses) this.set({ status }, statuses.filter((each) => each === status).length);
       },
     });
     this.#gauge(

@@ -3,8 +3,10 @@ import { Metrics, type MetricsComponents } from '../../src/observability/metrics
 
 const starting: MetricsComponents = {
   log: () => undefined,
+  replicas: () => [],
   store: () => undefined,
   gossip: () => undefined,
+  isRemoved: () => false,
   sleepingGroups: () => undefined,
   tls: undefined,
   audit: undefined,
@@ -14,8 +16,15 @@ const starting: MetricsComponents = {
   groupLags: async () => [],
 };
 
-async function scraped(components: Partial<MetricsComponents>): Promise<ReadonlyMap<string, number>> {
-  const { registry } = new Metrics({ node: 'n1', version: '1' }, { ...starting, ...components });
+function metricsOf(components: Partial<MetricsComponents>): Metrics {
+  return new Metrics({ node: 'n1', version: '1' }, { ...starting, ...components });
+}
+
+function scraped(components: Partial<MetricsComponents>): Promise<ReadonlyMap<string, number>> {
+  return valuesOf(metricsOf(components));
+}
+
+async function valuesOf({ registry }: Metrics): Promise<ReadonlyMap<string, number>> {
   const lines = (await registry.metrics()).split('\n').filter((line) => line !== '' && !line.startsWith('#'));
   return new Map(lines.map((line) => [line.slice(0, line.lastIndexOf(' ')), Number(line.split(' ').at(-1))]));
 }
@@ -39,6 +48,37 @@ it.each([undefined, 12.5])('has the days of the revocation list only if there is
   expect(values.get('commitlog_tls_certificate_days_left')).toBe(80);
   expect(values.get('commitlog_tls_certificate_remaining_seconds')).toBe(6_912_000);
   expect(values.get('commitlog_audit_events_total{kind="policy-refused"}')).toBe(2);
+});
+
+function replicaOf({ leader = 'n1@a' as string | null, unreadable = 0, bytes = 0 }) {
+  const status = { unreadable, configuration: { configuration: { voters: [] } } };
+  const replica = { member: { leader, status }, scrubbed: { bytes, rounds: 0, damagedBatches: 0 } };
+  return replica as unknown as ReturnType<MetricsComponents['replicas']>[number];
+}
+
+it('counts damage and missing leaders in all logs and in the store', async () => {
+  const values = await scraped({
+    replicas: () => [replicaOf({}), replicaOf({ unreadable: 2 }), replicaOf({ leader: null })],
+    store: () => replicaOf({ leader: null, unreadable: 1 }),
+  });
+  expect(values.get('commitlog_raft_unreadable_batches')).toBe(3);
+  expect(values.get('commitlog_raft_leaderless_groups')).toBe(2);
+});
+
+it('keeps the checked bytes of a replica that has left this node', async () => {
+  const replicas = [replicaOf({ bytes: 10 }), replicaOf({ bytes: 200 })];
+  const metrics = metricsOf({ replicas: () => replicas });
+  expect((await valuesOf(metrics)).get('commitlog_scrub_bytes_total')).toBe(210);
+  replicas[1] = replicaOf({ bytes: 5 });
+  expect((await valuesOf(metrics)).get('commitlog_scrub_bytes_total')).toBe(215);
+});
+
+it('counts a removed node that is down as one that has left', async () => {
+  const members = () => ['n2', 'n3'].map((name) => ({ name, status: 'failed' }));
+  const gossip = () => ({ members }) as unknown as ReturnType<MetricsComponents['gossip']>;
+  const values = await scraped({ gossip, isRemoved: (node) => node === 'n3' });
+  expect(values.get('commitlog_gossip_members{status="failed"}')).toBe(1);
+  expect(values.get('commitlog_gossip_members{status="left"}')).toBe(1);
 });
 
 it('has the lag of each consumer group and log', async () => {
