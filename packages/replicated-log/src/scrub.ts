@@ -36,7 +36,7 @@ export interface ScrubProblem {
   readonly error: unknown;
 }
 
-/** Lets the searches of several logs share one rate. Without it, each log reads at the full rate. */
+/** Lets the searches of several logs share one rate. Without it, each reads at the full rate. */
 export class ScrubPace {
   #busyUntilMs = Number.NEGATIVE_INFINITY;
 
