@@ -1,12 +1,15 @@
 import { type RunnerTask, type RunnerTestFile, type RunnerTestSuite, TestRunner } from 'vitest';
 
-/** These tests send hundreds of requests each. */
-const isLong = ({ name }: RunnerTask): boolean => name.startsWith('Property-Based');
+/**
+ * The property tests send hundreds of requests each. A test of chunking makes 100,000 assertions in
+ * one loop, which blocks the test process for seconds.
+ */
+const isLong = ({ name }: RunnerTask): boolean => /^(Property-Based|Chunking)/.test(name);
 
 /**
  * Runs the long tests first, and one after the other. So each can end between two restarts of a
  * node. At the same time, and with the streams of all other tests to open, they would take longer
- * than that.
+ * than that. They would also delay the tests that must use a stream before it expires.
  */
 // oxlint-disable-next-line import/no-default-export -- vitest expects one
 export default class LongTestsFirst extends TestRunner {
