@@ -112,8 +112,12 @@ const everyUpgradePassed = ({ upgrades }) =>
 const everyWayWorked = (report) =>
   Object.keys(report).length === 8 && Object.values(report).every((/** @type {{ ok: boolean }} */ { ok }) => ok);
 
-/** The packages that use sockets, files or processes of Node.js directly. */
-const testedOnNewest = ['runtime', 'api', 'auth', 'http', 'client', 'agent', 'cli'];
+/**
+ * The libraries that use sockets or files of Node.js directly. The tests of the agent and the
+ * command line take too long to run twice, so the demo runs these two on the newest version.
+ */
+const testedOnNewest = ['runtime', 'api', 'auth', 'http', 'client'];
+const newestNode = 26;
 
 /** @type {Step[]} */
 const steps = [
@@ -126,7 +130,7 @@ const steps = [
   {
     name: 'newest',
     what: 'runs the tests that depend most on Node.js on its newest supported version',
-    command: `${pnpm} test:node 26 ${testedOnNewest.map((name) => `--filter=@commitlog/${name}`).join(' ')}`,
+    command: `${pnpm} test:node ${newestNode} ${testedOnNewest.map((name) => `--filter=@commitlog/${name}`).join(' ')}`,
     tested: testedOnNewest,
     judged: 'tests',
   },
@@ -287,6 +291,12 @@ const steps = [
     judged: everyWayWorked,
   },
   { name: 'demo', of: 'cli', what: 'the demo, from the command line', command: 'npm run demo', judged: 'exit' },
+  {
+    name: 'new demo',
+    what: 'the demo on the newest supported version of Node.js',
+    command: `npx -y --package=node@${newestNode} -- node dist/lib/main.js demo`,
+    judged: 'exit',
+  },
 ];
 
 const packages = workspacePackages();
