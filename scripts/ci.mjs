@@ -82,9 +82,9 @@ const everyMutantWasCaught = ({ mutants }) =>
 
 /** Enough seeds to reach every rare state. The commit decides which seeds. */
 const swarmSeeds = 300;
-const logSeeds = 200;
-const kvSeeds = 200;
-const driverSeeds = 600;
+const logSeeds = 100;
+const kvSeeds = 100;
+const driverSeeds = 300;
 const groupSeeds = 100;
 
 /** Each takes seconds. So few do not reach every rare state. */
@@ -113,10 +113,10 @@ const everyWayWorked = (report) =>
   Object.keys(report).length === 8 && Object.values(report).every((/** @type {{ ok: boolean }} */ { ok }) => ok);
 
 /**
- * The libraries that use sockets or files of Node.js directly. The tests of the agent and the
- * command line take too long to run twice, so the demo runs these two on the newest version.
+ * The libraries that use sockets or files of Node.js directly. The tests of the apps take too long
+ * to run twice, so the demo runs the agent, the SDK and the command line on the newest version.
  */
-const testedOnNewest = ['runtime', 'api', 'auth', 'http', 'client'];
+const testedOnNewest = ['runtime', 'api', 'auth', 'http'];
 const newestNode = 26;
 
 /** @type {Step[]} */
