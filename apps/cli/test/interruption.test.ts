@@ -62,6 +62,7 @@ it.each([
   await writeFile(join(dir, 'lines'), 'tea\n');
   const [port] = await freePorts(1);
   const stop = new AbortController();
+  // oxlint-disable-next-line typescript/unbound-method -- it is called with its object below
   const { client } = ApiChannel.prototype;
   const spy = vi.spyOn(ApiChannel.prototype, 'client').mockImplementation(function (this: ApiChannel, ...rest) {
     setImmediate(() => stop.abort());

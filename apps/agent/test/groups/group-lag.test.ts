@@ -14,7 +14,7 @@ it.each([
       body,
       headers: { 'content-type': 'text/plain' },
     });
-    expect(response.ok, await response.text()).toBe(true);
+    if (!response.ok) throw new Error(await response.text());
   };
   await send('PUT', 'streams/orders', 'tea');
   await send('POST', 'console/reset-group?group=billing&log=orders&to=start');

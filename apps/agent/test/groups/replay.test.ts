@@ -7,7 +7,7 @@ import { type ReplayComponents, replayDeadLetters } from '../../src/groups/repla
 
 it('does not replay a log that has taken the name of the dead-letter log', async () => {
   const assigned = { logId: 'old', cursor: 0n, epoch: 1n, resetEpoch: 0n, skipped: 0n };
-  const appendBatch = vi.fn(async () => ({}));
+  const appendBatch = vi.fn<() => Promise<object>>(async () => ({}));
   // The log is replaced after the group has assigned it.
   const read = async (
     request: logV1.ReadRequest,

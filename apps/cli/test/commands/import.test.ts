@@ -62,6 +62,7 @@ it('continues an import that was interrupted', async () => {
   const args = ['import', dir, '--name', 'resumed'];
   expect((await typed([...args, '--before', '4'], { environment })).status).toBe(0);
   const stop = new AbortController();
+  // oxlint-disable-next-line typescript/unbound-method -- it is called with its object below
   const { records } = OlderLog.prototype;
   // The first pass checks the records. The second begins after the command has connected.
   const spy = vi.spyOn(OlderLog.prototype, 'records').mockImplementation(function (this: OlderLog, ...rest) {
