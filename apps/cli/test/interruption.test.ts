@@ -57,6 +57,9 @@ it.each([
   [['backup', 'backup']],
   [['produce', 'lines']],
   [['consume']],
+  [['consume', '--group', 'billing']],
+  [['group', 'replay', 'billing']],
+  [['group', 'replay', 'billing', '--log', 'orders']],
 ])('a signal ends %j while no server answers', { timeout: 20_000 }, async (args) => {
   const { dir } = await scratch();
   await writeFile(join(dir, 'lines'), 'tea\n');

@@ -1,4 +1,5 @@
 import type { GroupDetails, GroupSummary, MovedCursor } from '@commitlog/client';
+import { untilAborted } from '@commitlog/runtime';
 import type { Command } from 'commander';
 import { confirmName } from '../confirmation.js';
 import { type ConnectionOptions, withConnection } from '../connection.js';
@@ -91,7 +92,9 @@ Example:
         const { clock, err } = invocation.world;
         const found: ReplayedLog[] = [];
         const isWanted = (log: string): boolean => logs?.includes(log) ?? true;
-        if (logs !== undefined) warnOfOtherLogs(logs, await client.groups.describe(name), invocation);
+        if (logs !== undefined) {
+          warnOfOtherLogs(logs, await untilAborted(client.groups.describe(name), signal), invocation);
+        }
         for await (const log of replay(client, name, isWanted, { clock, err, signal })) found.push(log);
         printReplayed(name, found, invocation);
         requireGoing(signal);

@@ -1,4 +1,5 @@
 import type { Commitlog, ConsumeFrom } from '@commitlog/client';
+import { untilAborted } from '@commitlog/runtime';
 import type { Invocation } from '../invocation.js';
 import { requireGoing } from '../pause.js';
 import { Progress } from '../presentation/progress.js';
@@ -26,7 +27,7 @@ export async function consumeGroup(
   const { out, clock } = world;
   const printed = await printerOf(format, options);
   // Ends the command if no server answers in time. Later, the consumer waits for the cluster.
-  for await (const _ of client.groups.list({ prefix: group })) break;
+  await untilAborted(client.groups.list({ prefix: group }).next(), interruption);
   const end = (): void => void consumer.close();
   const confirmed = new ConfirmedEnd(group, client.groups, end);
   const endIfDone = follow ? () => {} : untilEnd(clock, (own) => void confirmed.check(own));

@@ -1,6 +1,7 @@
 import { isLogName } from '@commitlog/api';
 import type { Commitlog, CommitlogError, ConsumedLog } from '@commitlog/client';
 import { isDeadLetterOf, originalHeaders, replayGroupOf } from '@commitlog/record';
+import { untilAborted } from '@commitlog/runtime';
 import { Progress } from '../presentation/progress.js';
 import type { World } from '../world.js';
 import { untilEnd } from './until-end.js';
@@ -30,7 +31,8 @@ export async function* replay(
   isWanted: (log: string) => boolean,
   components: ReplayComponents,
 ): AsyncGenerator<ReplayedLog, void, undefined> {
-  const names = new Map((await client.groups.describe(group)).logs.map(({ logId, log }) => [logId, log]));
+  const { logs } = await untilAborted(client.groups.describe(group), components.signal);
+  const names = new Map(logs.map(({ logId, log }) => [logId, log]));
   const unlisted = new Set([...names.values()].filter(isWanted));
   for await (const { name, deadLettersOf, state } of client.logs.list()) {
     const log = names.get(deadLettersOf ?? '');
