@@ -88,7 +88,7 @@ export function clusterCommands(parent: Command, invocation: Invocation): void {
       }),
     );
   withConnection(cluster.command('transfer'))
-    .description('transfer leadership, for example before maintenance of the leader')
+    .description('transfer the leadership of the log "default"')
     .argument('[node]', 'the new leader, a voter (default: the one with the most complete log)', nonEmpty)
     .addHelpText('after', '\nExamples:\n  commitlog cluster transfer\n  commitlog cluster transfer n2')
     .action((toNodeId: string | undefined, options: ConnectionOptions) =>
