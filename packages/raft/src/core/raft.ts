@@ -367,7 +367,10 @@ export class Raft {
   #evict(): void {
     const { durableIndex } = this.writes;
     let held = Math.min(durableIndex, this.appliedIndex);
-    for (const { match } of this.progress.values()) held = Math.min(held, match);
+    for (const { match, heardAtMs } of this.progress.values()) {
+      // A node that is down would otherwise fill the cache of every group that this node leads.
+      if (this.nowMs - heardAtMs < this.settings.electionTimeoutMs) held = Math.min(held, match);
+    }
     this.tail.evict(held, 0);
     this.tail.evict(durableIndex, this.settings.cacheBytesMax);
   }

@@ -175,6 +175,22 @@ test('a leader keeps applied entries in memory only while a member lacks them, u
   expect(lab.core.held.cachedBytes).toBe(0);
 });
 
+test('a leader keeps no entries in memory for a member that is down', () => {
+  const lab = new Lab({ settings: { isPreVoteOn: false } }).becomeLeader([2]);
+  lab.propose('one');
+  const last = lab.status.lastIndex;
+  const passWithOneFollower = (): void => {
+    lab.receive('append-accepted', 2, { match: last });
+    lab.core.applied(last);
+    lab.pass(60);
+  };
+  passWithOneFollower();
+  expect(lab.core.held.cachedBytes).toBeGreaterThan(0);
+  passWithOneFollower();
+  expect(lab.role).toBe('leader');
+  expect(lab.core.held.cachedBytes).toBe(0);
+});
+
 test('a follower keeps only entries in memory that it has not applied', () => {
   const lab = new Lab();
   lab.append(2, { term: 1, entries: [entry(1, 1), entry(2, 1), entry(3, 1)], commit: 3 });
