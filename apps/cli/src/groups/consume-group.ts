@@ -27,7 +27,7 @@ export async function consumeGroup(
   const { out, clock } = world;
   const printed = await printerOf(format, options);
   // Ends the command if no server answers in time. Later, the consumer waits for the cluster.
-  await untilAborted(client.groups.list({ prefix: group }).next(), interruption);
+  await untilAborted(client.groups.list({ prefix: group })[Symbol.asyncIterator]().next(), interruption);
   const end = (): void => void consumer.close();
   const confirmed = new ConfirmedEnd(group, client.groups, end);
   const endIfDone = follow ? () => {} : untilEnd(clock, (own) => void confirmed.check(own));
