@@ -292,7 +292,7 @@ const steps = [
   },
   { name: 'demo', of: 'cli', what: 'the demo, from the command line', command: 'npm run demo', judged: 'exit' },
   {
-    name: 'new demo',
+    name: `demo ${newestNode}`,
     what: 'the demo on the newest supported version of Node.js',
     command: `npx -y --package=node@${newestNode} -- node dist/lib/main.js demo`,
     judged: 'exit',
