@@ -223,6 +223,40 @@ tests:
         eval_time: 50m
         exp_alerts: []
 
+  - name: a replica fails on two nodes, and one of them cannot open it again
+    interval: 1m
+    input_series:
+      - series: commitlog_problems_total{job="a", instance="n1", kind="replica-failed"}
+        values: _x20 1+0x30
+      - series: commitlog_problems_total{job="a", instance="n1", kind="replica-unavailable"}
+        values: _x20 1+2x30
+      - series: commitlog_problems_total{job="a", instance="n2", kind="replica-failed"}
+        values: 1+0x19 2+0x30
+      - series: commitlog_problems_total{job="a", instance="n2", kind="replica-unavailable"}
+        values: 1+0x19 2+0x30
+    alert_rule_test:
+      - alertname: CommitlogReplicaFailed
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: a, instance: n1, kind: replica-failed }
+            exp_annotations:
+              summary: A replica on n1 has failed
+              description: The node's log names the log and the cause. See "A disk is damaged".
+          - exp_labels: { severity: warning, job: a, instance: n2, kind: replica-failed }
+            exp_annotations:
+              summary: A replica on n2 has failed
+              description: The node's log names the log and the cause. See "A disk is damaged".
+      - alertname: CommitlogReplicaFailed
+        eval_time: 40m
+        exp_alerts: []
+      - alertname: CommitlogReplicaUnavailable
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: a, instance: n1, kind: replica-unavailable }
+            exp_annotations:
+              summary: n1 cannot open some of its replicas
+              description: Their logs have one copy less. See "Logs at risk".
+
   - name: a problem occurs once, another one continues
     interval: 1m
     input_series:

@@ -82,6 +82,27 @@ groups:
           summary: "{{ $labels.instance }} cannot repair {{ $value }} damaged batches"
           description: No other node has an intact copy, or none responds. See "A disk is damaged".
 
+      # An event that never occurred before has no earlier value that `increase` could compare with.
+      - alert: CommitlogReplicaFailed
+        expr: >
+          increase(commitlog_problems_total{kind="replica-failed"}[15m]) > 0
+          or (commitlog_problems_total{kind="replica-failed"} unless commitlog_problems_total offset 15m)
+        labels:
+          severity: warning
+        annotations:
+          summary: A replica on {{ $labels.instance }} has failed
+          description: The node's log names the log and the cause. See "A disk is damaged".
+
+      # The node tries again at least every 30 s.
+      - alert: CommitlogReplicaUnavailable
+        expr: increase(commitlog_problems_total{kind="replica-unavailable"}[2m]) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} cannot open some of its replicas"
+          description: Their logs have one copy less. See "Logs at risk".
+
       - alert: CommitlogCertificateExpires
         expr: commitlog_tls_certificate_remaining_seconds / 86400 < 14
         labels:

@@ -135,6 +135,7 @@ export class NodeService implements Service {
       },
       {
         ...{ ...shared, log, system, onLeader: () => wakeup.ring() },
+        metrics: { problem: () => {} },
         isUp: (other) => other === node || gossipOf(other)?.status === 'alive',
       },
     );

@@ -11,6 +11,7 @@ import {
 } from '@commitlog/replicated-log';
 import type { Clock, Files, Random, Timer } from '@commitlog/runtime';
 import type { Logger } from '../observability/logger.js';
+import type { Metrics } from '../observability/metrics.js';
 import type { SystemStore } from '../system/system-store.js';
 import { Arrival, type ArrivalComponents, outdatedCopy } from './arrival.js';
 import type { CarriedIndex } from './carried-index.js';
@@ -52,6 +53,7 @@ export interface HostedLogComponents extends Pick<ArrivalComponents, 'carrierOf'
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
+  readonly metrics: Pick<Metrics, 'problem'>;
   readonly onProblem: (problem: Problem | ScrubProblem) => void;
   /** Called when a log has a new leader. */
   readonly onLeader?: () => void;
@@ -170,6 +172,7 @@ export class HostedLog {
       }
       this.#failures = 0;
     } catch (error) {
+      this.#with.metrics.problem('replica-unavailable');
       this.#with.logger.warn({ error, log: this.#entry.log.name }, 'a replica is not available: trying again');
       this.#tryAgain();
       throw error;
@@ -207,7 +210,7 @@ export class HostedLog {
   }
 
   async #openReplica(seen: CatalogReplica): Promise<void> {
-    const { register, logger } = this.#with;
+    const { register, logger, metrics } = this.#with;
     const { disk } = this.#init;
     // This node's copy of the catalog may be older than the creation of the replica.
     const replica = seen.disk === undefined ? await register.current(seen) : seen;
@@ -225,12 +228,13 @@ export class HostedLog {
       }
     }
     if (replica.state === 'lost') return;
+    metrics.problem('replica-lost');
     logger.error({ error: cause, log: this.#entry.log.name }, 'the data of a replica is lost: it is replaced');
     await register.setLost(replica, { isDeleted: isMissing(cause) });
   }
 
   async #start(replica: CatalogReplica, isNew: boolean): Promise<void> {
-    const { register, currentEntry, clock, random, logger } = this.#with;
+    const { register, currentEntry, clock, random, logger, metrics } = this.#with;
     const { node, disk, dir, settings, smallBytesMax = 0 } = this.#init;
     const log = await this.#arrival.logOf(replica, this.#entry.log);
     const founders = log.founders?.includes(memberOf(replica)) === true ? log.founders : undefined;
@@ -267,6 +271,7 @@ export class HostedLog {
         },
         onCarried: (id) => this.checkCarried(id),
         onFailed: (error) => {
+          metrics.problem('replica-failed');
           logger.error({ error, log: log.name }, 'a replica has failed: it is opened again');
           this.#tryAgain();
         },

@@ -16,7 +16,7 @@ import { TaskLimit } from './task-limit.js';
 export interface ReplicasComponents
   extends Pick<
     HostedLogComponents,
-    'host' | 'files' | 'clock' | 'random' | 'logger' | 'onProblem' | 'onLeader' | 'scrubPace' | 'store'
+    'host' | 'files' | 'clock' | 'random' | 'logger' | 'metrics' | 'onProblem' | 'onLeader' | 'scrubPace' | 'store'
   > {
   readonly catalog: Pick<Catalog, 'entries' | 'watch'>;
   /** Told about each change of a log in the catalog. */

@@ -24,6 +24,8 @@ export class LogNodes {
   readonly running: Map<string, RunningNode> = new Map();
   /** Messages of the nodes' logs at the levels `warn` and `error`. */
   readonly complaints: string[] = [];
+  /** The problems that the nodes have counted for their metrics, as `node kind`. */
+  readonly problems: string[] = [];
   /** The nodes that have woken the readers of a log, with its id. */
   readonly rung: string[] = [];
   readonly placer: Placer;
@@ -70,6 +72,7 @@ export class LogNodes {
       {
         ...{ host, files: disk.files, clock, random: random.fork(`start ${this.#starts}`) },
         ...{ store, catalog: this.system.catalogOn(store), logger: this.#loggerOf(name), onProblem: () => {} },
+        metrics: { problem: (kind) => this.problems.push(`${name} ${kind}`) },
         changes: { ring: (id) => this.rung.push(`${name} ${id}`) },
         defaultLog: { id: defaultEntry.log.id, log: undefined as never },
       },

@@ -147,6 +147,7 @@ test('never creates a lost replica again, but replaces it under a new id', async
   expect(after.replicas.map(({ id }) => id)).not.toContain(lost.id);
   expect(await nodes.replicasOn('a')).toEqual([after.replicas.find(({ node }) => node === 'a')!.id]);
   expect(nodes.complaints).toEqual([expect.stringContaining('a: the data of a replica is lost')]);
+  expect(nodes.problems).toEqual(['a replica-lost']);
   expect(await nodes.valuesOf(log)).toEqual(['first']);
   await nodes.stop();
 });
@@ -228,6 +229,24 @@ test('opens a replica again after a failed sync', async () => {
   await nodes.system.until('it is open again', () => nodes.open(log).length === 3);
   await nodes.cutPower('a');
   expect(await nodes.valuesOf(log)).toEqual(['first', 'second']);
+  await nodes.stop();
+});
+
+test('counts a problem every minute while a replica cannot be opened, and none afterwards', async () => {
+  const nodes = await LogNodes.open('read-only');
+  const log = await nodes.create('orders');
+  const disk = nodes.disks.get('b')!;
+  disk.isReadOnly = true;
+  await nodes.append(log, 'second');
+  await nodes.system.pass(120_000);
+  expect(nodes.problems.splice(0)).toContain('b replica-failed');
+  await nodes.system.pass(60_000);
+  expect(new Set(nodes.problems.splice(0))).toEqual(new Set(['b replica-unavailable']));
+
+  disk.isReadOnly = false;
+  await nodes.system.pass(60_000);
+  expect(nodes.open(log)).toHaveLength(3);
+  expect(nodes.problems).toEqual([]);
   await nodes.stop();
 });
 
