@@ -47,12 +47,8 @@ tests:
   - name: the leader has records that it cannot commit
     interval: 1m
     input_series:
-      - series: commitlog_raft_is_leader{job="a", instance="n1"}
-        values: 1 1 1 1 1 1 1 1 1 1
-      - series: commitlog_raft_last_index{job="a", instance="n1"}
-        values: 11 21 31 41 51 51 51 51 51 51
-      - series: commitlog_raft_commit_index{job="a", instance="n1"}
-        values: 10 20 30 40 40 40 40 40 40 40
+      - series: commitlog_raft_commit_delay_seconds{job="a", instance="n1"}
+        values: 0 0 0+60x7
     alert_rule_test:
       - alertname: CommitlogAppendsStalled
         eval_time: 3m
@@ -100,15 +96,13 @@ tests:
               summary: Prometheus cannot read the metrics of n3
               description: The node is down, or its admin address cannot be reached.
 
-  - name: a node falls behind, another one is slightly behind
+  - name: a node is seven minutes behind, another one four
     interval: 1m
     input_series:
-      - series: commitlog_raft_commit_index{job="a", instance="n1"}
-        values: 1000+100x30
-      - series: commitlog_raft_commit_index{job="a", instance="n2"}
-        values: 900+100x30
-      - series: commitlog_raft_commit_index{job="a", instance="n3"}
-        values: 1000+10x30
+      - series: commitlog_raft_follower_delay_seconds{job="a", instance="n1", follower="n2"}
+        values: 0+60x4 0+60x4 0+60x4 0+60x4 0+60x4
+      - series: commitlog_raft_follower_delay_seconds{job="a", instance="n1", follower="n3"}
+        values: 0+60x7 0+60x7 0+60x7
     alert_rule_test:
       - alertname: CommitlogNodeBehind
         eval_time: 10m
@@ -116,10 +110,10 @@ tests:
       - alertname: CommitlogNodeBehind
         eval_time: 20m
         exp_alerts:
-          - exp_labels: { severity: warning, job: a, instance: n3 }
+          - exp_labels: { severity: warning, job: a, follower: n3 }
             exp_annotations:
               summary: n3 is more than 5 minutes behind the other nodes
-              description: Its disk, its processor or its network is too slow. A new node needs time to copy the log.
+              description: Its disk, its processor or its network is too slow. A new node needs time to copy the logs.
 
   - name: disks are full and damaged
     interval: 1m

@@ -23,11 +23,7 @@ groups:
           description: Appends to their logs fail. See "Logs at risk".
 
       - alert: CommitlogAppendsStalled
-        expr: >
-          commitlog_raft_is_leader == 1
-          and commitlog_raft_last_index > commitlog_raft_commit_index
-          and changes(commitlog_raft_commit_index[2m]) == 0
-        for: 1m
+        expr: commitlog_raft_commit_delay_seconds > 120
         labels:
           severity: critical
         annotations:
@@ -52,17 +48,15 @@ groups:
           summary: Prometheus cannot read the metrics of {{ $labels.instance }}
           description: The node is down, or its admin address cannot be reached.
 
-      # Compares with the past, because the nodes are not scraped at the same moment.
+      # The delay begins again at 0 whenever the node has stored the batch that was waiting.
       - alert: CommitlogNodeBehind
-        expr: >
-          commitlog_raft_commit_index
-          < on (namespace, job) group_left () max by (namespace, job) (commitlog_raft_commit_index offset 5m)
+        expr: max by (namespace, job, follower) (max_over_time(commitlog_raft_follower_delay_seconds[8m])) > 300
         for: 10m
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} is more than 5 minutes behind the other nodes"
-          description: Its disk, its processor or its network is too slow. A new node needs time to copy the log.
+          summary: "{{ $labels.follower }} is more than 5 minutes behind the other nodes"
+          description: Its disk, its processor or its network is too slow. A new node needs time to copy the logs.
 
       - alert: CommitlogDiskFull
         expr: commitlog_log_storage_refusing == 1

@@ -206,6 +206,7 @@ export class Agent {
     const metrics = new Metrics(
       { node: nodeId, version },
       {
+        clock,
         log: () => this.#node?.log,
         replicas: () => this.#node?.replicas ?? [],
         store: () => this.#node?.system.opened,

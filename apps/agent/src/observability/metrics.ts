@@ -3,17 +3,20 @@ import type { AuditTrail, ServerTls } from '@commitlog/auth/server';
 import type { KvStore } from '@commitlog/kv';
 import type { Member as GossipMember, Membership } from '@commitlog/membership';
 import type { ReplicatedLog, ScrubProgress } from '@commitlog/replicated-log';
+import type { Clock } from '@commitlog/runtime';
 import { Counter, Gauge, Histogram, Registry } from 'prom-client';
 import type { GroupLag } from '../groups/group-lag.js';
 import type { LogValues } from './log-activity.js';
 import { registerLogMetrics } from './log-metrics.js';
 import { processMetrics } from './process-metrics.js';
+import { ReplicationDelays } from './replication-delays.js';
 
 /**
  * Sources of the metrics, read on each scrape. Log and gossip do not exist yet while the node
  * starts.
  */
 export interface MetricsComponents {
+  readonly clock: Clock;
   readonly log: () => ReplicatedLog | undefined;
   /** The replicas on this node that are Raft groups: `default`, other logs, and carriers. */
   readonly replicas: () => readonly Pick<ReplicatedLog, 'member' | 'scrubbed'>[];
@@ -94,6 +97,7 @@ export class Metrics {
     registerLogMetrics(this.registry, components.logs);
     this.#ofStore(components.store);
     this.#ofReplicas(components);
+    this.#ofDelays(components);
     this.#ofScrub(components);
     this.#ofGroups(components.groupLags);
     this.#ofGossip(components);
@@ -198,6 +202,34 @@ export class Metrics {
       'Damaged batches on this disk that other nodes are asked for.',
       ({ status }) => status.unreadable,
     );
+  }
+
+  #ofDelays({ replicas, store, gossip, clock }: MetricsComponents): void {
+    const delays = new ReplicationDelays(clock);
+    const observe = () => {
+      const groups = [...replicas(), store()].flatMap((group) => group?.member ?? []);
+      return groups.length === 0
+        ? undefined
+        : delays.observe(groups, (node) => gossip()?.member(node)?.status === 'alive');
+    };
+    this.#gauge(
+      'commitlog_raft_commit_delay_seconds',
+      'Longest wait of an uncommitted batch in the Raft groups that this node leads.',
+      () => {
+        const commitMs = observe()?.commitMs;
+        return commitMs && commitMs / 1000;
+      },
+    );
+    new Gauge({
+      name: 'commitlog_raft_follower_delay_seconds',
+      help: 'Longest wait of a batch for a running node, in the Raft groups that this node leads.',
+      labelNames: ['follower'],
+      registers: [this.registry],
+      collect() {
+        this.reset();
+        for (const [follower, ms] of observe()?.followersMs ?? []) this.set({ follower }, ms / 1000);
+      },
+    });
   }
 
   #ofScrub({ replicas }: MetricsComponents): void {

@@ -1,7 +1,9 @@
+import { nodeClock } from '@commitlog/runtime/node';
 import { expect, it } from 'vitest';
 import { Metrics, type MetricsComponents } from '../../src/observability/metrics.js';
 
 const starting: MetricsComponents = {
+  clock: nodeClock,
   log: () => undefined,
   replicas: () => [],
   store: () => undefined,
