@@ -11,6 +11,11 @@ import type { ReconcilerInit } from './reconciler.js';
 
 /** Maximum interval between two checks of the members. */
 const reconcileEveryMs = 1000;
+/**
+ * The status and the metrics of a node take the state of its disk from `default`. So this log also
+ * checks often while it is idle: another log may fill the disk.
+ */
+const defaultLogIdleCheckMs = 3000;
 
 /** The first state of a cluster that this node creates. */
 export function foundingState(
@@ -35,8 +40,10 @@ export function defaultLogSettings(
   const { nodeId, storageId, state } = identity;
   const { maxBytes, maxAgeMs } = defaultRetention(configuration);
   const founding = foundingState(configuration, identity);
+  const common = commonSettings(configuration, identity);
   return {
-    ...commonSettings(configuration, identity),
+    ...common,
+    raft: { ...common.raft, idleCheckMs: defaultLogIdleCheckMs },
     id: 'default',
     node: nodeId,
     dir,

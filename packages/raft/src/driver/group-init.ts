@@ -26,6 +26,12 @@ export interface GroupInit extends Partial<Omit<CoreSettings, 'self'>> {
    * Default: 1,000.
    */
   readonly trailing?: number;
+  /**
+   * Interval in ms at which a member without work asks its storage for space and calls `onIdle`.
+   * Default: 300,000, so that thousands of idle groups cost little. Lower it for a group whose
+   * status reports the state of the disk.
+   */
+  readonly idleCheckMs?: number;
 }
 
 export interface GroupComponents {
@@ -49,7 +55,7 @@ export interface GroupComponents {
   readonly onFailed?: (error: unknown) => void;
   /**
    * Called within about a second after the group has begun to sleep because it has no work, and
-   * every few minutes while that lasts. The owner can release what the next call can open or
+   * every `idleCheckMs` while that lasts. The owner can release what the next call can open or
    * derive again.
    */
   readonly onIdle?: () => void;
@@ -71,6 +77,10 @@ export function checkInit(init: GroupInit, tickMs: number): void {
     if (!Number.isSafeInteger(value) || value < 0) {
       throw new RangeError(`${name} must be a whole number of entries, 0 or more, got ${value}`);
     }
+  }
+  const { idleCheckMs } = init;
+  if (idleCheckMs !== undefined && !(Number.isSafeInteger(idleCheckMs) && idleCheckMs > 0)) {
+    throw new RangeError(`idleCheckMs must be a whole number of ms, 1 or more, got ${idleCheckMs}`);
   }
   // With slower ticks, heartbeats arrive too late to prevent an election.
   if (tickMs * 2 > heartbeatMs) {

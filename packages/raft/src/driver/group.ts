@@ -116,7 +116,7 @@ export class RaftGroup {
       },
     });
     const ofSpace = { ...components, isAsleep: () => core.isAsleep };
-    this.#space = new Space(ofSpace, {
+    this.#space = new Space(init, ofSpace, {
       checked: (hasSpace, isIdle) => {
         const { isStorageRefusing } = core.status;
         if (hasSpace === isStorageRefusing) this.#step({ kind: hasSpace ? 'storage-ready' : 'storage-full' });
@@ -146,7 +146,7 @@ export class RaftGroup {
 
   /** Loads the state from disk, and restores the state machine. */
   static async load(id: string, init: GroupInit, links: GroupLinks, components: GroupComponents): Promise<RaftGroup> {
-    const { snapshotEvery: _every, trailing: _trailing, ...settings } = init;
+    const { snapshotEvery: _every, trailing: _trailing, idleCheckMs: _idle, ...settings } = init;
     const stored = await components.storage.load();
     const { random, format } = components;
     const core = new RaftCore(withDefaults(settings), stored, { random, format });

@@ -8,7 +8,12 @@ const asleepMs = 3000;
  * For a member without work, which needs no space: with thousands of them, the checks would take
  * much time.
  */
-const idleMs = 300_000;
+const idleCheckMsDefault = 300_000;
+
+export interface SpaceSettings {
+  /** See `GroupInit.idleCheckMs`. */
+  readonly idleCheckMs?: number;
+}
 
 export interface SpaceComponents {
   readonly storage: Pick<RaftStorage, 'hasSpace'>;
@@ -31,6 +36,7 @@ export interface SpaceEvents {
  * write fails, and free space soon after it appears.
  */
 export class Space {
+  readonly #idleCheckMs: number;
   readonly #with: SpaceComponents;
   readonly #events: SpaceEvents;
   #timer: Timer | null = null;
@@ -38,7 +44,8 @@ export class Space {
   #hasSlept = false;
   #isEnded = false;
 
-  constructor(components: SpaceComponents, events: SpaceEvents) {
+  constructor({ idleCheckMs = idleCheckMsDefault }: SpaceSettings, components: SpaceComponents, events: SpaceEvents) {
+    this.#idleCheckMs = idleCheckMs;
     this.#with = components;
     this.#events = events;
   }
@@ -62,7 +69,7 @@ export class Space {
   #arm(isIdle: boolean): void {
     if (this.#isEnded) return;
     this.#hasSlept = this.#with.isAsleep();
-    const delayMs = this.#hasSlept ? (isIdle ? idleMs : asleepMs) : awakeMs;
+    const delayMs = this.#hasSlept ? (isIdle ? this.#idleCheckMs : asleepMs) : awakeMs;
     this.#timer = this.#with.clock.after(delayMs, () => void this.#check());
   }
 

@@ -112,6 +112,7 @@ test.each([
   { trailing: Number.NaN },
   { snapshotEvery: -1 },
   { snapshotEvery: 0.5 },
+  { idleCheckMs: 0 },
   { heartbeatMs: 60 },
 ])('refuses the settings %o', async (init) => {
   await expect(new One({ init }).open()).rejects.toThrow(Object.keys(init)[0]);
