@@ -72,7 +72,6 @@ export function standingOf(init: StandingInit): Standing {
     learners = [],
     changing = [],
     catchingUp = [],
-    isRefusingAppends = false,
     store,
     logs,
   } = init;
@@ -84,6 +83,9 @@ export function standingOf(init: StandingInit): Standing {
   const votersMissing = Math.max(votersWanted - all, 0);
   const hasLeader = leaderId !== '';
   const fullDisks = voters.filter(({ isDiskFull }) => isDiskFull === true).map(({ nodeId }) => nodeId);
+  const withSpace = voters.filter(({ health, isDiskFull }) => health === 'alive' && isDiskFull !== true).length;
+  // A leader with space learns only from an append that the disks of its followers are full.
+  const isRefusingAppends = init.isRefusingAppends === true || (up >= quorum && withSpace < quorum);
   const isFull = fullDisks.length > 0 || isRefusingAppends;
   const lost = voters.filter(({ isDataLost }) => isDataLost === true).length;
   const state =

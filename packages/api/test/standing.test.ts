@@ -121,4 +121,15 @@ describe('the summary of the state of a cluster', () => {
         'All 3 voters are up. No disk space on n1, n2: appends are refused, reads go on. Free some space, or remove old records with `commitlog log trim`.',
     });
   });
+
+  it.each([
+    { full: ['n1'], isRefusingAppends: false, effect: 'appends go on with the other nodes' },
+    { full: ['n1', 'n2'], isRefusingAppends: true, effect: 'appends are refused' },
+  ])('says $effect if the leader is idle and $full are full', ({ full, isRefusingAppends, effect }) => {
+    const withDisks = voters('uuu').map((voter) => ({ ...voter, isDiskFull: full.includes(voter.nodeId) }));
+    expect(standing('uuu', { voters: withDisks, leaderId: 'n3' })).toMatchObject({
+      isRefusingAppends,
+      sentence: expect.stringContaining(effect),
+    });
+  });
 });
