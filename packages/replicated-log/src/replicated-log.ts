@@ -329,7 +329,8 @@ export class ReplicatedLog extends ServedLog {
   }
 
   /**
-   * Replaces the retention settings of this member. They apply from the next check on.
+   * Replaces the retention settings of this member. If they differ, the next check begins
+   * after about a second.
    *
    * @throws LogError `settings` for an invalid value
    */

@@ -19,6 +19,11 @@ export interface RetentionComponents {
 
 /** Default interval between checks. */
 const checkMsDefault = 60_000;
+/**
+ * Delay of the check after a change of the policy. A node that catches up may pass through outdated
+ * policies in quick succession, and only the last one may remove records.
+ */
+const changedMs = 1000;
 
 /**
  * Removes old segments. The leader decides, by its settings and its clock, and tells the others
@@ -30,6 +35,9 @@ export class Retention {
   readonly #checkMs: number;
   readonly #with: RetentionComponents;
   #timer: Timer | undefined;
+  #isChecking = false;
+  /** Whether the policy has changed since the last check began. */
+  #isChanged = false;
   #isDropping = false;
   #isStopped = false;
 
@@ -40,9 +48,17 @@ export class Retention {
     this.#arm();
   }
 
-  /** @throws LogError `settings` for an invalid value */
+  /**
+   * A different policy is applied soon, because its purpose may be to free a full disk.
+   *
+   * @throws LogError `settings` for an invalid value
+   */
   change(policy: RetentionPolicy): void {
+    const { ageMsMax, bytesMax } = this.#policy;
     this.#policy = this.#checked(policy);
+    if (policy.ageMsMax === ageMsMax && policy.bytesMax === bytesMax) return;
+    this.#isChanged = true;
+    this.#arm();
   }
 
   /** The logical start may have moved: delete the segments before it. */
@@ -71,9 +87,15 @@ export class Retention {
   }
 
   #arm(): void {
-    this.#timer = this.#with.clock.after(this.#checkMs, () => {
+    if (this.#isStopped || this.#isChecking) return;
+    this.#timer?.cancel();
+    const delayMs = this.#isChanged ? Math.min(changedMs, this.#checkMs) : this.#checkMs;
+    this.#timer = this.#with.clock.after(delayMs, () => {
+      this.#isChanged = false;
+      this.#isChecking = true;
       void this.#check().finally(() => {
-        if (!this.#isStopped) this.#arm();
+        this.#isChecking = false;
+        this.#arm();
       });
     });
   }

@@ -166,3 +166,37 @@ test('follows changed retention settings without a restart', async () => {
   expect(logs.failures).toEqual([]);
   await logs.stop();
 });
+
+test('frees space within seconds when the size limit is lowered', async () => {
+  const logs = await withBatches('lowered', {});
+  // A node repeats the call whenever the log changes in the catalog.
+  for (let call = 0; call < 6; call += 1) {
+    for (const log of logs.logs) log!.changeRetention({ bytesMax: 30_000 });
+    await logs.pass(300);
+  }
+  expect(Math.max(...sizes(logs))).toBeLessThan(35_000);
+  expect(logs.failures).toEqual([]);
+  await logs.stop();
+});
+
+test('keeps its records when a limit is replaced at once by a higher one', async () => {
+  const logs = await withBatches('replayed', {}, 20);
+  for (const policy of [{ bytesMax: 1 }, { bytesMax: 1_000_000 }]) {
+    for (const log of logs.logs) log!.changeRetention(policy);
+    await logs.pass(700);
+  }
+  await logs.pass(1000);
+  expect(starts(logs)).toEqual([0, 0, 0]);
+  await logs.stop();
+});
+
+test('frees its only segment by a trim of all records, and not by a size limit', async () => {
+  const settings = { segmentBytes: 1 << 20, retention: { bytesMax: 1000, checkMs: 200 } };
+  const logs = await new Logs('one segment', settings).startAll();
+  await append(logs, 0, 20);
+  await logs.pass(1000);
+  expect(Math.min(...sizes(logs))).toBeGreaterThan(20_000);
+  await logs.settled((await logs.leading()).trim(20));
+  await logs.until('free space', () => Math.max(...sizes(logs)) < 1000);
+  await logs.stop();
+});
