@@ -45,8 +45,8 @@ export const sleep: readonly Mutant[] = [
     patches: [
       {
         file: 'core/sleep.ts',
-        find: 'return !isHeard(raft, member) && raft.nowMs - heardAtMs >= raft.settings.electionTimeoutMs;',
-        replace: 'return raft.sleep.heardNodes !== undefined || heardAtMs < 0 || member === raft.self;',
+        find: 'return !isHeard(raft, member) && !raft.isRecentlyHeard(progress);',
+        replace: 'return raft.sleep.heardNodes !== undefined || progress.heardAtMs < 0 || member === raft.self;',
       },
     ],
   },

@@ -27,8 +27,7 @@ export function mayCopy(raft: Raft, member: MemberId, progress: Progress): boole
 export function addGrowth(raft: Raft, bytes: number): void {
   for (const progress of raft.progress.values()) {
     // A member that is down or full would later copy all of it without a limit.
-    const isWorking =
-      progress.state === 'replicate' && raft.nowMs - progress.heardAtMs < raft.settings.electionTimeoutMs;
+    const isWorking = progress.state === 'replicate' && raft.isRecentlyHeard(progress);
     if (isWorking && progress.next < raft.tail.first) progress.copyBytes += bytes;
   }
 }

@@ -297,11 +297,11 @@ export class RaftCore {
    * to one that asked for it.
    */
   get isSendingSnapshot(): boolean {
-    const { progress, nowMs, settings, snapshotServedAtMs } = this.#raft;
+    const raft = this.#raft;
     // On a slow link the next request may come long after the last part was sent.
-    if (nowMs - snapshotServedAtMs < 10 * settings.electionTimeoutMs) return true;
-    for (const { state, heardAtMs } of progress.values()) {
-      if (state === 'snapshot' && nowMs - heardAtMs < settings.electionTimeoutMs) return true;
+    if (raft.nowMs - raft.snapshotServedAtMs < 10 * raft.settings.electionTimeoutMs) return true;
+    for (const progress of raft.progress.values()) {
+      if (progress.state === 'snapshot' && raft.isRecentlyHeard(progress)) return true;
     }
     return false;
   }

@@ -96,8 +96,7 @@ function shortestThatCanWin(raft: Raft): MemberId | null {
 }
 
 function isHeard(raft: Raft, voter: MemberId): boolean {
-  const progress = raft.progress.get(voter);
-  return progress !== undefined && raft.nowMs - progress.heardAtMs < raft.settings.electionTimeoutMs;
+  return raft.isRecentlyHeard(raft.progress.get(voter));
 }
 
 /**

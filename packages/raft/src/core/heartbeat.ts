@@ -94,10 +94,9 @@ function askFor(raft: Raft, member: MemberId, progress: Progress, prevIndex: Ind
  * elected another leader, and clients must not wait for this one (thesis §6.2).
  */
 export function checkQuorum(raft: Raft): void {
-  const isHeard = hasQuorum(raft.configuration, (voter) => {
-    if (voter === raft.self) return true;
-    const progress = raft.progress.get(voter);
-    return progress !== undefined && raft.nowMs - progress.heardAtMs < raft.settings.electionTimeoutMs;
-  });
+  const isHeard = hasQuorum(
+    raft.configuration,
+    (voter) => voter === raft.self || raft.isRecentlyHeard(raft.progress.get(voter)),
+  );
   if (!isHeard) becomeFollower(raft, raft.term, null, 'heard from no quorum');
 }

@@ -56,10 +56,9 @@ function whyNot(raft: Raft, expects: Index, wanted: MemberSet): RefusalReason | 
 export function isCaughtUp(raft: Raft, member: MemberId): boolean {
   const progress = raft.progress.get(member);
   if (progress === undefined) return false;
-  const { electionTimeoutMs } = raft.settings;
   const isSleeping = raft.sleep.isAsleep && isInTouch(raft, progress);
-  const isHeard = isSleeping || raft.nowMs - progress.heardAtMs < electionTimeoutMs;
-  return isHeard && progress.isKeepingUp(raft.nowMs, electionTimeoutMs);
+  const isHeard = isSleeping || raft.isRecentlyHeard(progress);
+  return isHeard && progress.isKeepingUp(raft.nowMs, raft.settings.electionTimeoutMs);
 }
 
 /**

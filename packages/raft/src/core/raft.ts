@@ -244,6 +244,14 @@ export class Raft {
     return this.leader !== null && this.nowMs - this.leaderHeardAtMs < this.settings.electionTimeoutMs;
   }
 
+  /**
+   * Whether this leader has heard from a member within the last election timeout. A member counts
+   * as heard when its progress is created. False without a progress.
+   */
+  isRecentlyHeard(progress: Progress | undefined): boolean {
+    return progress !== undefined && this.nowMs - progress.heardAtMs < this.settings.electionTimeoutMs;
+  }
+
   /** Whether an election is needed now, and not only after another election timeout. */
   get isElectionUrgent(): boolean {
     return this.nowMs < this.urgentUntilMs;
@@ -367,9 +375,9 @@ export class Raft {
   #evict(): void {
     const { durableIndex } = this.writes;
     let held = Math.min(durableIndex, this.appliedIndex);
-    for (const { match, heardAtMs } of this.progress.values()) {
+    for (const progress of this.progress.values()) {
       // A node that is down would otherwise fill the cache of every group that this node leads.
-      if (this.nowMs - heardAtMs < this.settings.electionTimeoutMs) held = Math.min(held, match);
+      if (this.isRecentlyHeard(progress)) held = Math.min(held, progress.match);
     }
     this.tail.evict(held, 0);
     this.tail.evict(durableIndex, this.settings.cacheBytesMax);

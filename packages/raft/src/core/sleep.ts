@@ -194,8 +194,8 @@ function isSleepy(raft: Raft, member: MemberId, progress: Progress): boolean {
 }
 
 /** A member whose node is down does not keep the group awake. `wake` reports that it is back. */
-function isAway(raft: Raft, member: MemberId, { heardAtMs }: Progress): boolean {
-  return !isHeard(raft, member) && raft.nowMs - heardAtMs >= raft.settings.electionTimeoutMs;
+function isAway(raft: Raft, member: MemberId, progress: Progress): boolean {
+  return !isHeard(raft, member) && !raft.isRecentlyHeard(progress);
 }
 
 function fallAsleep(raft: Raft): void {

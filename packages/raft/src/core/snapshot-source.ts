@@ -12,7 +12,7 @@ export function sendSnapshot(raft: Raft, member: MemberId, progress: Progress): 
   const { snapshot } = raft;
   invariant(snapshot !== null && snapshot.index >= raft.terms.start.index, 'a snapshot contains the compacted entries');
   // For a member that does not answer, chunks would only accumulate.
-  if (raft.nowMs - progress.heardAtMs >= raft.settings.electionTimeoutMs) return;
+  if (!raft.isRecentlyHeard(progress)) return;
   progress.becomeSnapshot(snapshot);
   raft.trace?.('snapshot', 'its log is behind our start', { to: member, snapshot: snapshot.id, upTo: snapshot.index });
   readChunk(raft, member, progress, snapshot);
