@@ -74,6 +74,8 @@ export const agreement: readonly Mutant[] = [
         find: 'const commit = Math.min(progress.match, raft.commitIndex);',
         replace: 'const commit = raft.commitIndex;',
       },
+      // Otherwise the follower would refuse this commit index.
+      { file: 'core/heartbeat.ts', find: 'Math.min(lastIndex, acknowledgedIndex)', replace: 'lastIndex' },
     ],
   },
   {

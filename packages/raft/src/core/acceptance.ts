@@ -67,6 +67,7 @@ export function accept(raft: Raft, leader: MemberId, upTo: Index): void {
   const stored = Math.max(raft.writes.durableIndex, raft.outbox.install?.index ?? 0);
   const writable = raft.isLogUnwritten ? stored : raft.lastIndex;
   const match = Math.min(upTo, raft.holes.first - 1, writable);
+  raft.acknowledgedIndex = Math.max(raft.acknowledgedIndex, match);
   const permit = nextPermit(raft, leader, true);
   raft.sendDurable({ kind: 'append-accepted', term: raft.term, match, ...(permit > 0 && { permit }) }, leader);
 }

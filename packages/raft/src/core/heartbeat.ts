@@ -11,7 +11,7 @@ import { isFollowerIdle, nextPermit, noteAnswer } from './sleep.js';
 import { maybeResendChunk } from './snapshot-source.js';
 
 export function handleHeartbeat(raft: Raft, message: Heartbeat): void {
-  const hasLostEntries = isPastEnd(raft, message);
+  const hasLostEntries = showsLoss(raft, message);
   if (!hasLostEntries) raft.commitTo(message.commit, 'heartbeat');
   const permit = nextPermit(raft, message.from, !hasLostEntries && isFollowerIdle(raft));
   const { term } = raft;
@@ -23,16 +23,17 @@ export function handleHeartbeat(raft: Raft, message: Heartbeat): void {
 }
 
 export function handleCommitNotice(raft: Raft, message: CommitNotice): void {
-  if (!isPastEnd(raft, message)) raft.commitTo(message.commit, 'notice');
+  if (!showsLoss(raft, message)) raft.commitTo(message.commit, 'notice');
 }
 
 /**
- * These messages commit only entries that the receiver has acknowledged. If its log is shorter, the
- * storage has lost them: for example, it was replaced by an older copy. The remaining entries may
- * then differ from the leader's, so the message commits none of them.
+ * These messages commit only entries that the receiver has acknowledged in this term. If it lacks
+ * them, or knows of no such acknowledgement, the storage has lost data: for example, it was
+ * replaced by an older copy. Its entries may then differ from the leader's, so the message commits
+ * none of them.
  */
-function isPastEnd({ lastIndex }: Raft, { commit }: Heartbeat | CommitNotice): boolean {
-  return commit > lastIndex;
+function showsLoss({ lastIndex, acknowledgedIndex }: Raft, { commit }: Heartbeat | CommitNotice): boolean {
+  return commit > Math.min(lastIndex, acknowledgedIndex);
 }
 
 export function handleHeartbeatAck(raft: Raft, message: HeartbeatAck): void {

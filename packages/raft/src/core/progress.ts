@@ -32,7 +32,7 @@ export class Progress {
   state: ProgressState = 'probe';
   /**
    * Highest index up to which the follower durably has the leader's log, as acknowledged. Never
-   * decreases.
+   * decreases: a follower that has lost entries gets a new `Progress`.
    */
   match: Index = 0;
   /** Index of the next entry to send. Always above `match`. */

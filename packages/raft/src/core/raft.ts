@@ -48,6 +48,11 @@ export class Raft {
   commitIndex: Index;
   /** The highest index that this member is known to have applied. */
   appliedIndex: Index = 0;
+  /**
+   * The highest index that this member may have acknowledged in this term. In the term of its
+   * start, that is any stored entry.
+   */
+  acknowledgedIndex: Index;
 
   // State for elections.
   electionTimeoutMs = 0;
@@ -153,6 +158,7 @@ export class Raft {
     const isTermFromLog = this.terms.lastTerm > stored.hardState.term;
     this.term = isTermFromLog ? this.terms.lastTerm : stored.hardState.term;
     this.startTerm = this.term;
+    this.acknowledgedIndex = stored.lastIndex;
     this.vote = isTermFromLog ? null : stored.hardState.vote;
     this.commitIndex = Math.max(
       stored.start.index,

@@ -114,6 +114,7 @@ function enterTerm(raft: Raft, term: Term): void {
   raft.vote = null;
   raft.outbox.isHardStateDirty = true;
   raft.rivals.clear();
+  raft.acknowledgedIndex = 0;
   // Requests to the leader of the old term, and its confirmations, must be repeated.
   raft.readAskedAtMs = Number.NEGATIVE_INFINITY;
 }

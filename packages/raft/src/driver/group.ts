@@ -373,18 +373,12 @@ export class RaftGroup {
    */
   receive(message: Message): void {
     const reason = messageProblem(message, this.#components.format) ?? falseClaim(message, this.#core);
-    if (reason !== null) {
-      this.#report({ group: this.id, kind: 'message-dropped', reason });
-      return;
-    }
-    if (message.kind === 'heartbeat') this.#checkLoss(message);
-    this.#step({ kind: 'message', message });
+    if (reason === null) this.#step({ kind: 'message', message });
+    else this.#report({ group: this.id, kind: 'message-dropped', reason });
   }
 
-  /** A heartbeat commits only entries that its receiver has acknowledged. */
-  #checkLoss({ to, commit }: Extract<Message, { kind: 'heartbeat' }>): void {
-    const isPastEnd = commit > this.#core.commitIndex && this.#core.termAt(commit) === undefined;
-    if (!isPastEnd || to !== this.self || this.#isLossReported) return;
+  #reportLoss(): void {
+    if (this.#isLossReported) return;
     this.#isLossReported = true;
     this.#report({ group: this.id, kind: 'entries-lost' });
   }
@@ -466,6 +460,7 @@ export class RaftGroup {
     switch (effect.kind) {
       case 'send':
         this.#links.send(effect.message);
+        if (effect.message.kind === 'heartbeat-ack' && effect.message.hasLostEntries === true) this.#reportLoss();
         break;
       case 'commit':
         this.#placed.settle();

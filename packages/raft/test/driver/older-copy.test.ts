@@ -22,6 +22,25 @@ async function append(rig: DriverRig, leader: RaftGroup, texts: readonly string[
   await rig.pass(2000);
 }
 
+/** Copies the leader's storage, adds uncommitted entries, and elects the next member. */
+async function copyOfReplacedLeader(
+  rig: DriverRig,
+  uncommitted: readonly string[],
+): Promise<{ at: number; copy: MemoryStorage }> {
+  const first = await rig.leader();
+  const at = rig.groups.indexOf(first);
+  await rig.pass(500);
+  const copy = await copyOf(rig.storages[at]!);
+  const { term, lastIndex } = first.status;
+  const entries = uncommitted.map(
+    (value, place) => ({ index: lastIndex + 1 + place, term, type: 'data', data: text(value) }) as const,
+  );
+  await copy.write([{ kind: 'persist', entries, repairs: [] }]);
+  void first.transfer(rig.members[(at + 1) % rig.members.length]!);
+  await rig.pass(500);
+  return { at, copy };
+}
+
 const lost: Problem = { group: 'g', kind: 'entries-lost' };
 
 describe('a follower that starts from an older copy of its storage', () => {
@@ -45,21 +64,37 @@ describe('a follower that starts from an older copy of its storage', () => {
     await rig.stop();
   });
 
-  test('does not apply an entry of the copy that was never committed', async () => {
+  test.each([
+    ['shorter than', ['x'], ['a', 'b']],
+    ['as long as', ['x', 'y'], ['a']],
+    ['longer than', ['x', 'y', 'z'], ['a']],
+  ])('replaces uncommitted entries of a copy that is %s the log', async (_, uncommitted, committed) => {
     const rig = await new DriverRig().open();
-    const first = await rig.leader();
-    const at = rig.groups.indexOf(first);
-    await rig.pass(500);
-    const copy = await copyOf(rig.storages[at]!);
-    const { term, lastIndex } = first.status;
-    const entry = { index: lastIndex + 1, term, type: 'data', data: text('never committed') } as const;
-    await copy.write([{ kind: 'persist', entries: [entry], repairs: [] }]);
-    void first.transfer(rig.members[(at + 1) % rig.members.length]!);
-    await rig.pass(500);
-    await append(rig, await rig.leader(), ['a', 'b']);
+    const { at, copy } = await copyOfReplacedLeader(rig, uncommitted);
+    await append(rig, await rig.leader(), committed);
     await restart(rig, at, copy);
     await rig.pass(2000);
-    expect(rig.machines[at]!.texts).toEqual(['a', 'b']);
+    expect(rig.machines[at]!.texts).toEqual(committed);
+    expect(rig.problems).toEqual([lost]);
+    await rig.stop();
+  });
+
+  test('applies nothing wrong under a leader that ignores its report', async () => {
+    const rig = await new DriverRig().open();
+    const { at, copy } = await copyOfReplacedLeader(rig, ['x', 'y']);
+    const leader = await rig.leader();
+    await append(rig, leader, ['a']);
+    // Earlier releases do not decode this field.
+    rig.network.onPacket = (packet) => {
+      for (const { message } of packet) Reflect.deleteProperty(message, 'hasLostEntries');
+    };
+    await restart(rig, at, copy);
+    await rig.pass(2000);
+    expect(rig.machines[at]!.texts).toEqual([]);
+    expect(rig.problems).toEqual([lost]);
+    void leader.transfer(rig.members[(at + 2) % rig.members.length]!);
+    await rig.until('caught up with the next leader', () => rig.machines[at]!.texts.length > 0);
+    expect(rig.machines[at]!.texts).toEqual(['a']);
     await rig.stop();
   });
 
