@@ -1,4 +1,5 @@
-import type { Commitlog, Compression, ConnectSettings, Logs } from '@commitlog/client';
+import type { Commitlog, Compression, ConnectSettings } from '@commitlog/client';
+import { untilAborted } from '@commitlog/runtime';
 import type { Command } from 'commander';
 import { type Connection, type ConnectionOptions, connectionOf, withConnection } from './connection.js';
 import type { Invocation } from './invocation.js';
@@ -25,32 +26,23 @@ export function withLog(
   return withConnectedLog({ connection: connectionOf(options, invocation), log, compression }, invocation, run);
 }
 
-/** Runs an operation on the logs of a cluster. */
-export function withLogs(
+/**
+ * Runs an operation that has nothing to clean up. A signal ends the command at once. Open requests
+ * end with the process: closing a client does not cancel those of `logs` and `groups`.
+ */
+export function withRequests(
   options: ConnectionOptions,
   invocation: Invocation,
-  run: (logs: Logs) => Promise<void>,
+  run: (client: Commitlog) => Promise<void>,
 ): Promise<void> {
-  return withClient(options, invocation, (client) => run(client.logs));
+  return withClient(options, invocation, (client, signal) => untilAborted(run(client), signal));
 }
 
 /**
- * Runs an operation with a client that needs no access to the records of `default`. A signal closes
- * the client, which ends its requests.
+ * Runs an operation with a client that needs no access to the records of `default`. The operation
+ * must end after a signal. The client stays open until then, so that cursors can be saved.
  */
 export function withClient(
-  options: ConnectionOptions,
-  invocation: Invocation,
-  run: (client: Commitlog, signal: AbortSignal) => Promise<void>,
-): Promise<void> {
-  return withGroupClient(options, invocation, (client, signal) => {
-    signal.addEventListener('abort', () => void client.close(), { once: true });
-    return run(client, signal);
-  });
-}
-
-/** Like {@link withClient}, but the client stays open after a signal, so that cursors are saved. */
-export function withGroupClient(
   options: ConnectionOptions,
   invocation: Invocation,
   run: (client: Commitlog, signal: AbortSignal) => Promise<void>,

@@ -1,6 +1,7 @@
 import { ApiError } from '@commitlog/api';
 import type { Commitlog, CommitlogError, LogDescription } from '@commitlog/client';
 import { LogError } from '@commitlog/log';
+import { untilAborted } from '@commitlog/runtime';
 import { type ExpectedError, exitStatus, isExpected, statusOf } from '../errors.js';
 import type { World } from '../world.js';
 import { requireDistinct } from './backup-check.js';
@@ -54,6 +55,7 @@ export async function updateBackup(
   client: Commitlog,
   { world, ...options }: Options & { readonly world: World },
 ): Promise<UpdatedBackup> {
+  const answerTo = <T>(request: Promise<T>): Promise<T> => untilAborted(request, options.signal);
   const found = await readContents(dir, world);
   const before = found ?? { logs: [], groups: [] };
   // A run repairs duplicate ids and names, but cannot separate the records of two logs.
@@ -61,12 +63,12 @@ export async function updateBackup(
   // From now on, the directory is the backup of a cluster, also if this run is interrupted.
   if (found === undefined) await writeContents(dir, before, world);
   // Before the records, so that the backup has all records that the groups have processed.
-  const groups = await groupsOf(client);
+  const groups = await answerTo(groupsOf(client));
   const logs: UpdatedLog[] = [];
   const contents: BackedUpLog[] = [];
   const failures: Failure[] = [];
   let silent = 0;
-  const listed = await logsOf(client);
+  const listed = await answerTo(logsOf(client));
   const entries = earlierEntries(listed, before.logs);
   const owned = new Set(before.logs.flatMap(({ directory }) => directory ?? []));
   const ids = new Set(listed.map(({ id }) => id));
@@ -96,15 +98,15 @@ export async function updateBackup(
     }
   }
   // A missing log was deleted, unless a second list has its id.
-  const renamed = missing.size === 0 ? [] : (await logsOf(client)).filter(({ id }) => missing.has(id));
+  const renamed = missing.size === 0 ? [] : (await answerTo(logsOf(client))).filter(({ id }) => missing.has(id));
   for (const log of renamed) {
     const message = 'it was renamed or undeleted during this run: run the command again';
     fail(log, missing.get(log.id), new ApiError('LOG_NOT_FOUND', message));
     ids.add(log.id);
   }
   const unlisted = before.logs.filter(({ id }) => !ids.has(id));
-  const deniedLogs = await deniedOf(unlisted, [...listed, ...renamed], (log) => tryToRead(log, client));
-  const deniedGroups = await deniedOf(before.groups, groups, ({ name }) => client.groups.describe(name));
+  const deniedLogs = await deniedOf(unlisted, [...listed, ...renamed], (log) => answerTo(tryToRead(log, client)));
+  const deniedGroups = await deniedOf(before.groups, groups, ({ name }) => answerTo(client.groups.describe(name)));
   contents.push(...deniedLogs.map(({ earlier }) => earlier));
   failures.push(...deniedLogs);
   const idOf = entryIds(contents, entries);

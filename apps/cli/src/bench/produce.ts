@@ -1,5 +1,5 @@
 import type { Commitlog } from '@commitlog/client';
-import type { Clock } from '@commitlog/runtime';
+import { type Clock, untilAborted } from '@commitlog/runtime';
 import { pause, requireGoing } from '../pause.js';
 import { Latencies } from './latencies.js';
 import { type Measured, measured, type Watch } from './measured.js';
@@ -63,9 +63,12 @@ export async function produce(
     }
   };
   try {
-    await Promise.all(Array.from({ length: Math.min(inFlight, records) }, appendOneByOne));
+    await untilAborted(Promise.all(Array.from({ length: Math.min(inFlight, records) }, appendOneByOne)), signal);
   } catch (error) {
     hasFailed = true;
+    // Otherwise closing the client would wait for the open appends.
+    await producer.writable.abort(error);
+    requireGoing(signal);
     throw error;
   }
   const ms = clock.monotonicMs() - beganMs;

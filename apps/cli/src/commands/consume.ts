@@ -5,7 +5,7 @@ import { CommandError } from '../errors.js';
 import { consumeGroup, type MemberOptions } from '../groups/consume-group.js';
 import type { Invocation } from '../invocation.js';
 import { integer, listOf, nonEmpty } from '../kinds.js';
-import { type LogClientOptions, withGroupClient, withLog, withLogFlags } from '../log-client.js';
+import { type LogClientOptions, withClient, withLog, withLogFlags } from '../log-client.js';
 import { requireGoing } from '../pause.js';
 import { delimiterOption } from '../records/delimiter.js';
 import { type Place, place, readFrom } from '../records/place.js';
@@ -124,7 +124,7 @@ async function consumeAsMember(
   if (wrong) throw new CommandError('usage', `${wrong} and --group contradict each other: leave one of them out`);
   const { from, follow = true, limit = Number.POSITIVE_INFINITY, ...others } = options;
   const settings = { ...others, follow, limit, from: from as MemberOptions['from'] };
-  await withGroupClient(options, invocation, (client, signal) => consumeGroup(client, settings, signal, invocation));
+  await withClient(options, invocation, (client, signal) => consumeGroup(client, settings, signal, invocation));
 }
 
 async function consume(

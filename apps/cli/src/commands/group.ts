@@ -1,12 +1,11 @@
 import type { GroupDetails, GroupSummary, MovedCursor } from '@commitlog/client';
-import { untilAborted } from '@commitlog/runtime';
 import type { Command } from 'commander';
 import { confirmName } from '../confirmation.js';
 import { type ConnectionOptions, withConnection } from '../connection.js';
 import { type ReplayedLog, replay } from '../groups/replay.js';
 import type { Invocation } from '../invocation.js';
 import { listOf, nonEmpty } from '../kinds.js';
-import { withClient, withGroupClient } from '../log-client.js';
+import { withClient, withRequests } from '../log-client.js';
 import { requireGoing } from '../pause.js';
 import { count, delay, moment, some } from '../presentation/quantity.js';
 import { table } from '../presentation/table.js';
@@ -35,7 +34,7 @@ export function groupCommands(parent: Command, invocation: Invocation): void {
     .description('list the consumer groups that you may join or manage')
     .argument('[prefix]', 'only groups whose names begin with this text')
     .action((prefix: string | undefined, options: ConnectionOptions) =>
-      withClient(options, invocation, async ({ groups }) => {
+      withRequests(options, invocation, async ({ groups }) => {
         const found: GroupSummary[] = [];
         for await (const each of groups.list(prefix === undefined ? {} : { prefix })) found.push(each);
         printList(found, invocation);
@@ -45,7 +44,7 @@ export function groupCommands(parent: Command, invocation: Invocation): void {
     .description('print the members of a group, and how far it is in each log')
     .argument('<name>', 'name of the group', nonEmpty)
     .action((name: string, options: ConnectionOptions) =>
-      withClient(options, invocation, async ({ groups }) => printDetails(await groups.describe(name), invocation)),
+      withRequests(options, invocation, async ({ groups }) => printDetails(await groups.describe(name), invocation)),
     );
   withConnection(group.command('reset'))
     .description('move a group to another place in its logs; running members continue there, too')
@@ -66,7 +65,7 @@ export function groupCommands(parent: Command, invocation: Invocation): void {
       "\nExamples:\n  commitlog group reset billing --to start --dry-run\n  commitlog group reset billing --to 15min --log 'orders/*'",
     )
     .action((name: string, { to, log = [], dryRun = false, ...options }: ResetOptions) =>
-      withClient(options, invocation, async ({ groups }) => {
+      withRequests(options, invocation, async ({ groups }) => {
         const where = readFrom(to, invocation.world.clock.wallMs()) as Exclude<
           ReturnType<typeof readFrom>,
           { last: number }
@@ -88,14 +87,10 @@ Example:
   commitlog group replay billing`,
     )
     .action((name: string, { log: logs, ...options }: ReplayOptions) =>
-      withGroupClient(options, invocation, async (client, signal) => {
+      withClient(options, invocation, async (client, signal) => {
         const { clock, err } = invocation.world;
         const found: ReplayedLog[] = [];
-        const isWanted = (log: string): boolean => logs?.includes(log) ?? true;
-        if (logs !== undefined) {
-          warnOfOtherLogs(logs, await untilAborted(client.groups.describe(name), signal), invocation);
-        }
-        for await (const log of replay(client, name, isWanted, { clock, err, signal })) found.push(log);
+        for await (const log of replay(client, name, logs, { clock, err, signal })) found.push(log);
         printReplayed(name, found, invocation);
         requireGoing(signal);
       }),
@@ -106,20 +101,11 @@ Example:
     .option('-y, --yes', 'delete the group without asking')
     .action(async (name: string, { yes = false, ...options }: DeleteOptions) => {
       if (!yes) await confirmName(name, 'group', invocation.world);
-      await withClient(options, invocation, async ({ groups }) => {
+      await withRequests(options, invocation, async ({ groups }) => {
         await groups.delete(name);
         invocation.print({ json: { group: name, isDeleted: true }, text: `deleted the group "${name}"\n` });
       });
     });
-}
-
-/** Without a warning, a misspelled name looks like a log without dead letters. */
-function warnOfOtherLogs(names: readonly string[], { name, logs }: GroupDetails, { world }: Invocation): void {
-  for (const other of names.filter((each) => !logs.some(({ log }) => log === each))) {
-    world.err.write(
-      `commitlog: warning: group "${name}" does not read a log "${other}": \`commitlog group describe ${name}\` lists its logs\n`,
-    );
-  }
 }
 
 function printList(found: readonly GroupSummary[], { print }: Invocation): void {

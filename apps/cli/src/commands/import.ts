@@ -1,4 +1,5 @@
 import type { Commitlog } from '@commitlog/client';
+import { untilAborted } from '@commitlog/runtime';
 import type { Command } from 'commander';
 import { CommandError, exitStatus } from '../errors.js';
 import type { Invocation } from '../invocation.js';
@@ -93,7 +94,7 @@ async function append(
   try {
     // Batches of an interrupted import that are still on the way are refused from here on, so the
     // search below finds all that were appended.
-    await producer.open();
+    await untilAborted(producer.open(), signal);
     const nextOffset = await importedUpTo(source, log, name);
     const imported = { appended: 0, found: 0 };
     for await (const { offset, value } of source.records(before)) {

@@ -1,11 +1,12 @@
 import type { Commitlog, LogDescription, LogDetails, LogSettings, Logs, Retention } from '@commitlog/client';
+import { untilAborted } from '@commitlog/runtime';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { confirmName } from '../confirmation.js';
 import type { ConnectionOptions } from '../connection.js';
 import { withConnection } from '../connection.js';
 import type { Invocation } from '../invocation.js';
 import { bytes, duration, integer, nonEmpty } from '../kinds.js';
-import { withClient, withLogs } from '../log-client.js';
+import { withClient, withRequests } from '../log-client.js';
 import { warnOfMissingUnit } from '../missing-unit.js';
 import { facts } from '../presentation/facts.js';
 import { age, moment, size, some } from '../presentation/quantity.js';
@@ -67,7 +68,7 @@ Examples:
   commitlog log create chat/42 --content-type application/json --ttl 7d`,
     )
     .action((name: string, { contentType, ttl, partitions, ...options }: CreateOptions) =>
-      withClient(options, invocation, async (client) => {
+      withRequests(options, invocation, async (client) => {
         const settings = settingsOf(options, {});
         if (partitions !== undefined) return await createPartitions(client, { name, partitions, settings }, invocation);
         const log = await client.logs.create(name, {
@@ -85,13 +86,13 @@ Examples:
     .option('--deleted', 'list the deleted logs that can be undeleted')
     .addHelpText('after', '\nExamples:\n  commitlog log list\n  commitlog log list shops/')
     .action((prefix: string | undefined, { deleted = false, ...options }: ListOptions) =>
-      withLogs(options, invocation, (logs) => list(logs, { ...(prefix && { prefix }), deleted }, invocation)),
+      withRequests(options, invocation, ({ logs }) => list(logs, { ...(prefix && { prefix }), deleted }, invocation)),
     );
   withConnection(parent.command('describe'))
     .description('print the settings of a log, and the nodes that store it')
     .argument('<name>', 'name of the log', nonEmpty)
     .action((name: string, options: ConnectionOptions) =>
-      withLogs(options, invocation, async (logs) => {
+      withRequests(options, invocation, async ({ logs }) => {
         const log = await logs.describe(name);
         print({ json: { ...shown(log), servers: log.servers }, text: described(log) });
       }),
@@ -101,7 +102,7 @@ Examples:
     .argument('<name>', 'name of the log', nonEmpty)
     .addHelpText('after', '\nExample:\n  commitlog log change orders --retention 7d --max-bytes unlimited')
     .action((name: string, options: SettingsOptions) =>
-      withLogs(options, invocation, async (logs) => {
+      withRequests(options, invocation, async ({ logs }) => {
         const before = await logs.describe(name);
         const settings = settingsOf(options, before.retention);
         if (Object.keys(settings).length === 0) {
@@ -121,9 +122,9 @@ Examples:
     .option('-y, --yes', 'delete the log without asking')
     .action(async (name: string, { yes = false, ...options }: DeleteOptions) => {
       if (!yes) await confirmName(name, 'log', invocation.world);
-      await withLogs(options, invocation, async (logs) => {
-        const log = await logs.delete(name);
-        const advice = await undeleteAdvice(log, logs);
+      await withClient(options, invocation, async ({ logs }, signal) => {
+        const log = await untilAborted(logs.delete(name), signal);
+        const advice = await undeleteAdvice(log, logs, signal);
         print({ json: shown(log), text: `deleted the log "${name}". ${advice}\n` });
       });
     });
@@ -132,7 +133,7 @@ Examples:
     .argument('<name>', 'name that the log had', nonEmpty)
     .option('--as <name>', 'new name, for example because the old one is taken', nonEmpty)
     .action((name: string, { as, ...options }: UndeleteOptions) =>
-      withLogs(options, invocation, async (logs) => {
+      withRequests(options, invocation, async ({ logs }) => {
         const log = await logs.undelete(name, as === undefined ? {} : { as });
         print({ json: shown(log), text: `the log "${log.name}" is back\n` });
       }),
@@ -143,11 +144,11 @@ Examples:
 const undeleteMs = 24 * 3_600_000;
 
 /** Says whether and when a log that was just deleted can be undeleted. */
-async function undeleteAdvice(log: LogDescription, logs: Logs): Promise<string> {
+async function undeleteAdvice(log: LogDescription, logs: Logs, signal: AbortSignal): Promise<string> {
   const { name, fork, deleteTimeMs = 0, expireTimeMs = Number.POSITIVE_INFINITY } = log;
   if (fork !== undefined) return 'It was a fork, so it cannot be undeleted';
-  // The log is deleted already, so the command succeeds even if this request fails.
-  const hasForks = await isForkSource(log, logs).catch(() => undefined);
+  // The log is deleted already, so the command succeeds even if this request does not.
+  const hasForks = await untilAborted(isForkSource(log, logs), signal).catch(() => undefined);
   if (hasForks === true) {
     const limit = Number.isFinite(expireTimeMs) ? `, but only before its expiry time ${moment(expireTimeMs)}` : '';
     return `It still has forks: it can be undeleted for 24 hours after the last one is deleted${limit}`;

@@ -3,7 +3,7 @@ import { type Command, InvalidArgumentError, Option } from 'commander';
 import { type ConnectionOptions, withConnection } from '../connection.js';
 import type { Invocation } from '../invocation.js';
 import { duration, listOf, nonEmpty } from '../kinds.js';
-import { withLogs } from '../log-client.js';
+import { withRequests } from '../log-client.js';
 import { warnOfMissingUnit } from '../missing-unit.js';
 
 interface CreateOptions extends ConnectionOptions {
@@ -38,7 +38,7 @@ Examples:
   curl --cacert ca/ca.crt -H "Authorization: Bearer $(commitlog token create --log chat/42 --allow consume)" https://localhost:7656/streams/chat/42`,
     )
     .action(({ log, allow, ttl, ...options }: CreateOptions) =>
-      withLogs(options, invocation, async (logs) => {
+      withRequests(options, invocation, async ({ logs }) => {
         const created = await logs.createToken({ logs: log, allow, ttl: `${ttl}ms` });
         invocation.print({ json: created, text: `${created.token}\n` });
       }),

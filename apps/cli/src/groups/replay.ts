@@ -1,7 +1,8 @@
 import { isLogName } from '@commitlog/api';
-import type { Commitlog, CommitlogError, ConsumedLog } from '@commitlog/client';
+import type { Commitlog, CommitlogError, ConsumedLog, LogDescription } from '@commitlog/client';
 import { isDeadLetterOf, originalHeaders, replayGroupOf } from '@commitlog/record';
 import { untilAborted } from '@commitlog/runtime';
+import { unlessAborted } from '../pause.js';
 import { Progress } from '../presentation/progress.js';
 import type { World } from '../world.js';
 import { untilEnd } from './until-end.js';
@@ -23,29 +24,41 @@ interface ReplayComponents extends Pick<World, 'clock' | 'err'> {
  * Appends the dead letters of a group to the logs that they come from, each exactly once. Another
  * group, `<group>.replay`, stores which ones were replayed.
  *
- * @param isWanted which logs to replay, by their names
+ * @param wanted names of the logs to replay; `undefined` for all logs of the group
  */
 export async function* replay(
   client: Commitlog,
   group: string,
-  isWanted: (log: string) => boolean,
+  wanted: readonly string[] | undefined,
   components: ReplayComponents,
 ): AsyncGenerator<ReplayedLog, void, undefined> {
-  const { logs } = await untilAborted(client.groups.describe(group), components.signal);
-  const names = new Map(logs.map(({ logId, log }) => [logId, log]));
-  const unlisted = new Set([...names.values()].filter(isWanted));
-  for await (const { name, deadLettersOf, state } of client.logs.list()) {
+  const { err, signal } = components;
+  const { logs } = await untilAborted(client.groups.describe(group), signal);
+  // Without a warning, a misspelled name looks like a log without dead letters.
+  for (const other of wanted?.filter((name) => !logs.some(({ log }) => log === name)) ?? []) {
+    const advice = `\`commitlog group describe ${group}\` lists its logs`;
+    err.write(`commitlog: warning: group "${group}" does not read a log "${other}": ${advice}\n`);
+  }
+  const names = new Map(logs.filter(({ log }) => wanted?.includes(log) ?? true).map(({ logId, log }) => [logId, log]));
+  const unlisted = new Set(names.values());
+  for (const { name, deadLettersOf, state } of await untilAborted(deadLetterLogs(client), signal)) {
     const log = names.get(deadLettersOf ?? '');
     if (log !== undefined) unlisted.delete(log);
-    if (log === undefined || state === 'created' || !isWanted(log) || components.signal.aborted) continue;
+    if (log === undefined || state === 'created' || signal.aborted) continue;
     const records = await replayLog(client, { group, from: name, to: log }, components);
     if (records > 0) yield { log, records };
   }
   // Only a warning, because the cluster also refuses to read a log that does not exist.
-  for (const name of await deniedOf(client, [...unlisted], components.signal)) {
+  for (const name of await deniedOf(client, [...unlisted], signal)) {
     const warning = `cannot look for dead letters in "${name}": that needs the permission consume`;
-    components.err.write(`commitlog: warning: ${warning}\n`);
+    err.write(`commitlog: warning: ${warning}\n`);
   }
+}
+
+async function deadLetterLogs(client: Commitlog): Promise<LogDescription[]> {
+  const found: LogDescription[] = [];
+  for await (const log of client.logs.list()) if (log.deadLettersOf !== undefined) found.push(log);
+  return found;
 }
 
 /**
@@ -85,8 +98,8 @@ async function replayLog(
   const { bytes } = await import('@commitlog/client');
   const end = (): void => void consumer.close();
   // Records that fail again become new dead letters. They are left for the next replay.
-  const endOffset = await endOffsetOf(client.log(from));
-  if (signal.aborted) return 0;
+  const endOffset = await unlessAborted(endOffsetOf(client.log(from)), signal);
+  if (endOffset === undefined || signal.aborted) return 0;
   const endIfDone = untilEnd(clock, end);
   let replayed = 0;
   let nextOffset = 0;

@@ -36,7 +36,7 @@ async function replayDuringOutage(signal: AbortSignal) {
   });
   const shown: Buffer[] = [];
   const err = outputInto(shown, { isTerminal: true });
-  const replayed = replay(client, 'shop', () => true, { clock: nodeClock, err, signal }).next();
+  const replayed = replay(client, 'shop', undefined, { clock: nodeClock, err, signal }).next();
   await expect.poll(() => isStopped).toBe(true);
   return { replayed: replayed.then(({ value }) => value as ReplayedLog), shown };
 }

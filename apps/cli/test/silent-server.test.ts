@@ -1,0 +1,113 @@
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { ApiServer, adminV1, groupsV1, logsV1, logV1, manyLogsV1, ServerCredentials } from '@commitlog/api';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { scratch, typed } from './command-line.js';
+
+const services = [
+  logV1.LogDefinition,
+  logsV1.LogsDefinition,
+  manyLogsV1.ManyLogsDefinition,
+  groupsV1.GroupsDefinition,
+  adminV1.AdminServiceDefinition,
+];
+
+/**
+ * Runs a command against a server that accepts all requests, and sends a signal at the first one
+ * that the server leaves open. The command's deadline is longer than the test's timeout.
+ *
+ * @param answers responses by method name. The server also says that it is the leader
+ */
+async function interrupted(line: string, answers: Readonly<Record<string, object>> = {}) {
+  const stop = new AbortController();
+  let signalMs = Number.NaN;
+  const server = new ApiServer(
+    { address: '127.0.0.1:0' },
+    { credentials: ServerCredentials.createInsecure(), security: 'insecure', onDefect: console.error },
+  );
+  const address = (): string => `127.0.0.1:${server.port}`;
+  const answer = (method: string): object => {
+    if (method === 'getServers') return { term: 1n, servers: [{ id: 'n1', rpcAddr: address(), isLeader: true }] };
+    if (method === 'getClusterStatus') {
+      return adminV1.GetClusterStatusResponse.fromPartial({ leaderId: 'n1', leaderAddress: address() });
+    }
+    if (method in answers) return answers[method]!;
+    if (!stop.signal.aborted) signalMs = performance.now();
+    stop.abort();
+    return new Promise(() => {});
+  };
+  for (const service of services) {
+    const methods = Object.keys(service.methods).map((method) => [method, () => answer(method)]);
+    server.serve(service, Object.fromEntries(methods));
+  }
+  await server.start();
+  onTestFinished(() => server.stop(0));
+  const { dir } = await scratch();
+  await writeFile(join(dir, 'keyring'), 'ab'.repeat(32));
+  // One record of the older service, for `import`: its length, and the value "a".
+  await writeFile(join(dir, '0.store'), Buffer.from('00000000000000030a0161', 'hex'));
+  const args = [...line.split(' '), '--insecure', '--servers', address(), '--deadline', '1h'];
+  const result = await typed(args, { cwd: dir, interruption: stop.signal });
+  // After 2 s without data, a closed client drops its connection, which also ends the request.
+  expect(performance.now() - signalMs, 'ms from the signal to the end').toBeLessThan(2000);
+  return result;
+}
+
+const describeGroup = groupsV1.DescribeGroupResponse.fromPartial({
+  group: { group: 'billing' },
+  logs: [{ log: 'orders', logId: '1' }],
+});
+
+describe('a signal during a request that the server never answers', () => {
+  const ended = { status: 130, err: 'commitlog: interrupted\n' };
+
+  it.each([
+    'token create --log a --allow consume',
+    'log list',
+    'log describe orders',
+    'group list',
+    'group describe billing',
+    'group reset billing --to end --dry-run',
+    'group replay billing',
+    'group replay billing --log orders',
+    'backup backup',
+    'backup backup --log orders',
+    'import .',
+    'consume',
+    'consume --group billing',
+  ])('ends %s', async (line) => {
+    expect(await interrupted(line)).toMatchObject(ended);
+  });
+
+  it('ends backup while it lists the logs', async () => {
+    const listGroups = groupsV1.ListGroupsResponse.fromPartial({});
+    expect(await interrupted('backup backup', { listGroups })).toMatchObject(ended);
+  });
+
+  it('ends backup while it reads a log', async () => {
+    const listGroups = groupsV1.ListGroupsResponse.fromPartial({});
+    const listLogs = logsV1.ListLogsResponse.fromPartial({ logs: [{ log: 'orders', id: '1' }] });
+    expect(await interrupted('backup backup', { listGroups, listLogs })).toMatchObject(ended);
+  });
+
+  it('ends group replay while it lists the logs', async () => {
+    expect(await interrupted('group replay billing', { describeGroup })).toMatchObject(ended);
+  });
+
+  it('ends group replay while it asks for the end of the dead letters', async () => {
+    const listLogs = logsV1.ListLogsResponse.fromPartial({ logs: [{ log: 'orders.dead', deadLettersOf: '1' }] });
+    expect(await interrupted('group replay billing', { describeGroup, listLogs })).toMatchObject(ended);
+  });
+
+  it('lets log delete report a deletion that the server has confirmed', async () => {
+    const deleteLog = logsV1.DeleteLogResponse.fromPartial({ log: { log: 'orders' } });
+    expect(await interrupted('log delete orders --yes', { deleteLog })).toMatchObject({
+      status: 0,
+      out: expect.stringContaining('deleted the log "orders"'),
+    });
+  });
+
+  it('ends bench while it appends', async () => {
+    expect(await interrupted('bench produce', { listMembers: { members: [] } })).toMatchObject(ended);
+  });
+});
