@@ -26,7 +26,7 @@ export function requireGoing(signal: AbortSignal): void {
 }
 
 /** Waits until the signal is aborted. */
-export async function untilAborted(signal: AbortSignal): Promise<void> {
+export async function whenAborted(signal: AbortSignal): Promise<void> {
   if (signal.aborted) return;
   await new Promise((resolve) => {
     signal.addEventListener('abort', resolve, { once: true });

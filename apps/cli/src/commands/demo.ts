@@ -8,7 +8,7 @@ import { exitStatus } from '../errors.js';
 import type { Invocation } from '../invocation.js';
 import { writeEnvironment } from '../local-cluster/environment-file.js';
 import type { LocalCluster } from '../local-cluster/local-cluster.js';
-import { untilAborted } from '../pause.js';
+import { whenAborted } from '../pause.js';
 import { count, duration, size, some } from '../presentation/quantity.js';
 import { table } from '../presentation/table.js';
 
@@ -96,7 +96,7 @@ function onlookerOf({ world, format }: Invocation): Onlooker {
   open       the page still shows the two running nodes. Press Ctrl-C to stop them; the page keeps its content
 
 `);
-      await untilAborted(signal);
+      await whenAborted(signal);
     },
   };
 }

@@ -5,7 +5,7 @@ import { offerContext } from '../contexts/context-file.js';
 import { CommandError } from '../errors.js';
 import type { Invocation } from '../invocation.js';
 import { nonEmpty, portNumber } from '../kinds.js';
-import { untilAborted } from '../pause.js';
+import { whenAborted } from '../pause.js';
 import { unwritable } from '../small-file.js';
 import type { World } from '../world.js';
 
@@ -71,7 +71,7 @@ async function dev({ dataDir, port }: DevOptions, { world, pathOf, print }: Invo
     }
   };
   try {
-    await Promise.race([start(), untilAborted(signal)]);
+    await Promise.race([start(), whenAborted(signal)]);
     if (signal.aborted) return;
     const { address, adminAddress, httpUrl } = agent;
     const timeline = `http://${adminAddress}/timeline`;
@@ -80,7 +80,7 @@ async function dev({ dataDir, port }: DevOptions, { world, pathOf, print }: Invo
     const flags = isCurrent === undefined ? ` --insecure --servers ${address}` : isCurrent ? '' : ' --context dev';
     const json = { address, dataDir: dir, timeline, http: httpUrl, console: page };
     print({ json, text: welcome({ address, dir, timeline, page, flags }, world) });
-    await untilAborted(AbortSignal.any([signal, failure.signal]));
+    await whenAborted(AbortSignal.any([signal, failure.signal]));
   } catch (error) {
     throw startError(error, port);
   } finally {
