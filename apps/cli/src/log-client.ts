@@ -2,9 +2,10 @@ import type { Commitlog, Compression, ConnectSettings } from '@commitlog/client'
 import { untilAborted } from '@commitlog/runtime';
 import type { Command } from 'commander';
 import { type Connection, type ConnectionOptions, connectionOf, withConnection } from './connection.js';
+import { CommandError } from './errors.js';
 import type { Invocation } from './invocation.js';
 import { nonEmpty } from './kinds.js';
-import { requireGoing, unlessAborted } from './pause.js';
+import { awaitChange, requireGoing, unlessAborted } from './pause.js';
 
 export interface LogClientOptions extends ConnectionOptions {
   readonly log: string;
@@ -36,6 +37,15 @@ export function withRequests(
   run: (client: Commitlog) => Promise<void>,
 ): Promise<void> {
   return withClient(options, invocation, (client, signal) => untilAborted(run(client), signal));
+}
+
+/** Like {@link withRequests}, but after a signal the error says that the outcome is unknown. */
+export function withChange(
+  options: ConnectionOptions,
+  invocation: Invocation,
+  run: (client: Commitlog) => Promise<void>,
+): Promise<void> {
+  return withClient(options, invocation, (client, signal) => awaitChange(run(client), signal));
 }
 
 /**
@@ -82,7 +92,8 @@ export async function withConnectedLog(
       await log.close();
     }
   } catch (error) {
-    requireGoing(signal);
+    // The operation's own message may say more.
+    if (!(error instanceof CommandError && error.code === 'interrupted')) requireGoing(signal);
     throw error;
   }
 }

@@ -16,10 +16,11 @@ const services = [
  * Runs a command against a server that accepts all requests, and sends a signal at the first one
  * that the server leaves open. The command's deadline is longer than the test's timeout.
  *
- * @param answers responses by method name. The server also says that it is the leader
+ * @param answers the response to the first call of each method. The server also says that it leads
  */
 async function interrupted(line: string, answers: Readonly<Record<string, object>> = {}) {
   const stop = new AbortController();
+  const unused = new Map(Object.entries(answers));
   let signalMs = Number.NaN;
   const server = new ApiServer(
     { address: '127.0.0.1:0' },
@@ -31,7 +32,9 @@ async function interrupted(line: string, answers: Readonly<Record<string, object
     if (method === 'getClusterStatus') {
       return adminV1.GetClusterStatusResponse.fromPartial({ leaderId: 'n1', leaderAddress: address() });
     }
-    if (method in answers) return answers[method]!;
+    const response = unused.get(method);
+    unused.delete(method);
+    if (response !== undefined) return response;
     if (!stop.signal.aborted) signalMs = performance.now();
     stop.abort();
     return new Promise(() => {});
@@ -77,6 +80,38 @@ describe('a signal during a request that the server never answers', () => {
     'consume --group billing',
   ])('ends %s', async (line) => {
     expect(await interrupted(line)).toMatchObject(ended);
+  });
+
+  it.each([
+    'log create orders',
+    'log create orders --partitions 2',
+    'log change orders --retention 1d',
+    'log delete orders --yes',
+    'log undelete orders',
+    'log trim orders --before 1',
+    'group reset billing --to end',
+    'group delete billing --yes',
+    'cluster add n2',
+    'cluster drain n2',
+    'cluster drain n2 --cancel',
+    'cluster remove n2',
+    'cluster transfer',
+    'cluster target-voters 3',
+    'cluster record-limit 8MiB',
+    'keyring install keyring',
+    'keyring use 1',
+    'keyring remove 1',
+  ])('says that the outcome of %s is unknown', async (line) => {
+    const err = 'commitlog: interrupted: the cluster may or may not have made the change\n';
+    expect(await interrupted(line)).toEqual({ status: 130, out: '', err });
+  });
+
+  it('says that a confirmed cluster drain continues', async () => {
+    const confirmed = adminV1.DrainNodeResponse.fromPartial({ logsLeft: 1, isDraining: true });
+    expect(await interrupted('cluster drain n2', { drainNode: confirmed })).toMatchObject({
+      status: 130,
+      err: 'commitlog: interrupted: the cluster continues to drain n2. To stop it: commitlog cluster drain n2 --cancel\n',
+    });
   });
 
   it('ends backup while it lists the logs', async () => {

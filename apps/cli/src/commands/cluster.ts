@@ -9,6 +9,7 @@ import { exitStatus } from '../errors.js';
 import type { Invocation } from '../invocation.js';
 import { bytes, duration, nonEmpty } from '../kinds.js';
 import { warnOfMissingUnit } from '../missing-unit.js';
+import { awaitChange } from '../pause.js';
 import { facts } from '../presentation/facts.js';
 import { painted } from '../presentation/paint.js';
 import { Progress } from '../presentation/progress.js';
@@ -57,7 +58,7 @@ export function clusterCommands(parent: Command, invocation: Invocation): void {
     .argument('<node>', 'id of the node, which must be running with --join', nonEmpty)
     .addHelpText('after', '\nExample:\n  commitlog cluster add n4')
     .action((nodeId: string, options: ConnectionOptions) =>
-      withAdmin(options, invocation, async (admin) => {
+      withAdminChange(options, invocation, async (admin) => {
         const { member } = await admin.leader((client, timeoutMs) => client.addMember({ nodeId }, { timeoutMs }));
         const text = `${nodeId} was added: it copies the log, and becomes a voter if one is needed\n`;
         invocation.print({ json: { nodeId, member: member === undefined ? null : shownMember(member) }, text });
@@ -74,7 +75,7 @@ export function clusterCommands(parent: Command, invocation: Invocation): void {
     .argument('<node>', 'id of the node, running or not', nonEmpty)
     .addHelpText('after', '\nExample:\n  commitlog cluster remove n3')
     .action((nodeId: string, options: ConnectionOptions) =>
-      withAdmin(options, invocation, async (admin) => {
+      withAdminChange(options, invocation, async (admin) => {
         const { onlyCopies, examples } = await admin.leader((client, timeoutMs) =>
           client.removeMember({ nodeId }, { timeoutMs }),
         );
@@ -92,7 +93,7 @@ export function clusterCommands(parent: Command, invocation: Invocation): void {
     .argument('[node]', 'the new leader, a voter (default: the one with the most complete log)', nonEmpty)
     .addHelpText('after', '\nExamples:\n  commitlog cluster transfer\n  commitlog cluster transfer n2')
     .action((toNodeId: string | undefined, options: ConnectionOptions) =>
-      withAdmin(options, invocation, async (admin) => {
+      withAdminChange(options, invocation, async (admin) => {
         const request = { toNodeId: toNodeId ?? '' };
         const { leaderId, term } = await admin.leader((client, timeoutMs) =>
           client.transferLeadership(request, { timeoutMs }),
@@ -108,7 +109,7 @@ export function clusterCommands(parent: Command, invocation: Invocation): void {
     .addArgument(new Argument('<number>', 'with 3, one node may fail, and with 5, two').choices(['1', '3', '5']))
     .addHelpText('after', '\nExample:\n  commitlog cluster target-voters 5')
     .action((number: string, options: ConnectionOptions) =>
-      withAdmin(options, invocation, async (admin) => {
+      withAdminChange(options, invocation, async (admin) => {
         const targetVoters = Number(number);
         await admin.leader((client, timeoutMs) => client.setTargetVoters({ targetVoters }, { timeoutMs }));
         const text = `${some(targetVoters, 'node')} will vote. To wait for it: commitlog cluster status --wait\n`;
@@ -131,7 +132,7 @@ Example:
   commitlog cluster record-limit 8MiB`,
     )
     .action((recordBytesMax: number, options: ConnectionOptions) =>
-      withAdmin(options, invocation, async (admin) => {
+      withAdminChange(options, invocation, async (admin) => {
         await admin.leader((client, timeoutMs) => client.setRecordLimit({ recordBytesMax }, { timeoutMs }));
         const text = `the cluster accepts records of up to ${count(recordBytesMax)} bytes\n`;
         invocation.print({ json: { recordBytesMax }, text });
@@ -147,12 +148,23 @@ export async function withAdmin<T>(
 ): Promise<T> {
   const { clock, err } = invocation.world;
   const settings = { ...connectionOf(options, invocation), isForLog };
-  const admin = await Admin.open(settings, { clock, progress: new Progress(err, clock) });
+  const progress = new Progress(err, clock);
+  const admin = await Admin.open(settings, { clock, progress });
   try {
     return await run(admin);
   } finally {
+    progress.end();
     admin.close();
   }
+}
+
+/** Like {@link withAdmin}, but after a signal the error says that the outcome is unknown. */
+export function withAdminChange<T>(
+  options: Parameters<typeof withAdmin>[0],
+  invocation: Invocation,
+  run: (admin: Admin) => Promise<T>,
+): Promise<T> {
+  return withAdmin(options, invocation, (admin) => awaitChange(run(admin), invocation.world.interruption()));
 }
 
 /** Prints the state of the cluster: at once, or when it is healthy or the time is over. */
@@ -177,15 +189,26 @@ async function status(options: StatusOptions, invocation: Invocation): Promise<v
   }
 }
 
-/** Waits until no log needs a node. It is also drained if this command is interrupted. */
+/** Waits until no log needs a node. A signal ends the wait, but not the draining. */
 async function drain(nodeId: string, { cancel = false, ...options }: DrainOptions, invocation: Invocation) {
   const { clock, err } = invocation.world;
   const progress = new Progress(err, clock);
   const knownMs = clock.monotonicMs() + drainKnownMs;
+  const signal = invocation.world.interruption();
+  const continues = `the cluster continues to drain ${nodeId}. To stop it: commitlog cluster drain ${nodeId} --cancel`;
+  const awaitDrain = <T>(step: Promise<T>): Promise<T> =>
+    awaitChange(step, signal, continues).catch((error: unknown) => {
+      progress.end();
+      throw error;
+    });
+  // The first request makes the change. Later ones only ask for its progress.
   for (let isDryRun = false; ; isDryRun = true) {
-    const { logsLeft, logsStuck, isDraining } = await withAdmin(options, invocation, (admin) =>
-      admin.informed((client, timeoutMs) => client.drainNode({ nodeId, cancel, isDryRun }, { timeoutMs })),
-    );
+    const { logsLeft, logsStuck, isDraining } = await withAdmin(options, invocation, (admin) => {
+      const answer = admin.informed((client, timeoutMs) =>
+        client.drainNode({ nodeId, cancel, isDryRun }, { timeoutMs }),
+      );
+      return isDryRun ? awaitDrain(answer) : awaitChange(answer, signal);
+    });
     if (isDryRun && isDraining === false) {
       progress.end();
       throw new ApiError('ABORTED', `another command has cancelled the draining of ${nodeId}`);
@@ -202,7 +225,7 @@ async function drain(nodeId: string, { cancel = false, ...options }: DrainOption
     }
     const left = `${nodeId} still stores ${some(logsLeft, 'log')}`;
     progress.show(() => (logsLeft === 0 ? `waiting until all nodes know that ${nodeId} is drained` : left));
-    await sleep(drainEveryMs, clock);
+    await awaitDrain(sleep(drainEveryMs, clock));
   }
 }
 

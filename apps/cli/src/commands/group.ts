@@ -5,7 +5,7 @@ import { type ConnectionOptions, withConnection } from '../connection.js';
 import { type ReplayedLog, replay } from '../groups/replay.js';
 import type { Invocation } from '../invocation.js';
 import { listOf, nonEmpty } from '../kinds.js';
-import { withClient, withRequests } from '../log-client.js';
+import { withChange, withClient, withRequests } from '../log-client.js';
 import { requireGoing } from '../pause.js';
 import { count, delay, moment, some } from '../presentation/quantity.js';
 import { table } from '../presentation/table.js';
@@ -65,7 +65,7 @@ export function groupCommands(parent: Command, invocation: Invocation): void {
       "\nExamples:\n  commitlog group reset billing --to start --dry-run\n  commitlog group reset billing --to 15min --log 'orders/*'",
     )
     .action((name: string, { to, log = [], dryRun = false, ...options }: ResetOptions) =>
-      withRequests(options, invocation, async ({ groups }) => {
+      (dryRun ? withRequests : withChange)(options, invocation, async ({ groups }) => {
         const where = readFrom(to, invocation.world.clock.wallMs()) as Exclude<
           ReturnType<typeof readFrom>,
           { last: number }
@@ -101,7 +101,7 @@ Example:
     .option('-y, --yes', 'delete the group without asking')
     .action(async (name: string, { yes = false, ...options }: DeleteOptions) => {
       if (!yes) await confirmName(name, 'group', invocation.world);
-      await withRequests(options, invocation, async ({ groups }) => {
+      await withChange(options, invocation, async ({ groups }) => {
         await groups.delete(name);
         invocation.print({ json: { group: name, isDeleted: true }, text: `deleted the group "${name}"\n` });
       });

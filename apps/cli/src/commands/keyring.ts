@@ -7,7 +7,7 @@ import { CommandError, exitStatus } from '../errors.js';
 import type { Invocation } from '../invocation.js';
 import { table } from '../presentation/table.js';
 import { readArgument, writeNew } from '../small-file.js';
-import { withAdmin } from './cluster.js';
+import { withAdmin, withAdminChange } from './cluster.js';
 
 const keyBytes = 32;
 const keyringBytesMax = 16 * 1024;
@@ -121,7 +121,7 @@ type Change = (
 ) => Promise<{ readonly keyId: string; readonly unreachableNodeIds: readonly string[]; readonly done: string }>;
 
 async function change(options: ConnectionOptions, invocation: Invocation, run: Change): Promise<void> {
-  await withAdmin(options, invocation, async (admin) => {
+  await withAdminChange(options, invocation, async (admin) => {
     const { keyId, unreachableNodeIds, done } = await admin.anyone(run);
     const who = unreachableNodeIds.length === 0 ? 'every node' : 'every node that answered';
     invocation.print({ json: { keyId, unreachableNodeIds }, text: `${who} ${done} ${keyId}\n` });

@@ -7,7 +7,7 @@ import type { Invocation } from '../invocation.js';
 import { integer, nonEmpty } from '../kinds.js';
 import { facts } from '../presentation/facts.js';
 import { count, moment, range, size, some } from '../presentation/quantity.js';
-import { withAdmin } from './cluster.js';
+import { withAdmin, withAdminChange } from './cluster.js';
 
 interface LogOptions extends ConnectionOptions {
   readonly log?: string;
@@ -54,7 +54,7 @@ export function logTrimCommand(parent: Command, invocation: Invocation): void {
     .option('--dry-run', 'only print what would be deleted')
     .addHelpText('after', '\nExample:\n  commitlog log trim --before 1000000 --dry-run')
     .action((name: string | undefined, options: TrimOptions) =>
-      withAdmin({ ...options, isForLog: true }, invocation, (admin) =>
+      (options.dryRun ? withAdmin : withAdminChange)({ ...options, isForLog: true }, invocation, (admin) =>
         trim(admin, { ...options, log: logOf(name, options) }, invocation),
       ),
     );

@@ -6,8 +6,9 @@ import type { ConnectionOptions } from '../connection.js';
 import { withConnection } from '../connection.js';
 import type { Invocation } from '../invocation.js';
 import { bytes, duration, integer, nonEmpty } from '../kinds.js';
-import { withClient, withRequests } from '../log-client.js';
+import { withChange, withClient, withRequests } from '../log-client.js';
 import { warnOfMissingUnit } from '../missing-unit.js';
+import { awaitChange } from '../pause.js';
 import { facts } from '../presentation/facts.js';
 import { age, moment, size, some } from '../presentation/quantity.js';
 import { table } from '../presentation/table.js';
@@ -68,7 +69,7 @@ Examples:
   commitlog log create chat/42 --content-type application/json --ttl 7d`,
     )
     .action((name: string, { contentType, ttl, partitions, ...options }: CreateOptions) =>
-      withRequests(options, invocation, async (client) => {
+      withChange(options, invocation, async (client) => {
         const settings = settingsOf(options, {});
         if (partitions !== undefined) return await createPartitions(client, { name, partitions, settings }, invocation);
         const log = await client.logs.create(name, {
@@ -102,7 +103,7 @@ Examples:
     .argument('<name>', 'name of the log', nonEmpty)
     .addHelpText('after', '\nExample:\n  commitlog log change orders --retention 7d --max-bytes unlimited')
     .action((name: string, options: SettingsOptions) =>
-      withRequests(options, invocation, async ({ logs }) => {
+      withChange(options, invocation, async ({ logs }) => {
         const before = await logs.describe(name);
         const settings = settingsOf(options, before.retention);
         if (Object.keys(settings).length === 0) {
@@ -123,7 +124,7 @@ Examples:
     .action(async (name: string, { yes = false, ...options }: DeleteOptions) => {
       if (!yes) await confirmName(name, 'log', invocation.world);
       await withClient(options, invocation, async ({ logs }, signal) => {
-        const log = await untilAborted(logs.delete(name), signal);
+        const log = await awaitChange(logs.delete(name), signal);
         const advice = await undeleteAdvice(log, logs, signal);
         print({ json: shown(log), text: `deleted the log "${name}". ${advice}\n` });
       });
@@ -133,7 +134,7 @@ Examples:
     .argument('<name>', 'name that the log had', nonEmpty)
     .option('--as <name>', 'new name, for example because the old one is taken', nonEmpty)
     .action((name: string, { as, ...options }: UndeleteOptions) =>
-      withRequests(options, invocation, async ({ logs }) => {
+      withChange(options, invocation, async ({ logs }) => {
         const log = await logs.undelete(name, as === undefined ? {} : { as });
         print({ json: shown(log), text: `the log "${log.name}" is back\n` });
       }),
