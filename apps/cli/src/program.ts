@@ -35,14 +35,12 @@ export async function run(args: readonly string[], world: World): Promise<number
   const { out, err } = world;
   const program = rootCommand(world);
   let toYaml: (value: unknown) => string = JSON.stringify;
+  let running = program;
   const invocation: Invocation = {
     world,
     pathOf: (path) => {
       const { cwd } = program.opts<GlobalOptions>();
-      if (path === '') {
-        const message = 'expected a path, found an empty string. Is a variable not set? The current directory is "."';
-        throw new CommandError('usage', message);
-      }
+      if (path === '') throw emptyPath(running);
       return world.absolutePath(inHome(path, world), cwd && inHome(cwd, world));
     },
     format: 'table',
@@ -50,6 +48,7 @@ export async function run(args: readonly string[], world: World): Promise<number
     status: exitStatus.done,
   };
   program.hook('preAction', async (_, command) => {
+    running = command;
     if (command.options.some(({ long }) => long === '--context')) {
       const context = await chosenContext(command.opts<ConnectionOptions>().context, world);
       if (context !== undefined) invocation.context = context;
@@ -84,6 +83,15 @@ export async function run(args: readonly string[], world: World): Promise<number
 function pointToHelp(command: Command, name: string): void {
   command.showHelpAfterError(`See ${name} --help`);
   for (const child of command.commands) pointToHelp(child, `${name} ${child.name()}`);
+}
+
+/** The error for an empty path. It names the flag, unless the path is an argument. */
+function emptyPath(command: Command): CommandError {
+  const flag = command.options.find(
+    (option) => /[<[](file|dir)[>\]]/.test(option.flags) && command.getOptionValue(option.attributeName()) === '',
+  );
+  const message = 'expected a path, found an empty string. Is a variable not set? The current directory is "."';
+  return new CommandError('usage', flag === undefined ? message : `${flag.long}: ${message}`);
 }
 
 /** A shell leaves the `~` of `--tls-ca=~/ca.crt` to the command. */

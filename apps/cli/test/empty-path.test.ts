@@ -27,3 +27,15 @@ it('takes an empty -C as the current directory, as git does', async () => {
   expect(await typed(['-C', '', 'keyring', 'generate', 'keys'], { cwd: dir })).toMatchObject({ status: 0 });
   expect(await readdir(dir)).toEqual(['keys']);
 });
+
+it.each([
+  [['cert', 'node', 'n1', '--out', ''], '--out: '],
+  [['cert', 'inspect', '--crl', ''], '--crl: '],
+  [['produce', '--key', '', '-f', '', '--insecure'], '--file: '],
+  [['produce', '--key', '', '', '--insecure'], ''],
+  [['-C', '', 'keyring', 'generate', ''], ''],
+])('names the flag of the empty path in %j, if it has one', async (args, flag) => {
+  const { dir } = await scratch();
+  await typed(['cert', 'ca'], { cwd: dir });
+  expect((await typed(args, { cwd: dir })).err).toContain(`commitlog: ${flag}expected a path`);
+});
