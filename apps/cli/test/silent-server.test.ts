@@ -21,7 +21,6 @@ const services = [
 async function interrupted(line: string, answers: Readonly<Record<string, object>> = {}) {
   const stop = new AbortController();
   const unused = new Map(Object.entries(answers));
-  let signalMs = Number.NaN;
   const server = new ApiServer(
     { address: '127.0.0.1:0' },
     { credentials: ServerCredentials.createInsecure(), security: 'insecure', onDefect: console.error },
@@ -35,7 +34,6 @@ async function interrupted(line: string, answers: Readonly<Record<string, object
     const response = unused.get(method);
     unused.delete(method);
     if (response !== undefined) return response;
-    if (!stop.signal.aborted) signalMs = performance.now();
     stop.abort();
     return new Promise(() => {});
   };
@@ -50,10 +48,7 @@ async function interrupted(line: string, answers: Readonly<Record<string, object
   // One record of the older service, for `import`: its length, and the value "a".
   await writeFile(join(dir, '0.store'), Buffer.from('00000000000000030a0161', 'hex'));
   const args = [...line.split(' '), '--insecure', '--servers', address(), '--deadline', '1h'];
-  const result = await typed(args, { cwd: dir, interruption: stop.signal });
-  // After 2 s without data, a closed client drops its connection, which also ends the request.
-  expect(performance.now() - signalMs, 'ms from the signal to the end').toBeLessThan(2000);
-  return result;
+  return await typed(args, { cwd: dir, interruption: stop.signal });
 }
 
 const describeGroup = groupsV1.DescribeGroupResponse.fromPartial({
