@@ -52,6 +52,8 @@ export interface StandingInit {
   readonly changing?: readonly VoterStanding[] | undefined;
   /** Running nodes that have not caught up since their start. */
   readonly catchingUp?: readonly string[];
+  /** Running nodes that cannot open some of their replicas. */
+  readonly failing?: readonly string[];
   /** Whether the leader refuses appends for lack of disk space. */
   readonly isRefusingAppends?: boolean;
   /** The cluster's key-value store, which has the catalog of logs. */
@@ -72,10 +74,11 @@ export function standingOf(init: StandingInit): Standing {
     learners = [],
     changing = [],
     catchingUp = [],
+    failing = [],
     store,
     logs,
   } = init;
-  const atRisk = aboutLogs(logs);
+  const atRisk = [...aboutLogs(logs), ...aboutFailing(failing)];
   const down = voters.filter(({ health }) => health !== 'alive');
   const [all, up] = [voters.length, voters.length - down.length];
   const quorum = Math.floor(all / 2) + 1;
@@ -132,6 +135,13 @@ function aboutMissing(missing: number, wanted: number, learners: readonly string
   }
   const next = learners.slice(0, missing);
   return [`The cluster needs ${wanted} voters: ${next.join(' and ')} will vote after copying the log.`];
+}
+
+function aboutFailing(nodes: readonly string[]): string[] {
+  if (nodes.length === 0) return [];
+  return [
+    `Stop no other node: some replicas on ${nodes.join(' and ')} cannot be opened. The node's log names the cause.`,
+  ];
 }
 
 function aboutCatalog(store: StandingInit['store'], wanted: number): string[] {

@@ -62,6 +62,12 @@ describe('the summary of the state of a cluster', () => {
     expect(sentence).toBe(`The only voter is up: appends stop if it fails. ${missing}`);
   });
 
+  it('is not well while a node cannot open a replica', () => {
+    const { isWell, sentence } = standing('uuu', { failing: ['n2'] });
+    expect(isWell).toBe(false);
+    expect(sentence).toContain('some replicas on n2 cannot be opened');
+  });
+
   it('is not well until a restarted node has caught up', () => {
     const { isWell, sentence } = standing('uuu', { catchingUp: ['n2'] });
     expect(isWell).toBe(false);

@@ -123,6 +123,12 @@ export class HostedLog {
     return this.#open === undefined && this.#own.length === 0;
   }
 
+  /** Whether the log needs a replica on this node, and a repeated attempt to open it has failed. */
+  get isUnavailable(): boolean {
+    const isNeeded = this.#entry.log.carrier === undefined && this.#own.some(({ state }) => state === 'wanted');
+    return isNeeded && this.#failures > 1 && this.log === undefined;
+  }
+
   get #own(): readonly CatalogReplica[] {
     return this.#entry.replicas.filter(({ node }) => node === this.#init.node);
   }

@@ -156,6 +156,11 @@ export class Replicas {
     return this.openReplicaOf(log);
   }
 
+  /** Number of replicas that this node should run, but repeatedly fails to open. */
+  get unavailable(): number {
+    return [...this.#logs.values()].filter(({ isUnavailable }) => isUnavailable).length;
+  }
+
   /** Whether this node leads a log, besides `default`, that another node could take over. */
   get leadsOthers(): boolean {
     return [...this.#logs.values()].some(({ log }) => log !== undefined && leadsOthers(log));

@@ -43,7 +43,9 @@ export interface AdminServiceComponents {
   /** Finds the other logs. */
   readonly router: Pick<LogRouter, 'read' | 'lead'>;
   /** The logs besides `default`; `undefined` until every node knows them. */
-  readonly logs: () => Pick<NodeLogs, 'nodeRecords' | 'drainProgress' | 'health' | 'onlyCopiesOn'> | undefined;
+  readonly logs: () =>
+    | Pick<NodeLogs, 'nodeRecords' | 'drainProgress' | 'health' | 'onlyCopiesOn' | 'replicas'>
+    | undefined;
   readonly view: ClusterView;
   readonly removals: Pick<Removals, 'removed' | 'add' | 'remove'>;
   readonly wakeup: Wakeup;
@@ -76,7 +78,7 @@ export class AdminService implements Handlers<Definition> {
   }
 
   getClusterStatus(): adminV1.GetClusterStatusResponse {
-    const { clusterId, nodeId, version, log, system, view, upgrade, catchUp } = this.#with;
+    const { clusterId, nodeId, version, log, logs, system, view, upgrade, catchUp } = this.#with;
     const { leader, term, commitIndex, configuration, isStorageRefusing, isRefusingData } = log.member.status;
     const { voters, learners } = configuration.configuration;
     const state = decodeClusterState(log.metadata);
@@ -99,6 +101,7 @@ export class AdminService implements Handlers<Definition> {
       isRefusingAppends: isRefusingData,
       store: this.#storeStatus(system()),
       isCatchingUp: !catchUp.isDone,
+      unavailableReplicas: logs()?.replicas.unavailable ?? 0,
     };
   }
 

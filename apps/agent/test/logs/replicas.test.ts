@@ -232,21 +232,23 @@ test('opens a replica again after a failed sync', async () => {
   await nodes.stop();
 });
 
-test('counts a problem every minute while a replica cannot be opened, and none afterwards', async () => {
+test('reports a replica for as long as it cannot be opened', async () => {
   const nodes = await LogNodes.open('read-only');
   const log = await nodes.create('orders');
-  const disk = nodes.disks.get('b')!;
+  const [disk, { replicas }] = [nodes.disks.get('b')!, nodes.running.get('b')!];
   disk.isReadOnly = true;
   await nodes.append(log, 'second');
   await nodes.system.pass(120_000);
   expect(nodes.problems.splice(0)).toContain('b replica-failed');
   await nodes.system.pass(60_000);
   expect(new Set(nodes.problems.splice(0))).toEqual(new Set(['b replica-unavailable']));
+  expect(replicas.unavailable).toBe(1);
 
   disk.isReadOnly = false;
   await nodes.system.pass(60_000);
   expect(nodes.open(log)).toHaveLength(3);
   expect(nodes.problems).toEqual([]);
+  expect(replicas.unavailable).toBe(0);
   await nodes.stop();
 });
 

@@ -263,6 +263,7 @@ async function statusOf(admin: Admin, invocation: Invocation) {
     changing: cluster.isChanging ? [...voters, ...learning] : undefined,
     learners: learning.filter(({ health }) => health === 'alive').map(({ nodeId }) => nodeId),
     catchingUp: answers.flatMap(([nodeId, answer]) => (answer?.isCatchingUp ? [nodeId] : [])),
+    failing: answers.flatMap(([nodeId, answer]) => (answer?.unavailableReplicas ? [nodeId] : [])),
     isRefusingAppends: isRefusing,
     store: cluster.store,
     logs,

@@ -1,6 +1,6 @@
 import { createTestCluster, type TestCluster } from '@commitlog/agent';
 import { sleep } from '@commitlog/runtime';
-import { nodeClock } from '@commitlog/runtime/node';
+import { nodeClock, nodeFiles } from '@commitlog/runtime/node';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { type Result, typed } from '../command-line.js';
 
@@ -16,6 +16,31 @@ it('is not healthy after a node has stopped, before gossip has noticed it', asyn
   await cluster.stopNode('n3');
 
   expect(await status(cluster)).toMatchObject({ status: 1, out: expect.stringMatching(/^2 of 3 voters are up \(n3 /) });
+});
+
+it('names a node that cannot open a replica, until it can', async () => {
+  let isReadOnly = false;
+  const { makeDirectory } = nodeFiles;
+  const spy = vi.spyOn(nodeFiles, 'makeDirectory').mockImplementation(async (path, durable) => {
+    if (isReadOnly && path.includes('/n3/logs/')) throw Object.assign(new Error('read-only'), { code: 'EROFS' });
+    return await makeDirectory(path, durable);
+  });
+  onTestFinished(() => spy.mockRestore());
+  const cluster = await createTestCluster({ nodes: 3, settings: { 'small-log.max-bytes': 0 } });
+  onTestFinished(() => cluster.stop());
+  expect(await status(cluster, '--wait', '2min')).toMatchObject({ status: 0 });
+  isReadOnly = true;
+  const environment = { COMMITLOG_INSECURE: 'true', COMMITLOG_SERVERS: cluster.addresses.join(',') };
+  expect(await typed(['log', 'create', 'orders'], { environment })).toMatchObject({ status: 0 });
+  const input = [Buffer.from('tea')];
+  expect(await typed(['produce', '--log', 'orders'], { environment, input })).toMatchObject({ status: 0 });
+
+  await expect
+    .poll(() => status(cluster))
+    .toMatchObject({ status: 1, out: expect.stringContaining('some replicas on n3 cannot be opened') });
+
+  isReadOnly = false;
+  expect(await status(cluster, '--wait', '2min')).toMatchObject({ status: 0 });
 });
 
 it('--wait ends with the state of an unhealthy cluster whose servers are slow', async () => {

@@ -64,6 +64,7 @@ export async function nodesOf(request: ConsoleRequest): Promise<NodesAnswer> {
     votersWanted: status.targetVoters,
     learners: nodes.filter(({ role, health }) => role === 'learner' && health === 'alive').map(({ id }) => id),
     catchingUp: answered.flatMap(({ node, own }) => (own?.isCatchingUp ? [node.id] : [])),
+    failing: answered.flatMap(({ node, own }) => (own?.unavailableReplicas ? [node.id] : [])),
     isRefusingAppends: answered.some(({ own }) => own?.isRefusingAppends === true),
     store: status.store,
     logs,

@@ -89,6 +89,11 @@ export interface GetClusterStatusResponse {
     | undefined;
   /** Whether this node has not caught up with the leaders of its logs since its start. */
   isCatchingUp: boolean;
+  /**
+   * Number of replicas that this node should run, but repeatedly fails to open. Small logs that
+   * share a Raft group count as one.
+   */
+  unavailableReplicas: number;
 }
 
 export interface StoreStatus {
@@ -370,6 +375,7 @@ function createBaseGetClusterStatusResponse(): GetClusterStatusResponse {
     isRefusingAppends: false,
     store: undefined,
     isCatchingUp: false,
+    unavailableReplicas: 0,
   };
 }
 
@@ -434,6 +440,9 @@ export const GetClusterStatusResponse: MessageFns<GetClusterStatusResponse> = {
     }
     if (message.isCatchingUp !== false) {
       writer.uint32(144).bool(message.isCatchingUp);
+    }
+    if (message.unavailableReplicas !== 0) {
+      writer.uint32(152).uint32(message.unavailableReplicas);
     }
     return writer;
   },
@@ -595,6 +604,14 @@ export const GetClusterStatusResponse: MessageFns<GetClusterStatusResponse> = {
             message.isCatchingUp = reader.bool();
             continue;
           }
+          case 19: {
+            if (tag !== 152) {
+              break;
+            }
+
+            message.unavailableReplicas = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -634,6 +651,7 @@ export const GetClusterStatusResponse: MessageFns<GetClusterStatusResponse> = {
       ? StoreStatus.fromPartial(object.store)
       : undefined;
     message.isCatchingUp = object.isCatchingUp ?? false;
+    message.unavailableReplicas = object.unavailableReplicas ?? 0;
     return message;
   },
 };
