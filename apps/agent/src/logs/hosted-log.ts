@@ -80,6 +80,8 @@ interface OpenReplica {
 /** Delay before the first and the later attempts to repeat what has failed. */
 const firstRetryMs = 500;
 const retryMsMax = 30_000;
+/** Requests cause at most one more attempt in this time. Each one reads the disk and logs an error. */
+const requestedRetryMs = 1000;
 
 /**
  * One log on this node: opens its replica, and deletes replicas that have left. A replica is
@@ -97,6 +99,7 @@ export class HostedLog {
   #settling: Promise<void> | undefined;
   #retry: Timer | undefined;
   #failures = 0;
+  #lastFailure: { readonly error: unknown; readonly atMs: number } | undefined;
   #isClosed = false;
 
   constructor(entry: CatalogEntry, init: HostedLogInit, components: HostedLogComponents) {
@@ -146,6 +149,16 @@ export class HostedLog {
     return this.#settling;
   }
 
+  /**
+   * Call this before a request causes another attempt to open the replica.
+   *
+   * @throws the error of the last attempt if it is too early for the next one
+   */
+  requireRetryDue(): void {
+    const failure = this.isUnavailable ? this.#lastFailure : undefined;
+    if (failure !== undefined && this.#with.clock.monotonicMs() - failure.atMs < requestedRetryMs) throw failure.error;
+  }
+
   /** Call this on a carrier when one of its logs has changed in the catalog. */
   checkCarried(id: string): void {
     this.#open?.departures?.check(id);
@@ -177,7 +190,9 @@ export class HostedLog {
           });
       }
       this.#failures = 0;
+      this.#lastFailure = undefined;
     } catch (error) {
+      this.#lastFailure = { error, atMs: this.#with.clock.monotonicMs() };
       this.#with.metrics.problem('replica-unavailable');
       this.#with.logger.warn({ error, log: this.#entry.log.name }, 'a replica is not available: trying again');
       this.#tryAgain();

@@ -147,6 +147,7 @@ export class Replicas {
     if (open !== undefined || !isPlaced(log) || this.#closed.signal.aborted) return open;
     const id = log.carrier ?? log.id;
     if (id !== log.id && this.#logs.get(id)?.log !== undefined) return await this.#successorOf(log.id);
+    this.#logs.get(id)?.requireRetryDue();
     // The log may have become active a moment ago, on another node. It may also have moved.
     const own = await this.#read(id, false);
     const isOld = own?.log.founders === undefined || own.log.carrier !== undefined;
@@ -293,6 +294,7 @@ export class Replicas {
   /** The replica to which a log has moved from its carrier. */
   async #successorOf(id: string): Promise<ServedLog | undefined> {
     if (this.#serving(id)?.log === undefined) {
+      this.#serving(id)?.requireRetryDue();
       const entry = await this.#read(id, true);
       if (entry !== undefined) await this.#settle(entry);
     }

@@ -252,6 +252,26 @@ test('reports a replica for as long as it cannot be opened', async () => {
   await nodes.stop();
 });
 
+test('tries to open a broken replica once a second, however many requests ask for it', async () => {
+  const nodes = await LogNodes.open('many requests');
+  const log = await nodes.create('orders');
+  const [disk, { replicas }] = [nodes.disks.get('b')!, nodes.running.get('b')!];
+  disk.isReadOnly = true;
+  await nodes.append(log, 'second');
+  await nodes.system.pass(120_000);
+  nodes.complaints.length = 0;
+  for (let request = 0; request < 50; request += 1) {
+    await expect(nodes.system.result(replicas.replicaOf(log))).rejects.toThrow('read-only');
+    await nodes.system.pass(100);
+  }
+  expect(nodes.complaints.length).toBeLessThanOrEqual(6);
+
+  disk.isReadOnly = false;
+  await nodes.system.pass(1000);
+  expect(await nodes.system.result(replicas.replicaOf(log))).toBeDefined();
+  await nodes.stop();
+});
+
 test('founds a group although a founder is down, which joins it later', async () => {
   const nodes = await LogNodes.open('late founder');
   await nodes.cutPower('c');
