@@ -80,7 +80,7 @@ interface OpenReplica {
 /** Delay before the first and the later attempts to repeat what has failed. */
 const firstRetryMs = 500;
 const retryMsMax = 30_000;
-/** Requests cause at most one more attempt in this time. Each one reads the disk and logs an error. */
+/** Requests cause at most one attempt in this time. Each one reads the disk and logs an error. */
 const requestedRetryMs = 1000;
 
 /**
