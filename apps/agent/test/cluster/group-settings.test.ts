@@ -33,6 +33,7 @@ async function idleNode() {
   expect(log.member.status).toMatchObject({ role: 'leader', isAsleep: true });
   const admin = new AdminService({
     ...{ log, view: {}, system: () => undefined, upgrade: { heldBackBy: [] }, catchUp: { isDone: true } },
+    logs: () => undefined,
   } as unknown as AdminServiceComponents);
   return { disk, pass, admin, [Symbol.asyncDispose]: () => log.close().then(() => host.stop()) };
 }
