@@ -190,10 +190,11 @@ export class CarriedLog extends ServedLog {
   /**
    * Removes the records that a policy excludes. Works only on the leader.
    *
+   * @param isCurrent whether the policy still holds. Asked only if it would remove records
    * @throws LogError `settings` for an invalid policy or time. Then nothing is removed
    * @throws ReplicatedLogError as `append` does
    */
-  async retain(policy: RetentionPolicy, nowMs: number): Promise<void> {
+  async retain(policy: RetentionPolicy, nowMs: number, isCurrent?: () => Promise<boolean>): Promise<void> {
     checkRetention(policy, nowMs);
     const { ageMsMax, bytesMax } = policy;
     if (this.isFrozen) return;
@@ -206,7 +207,8 @@ export class CarriedLog extends ServedLog {
     if (first - 1 <= present.index) return;
     const start = await this.#log.positionAt(first - 1);
     // A trim appends a batch, so trim only if that removes records.
-    if (start.nextOffset > this.firstOffset) await this.#appender.trim(start);
+    if (start.nextOffset <= this.firstOffset) return;
+    if (isCurrent === undefined || ((await isCurrent()) && !this.isFrozen)) await this.#appender.trim(start);
   }
 
   /**

@@ -78,6 +78,13 @@ export interface ReplicatedLogComponents extends LogStorageComponents {
   readonly scrubPace?: ScrubPace;
   /** Needed if logs that share this log's Raft group move to groups of their own. */
   readonly moves?: LogMoves;
+  /**
+   * Asked before retention removes records. If it rejects or returns false, they stay until the
+   * next check. Needed if a member may have an outdated policy, for example after its start.
+   *
+   * @param carriedId the log that the policy is for, if it shares this log's Raft group
+   */
+  readonly isRetentionCurrent?: (policy: RetentionPolicy, carriedId?: string) => Promise<boolean>;
   /** Called when a log that shares this log's Raft group has changed. It must not throw. */
   readonly onCarried?: (id: string) => void;
   /** Called when the role, term or leader changed. */
@@ -147,6 +154,7 @@ export class ReplicatedLog extends ServedLog {
       turns,
       scrubPace,
       moves,
+      isRetentionCurrent = async () => true,
       onCarried = () => {},
       onProblem = () => {},
     }: ReplicatedLogComponents,
@@ -157,7 +165,7 @@ export class ReplicatedLog extends ServedLog {
     const retain = async (id: string): Promise<void> => {
       const policy = settings.carriedRetention?.(id) ?? {};
       const isLimited = policy.ageMsMax !== undefined || policy.bytesMax !== undefined;
-      if (isLimited) await this.carried(id).retain(policy, clock.wallMs());
+      if (isLimited) await this.carried(id).retain(policy, clock.wallMs(), () => isRetentionCurrent(policy, id));
     };
     const reportDamage = (): boolean => {
       const unreadable = storage.unreadable(reportedMax);
@@ -193,6 +201,7 @@ export class ReplicatedLog extends ServedLog {
     this.#retention = new Retention(retention, {
       ...{ log, state, group, clock, trim, onProblem },
       firstNeeded: () => carried.firstNeeded,
+      isCurrent: (policy) => isRetentionCurrent(policy).catch(() => false),
       beforeCheck: async () => {
         if (!group.isLeader) return;
         for (const [id] of [...carried]) {

@@ -14,15 +14,14 @@ export interface RetentionComponents {
   readonly firstNeeded: () => Index;
   /** Awaited before each check. */
   readonly beforeCheck: () => Promise<void>;
+  /** Whether a policy still holds. Asked before it removes records. */
+  readonly isCurrent: (policy: RetentionPolicy) => Promise<boolean>;
   readonly onProblem: ProblemSink;
 }
 
 /** Default interval between checks. */
 const checkMsDefault = 60_000;
-/**
- * Delay of the check after a change of the policy. A node that catches up may pass through outdated
- * policies in quick succession, and only the last one may remove records.
- */
+/** Delay of the check after a change of the policy. Changes in quick succession share one check. */
 const changedMs = 1000;
 
 /**
@@ -105,7 +104,7 @@ export class Retention {
     // Leadership may change meanwhile. Then the new leader continues.
     await this.#with.beforeCheck().catch(() => {});
     const start = this.#decided();
-    if (start === undefined) return;
+    if (start === undefined || !(await this.#with.isCurrent(this.#policy)) || this.#isStopped) return;
     // Leadership may have changed meanwhile. Then the new leader decides.
     await this.#with.trim(start).catch(() => {});
   }

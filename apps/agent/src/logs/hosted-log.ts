@@ -23,7 +23,7 @@ import { GroupChanges } from './group-changes.js';
 import { NewFiles } from './new-files.js';
 import { LeaderReturn } from './preferred-leader.js';
 import type { ReplicaRegister } from './replica-register.js';
-import { replicaSettings, retentionOf } from './replica-settings.js';
+import { hasRetention, replicaSettings, retentionOf } from './replica-settings.js';
 import type { TaskLimit } from './task-limit.js';
 
 /** Settings that all logs of a node share. */
@@ -291,6 +291,11 @@ export class HostedLog {
           this.#with.onLeader?.();
         },
         onCarried: (id) => this.checkCarried(id),
+        // This node's copy of the catalog may have a limit that was lifted long ago.
+        isRetentionCurrent: async (policy, id = log.id) => {
+          const current = log.isCarrier && id === log.id ? log : (await currentEntry(id))?.log;
+          return current !== undefined && hasRetention(current, policy);
+        },
         onFailed: (error) => {
           metrics.problem('replica-failed');
           logger.error({ error, log: log.name }, 'a replica has failed: it is opened again');

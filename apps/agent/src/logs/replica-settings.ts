@@ -39,6 +39,12 @@ export function retentionOf({ state, settings, isCarrier }: CatalogLog): Retenti
   };
 }
 
+/** Whether a log has this policy. */
+export function hasRetention(log: CatalogLog, { ageMsMax, bytesMax }: RetentionPolicy): boolean {
+  const own = retentionOf(log);
+  return own.ageMsMax === ageMsMax && own.bytesMax === bytesMax;
+}
+
 function carrierSettings(
   { segmentBytes = carrierSegmentBytesMax }: Partial<ReplicatedLogSettings>,
   carried: Pick<CarriedIndex, 'get'>,
