@@ -248,8 +248,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: a, instance: n1, kind: replica-unavailable }
             exp_annotations:
-              summary: n1 cannot open some of its replicas
-              description: Their logs have one copy less. See "Logs at risk".
+              summary: n1 cannot open or delete some of its replicas
+              description: Their logs may have one copy less. See "Logs at risk".
 
   - name: a problem occurs once, another one continues
     interval: 1m

@@ -94,8 +94,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} cannot open some of its replicas"
-          description: Their logs have one copy less. See "Logs at risk".
+          summary: "{{ $labels.instance }} cannot open or delete some of its replicas"
+          description: Their logs may have one copy less. See "Logs at risk".
 
       - alert: CommitlogCertificateExpires
         expr: commitlog_tls_certificate_remaining_seconds / 86400 < 14

@@ -52,7 +52,7 @@ export interface StandingInit {
   readonly changing?: readonly VoterStanding[] | undefined;
   /** Running nodes that have not caught up since their start. */
   readonly catchingUp?: readonly string[];
-  /** Running nodes that cannot open some of their replicas. */
+  /** Running nodes on which some replicas fail repeatedly. */
   readonly failing?: readonly string[];
   /** Whether the leader refuses appends for lack of disk space. */
   readonly isRefusingAppends?: boolean;
@@ -139,9 +139,7 @@ function aboutMissing(missing: number, wanted: number, learners: readonly string
 
 function aboutFailing(nodes: readonly string[]): string[] {
   if (nodes.length === 0) return [];
-  return [
-    `Stop no other node: some replicas on ${nodes.join(' and ')} cannot be opened. The node's log names the cause.`,
-  ];
+  return [`Stop no other node: some replicas on ${nodes.join(' and ')} keep failing. The node's log names the cause.`];
 }
 
 function aboutCatalog(store: StandingInit['store'], wanted: number): string[] {

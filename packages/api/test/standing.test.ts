@@ -65,7 +65,7 @@ describe('the summary of the state of a cluster', () => {
   it('is not well while a node cannot open a replica', () => {
     const { isWell, sentence } = standing('uuu', { failing: ['n2'] });
     expect(isWell).toBe(false);
-    expect(sentence).toContain('some replicas on n2 cannot be opened');
+    expect(sentence).toContain('some replicas on n2 keep failing');
   });
 
   it('is not well until a restarted node has caught up', () => {

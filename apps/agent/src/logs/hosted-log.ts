@@ -100,6 +100,8 @@ export class HostedLog {
   #retry: Timer | undefined;
   #failures = 0;
   #lastFailure: { readonly error: unknown; readonly atMs: number } | undefined;
+  /** The last two times at which the open replica stopped after an error, the earlier one first. */
+  #stopsMs: readonly [number, number] = [Number.NEGATIVE_INFINITY, Number.NEGATIVE_INFINITY];
   #isClosed = false;
 
   constructor(entry: CatalogEntry, init: HostedLogInit, components: HostedLogComponents) {
@@ -126,10 +128,15 @@ export class HostedLog {
     return this.#open === undefined && this.#own.length === 0;
   }
 
-  /** Whether the log needs a replica on this node, and a repeated attempt to open it has failed. */
+  /** Whether the log needs a replica on this node, which repeatedly fails to open or to run. */
   get isUnavailable(): boolean {
-    const isNeeded = this.#entry.log.carrier === undefined && this.#own.some(({ state }) => state === 'wanted');
-    return isNeeded && this.#failures > 1 && this.log === undefined;
+    const { state, carrier } = this.#entry.log;
+    const isNeeded = state === 'active' && carrier === undefined && this.#own.some((own) => own.state === 'wanted');
+    return isNeeded && (this.#failsToOpen || this.#with.clock.monotonicMs() - this.#stopsMs[0] < retryMsMax);
+  }
+
+  get #failsToOpen(): boolean {
+    return this.#failures > 1 && this.log === undefined;
   }
 
   get #own(): readonly CatalogReplica[] {
@@ -155,7 +162,7 @@ export class HostedLog {
    * @throws the error of the last attempt if it is too early for the next one
    */
   requireRetryDue(): void {
-    const failure = this.isUnavailable ? this.#lastFailure : undefined;
+    const failure = this.#failsToOpen ? this.#lastFailure : undefined;
     if (failure !== undefined && this.#with.clock.monotonicMs() - failure.atMs < requestedRetryMs) throw failure.error;
   }
 
@@ -297,6 +304,7 @@ export class HostedLog {
           return current !== undefined && hasRetention(current, policy);
         },
         onFailed: (error) => {
+          this.#stopsMs = [this.#stopsMs[1], clock.monotonicMs()];
           metrics.problem('replica-failed');
           logger.error({ error, log: log.name }, 'a replica has failed: it is opened again');
           this.#tryAgain();

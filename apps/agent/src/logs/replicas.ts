@@ -157,7 +157,7 @@ export class Replicas {
     return this.openReplicaOf(log);
   }
 
-  /** Number of replicas that this node should run, but repeatedly fails to open. */
+  /** Number of replicas that this node should run, but that fail repeatedly. */
   get unavailable(): number {
     return [...this.#logs.values()].filter(({ isUnavailable }) => isUnavailable).length;
   }

@@ -206,11 +206,11 @@ export class Metrics {
 
   #ofDelays({ replicas, store, gossip, clock }: MetricsComponents): void {
     const delays = new ReplicationDelays(clock);
+    // An overloaded node is often suspected.
+    const isUp = (node: string): boolean => ['alive', 'suspect'].includes(gossip()?.member(node)?.status ?? '');
     const observe = () => {
       const groups = [...replicas(), store()].flatMap((group) => group?.member ?? []);
-      return groups.length === 0
-        ? undefined
-        : delays.observe(groups, (node) => gossip()?.member(node)?.status === 'alive');
+      return groups.length === 0 ? undefined : delays.observe(groups, isUp);
     };
     this.#gauge(
       'commitlog_raft_commit_delay_seconds',

@@ -252,6 +252,34 @@ test('reports a replica for as long as it cannot be opened', async () => {
   await nodes.stop();
 });
 
+test('reports a replica that opens, but fails at each write', async () => {
+  const nodes = await LogNodes.open('failing writes');
+  const log = await nodes.create('orders');
+  const [disk, { replicas }] = [nodes.disks.get('b')!, nodes.running.get('b')!];
+  disk.inject({ method: 'write', path: /\.log$/, code: 'EIO', times: 20 });
+  await nodes.append(log, 'second');
+  await nodes.system.pass(3000);
+  for (let check = 0; check < 20; check += 1) {
+    await nodes.system.pass(100);
+    expect(replicas.unavailable).toBe(1);
+  }
+  await nodes.system.pass(60_000);
+  expect(replicas.unavailable).toBe(0);
+  await nodes.stop();
+});
+
+test('does not report a broken replica of a deleted log', async () => {
+  const nodes = await LogNodes.open('deleted and broken');
+  const log = await nodes.create('orders');
+  nodes.disks.get('b')!.isReadOnly = true;
+  await nodes.append(log, 'second');
+  await nodes.system.until('it is reported', () => nodes.running.get('b')!.replicas.unavailable === 1);
+  await nodes.system.result(nodes.system.catalog.delete('orders'));
+  await nodes.system.pass(1000);
+  expect(nodes.running.get('b')!.replicas.unavailable).toBe(0);
+  await nodes.stop();
+});
+
 test('tries to open a broken replica once a second, however many requests ask for it', async () => {
   const nodes = await LogNodes.open('many requests');
   const log = await nodes.create('orders');

@@ -20,7 +20,7 @@ it('is not healthy after a node has stopped, before gossip has noticed it', asyn
 
 it('names a node that cannot open a replica, until it can', async () => {
   let isReadOnly = false;
-  const { makeDirectory } = nodeFiles;
+  const makeDirectory = nodeFiles.makeDirectory.bind(nodeFiles);
   const spy = vi.spyOn(nodeFiles, 'makeDirectory').mockImplementation(async (path, durable) => {
     if (isReadOnly && path.includes('/n3/logs/')) throw Object.assign(new Error('read-only'), { code: 'EROFS' });
     return await makeDirectory(path, durable);
@@ -37,7 +37,7 @@ it('names a node that cannot open a replica, until it can', async () => {
 
   await expect
     .poll(() => status(cluster))
-    .toMatchObject({ status: 1, out: expect.stringContaining('some replicas on n3 cannot be opened') });
+    .toMatchObject({ status: 1, out: expect.stringContaining('some replicas on n3 keep failing') });
 
   isReadOnly = false;
   expect(await status(cluster, '--wait', '2min')).toMatchObject({ status: 0 });

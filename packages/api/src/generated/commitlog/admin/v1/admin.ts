@@ -90,8 +90,8 @@ export interface GetClusterStatusResponse {
   /** Whether this node has not caught up with the leaders of its logs since its start. */
   isCatchingUp: boolean;
   /**
-   * Number of replicas that this node should run, but repeatedly fails to open. Small logs that
-   * share a Raft group count as one.
+   * Number of replicas that this node should run, but that fail repeatedly. Small logs that share a
+   * Raft group count as one.
    */
   unavailableReplicas: number;
 }
