@@ -225,9 +225,12 @@ export class LogRouter {
     throw failure;
   }
 
-  /** Answers a request that only the log's leader can answer. */
+  /**
+   * Answers a request that only the log's leader can answer. It may remove records, so the leader
+   * of the catalog confirms which log has the name.
+   */
   async lead<T>(name: string, context: CallContext, { here, there, empty }: Answers<T>): Promise<T> {
-    const found = await this.locate(name, context);
+    const found = await this.locate(name, context, { isCurrent: true });
     if (found.log.state === 'created') return await empty(found.log);
     const { replica, node } = this.#appender(found, context);
     return await (replica === undefined ? this.passOn(node, context, there) : here(replica, found.log));

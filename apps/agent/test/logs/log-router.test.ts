@@ -63,6 +63,24 @@ it("a read of a fork's source continues when that is deleted and kept for its fo
   expect(await router.names.whileNamed(log, context, read, { hasForksOnly: true })).toBe('all records');
 });
 
+it('a trim reaches the log that has the name now, also if this node still knows an earlier one', async () => {
+  const catalog = new MemoryCatalog(['n1']);
+  const earlier = await catalog.activate((await catalog.create('orders', {})).id);
+  await catalog.delete('orders');
+  await catalog.undelete(earlier.log.id, 'archive');
+  const { log } = await catalog.activate((await catalog.create('orders', {})).id);
+  const find = catalog.find.bind(catalog);
+  catalog.find = async (name: string, options?: { readonly isCurrent?: boolean }) =>
+    options?.isCurrent ? await find(name) : earlier;
+  const replica = { member: { leader: 'n1@disk', self: 'n1@disk' } };
+  const { router } = routerOf(catalog, replica as unknown as ServedLog);
+  const reached = await router.lead('orders', context, {
+    here: async (_, { id }) => id,
+    ...{ there: () => expect.unreachable(), empty: () => expect.unreachable() },
+  });
+  expect(reached).toBe(log.id);
+});
+
 it('an append waits for a move, also long after an earlier attempt to move has failed', async () => {
   const catalog = new MemoryCatalog(['n1']);
   await catalog.activate((await catalog.create('orders', {})).id);

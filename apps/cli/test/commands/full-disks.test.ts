@@ -54,3 +54,28 @@ it('full disks refuse appends at once, the status says so, and a trim brings app
   expect(await produce('again')).toMatchObject({ status: 0 });
   expect((await run('consume')).out).toBe('again\n');
 });
+
+it('trims a log besides default while all disks are full, also after a restart of all nodes', async () => {
+  const limitDisks = givenDisks();
+  const cluster = await createTestCluster({ nodes: 3, settings: { 'small-log.max-bytes': 0 } });
+  onTestFinished(() => cluster.stop());
+  const environment = { COMMITLOG_INSECURE: 'true', COMMITLOG_SERVERS: cluster.addresses.join(',') };
+  const run = (...args: string[]) => typed(args, { environment });
+  expect(await run('cluster', 'status', '--wait', '5min')).toMatchObject({ status: 0 });
+  expect(await run('log', 'create', 'orders')).toMatchObject({ status: 0 });
+  // A trim removes only whole batches.
+  for (const line of 'abc') {
+    const input = [Buffer.from(line)];
+    expect(await typed(['produce', '--log', 'orders'], { environment, input })).toMatchObject({ status: 0 });
+  }
+  limitDisks(0);
+  await expect.poll(async () => (await run('cluster', 'status')).out).toContain('No disk space on n1, n2, n3: ');
+  expect(await run('log', 'trim', 'orders', '--before', '1', '--deadline', '1min')).toMatchObject({ status: 0 });
+
+  const nodes = [...cluster.agents.keys()];
+  await Promise.all(nodes.map((node) => cluster.stopNode(node)));
+  await Promise.all(nodes.map((node) => cluster.startNode(node)));
+  expect(await run('log', 'trim', 'orders', '--before', '2', '--deadline', '1min')).toMatchObject({ status: 0 });
+  // A follower may answer before it has applied the trim.
+  await expect.poll(async () => (await run('consume', '--log', 'orders')).out).toBe('c\n');
+});
