@@ -132,6 +132,7 @@ export class HostedLog {
   get isUnavailable(): boolean {
     const { state, carrier } = this.#entry.log;
     const isNeeded = state === 'active' && carrier === undefined && this.#own.some((own) => own.state === 'wanted');
+    // A replica that opens and then stops counts if it has stopped twice within `retryMsMax`.
     return isNeeded && (this.#failsToOpen || this.#with.clock.monotonicMs() - this.#stopsMs[0] < retryMsMax);
   }
 
@@ -300,6 +301,7 @@ export class HostedLog {
         onCarried: (id) => this.checkCarried(id),
         // This node's copy of the catalog may have a limit that was lifted long ago.
         isRetentionCurrent: async (policy, id = log.id) => {
+          // A carrier's own policy never changes, so it frees space also without the catalog.
           const current = log.isCarrier && id === log.id ? log : (await currentEntry(id))?.log;
           return current !== undefined && hasRetention(current, policy);
         },

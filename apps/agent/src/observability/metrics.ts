@@ -206,7 +206,7 @@ export class Metrics {
 
   #ofDelays({ replicas, store, gossip, clock }: MetricsComponents): void {
     const delays = new ReplicationDelays(clock);
-    // An overloaded node is often suspected.
+    // Gossip often suspects an overloaded node, whose delay must not begin again at 0 then.
     const isUp = (node: string): boolean => ['alive', 'suspect'].includes(gossip()?.member(node)?.status ?? '');
     const observe = () => {
       const groups = [...replicas(), store()].flatMap((group) => group?.member ?? []);
