@@ -7,6 +7,7 @@ import { integer } from '../kinds.js';
 import { type LogClientOptions, withLog, withLogFlags } from '../log-client.js';
 import { importedUpTo, offsetHeader } from '../older-log/imported.js';
 import { OlderLog } from '../older-log/older-log.js';
+import { requireGoing } from '../pause.js';
 import { Progress } from '../presentation/progress.js';
 import { count, range, some } from '../presentation/quantity.js';
 
@@ -95,10 +96,11 @@ async function append(
     // Batches of an interrupted import that are still on the way are refused from here on, so the
     // search below finds all that were appended.
     await untilAborted(producer.open(), signal);
-    const nextOffset = await importedUpTo(source, log, name);
+    const nextOffset = await importedUpTo(source, log, { name, signal });
     const imported = { appended: 0, found: 0 };
     for await (const { offset, value } of source.records(before)) {
       if (offset < nextOffset) {
+        requireGoing(signal);
         imported.found += 1;
         continue;
       }

@@ -1,7 +1,7 @@
 import { mkdir, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { logV1 } from '@commitlog/api';
-import { expect, it, onTestFinished, vi } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { OlderLog } from '../../src/older-log/older-log.js';
 import { lastLine, scratch, typed } from '../command-line.js';
 import { oneNode } from '../one-node.js';
@@ -57,23 +57,46 @@ it('appends all records in order, and none twice when it runs again', async () =
   expect(await imported('import')).toEqual(['0 tea', '1 milk', '2 sugar', '3 tea', '4 ']);
 });
 
-it('continues an import that was interrupted', async () => {
-  const dir = await olderDirectory();
-  const args = ['import', dir, '--name', 'resumed'];
-  expect((await typed([...args, '--before', '4'], { environment })).status).toBe(0);
+/**
+ * Runs a command, and sends a signal when a pass over the source reaches an offset. The first pass
+ * checks the records, the second compares them with the log, and the third appends them.
+ *
+ * @returns also the number of records that the command has read after the signal
+ */
+async function interruptedAt(args: readonly string[], at: { readonly pass: number; readonly offset: number }) {
   const stop = new AbortController();
+  let readAfter = 0;
   // oxlint-disable-next-line typescript/unbound-method -- it is called with its object below
   const { records } = OlderLog.prototype;
-  // The first pass checks the records. The second begins after the command has connected.
-  const spy = vi.spyOn(OlderLog.prototype, 'records').mockImplementation(function (this: OlderLog, ...rest) {
-    if (spy.mock.calls.length === 2) stop.abort();
-    return records.apply(this, rest);
+  const spy = vi.spyOn(OlderLog.prototype, 'records').mockImplementation(async function* (this: OlderLog, ...rest) {
+    const pass = spy.mock.calls.length;
+    for await (const record of records.apply(this, rest)) {
+      if (stop.signal.aborted) readAfter += 1;
+      if (pass === at.pass && record.offset === at.offset) stop.abort();
+      yield record;
+    }
   });
-  onTestFinished(() => spy.mockRestore());
-  const stopped = await typed(args, { environment, interruption: stop.signal });
+  const result = await typed(args, { environment, interruption: stop.signal }).finally(() => spy.mockRestore());
+  return { ...result, readAfter };
+}
+
+it('continues an import that was interrupted', async () => {
+  const args = ['import', await olderDirectory(), '--name', 'resumed'];
+  expect((await typed([...args, '--before', '4'], { environment })).status).toBe(0);
+  const stopped = await interruptedAt(args, { pass: 3, offset: 4 });
   expect(stopped).toMatchObject({ status: 130, out: expect.stringContaining('interrupted after 4 of 5 records') });
   expect((await typed(args, { environment })).status).toBe(0);
   expect(await imported('resumed')).toEqual(['0 tea', '1 milk', '2 sugar', '3 tea', '4 ']);
+});
+
+it.each([
+  ['compares', 2],
+  ['skips', 3],
+])('ends at a signal while it %s the records that are in the log', async (name, pass) => {
+  const args = ['import', await olderDirectory(), '--name', name];
+  await typed([...args, '--before', '4'], { environment });
+  const stopped = await interruptedAt(args, { pass, offset: 0 });
+  expect(stopped).toMatchObject({ status: 130, err: 'commitlog: interrupted\n', readAfter: 0 });
 });
 
 it('refuses to continue the import of another directory', async () => {
