@@ -1,5 +1,5 @@
 import { ApiError, type logV1, type manyLogsV1, type ServiceClient } from '@commitlog/api/client';
-import type { Clock } from '@commitlog/runtime';
+import { type Clock, untilAborted } from '@commitlog/runtime';
 import { serverKey } from '../cluster/balancer.js';
 import type { Directory } from '../cluster/directory.js';
 import { AppendCall } from './append-call.js';
@@ -107,7 +107,7 @@ export class SharedCalls {
   ): AsyncGenerator<logV1.ReadResponse, void, undefined> {
     // Every server passes on a read of a log that it does not store, which takes a call between the
     // servers. So look for the log first, also if it was empty the last time.
-    if (servers.term === 0) await untilAborted(servers.refresh(), signal);
+    if (servers.term === 0) await untilAborted(servers.refresh(), signal).catch(() => {});
     if (signal.aborted) throw new ApiError('CANCELLED', 'the read was cancelled');
     let server = this.#readerOf(servers);
     while (!this.#old.has(server)) {
@@ -191,16 +191,4 @@ function to(server: string): { readonly metadata?: Readonly<Record<string, strin
 /** Whether the server is of an earlier release. */
 function isUnknownMethod(error: unknown): boolean {
   return error instanceof ApiError && error.code === 'UNIMPLEMENTED';
-}
-
-/** Waits for the work, or until the signal is aborted. */
-async function untilAborted(work: Promise<unknown>, signal: AbortSignal): Promise<void> {
-  let stop = (): void => {};
-  const aborted = new Promise<void>((resolve) => {
-    stop = resolve;
-  });
-  if (signal.aborted) stop();
-  signal.addEventListener('abort', stop);
-  // Node.js 20 never frees a signal from `AbortSignal.any` that has a listener.
-  await Promise.race([work, aborted]).finally(() => signal.removeEventListener('abort', stop));
 }
