@@ -22,6 +22,7 @@ import { Departures } from './departures.js';
 import { GroupChanges } from './group-changes.js';
 import { NewFiles } from './new-files.js';
 import { LeaderReturn } from './preferred-leader.js';
+import { ReplicaFailures } from './replica-failures.js';
 import type { ReplicaRegister } from './replica-register.js';
 import { hasRetention, replicaSettings, retentionOf } from './replica-settings.js';
 import type { TaskLimit } from './task-limit.js';
@@ -77,12 +78,6 @@ interface OpenReplica {
   readonly departures: Departures | undefined;
 }
 
-/** Delay before the first and the later attempts to repeat what has failed. */
-const firstRetryMs = 500;
-const retryMsMax = 30_000;
-/** Requests cause at most one attempt in this time. Each one reads the disk and logs an error. */
-const requestedRetryMs = 1000;
-
 /**
  * One log on this node: opens its replica, and deletes replicas that have left. A replica is
  * created once, and the catalog notes this before the replica takes part in its group. If its data
@@ -93,15 +88,12 @@ export class HostedLog {
   readonly #init: HostedLogInit;
   readonly #with: HostedLogComponents;
   readonly #arrival: Arrival;
+  readonly #failures: ReplicaFailures;
   #entry: CatalogEntry;
   #open: OpenReplica | undefined;
   #hasNews = false;
   #settling: Promise<void> | undefined;
   #retry: Timer | undefined;
-  #failures = 0;
-  #lastFailure: { readonly error: unknown; readonly atMs: number } | undefined;
-  /** The last two times at which the open replica stopped after an error, the earlier one first. */
-  #stopsMs: readonly [number, number] = [Number.NEGATIVE_INFINITY, Number.NEGATIVE_INFINITY];
   #isClosed = false;
 
   constructor(entry: CatalogEntry, init: HostedLogInit, components: HostedLogComponents) {
@@ -109,6 +101,7 @@ export class HostedLog {
     this.#init = init;
     this.#with = components;
     this.#arrival = new Arrival(init, components);
+    this.#failures = new ReplicaFailures(components.clock);
   }
 
   /** The replica on this node, while it is open. */
@@ -132,12 +125,7 @@ export class HostedLog {
   get isUnavailable(): boolean {
     const { state, carrier } = this.#entry.log;
     const isNeeded = state === 'active' && carrier === undefined && this.#own.some((own) => own.state === 'wanted');
-    // A replica that opens and then stops counts if it has stopped twice within `retryMsMax`.
-    return isNeeded && (this.#failsToOpen || this.#with.clock.monotonicMs() - this.#stopsMs[0] < retryMsMax);
-  }
-
-  get #failsToOpen(): boolean {
-    return this.#failures > 1 && this.log === undefined;
+    return isNeeded && this.#failures.areRepeated;
   }
 
   get #own(): readonly CatalogReplica[] {
@@ -163,8 +151,7 @@ export class HostedLog {
    * @throws the error of the last attempt if it is too early for the next one
    */
   requireRetryDue(): void {
-    const failure = this.#failsToOpen ? this.#lastFailure : undefined;
-    if (failure !== undefined && this.#with.clock.monotonicMs() - failure.atMs < requestedRetryMs) throw failure.error;
+    this.#failures.requireRetryDue();
   }
 
   /** Call this on a carrier when one of its logs has changed in the catalog. */
@@ -197,13 +184,11 @@ export class HostedLog {
             if (error !== outdatedCopy) throw error;
           });
       }
-      this.#failures = 0;
-      this.#lastFailure = undefined;
+      this.#failures.attemptSucceeded();
     } catch (error) {
-      this.#lastFailure = { error, atMs: this.#with.clock.monotonicMs() };
       this.#with.metrics.problem('replica-unavailable');
       this.#with.logger.warn({ error, log: this.#entry.log.name }, 'a replica is not available: trying again');
-      this.#tryAgain();
+      this.#tryAgain(this.#failures.attemptFailed(error));
       throw error;
     } finally {
       // In the same turn as the last check for news, so that none is missed.
@@ -211,10 +196,8 @@ export class HostedLog {
     }
   }
 
-  #tryAgain(): void {
+  #tryAgain(delayMs: number): void {
     if (this.#isClosed) return;
-    const delayMs = Math.min(firstRetryMs * 2 ** this.#failures, retryMsMax);
-    this.#failures += 1;
     this.#retry?.cancel();
     this.#retry = this.#with.clock.after(delayMs, () => void this.settle().catch(() => {}));
   }
@@ -306,10 +289,9 @@ export class HostedLog {
           return current !== undefined && hasRetention(current, policy);
         },
         onFailed: (error) => {
-          this.#stopsMs = [this.#stopsMs[1], clock.monotonicMs()];
           metrics.problem('replica-failed');
           logger.error({ error, log: log.name }, 'a replica has failed: it is opened again');
-          this.#tryAgain();
+          this.#tryAgain(this.#failures.stopped(error));
         },
       },
     );
@@ -323,6 +305,7 @@ export class HostedLog {
       ? new Departures({ carrier: log.id, smallBytesMax }, { ...this.#with, log: replicated })
       : undefined;
     this.#open = { replica, log: replicated, changes, leaderReturn, departures };
+    if (replicated.member.state !== 'failed') this.#failures.opened();
     departures?.checkAll();
     // The others need not wait for an election timeout.
     if (isNew && founders?.[0] === memberOf(replica)) replicated.found();
@@ -352,6 +335,7 @@ export class HostedLog {
   async #close(): Promise<void> {
     const open = this.#open;
     this.#open = undefined;
+    this.#failures.closed();
     open?.changes.stop();
     open?.leaderReturn.stop();
     open?.departures?.stop();

@@ -256,7 +256,7 @@ test('reports a replica that opens, but fails at each write', async () => {
   const nodes = await LogNodes.open('failing writes');
   const log = await nodes.create('orders');
   const [disk, { replicas }] = [nodes.disks.get('b')!, nodes.running.get('b')!];
-  disk.inject({ method: 'write', path: /\.log$/, code: 'EIO', times: 20 });
+  disk.inject({ method: 'write', path: /\.log$/, code: 'EIO', times: 5 });
   await nodes.append(log, 'second');
   await nodes.system.pass(3000);
   for (let check = 0; check < 20; check += 1) {
@@ -265,6 +265,25 @@ test('reports a replica that opens, but fails at each write', async () => {
   }
   await nodes.system.pass(60_000);
   expect(replicas.unavailable).toBe(0);
+  await nodes.stop();
+});
+
+test('opens a replica that fails at each write less and less often, and keeps reporting it', async () => {
+  const nodes = await LogNodes.open('lasting failure');
+  const log = await nodes.create('orders');
+  const [disk, { replicas }] = [nodes.disks.get('b')!, nodes.running.get('b')!];
+  const failure = disk.inject({ method: 'write', path: /\.log$/, code: 'EIO', times: 1000 });
+  await nodes.append(log, 'second');
+  for (let check = 0; check < 40; check += 1) {
+    await nodes.system.pass(3000);
+    expect(replicas.unavailable).toBe(1);
+  }
+  expect(nodes.problems.filter((each) => each === 'b replica-failed').length).toBeLessThan(12);
+
+  failure.cancel();
+  await nodes.system.pass(61_000);
+  expect(replicas.unavailable).toBe(0);
+  expect(replicas.openReplicaOf(log)?.endOffset).toBe(2);
   await nodes.stop();
 });
 
