@@ -17,6 +17,7 @@ import type { AppendTurns } from './append-turns.js';
 import { Appender } from './appender.js';
 import { carriedOverheadBytes, requireCarriedId } from './carried-batch.js';
 import { CarriedLog, type CarriedLogComponents, type LogMoves } from './carried-log.js';
+import { retainCarried } from './carried-retention.js';
 import { Compaction } from './compaction.js';
 import { closed, failed, ReplicatedLogError } from './errors.js';
 import type { AppendedLog } from './leadership.js';
@@ -162,11 +163,6 @@ export class ReplicatedLog extends ServedLog {
     const { log, state, format } = storage;
     const { pendingBytesMax = pendingBytesMaxDefault, retention = {}, scrub = { bytesPerSecond: 0 } } = settings;
     const { batchBytesMax = batchBytesMaxDefault, appendBytesMax = () => batchBytesMax } = settings;
-    const retain = async (id: string): Promise<void> => {
-      const policy = settings.carriedRetention?.(id) ?? {};
-      const isLimited = policy.ageMsMax !== undefined || policy.bytesMax !== undefined;
-      if (isLimited) await this.carried(id).retain(policy, clock.wallMs(), () => isRetentionCurrent(policy, id));
-    };
     const reportDamage = (): boolean => {
       const unreadable = storage.unreadable(reportedMax);
       group.reportUnreadable(unreadable);
@@ -204,13 +200,11 @@ export class ReplicatedLog extends ServedLog {
       isCurrent: (policy) => isRetentionCurrent(policy).catch(() => false),
       beforeCheck: async () => {
         if (!group.isLeader) return;
-        for (const [id] of [...carried]) {
-          // The log may have been removed meanwhile. Asking for it would create it again.
-          if (!carried.has(id)) continue;
-          // A damaged batch or an invalid policy must not hold up the other logs. The next check
-          // tries again.
-          await retain(id).catch(() => {});
-        }
+        await retainCarried({
+          ...{ group, clock, carried, isCurrent: isRetentionCurrent },
+          logOf: (id) => this.carried(id),
+          policyOf: (id) => settings.carriedRetention?.(id) ?? {},
+        });
         await compaction.run();
       },
     });

@@ -1,4 +1,4 @@
-import { LogError } from '@commitlog/log';
+import { LogError, type RetentionPolicy } from '@commitlog/log';
 import { type Problem, RaftError, type RaftHost } from '@commitlog/raft';
 import {
   type AppendTurns,
@@ -282,12 +282,7 @@ export class HostedLog {
           this.#with.onLeader?.();
         },
         onCarried: (id) => this.checkCarried(id),
-        // This node's copy of the catalog may have a limit that was lifted long ago.
-        isRetentionCurrent: async (policy, id = log.id) => {
-          // A carrier's own policy never changes, so it frees space also without the catalog.
-          const current = log.isCarrier && id === log.id ? log : (await currentEntry(id))?.log;
-          return current !== undefined && hasRetention(current, policy);
-        },
+        isRetentionCurrent: (policy, id = log.id) => this.#isRetentionCurrent(policy, id),
         onFailed: (error) => {
           metrics.problem('replica-failed');
           logger.error({ error, log: log.name }, 'a replica has failed: it is opened again');
@@ -309,6 +304,22 @@ export class HostedLog {
     departures?.checkAll();
     // The others need not wait for an election timeout.
     if (isNew && founders?.[0] === memberOf(replica)) replicated.found();
+  }
+
+  /** This node's copy of the catalog may have a limit that was lifted long ago. */
+  async #isRetentionCurrent(policy: RetentionPolicy, id: string): Promise<boolean> {
+    const { currentEntry, metrics, logger } = this.#with;
+    const { log } = this.#entry;
+    // A carrier's own policy never changes, so it frees space also without the catalog.
+    if (log.isCarrier && id === log.id) return true;
+    try {
+      const current = await currentEntry(id);
+      return current !== undefined && hasRetention(current.log, policy);
+    } catch (error) {
+      metrics.problem('retention-paused');
+      logger.warn({ error, log: log.name }, 'retention pauses until the catalog confirms the limit');
+      throw error;
+    }
   }
 
   /** An earlier attempt may have been interrupted before its files were synced. */

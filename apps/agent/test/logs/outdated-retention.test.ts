@@ -50,6 +50,23 @@ test.each([
   await nodes.stop();
 });
 
+test('without a leader of the catalog, a shared group asks once per check, and says so', async () => {
+  const nodes = await LogNodes.open('paused', 'abc', 1_000_000);
+  const { system } = nodes;
+  for (let at = 0; at < 20; at += 1) await nodes.create(`orders-${at}`, { retention: { maxAgeMs: 30_000 } });
+  const withoutLeader = await frozen(nodes, false);
+  for (const name of 'abc') await nodes.cutPower(name);
+  const started = [];
+  for (const name of 'abc') started.push(await nodes.start(name, withoutLeader));
+  await system.pass(70_000);
+
+  const carriers = [...started[0]!.groups()];
+  expect(carriers.length).toBeLessThan(20);
+  expect(nodes.problems.filter((each) => each.endsWith('retention-paused'))).toHaveLength(carriers.length);
+  expect(nodes.complaints).toContainEqual(expect.stringContaining('retention pauses until the catalog confirms'));
+  await nodes.stop();
+});
+
 test.each([0, 1_000_000])('a current limit removes records, with small logs up to %d bytes', async (small) => {
   const nodes = await LogNodes.open('current', 'abc', small);
   const log = await nodes.create('orders', { retention: { maxAgeMs: 30_000 } });

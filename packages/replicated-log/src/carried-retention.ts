@@ -1,0 +1,42 @@
+import type { RetentionPolicy } from '@commitlog/log';
+import type { RaftGroup } from '@commitlog/raft';
+import type { Clock } from '@commitlog/runtime';
+import type { CarriedLog } from './carried-log.js';
+
+export interface CarriedRetentionComponents {
+  readonly group: Pick<RaftGroup, 'isLeader'>;
+  readonly clock: Pick<Clock, 'wallMs'>;
+  /** The logs that share the group, by their ids. */
+  readonly carried: Iterable<readonly [string, unknown]> & { has(id: string): boolean };
+  readonly logOf: (id: string) => Pick<CarriedLog, 'retain'>;
+  readonly policyOf: (id: string) => RetentionPolicy;
+  /** Whether a policy still holds. Asked before it removes records. */
+  readonly isCurrent: (policy: RetentionPolicy, id: string) => Promise<boolean>;
+}
+
+/**
+ * Applies the policy of each log that shares a group. Ends early if this member does not lead, or
+ * if `isCurrent` rejects, because each further question may wait for the same timeout.
+ */
+export async function retainCarried(components: CarriedRetentionComponents): Promise<void> {
+  const { group, clock, carried, logOf, policyOf, isCurrent } = components;
+  let isAnswered = true;
+  const retain = async (id: string): Promise<void> => {
+    const policy = policyOf(id);
+    if (policy.ageMsMax === undefined && policy.bytesMax === undefined) return;
+    await logOf(id).retain(policy, clock.wallMs(), () =>
+      isCurrent(policy, id).catch(() => {
+        isAnswered = false;
+        return false;
+      }),
+    );
+  };
+  for (const [id] of [...carried]) {
+    if (!group.isLeader || !isAnswered) return;
+    // The log may have been removed meanwhile. Asking for it would create it again.
+    if (!carried.has(id)) continue;
+    // A damaged batch or an invalid policy must not hold up the other logs. The next check tries
+    // again.
+    await retain(id).catch(() => {});
+  }
+}
