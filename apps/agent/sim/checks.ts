@@ -91,6 +91,8 @@ export class Checks {
           }
         };
         await this.ended(read());
+        // The history accepts that records before the start are missing.
+        if (replica.firstOffset > 0) log.world.violated('nothing lost', `${node} starts at ${replica.firstOffset}`);
       }
       log.history.requireAll();
       log.history.requireOrder();

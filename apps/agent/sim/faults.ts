@@ -1,11 +1,11 @@
-import { storageOf } from '@commitlog/raft';
+import { type MemberId, storageOf } from '@commitlog/raft';
 import type { InjectedFailure, Sometimes } from '@commitlog/simulation';
 import { describe, type World } from '@commitlog/simulation/cluster';
 import { deleteDirectory } from '../src/logs/delete-directory.js';
 import { systemId } from '../src/system/system-group.js';
 import type { Fleet } from './fleet.js';
 import type { SimulatedNode } from './node.js';
-import { logsPath } from './node-service.js';
+import { electionTimeoutMs, logsPath } from './node-service.js';
 import type { Plan } from './plan.js';
 import { isOn } from './quorums.js';
 
@@ -42,6 +42,7 @@ export class Faults {
     const [node] = fleet.members.length === 0 ? [] : [random.pick(fleet.members)];
     if (node === undefined) return;
     if (happens(0.03)) this.#cut(node);
+    if (random.chance(0.2)) this.cutFromCatalog(node.node);
     if (happens(0.02)) this.#failSync(node);
     if (happens(0.02)) this.#fill(node);
     if (happens(0.003)) for (const each of fleet.members) this.#fill(each);
@@ -82,6 +83,17 @@ export class Faults {
     await this.restart();
   }
 
+  /** The node still leads logs, but learns no change of the catalog. Gossip goes around the link. */
+  cutFromCatalog(node: string): void {
+    const { world, sometimes, fleet } = this.#with;
+    const leader = fleet.members.find(({ service }) => service!.system.opened?.member.isLeader)?.node;
+    if (!world.plan.hasOldCopies || world.isHealed || leader === undefined || leader === node) return;
+    world.cut(leader, node);
+    world.cut(node, leader);
+    world.trace('cut', { node, from: leader });
+    sometimes.reached('a node lost its link to the leader of the catalog');
+  }
+
   /** Some nodes return at once, others only when they have been replaced. */
   async #down(node: SimulatedNode, down: () => Promise<void>): Promise<void> {
     const { random, plan, nowMs } = this.#with.world;
@@ -101,8 +113,7 @@ export class Faults {
   async #wipe(node: SimulatedNode): Promise<void> {
     const { fleet } = this.#with;
     const isLost = isOn(node.node);
-    if (!fleet.quorums.canLose(isLost)) return;
-    await node.kill();
+    if (!(await this.#killForLoss(node, isLost))) return;
     fleet.quorums.lose(isLost);
     await node.wipe();
     await fleet.start(node);
@@ -117,11 +128,10 @@ export class Faults {
     const trusted = groups.filter(({ isLeader, status }) => isLeader && status.isAsleep);
     const isTrusted = trusted.length > 0 && world.random.chance(0.5);
     const { self } = world.random.pick(isTrusted ? trusted : groups);
-    if (!fleet.quorums.canLose((member) => member === self)) return;
+    if (!(await this.#killForLoss(node, (member) => member === self))) return;
     world.trace('replica lost', { member: self });
     sometimes.reached('a replica lost its data');
     if (isTrusted) sometimes.reached('the leader of a sleeping log lost its data');
-    await node.kill();
     fleet.quorums.lose((member) => member === self);
     await deleteDirectory(`${logsPath}/${storageOf(self)}`, node.disk.files);
     await fleet.start(node);
@@ -130,12 +140,24 @@ export class Faults {
   /** The node never returns. */
   async #end(node: SimulatedNode): Promise<void> {
     const { world, sometimes, fleet } = this.#with;
-    if (fleet.expected.length <= nodesMin || !fleet.quorums.canLose(isOn(node.node))) return;
+    if (fleet.expected.length <= nodesMin || !(await this.#killForLoss(node, isOn(node.node)))) return;
     world.trace('dead', { node: node.node });
     sometimes.reached('a node died for good');
-    await node.kill();
     fleet.quorums.end(node.node);
     node.fate = 'dead';
+  }
+
+  /** Kills a node if these members on it can lose their data. @returns whether they can */
+  async #killForLoss(node: SimulatedNode, isLost: (member: MemberId) => boolean): Promise<boolean> {
+    const { world, fleet } = this.#with;
+    if (!fleet.quorums.canLose(isLost)) return false;
+    await node.kill();
+    if (!world.plan.replicas.includes(1)) return true;
+    // Until a leader misses the node, it may still make it the only voter of a log.
+    await world.pass(2 * electionTimeoutMs);
+    if (fleet.quorums.canLose(isLost)) return true;
+    await fleet.start(node);
+    return false;
   }
 
   /** Cuts a node off in one direction or in both. */

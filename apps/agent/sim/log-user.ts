@@ -1,3 +1,4 @@
+import { ApiError } from '@commitlog/api';
 import { KvError } from '@commitlog/kv';
 import {
   type CallerComponents,
@@ -22,6 +23,8 @@ export interface LogUserComponents {
   readonly sometimes: Sometimes;
   /** The running nodes, any of which answers. */
   readonly nodes: () => readonly SimulatedNode[];
+  /** Keeps the next changes of the catalog from a node. */
+  readonly cutFromCatalog: (node: string) => void;
 }
 
 interface Client {
@@ -31,6 +34,8 @@ interface Client {
 
 /** Maximum time until a log is created, in ms. */
 const createdWithinMs = 10_000;
+/** The same until its limit of retention is lifted. */
+const liftedWithinMs = 10_000;
 /**
  * The same between two of its changes. Some changes follow at once, while the cluster still carries
  * out the last one.
@@ -103,6 +108,7 @@ export class LogUser {
     await world.pause(createdWithinMs);
     await this.#create();
     if (this.#clients.length > 0) await this.#found();
+    if (log.created!.settings.retention.maxAgeMs !== undefined) await this.#liftLimit();
     for (const client of this.#clients) {
       client.run().catch((error: unknown) => log.world.violated('no exception', describe(error)));
     }
@@ -117,9 +123,10 @@ export class LogUser {
   async #create(): Promise<void> {
     const { log } = this;
     const replicas = log.world.random.pick(this.#with.world.plan.replicas);
+    const retention = log.world.random.chance(0.5) ? { maxAgeMs: 1 } : {};
     log.created = await this.#make(
       (found) => found !== undefined,
-      (catalog) => catalog.create(log.name, { replicas }),
+      (catalog) => catalog.create(log.name, { replicas, retention }),
     );
     log.expected = 'kept';
     if (this.#isDoubtful) await this.#pass(doubtMs);
@@ -130,6 +137,19 @@ export class LogUser {
     const { id, name } = this.log.created!;
     const request = () => this.#ask(async (service) => void (await service.replicaOf({ id, name })));
     await Promise.all([request(), request(), request()]);
+  }
+
+  /** The clients begin afterwards, so all records must stay, also if a node still knows the limit. */
+  async #liftLimit(): Promise<void> {
+    const { world, sometimes, cutFromCatalog } = this.#with;
+    await world.pause(liftedWithinMs);
+    const leader = this.log.members.find(({ isLeader }) => isLeader);
+    if (leader !== undefined && this.log.world.random.chance(0.5)) cutFromCatalog(leader.node);
+    await this.#make(
+      (found) => found?.settings.retention.maxAgeMs === undefined,
+      (catalog) => catalog.change(this.log.name, { retention: {} }),
+    );
+    sometimes.reached('a limit of retention was lifted');
   }
 
   async #change(): Promise<void> {
@@ -168,10 +188,23 @@ export class LogUser {
       const answer = await this.#ask(({ logs }) => logs.catalog.create(name, {}));
       if (typeof answer === 'object' && 'id' in answer) {
         this.#others.push(answer.id);
-        return;
+        return await this.#trimOther();
       }
       await this.#with.world.wait(200);
     }
+  }
+
+  /** The other log is empty, so each node must refuse a trim, also if it does not know that log. */
+  async #trimOther(): Promise<void> {
+    const { name, world } = this.log;
+    const trims = this.#with.nodes().map(async (node) => {
+      const answer = await node.ask(
+        (service, signal) => service.trim(name, 1, signal),
+        (error) => error instanceof ApiError,
+      );
+      if (typeof answer === 'bigint') world.violated('nothing lost', `${node.node} trimmed it for another log`);
+    });
+    await Promise.all(trims);
   }
 
   async #undelete(): Promise<void> {

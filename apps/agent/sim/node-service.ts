@@ -1,3 +1,4 @@
+import { ApiError, type CallContext } from '@commitlog/api';
 import { peerProtocol } from '@commitlog/api/peer';
 import { memberId } from '@commitlog/raft';
 import { ReplicatedLog, type ServedLog } from '@commitlog/replicated-log';
@@ -13,9 +14,11 @@ import { resolveConfiguration } from '../src/configuration/configuration.js';
 import type { Configuration } from '../src/configuration/settings.js';
 import { DataDirectory, type Identity, newId } from '../src/identity/data-directory.js';
 import type { CatalogLog } from '../src/logs/catalog-types.js';
+import { LogRouter } from '../src/logs/log-router.js';
 import { NodeLogs } from '../src/logs/node-logs.js';
 import type { Logger } from '../src/observability/logger.js';
 import { memberHandshake } from '../src/peers/handshake.js';
+import { trimLog } from '../src/service/trim-log.js';
 import { SystemGroup } from '../src/system/system-group.js';
 import type { SystemPeers } from '../src/system/system-leader.js';
 import type { ObservedHost } from './observed-host.js';
@@ -99,6 +102,7 @@ export class NodeService implements Service {
     const { storageId } = identity;
     const configuration = configurationOf(node, plan, zone);
     const { segmentBytes } = plan;
+    const retention = { checkMs: plan.retentionCheckMs };
     const wakeup = new Wakeup({ clock });
     const roster = new Roster({ self: memberId(node, storageId) }, components);
     const shared = {
@@ -128,7 +132,7 @@ export class NodeService implements Service {
     const logs = new NodeLogs(
       {
         ...{ node, disk: storageId, dir: directory.logsPath, zone },
-        settings: { ...sharedLogSettings(configuration, identity), segmentBytes },
+        settings: { ...sharedLogSettings(configuration, identity), segmentBytes, retention },
         smallBytesMax: plan.smallBytesMax,
         graceMs: plan.graceMs,
         defaultRetention: {},
@@ -189,6 +193,25 @@ export class NodeService implements Service {
     const { log } = entry.log.state === 'created' ? await catalog.activate(id) : entry;
     // If a replica cannot be opened now, its node tries again.
     return await replicas.replicaOf(log).catch(() => undefined);
+  }
+
+  /**
+   * Trims a log by its name, as `commitlog log trim` does. The call is not passed on.
+   *
+   * @throws ApiError
+   */
+  trim(log: string, before: number, signal: AbortSignal): Promise<bigint> {
+    const router = new LogRouter({
+      ...{ self: this.identity.nodeId, clock: this.#clock, wakeup: this.#parts.wakeup, logs: () => this.logs },
+      ...{ serverOf: () => undefined, isDown: () => false, isSilent: () => false },
+      forwarding: {
+        open: (node) => {
+          throw new ApiError('UNAVAILABLE', `the call is for ${node}`);
+        },
+      },
+    });
+    const context = { signal, timesForwarded: 0, mayUse: () => false } as unknown as CallContext;
+    return trimLog({ log, before }, context, router);
   }
 
   /** Stops as an agent does. */

@@ -27,6 +27,10 @@ export interface Plan extends WorldPlan {
   readonly smallBytesMax: number;
   /** Whether nodes are removed without being drained, and added again with their disks. */
   readonly hasReturns: boolean;
+  /** Interval between the checks of retention, in ms. A carrier compacts its segments then. */
+  readonly retentionCheckMs: number;
+  /** Whether nodes lose their link to the leader of the catalog, so that their copies age. */
+  readonly hasOldCopies: boolean;
 }
 
 /** The generator of a seed, from which those of each purpose are forked. */
@@ -57,6 +61,8 @@ export function drawPlan(seed: string): Plan {
     awaitsLeaders: random.chance(0.25),
     smallBytesMax: random.pick([0, 3000, 12_000, 50_000]),
     hasReturns: random.fork('returns').chance(0.25),
+    retentionCheckMs: random.fork('retention').pick([2000, 2000, 60_000]),
+    hasOldCopies: random.fork('old copies').chance(0.5),
   };
 }
 

@@ -104,6 +104,7 @@ class ClusterRun {
     const user = new LogUser(log, {
       ...{ world: this.#world, sometimes: this.sometimes },
       nodes: () => this.#fleet.members,
+      cutFromCatalog: (node) => this.#faults.cutFromCatalog(node),
     });
     this.users.push(user);
     this.#begin(user);

@@ -243,6 +243,28 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
+    name: 'lifted-limit-applied',
+    trap: 'a node removes records by a limit that only its old copy of the catalog still has',
+    patches: [
+      {
+        file: 'apps/agent/src/logs/hosted-log.ts',
+        find: 'if (log.isCarrier && id === log.id) return true;',
+        replace: 'if (policy) return true;',
+      },
+    ],
+  },
+  {
+    name: 'trim-of-an-earlier-log',
+    trap: 'a node trims the log that has the name in its old copy of the catalog',
+    patches: [
+      {
+        file: 'apps/agent/src/logs/log-router.ts',
+        find: 'const found = await this.locate(name, context, { isCurrent: true });',
+        replace: 'const found = await this.locate(name, context);',
+      },
+    ],
+  },
+  {
     name: 'slept-through-a-restart',
     trap: "a follower sleeps through the restart of its leader's node, and waits for a leader without end",
     patches: [

@@ -6,6 +6,7 @@ import {
   ReplicatedLog,
   type ReplicatedLogSettings,
   type Reserve,
+  type RetentionSettings,
   type ScrubPace,
   type ScrubProblem,
 } from '@commitlog/replicated-log';
@@ -31,7 +32,7 @@ import type { TaskLimit } from './task-limit.js';
 export type SharedLogSettings = Omit<
   ReplicatedLogSettings,
   'id' | 'node' | 'dir' | 'storageId' | 'founders' | 'firstOffset' | 'create' | 'retention' | 'producerIds'
->;
+> & { readonly retention?: Pick<RetentionSettings, 'checkMs'> };
 
 export interface HostedLogInit {
   readonly node: string;

@@ -21,7 +21,7 @@ export function replicaSettings(
     ...(log.isCarrier && carrierSettings(shared, carried)),
     ...(log.stream?.fork && { firstOffset: log.stream.fork.offset }),
     id: log.group,
-    retention: retentionOf(log),
+    retention: { ...shared.retention, ...retentionOf(log) },
     // Clients name a log, and a new one may get the name.
     producerIds: 'random',
   };
