@@ -81,7 +81,7 @@ export interface WantedLog {
   readonly logId?: string | undefined;
   /** Whether the leader of the catalog confirms the name. Default: only if there is a doubt. */
   readonly isCurrent?: boolean;
-  /** Whether a deleted log that forks still read is found. Default: only by other nodes. */
+  /** Whether a deleted log that forks still read is found. Default: false. */
   readonly hasForksOnly?: boolean;
 }
 
@@ -130,14 +130,12 @@ export class LogRouter {
   async locate(
     name: string,
     context: CallContext,
-    { logId, isCurrent = false, hasForksOnly: isWanted = false }: WantedLog = {},
+    { logId, isCurrent = false, hasForksOnly = false }: WantedLog = {},
   ): Promise<LocatedLog> {
     const logs = this.#with.logs();
     if (logs === undefined) throw await missingLog(name, context);
     const { catalog } = logs;
     return await withCatalog(async () => {
-      // Another node may read the source of a fork here.
-      const hasForksOnly = isWanted || context.timesForwarded > 0;
       const known = isCurrent ? undefined : await catalog.find(name, { hasForksOnly });
       const isMeant = ({ log }: CatalogEntry): boolean => logId === undefined || log.id === logId;
       // Only the current catalog can tell that a log does not exist, or that it is still empty.
@@ -207,8 +205,10 @@ export class LogRouter {
 
   /** Answers a request that every replica can answer. */
   async read<T>(name: string, context: CallContext, answers: Answers<T>): Promise<T> {
-    const { here, there, empty } = answers;
-    const { log, replica, nodes } = await this.locate(name, context, answers);
+    const { here, there, empty, ...wanted } = answers;
+    // Another node may read the source of a fork here.
+    const hasForksOnly = wanted.hasForksOnly === true || context.timesForwarded > 0;
+    const { log, replica, nodes } = await this.locate(name, context, { ...wanted, hasForksOnly });
     if (log.state === 'created') return await empty(log);
     if (replica !== undefined) return await here(replica, log);
     let failure = unstored(name);

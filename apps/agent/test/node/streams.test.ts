@@ -57,6 +57,16 @@ describe('three agents with HTTP clients', () => {
     onTestFinished(() => stale.mockRestore());
   };
 
+  /** Creates a log with one record and one replica. Returns it, its node, and another node. */
+  const storedOnce = async (name: string) => {
+    const { catalog } = cluster.agents.get('n2')!.node.logs;
+    await catalog.create(name, { replicas: 1 }, { contentType: 'application/json' });
+    await post(urlOf('n2', name), '["old"]');
+    const old = (await catalog.find(name, { isCurrent: true }))!;
+    const { node } = old.replicas[0]!;
+    return { old, node, other: node === 'n1' ? 'n2' : 'n1' };
+  };
+
   beforeAll(async () => {
     cluster = await createTestCluster({ nodes: 3, settings: { 'http.addr': '127.0.0.1:0' } });
   });
@@ -115,6 +125,18 @@ describe('three agents with HTTP clients', () => {
     await expect(appendOld('"old 1"')).rejects.toMatchObject({ code: 'UNKNOWN_PRODUCER' });
     await appendNew('"new 1"');
     expect(await (await fetch(urlOf('n3', 'again/3'))).json()).toEqual(['new 0', 'new 1']);
+  });
+
+  it('the leader of a deleted log with forks refuses an append that is passed on', async () => {
+    const { old, node, other } = await storedOnce('kept');
+    await put(urlOf(node, 'kept/fork'), forkOf('kept', 1));
+    await fetch(urlOf(node, 'kept'), { method: 'DELETE' });
+    expect((await fetch(urlOf(node, 'kept'))).status).toBe(410);
+    const stale = vi.spyOn(cluster.agents.get(other)!.node.logs.catalog, 'find').mockResolvedValue(old);
+    onTestFinished(() => stale.mockRestore());
+    const record = { value: Buffer.from('"late"'), offset: 0n, term: 0n, type: 0 };
+    const produced = channelTo(other).client(logV1.LogDefinition).produce({ log: 'kept', record });
+    await expect(produced).rejects.toMatchObject({ code: 'LOG_NOT_FOUND' });
   });
 
   it('reads a fork of very many small records', async () => {
