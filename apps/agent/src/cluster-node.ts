@@ -196,7 +196,7 @@ export class ClusterNode implements ClientServices {
       isUpgraded: () => self.protocolMin >= protocolNumbers.latestCursors,
       positions: new RoutedPositions({
         router: routerWith((node) => roster.addressOf(node), routing),
-        requests: { bounds: (name, context) => services.requests.bounds(name, context) },
+        requests: { bounds: (name, context, wanted) => services.requests.bounds(name, context, wanted) },
         principal: { kind: 'node', cluster: clusterName, nodeId },
         clock,
       }),

@@ -96,7 +96,7 @@ export class GroupAdministration {
           ...{ log: log.name, logId: log.id, memberId: owners.get(log.id) ?? '' },
           cursor: BigInt(stored!.cursor),
           skipped: BigInt(stored!.skipped + stored!.skippedBefore),
-          ...(await this.#lagOf(log.name, stored!.cursor, nowMs)),
+          ...(await this.#lagOf(log, stored!.cursor, nowMs)),
         })),
       ),
       next: rest.length > shown.length ? shown.at(-1)!.log.name : '',
@@ -128,7 +128,7 @@ export class GroupAdministration {
     const added = named.filter(({ id }) => !isKnown.has(id)).map((log) => ({ log, stored: undefined }));
     const moves = await Promise.all(
       sorted([...chosen, ...added]).map(async ({ log, stored }) => {
-        const { offset } = await this.#asking.run(() => positions.find(log.name, to));
+        const { offset } = await this.#asking.run(() => positions.find(log, to));
         return { log, stored, offset };
       }),
     );
@@ -243,7 +243,7 @@ export class GroupAdministration {
 
   /** Fields are absent if the log does not answer. */
   async #lagOf(
-    log: string,
+    log: IndexedLog,
     cursor: number,
     nowMs: number,
   ): Promise<Pick<groupsV1.GroupLog, 'endOffset' | 'lag' | 'lagMs'>> {

@@ -7,6 +7,7 @@ import type { LogRouter } from '../logs/log-router.js';
 import { TaskLimit } from '../logs/task-limit.js';
 import { toApiError } from '../service/errors.js';
 import type { From } from './group.js';
+import type { IndexedLog } from './log-index.js';
 
 /** A position in a log, confirmed by the log's leader. */
 export interface LogPosition {
@@ -14,6 +15,9 @@ export interface LogPosition {
   /** Offset after the newest record. */
   readonly endOffset: number;
 }
+
+/** The node that answers may know another log under the name, so the id decides. */
+type AskedLog = Pick<IndexedLog, 'id' | 'name'>;
 
 /** Finds positions in logs that any node stores. */
 export interface LogPositions {
@@ -23,13 +27,13 @@ export interface LogPositions {
    *
    * @throws ApiError, for example if the log does not answer in time
    */
-  find(log: string, from: From): Promise<LogPosition>;
+  find(log: AskedLog, from: From): Promise<LogPosition>;
   /**
    * When the record at an offset was appended, in milliseconds since 1970-01-01T00:00:00Z.
    *
    * @throws ApiError
    */
-  appendTimeAt(log: string, offset: number): Promise<number>;
+  appendTimeAt(log: AskedLog, offset: number): Promise<number>;
 }
 
 export interface RoutedPositionsComponents {
@@ -55,14 +59,14 @@ const askingMax = 64;
 export class RoutedPositions implements LogPositions {
   readonly #with: RoutedPositionsComponents;
   readonly #asking: TaskLimit = new TaskLimit(askingMax);
-  /** The questions for bounds that were not sent yet, by the names of the logs. */
+  /** The questions for bounds that were not sent yet, by the ids of the logs. */
   readonly #due: Map<string, Promise<LogBounds>> = new Map();
 
   constructor(components: RoutedPositionsComponents) {
     this.#with = components;
   }
 
-  async find(log: string, from: From): Promise<LogPosition> {
+  async find(log: AskedLog, from: From): Promise<LogPosition> {
     if (typeof from === 'object' && 'time' in from) {
       const { bytes, nextOffset, endOffset } = await this.#first(log, from, () => true);
       return { offset: bytes.length > 0 ? baseOffsetOf(bytes) : nextOffset, endOffset };
@@ -73,24 +77,25 @@ export class RoutedPositions implements LogPositions {
     return { offset: Math.min(Math.max(from.offset, startOffset), endOffset), endOffset };
   }
 
-  async appendTimeAt(log: string, offset: number): Promise<number> {
+  async appendTimeAt(log: AskedLog, offset: number): Promise<number> {
     const { bytes } = await this.#first(log, { offset }, (slice) => slice.bytes.length > 0);
     return appendTimeOf(bytes);
   }
 
   /** Callers share a question that was not sent yet: many groups may begin with the same logs. */
-  #boundsOf(log: string): Promise<LogBounds> {
-    const due = this.#due.get(log);
+  #boundsOf(log: AskedLog): Promise<LogBounds> {
+    const due = this.#due.get(log.id);
     if (due !== undefined) return due;
     const { requests, clock } = this.#with;
     const bounds = this.#asking.run(async () => {
       // The callers of this turn share it, too.
       await Promise.resolve();
-      this.#due.delete(log);
+      this.#due.delete(log.id);
       const { signal } = new AbortController();
-      return await requests.bounds(log, { ...this.#context(signal), deadlineMs: clock.wallMs() + timeoutMs });
+      const context = { ...this.#context(signal), deadlineMs: clock.wallMs() + timeoutMs };
+      return await requests.bounds(log.name, context, { logId: log.id });
     });
-    this.#due.set(log, bounds);
+    this.#due.set(log.id, bounds);
     return bounds;
   }
 
@@ -102,12 +107,14 @@ export class RoutedPositions implements LogPositions {
   }
 
   /** The first part of a read that is accepted. */
-  async #first(name: string, from: From, accept: (slice: Slice) => boolean): Promise<Slice> {
+  async #first(asked: AskedLog, from: From, accept: (slice: Slice) => boolean): Promise<Slice> {
+    const { id: logId, name } = asked;
     const abort = new AbortController();
     const late = new ApiError('UNAVAILABLE', `log "${name}" did not answer within ${timeoutMs} ms`);
     const timer = this.#with.clock.after(timeoutMs, () => abort.abort(late));
     try {
       return await this.#with.router.read(name, this.#context(abort.signal), {
+        logId,
         here: async (replica) => {
           const options = { from, linearizable: true, tellsBeginning: true, maxBytes: 1, signal: abort.signal };
           for await (const { bytes, nextOffset } of replica.read(options)) {
@@ -117,7 +124,7 @@ export class RoutedPositions implements LogPositions {
           throw nothing(name);
         },
         there: async (node, settings) => {
-          const responses = node.client(logV1.LogDefinition).read(requestOf(name, from), settings);
+          const responses = node.client(logV1.LogDefinition).read(requestOf(asked, from), settings);
           for await (const { batches, nextOffset, endOffset } of responses) {
             const bytes = bufferOf(batches);
             const slice = { bytes, nextOffset: Number(nextOffset), endOffset: Number(endOffset) };
@@ -135,9 +142,9 @@ export class RoutedPositions implements LogPositions {
   }
 }
 
-function requestOf(log: string, from: From): logV1.ReadRequest {
+function requestOf({ id: logId, name: log }: AskedLog, from: From): logV1.ReadRequest {
   return {
-    ...{ log, from: encodedFrom(from), follow: false, responseBytesMax: 1 },
+    ...{ log, logId, from: encodedFrom(from), follow: false, responseBytesMax: 1 },
     consistency: logV1.Consistency.LINEARIZABLE,
   };
 }

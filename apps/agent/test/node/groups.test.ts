@@ -1,9 +1,9 @@
 import { ApiChannel, ChannelCredentials, groupsV1, logsV1, logV1, type ServiceDefinition } from '@commitlog/api';
 import { encodeBatch } from '@commitlog/record';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { Agent } from '../../src/agent.js';
 import { createTestCluster, type TestCluster } from '../../src/node/test-cluster.js';
-import { TestMember } from '../groups/member.js';
+import { TestMember, type TestServer } from '../groups/member.js';
 
 const patience = { timeout: 120_000, interval: 50 };
 const logs = ['orders/0', 'orders/1', 'orders/2', 'orders/3'];
@@ -35,11 +35,12 @@ describe('consumer groups on three agents', () => {
   const described = () => groups().describeGroup({ group: 'billing', after: '', limit: 0 });
 
   /** A member whose requests go to any agent, until one answers. */
-  function join(): TestMember {
-    const member = new TestMember(`m${members.length}`, {
+  function join(wish: Partial<groupsV1.GroupMember> = {}): TestMember {
+    const server: TestServer = {
       ask: (request) => vi.waitFor(async () => (await groups().sync({ members: [request] })).members[0]!, patience),
       pause: (ms) => new Promise((resolve) => setTimeout(resolve, ms)),
-    });
+    };
+    const member = new TestMember(`m${members.length}`, server, wish);
     members.push(member);
     return member;
   }
@@ -50,6 +51,42 @@ describe('consumer groups on three agents', () => {
       expect(sharing.flatMap((member) => member.logs).sort()).toEqual(logs);
       for (const member of sharing) expect(member.logs).toHaveLength(logs.length / sharing.length);
     }, patience);
+
+  it('begins at the start of a log whose node still knows an earlier one with the name', async () => {
+    const coordinator = [...cluster.agents.values()].find(({ node }) => node.system.isLeader)!;
+    const produce = () => {
+      const record = { value: Buffer.from('visit'), offset: 0n, term: 0n, type: 0 };
+      return client(coordinator, logV1.LogDefinition).produce({ record, log: 'visits' });
+    };
+    const current = coordinator.node.logs.catalog;
+    await current.create('visits', {});
+    await produce();
+    await client(coordinator, logsV1.LogsDefinition).trimLog({ log: 'visits', beforeOffset: 1n });
+    const earlier = await current.find('visits', { isCurrent: true });
+    // The coordinator asks another node only if it has no replica.
+    let storing = coordinator;
+    while (storing === coordinator) {
+      await current.delete('visits');
+      const { replicas } = await current.activate((await current.create('visits', { replicas: 1 })).id);
+      storing = cluster.agents.get(replicas[0]!.node)!;
+    }
+    const { catalog } = storing.node.logs;
+    await catalog.find('visits', { isCurrent: true });
+    await produce();
+    const find = catalog.find.bind(catalog);
+    const stale = vi
+      .spyOn(catalog, 'find')
+      .mockImplementation(async (name, options) => (options?.isCurrent ? await find(name, options) : earlier));
+    onTestFinished(() => stale.mockRestore());
+
+    const wish = { group: 'visitors', logs: ['visits'] };
+    const member = join(wish);
+    await vi.waitFor(async () => expect((await member.sync()).logs).toHaveLength(1), patience);
+    expect(member.held.get('visits')).toMatchObject({ cursor: 0 });
+    await member.leave();
+    const reset = await groups().resetGroup({ ...wish, to: { $case: 'timeMs', value: 0n }, isDryRun: true });
+    expect(reset.logs).toMatchObject([{ newCursor: 0n }]);
+  });
 
   it('goes on where a member has died, and where the leader of the store has stopped', async () => {
     const [dead, other] = [join(), join()];
