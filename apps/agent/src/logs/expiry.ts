@@ -55,7 +55,7 @@ export class Expiry {
     const { store, clock, uses } = this.#with;
     await transact(store, async () => {
       const stored = await readEntry(store, id, { isCurrent: true });
-      // A client may have used it meanwhile.
+      // A client may have used it meanwhile, or this node may have lost its leadership.
       if (stored === undefined || !this.#isOver(stored.log)) return { result: undefined };
       const { conditions, operations } = await deletion(store, stored, clock.wallMs());
       return { result: undefined, transaction: { if: conditions, do: operations } };

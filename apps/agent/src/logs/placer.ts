@@ -150,7 +150,6 @@ export class Placer {
     const watching = new AbortController();
     this.#watching = watching;
     this.#balanceDueMs = this.#with.clock.monotonicMs() + this.#init.balanceAfterMs;
-    this.#with.uses.restart();
     void this.#follow(watching.signal).catch((error: unknown) => {
       if (watching.signal.aborted) return;
       this.#with.logger.warn({ error }, 'lost track of the catalog: reading it again');

@@ -30,7 +30,7 @@ export class LastUses {
     this.#usedAtMs.delete(logId);
   }
 
-  /** Call this when this node begins to lead. */
+  /** Call this when the store's leader has changed. */
   restart(): void {
     this.#usedAtMs.clear();
   }
