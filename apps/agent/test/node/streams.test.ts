@@ -139,6 +139,18 @@ describe('three agents with HTTP clients', () => {
     await expect(produced).rejects.toMatchObject({ code: 'LOG_NOT_FOUND' });
   });
 
+  it('a GET finds the new stream on a node that still knows the deleted one', async () => {
+    const { old, node, other } = await storedOnce('again/4');
+    await fetch(urlOf(node, 'again/4'), { method: 'DELETE' });
+    await put(urlOf(node, 'again/4'), json, '["new"]');
+    const { streams, catalog } = cluster.agents.get(other)!.node.logs;
+    for (const stale of [vi.spyOn(streams, 'find'), vi.spyOn(catalog, 'find')]) {
+      stale.mockResolvedValueOnce(old);
+      onTestFinished(() => stale.mockRestore());
+    }
+    expect(await (await fetch(urlOf(other, 'again/4'))).text()).toBe('["new"]');
+  });
+
   it('reads a fork of very many small records', async () => {
     await put(urlOf('n1', 'tiny'), json);
     const ones = JSON.stringify(Array.from({ length: 100_000 }, () => 1));
