@@ -69,7 +69,7 @@ export async function replayDeadLetters(
     const from = deadLetterLogOf(to);
     if ((await findLog(from))?.log.deadLettersOf !== logId) continue;
     onLogs(from, to);
-    const { replayed, isDone } = await new Replay({ group, from, to }, context, components).run();
+    const { replayed, isDone } = await new Replay({ group, from, to, toId: logId }, context, components).run();
     const before = logs[at - 1]?.log ?? after;
     const rest = at === logs.length - 1 ? next : to;
     const place = isDone ? rest : before;
@@ -83,6 +83,8 @@ interface ReplayInit {
   /** The log with the dead letters. */
   readonly from: string;
   readonly to: string;
+  /** The id of `to`. A node may still know an earlier log with this name. */
+  readonly toId: string;
 }
 
 /** A member of the group `<group>.replay` with one log. */
@@ -164,14 +166,19 @@ class Replay {
    */
   async #open({ logId, epoch, resetEpoch }: groupsV1.AssignedLog) {
     const { logService } = this.#with;
-    const { to: log } = this.#init;
+    const { to: log, toId } = this.#init;
     const request = { log, name: logId, group: this.#group, groupEpoch: BigInt(epoch) };
     const producer = await logService.openProducer(request, this.#context);
     const { producerId, epoch: producerEpoch, lastOffset } = producer;
     const opened = { producerId: Number(producerId), producerEpoch, inputOffset: 0 };
     if (lastOffset === undefined) return opened;
     const from = { $case: 'offset', value: lastOffset } as const;
-    const wanted = logV1.ReadRequest.fromPartial({ log, from, consistency: logV1.Consistency.LINEARIZABLE });
+    const wanted = logV1.ReadRequest.fromPartial({
+      log,
+      logId: toId,
+      from,
+      consistency: logV1.Consistency.LINEARIZABLE,
+    });
     const { records } = await readSome(wanted, { recordsMax: 1, bytesMax: 1 }, this.#context, logService).catch(
       (error: unknown) => {
         // Retention has removed the record.

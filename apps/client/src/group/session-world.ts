@@ -3,6 +3,7 @@ import { type RecordInput, type RecordView, records } from '@commitlog/record';
 import type { Clock, Random } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
 import { isOfEarlierRelease, isPassing, toCommitlogError } from '../failures.js';
+import { LogsClient } from '../logs-client.js';
 import { BatchStream, type BatchStreamInit } from '../read/stream.js';
 import type { Session } from '../session.js';
 import { SyncStream } from './sync-stream.js';
@@ -90,10 +91,23 @@ export class SessionWorld implements GroupWorld {
 
   async get(log: string, offset: number): Promise<Pick<RecordView, 'headers'>> {
     const { signal } = new AbortController();
-    for await (const { bytes } of this.#read(log, { signal, from: { offset }, follow: false, limit: 1 })) {
+    const logId = await this.#idOf(log);
+    for await (const { bytes } of this.#read(log, { logId, signal, from: { offset }, follow: false, limit: 1 })) {
       for (const view of records(bytes)) if (view.offset === offset) return view;
     }
     throw new CommitlogError('OFFSET_OUT_OF_RANGE', `there is no record at offset ${offset} of ${log}`, { offset });
+  }
+
+  /**
+   * The id of the log that has this name now. Without it, a server with an outdated catalog would
+   * read an earlier log. `DescribeLog` would need the permission `admin`.
+   */
+  async #idOf(name: string): Promise<string | undefined> {
+    // The log with exactly this name comes first.
+    for await (const log of new LogsClient(this.#session).list({ prefix: name })) {
+      return log.name === name ? log.id : undefined;
+    }
+    return undefined;
   }
 
   /**

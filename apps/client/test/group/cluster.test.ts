@@ -1,5 +1,6 @@
 import { createTestCluster, type TestCluster } from '@commitlog/agent';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
+import { SessionWorld } from '../../src/group/session-world.js';
 import { bytes, type Commitlog, connect, text } from '../../src/index.js';
 import { until } from '../fake-server.js';
 
@@ -66,6 +67,43 @@ test('transform writes results once, also when another consumer continues', asyn
   const results: string[] = [];
   for await (const { value } of client.log('taxes').read()) results.push(value);
   expect(results).toEqual(['0 a tax', '0 b tax', '1 a tax', '1 b tax']);
+});
+
+test('transform writes results once if a node still knows an earlier output log', async () => {
+  const { catalog } = (await cluster.leader()).node.logs;
+  await Promise.all(['sales', 'totals'].map((log) => client.logs.create(log)));
+  await put('totals', 'earlier');
+  const earlier = await catalog.find('totals', { isCurrent: true });
+  await client.logs.delete('totals');
+  await client.logs.create('totals');
+  const find = catalog.find.bind(catalog);
+  const stale = vi.spyOn(catalog, 'find');
+  onTestFinished(() => void vi.restoreAllMocks());
+  const transform = async (value: string, endOffset: number): Promise<void> => {
+    await put('sales', value);
+    const consumer = other.consumer({ group: 'totals', logs: 'sales' });
+    void consumer.transform({ to: 'totals', codec: text() }, (record) => {
+      stale.mockReset();
+      return { value: record.value };
+    });
+    await until('all records are processed', () => consumer.logs[0]?.cursor === endOffset);
+    await consumer.close();
+  };
+  // No cursor is saved, as if each consumer had died.
+  const sync = Reflect.get(SessionWorld.prototype, 'sync');
+  vi.spyOn(SessionWorld.prototype, 'sync').mockImplementation(function (this: SessionWorld, { members }, timeoutMs) {
+    const unsaved = members.map((each) => ({ ...each, held: each.held.map((log) => ({ ...log, cursor: 0n })) }));
+    return sync.call(this, { members: unsaved }, timeoutMs);
+  });
+
+  await transform('a', 1);
+  // The next consumer looks for the last result on a node with an outdated catalog.
+  stale.mockImplementation(async (name, how) => (name === 'totals' && !how?.isCurrent ? earlier : find(name, how)));
+  await transform('b', 2);
+
+  const results: string[] = [];
+  for await (const { value } of client.log('totals').read()) results.push(value);
+  expect(results).toEqual(['a', 'b']);
 });
 
 test('transform writes the right bytes when the handler reuses its buffer', async () => {
