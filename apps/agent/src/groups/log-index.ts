@@ -2,7 +2,7 @@ import { defaultLog } from '@commitlog/api';
 import { type KeyValue, KvError } from '@commitlog/kv';
 import { type Clock, sleep } from '@commitlog/runtime';
 import { Wakeup } from '../cluster/wakeup.js';
-import { decodeLog, ownCopy, prefixes } from '../logs/catalog-records.js';
+import { decodeLog, isForksOnly, ownCopy, prefixes } from '../logs/catalog-records.js';
 import type { Logger } from '../observability/logger.js';
 import type { SystemStore } from '../system/system-store.js';
 
@@ -109,7 +109,8 @@ export class LogIndex {
   #set(id: string, current: KeyValue | undefined): void {
     const log = current && decodeLog(current);
     if (log?.isCarrier) return;
-    if (current === undefined || log === undefined || log.state === 'deleted' || log.state === 'purged') {
+    const isDeleted = log === undefined || log.state === 'deleted' || log.state === 'purged' || isForksOnly(log);
+    if (current === undefined || isDeleted) {
       this.#logs.delete(id);
     } else {
       const { createRevision } = current;

@@ -1,5 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { CursorScan, decodeCursor, groupKeys } from '../../src/groups/group-records.js';
+import { StreamCatalog } from '../../src/logs/stream-catalog.js';
+import { defaultEntry } from '../logs/test-system.js';
 import { TestGroups } from './groups.js';
 
 const four = ['orders/0', 'orders/1', 'orders/2', 'orders/3'];
@@ -44,6 +46,23 @@ describe('the coordinator of consumer groups', () => {
       admin.describe({ group: 'billing', after: '', limit: 0 }, principal),
     );
     expect(logs.map(({ cursor }) => cursor)).toEqual([5n, 0n, 0n, 0n]);
+  });
+
+  it('takes a deleted log away from its member, also if it is kept for a fork', async () => {
+    const groups = await TestGroups.open(['orders/0']);
+    const { system } = groups;
+    const { store, clock, random, catalog } = system;
+    const member = groups.member();
+    await member.sync();
+    const streams = new StreamCatalog({
+      ...{ store, clock, random, self: 'a' },
+      ...{ nodes: () => system.nodes, defaultEntry: () => defaultEntry },
+    });
+    const fork = { source: member.held.get('orders/0')!.id, offset: 0, asked: { offset: 0, subOffset: 0 } };
+    await system.result(streams.create('copy', { contentType: 'text/plain', fork }));
+    await system.result(catalog.delete('orders/0'));
+    await member.sync();
+    expect(member.logs).toEqual([]);
   });
 
   it('tells the others to ask for the logs of a silent member when its lease ends', async () => {
