@@ -83,7 +83,7 @@ export class Faults {
     await this.restart();
   }
 
-  /** The node still leads logs, but learns no change of the catalog. Gossip goes around the link. */
+  /** The node still leads logs, but learns no change of the catalog. Gossip still reaches it. */
   cutFromCatalog(node: string): void {
     const { world, sometimes, fleet } = this.#with;
     const leader = fleet.members.find(({ service }) => service!.system.opened?.member.isLeader)?.node;

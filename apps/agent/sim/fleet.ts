@@ -13,6 +13,7 @@ export interface FleetComponents {
   readonly sometimes: Sometimes;
   /** Whether a group may delete its data, because its log was deleted long ago. */
   readonly mayBeGone: (group: string) => boolean;
+  readonly onStarted: (node: SimulatedNode) => void;
 }
 
 /** All nodes that have ever belonged to the cluster. */
@@ -80,7 +81,7 @@ export class Fleet {
   /** A disk may be too full even for a start. Then an operator frees space. */
   async start(node: SimulatedNode): Promise<void> {
     node.startsAtMs = undefined;
-    if ((await node.start()) === 'started') return;
+    if ((await node.start()) === 'started') return this.#with.onStarted(node);
     node.disk.capacityBytes = Number.POSITIVE_INFINITY;
     const again = await node.start();
     if (again !== 'started') this.#with.world.violated('a node starts', `${node.node} was full, then ${again}`);

@@ -58,6 +58,8 @@ export class LogUser {
   readonly #isGivenUp: boolean;
   /** The ids of the logs that have taken a name of this one. They are never used. */
   readonly #others: string[] = [];
+  /** From the answer to a deletion until the next change begins. */
+  #deletion: object | undefined;
   #isDoubtful = false;
   #isOver = false;
 
@@ -120,6 +122,19 @@ export class LogUser {
     this.#isOver = true;
   }
 
+  /** A node that has just started must refuse appends to a log that was deleted before. */
+  async checkStarted(node: SimulatedNode): Promise<void> {
+    const { name, created, world } = this.log;
+    const deletion = this.#deletion;
+    if (deletion === undefined) return;
+    const answer = await node.ask(
+      (service, signal) => service.appenderOf({ id: created!.id, name }, signal),
+      isApiError,
+    );
+    if (typeof answer === 'string' || isApiError(answer) || this.#deletion !== deletion) return;
+    world.violated('changes last', `${node.node} accepts appends after its start, although the log is deleted`);
+  }
+
   async #create(): Promise<void> {
     const { log } = this;
     const replicas = log.world.random.pick(this.#with.world.plan.replicas);
@@ -139,7 +154,7 @@ export class LogUser {
     await Promise.all([request(), request(), request()]);
   }
 
-  /** The clients begin afterwards, so all records must stay, also if a node still knows the limit. */
+  /** The clients begin afterwards. So all records must stay, also if a node keeps the limit. */
   async #liftLimit(): Promise<void> {
     const { world, sometimes, cutFromCatalog } = this.#with;
     await world.pause(liftedWithinMs);
@@ -177,6 +192,7 @@ export class LogUser {
       (found) => found === undefined || found.state === 'deleted' || found.state === 'purged',
       (catalog) => catalog.delete(log.name),
     );
+    this.#deletion = {};
     this.#with.sometimes.reached('a log was deleted');
     if (log.world.random.chance(0.3)) await this.#takeName();
   }
@@ -198,10 +214,7 @@ export class LogUser {
   async #trimOther(): Promise<void> {
     const { name, world } = this.log;
     const trims = this.#with.nodes().map(async (node) => {
-      const answer = await node.ask(
-        (service, signal) => service.trim(name, 1, signal),
-        (error) => error instanceof ApiError,
-      );
+      const answer = await node.ask((service, signal) => service.trim(name, 1, signal), isApiError);
       if (typeof answer === 'bigint') world.violated('nothing lost', `${node.node} trimmed it for another log`);
     });
     await Promise.all(trims);
@@ -211,6 +224,7 @@ export class LogUser {
     const { log } = this;
     const { id } = log.created!;
     let as: string | undefined;
+    this.#deletion = undefined;
     const found = await this.#make(
       (entry) => entry === undefined || entry.state !== 'deleted',
       (catalog) =>
@@ -278,4 +292,8 @@ export class LogUser {
   #pass(ms: number): Promise<void> {
     return sleep(ms, this.#with.world.clock);
   }
+}
+
+function isApiError(error: unknown): error is ApiError {
+  return error instanceof ApiError;
 }

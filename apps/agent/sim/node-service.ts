@@ -14,7 +14,7 @@ import { resolveConfiguration } from '../src/configuration/configuration.js';
 import type { Configuration } from '../src/configuration/settings.js';
 import { DataDirectory, type Identity, newId } from '../src/identity/data-directory.js';
 import type { CatalogLog } from '../src/logs/catalog-types.js';
-import { LogRouter } from '../src/logs/log-router.js';
+import { type Appender, LogRouter } from '../src/logs/log-router.js';
 import { NodeLogs } from '../src/logs/node-logs.js';
 import type { Logger } from '../src/observability/logger.js';
 import { memberHandshake } from '../src/peers/handshake.js';
@@ -70,6 +70,7 @@ export class NodeService implements Service {
   readonly removals: Removals;
   readonly #parts: Parts;
   readonly #clock: Clock;
+  readonly #router: LogRouter;
 
   private constructor(parts: Parts, { host, clock }: NodeServiceComponents, roster: Roster) {
     const { directory, log, wakeup } = parts;
@@ -78,6 +79,15 @@ export class NodeService implements Service {
     this.removals = new Removals({ log, roster, wakeup, isSilent: (node) => host.isSilent(node) });
     this.#parts = parts;
     this.#clock = clock;
+    this.#router = new LogRouter({
+      ...{ self: this.identity.nodeId, clock, wakeup, logs: () => parts.logs },
+      ...{ serverOf: () => undefined, isDown: () => false, isSilent: () => false },
+      forwarding: {
+        open: (node) => {
+          throw new ApiError('UNAVAILABLE', `the call is for ${node}, and the simulation passes none on`);
+        },
+      },
+    });
   }
 
   static async open(init: NodeServiceInit, components: NodeServiceComponents): Promise<NodeService> {
@@ -195,23 +205,14 @@ export class NodeService implements Service {
     return await replicas.replicaOf(log).catch(() => undefined);
   }
 
-  /**
-   * Trims a log by its name, as `commitlog log trim` does. The call is not passed on.
-   *
-   * @throws ApiError
-   */
+  /** Trims a log by its name, as `commitlog log trim` does. @throws ApiError */
   trim(log: string, before: number, signal: AbortSignal): Promise<bigint> {
-    const router = new LogRouter({
-      ...{ self: this.identity.nodeId, clock: this.#clock, wakeup: this.#parts.wakeup, logs: () => this.logs },
-      ...{ serverOf: () => undefined, isDown: () => false, isSilent: () => false },
-      forwarding: {
-        open: (node) => {
-          throw new ApiError('UNAVAILABLE', `the call is for ${node}`);
-        },
-      },
-    });
-    const context = { signal, timesForwarded: 0, mayUse: () => false } as unknown as CallContext;
-    return trimLog({ log, before }, context, router);
+    return trimLog({ log, before }, contextOf(signal), this.#router);
+  }
+
+  /** Finds out who gets an append to this log. @throws ApiError if there is no such log */
+  appenderOf({ id, name }: Pick<CatalogLog, 'id' | 'name'>, signal: AbortSignal): Promise<Appender> {
+    return this.#router.appenderOf(name, contextOf(signal), { logId: id });
   }
 
   /** Stops as an agent does. */
@@ -234,6 +235,14 @@ export class NodeService implements Service {
     // Otherwise, the other nodes elect a leader.
     await handOver({ group, wakeup: this.#parts.wakeup, signal }).catch(() => {});
   }
+}
+
+function contextOf(signal: AbortSignal): CallContext {
+  return {
+    ...{ signal, method: '', peer: '', deadlineMs: Number.POSITIVE_INFINITY, timesForwarded: 0 },
+    principal: { kind: 'node', cluster: 'simulated', nodeId: 'client' },
+    mayUse: () => false,
+  };
 }
 
 function newIdentity({ node, isFounder }: NodeServiceInit, { random }: NodeServiceComponents): Identity {

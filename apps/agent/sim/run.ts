@@ -7,6 +7,7 @@ import { Faults } from './faults.js';
 import { Fleet } from './fleet.js';
 import { dayMs, KnownLog } from './known-log.js';
 import { LogUser } from './log-user.js';
+import type { SimulatedNode } from './node.js';
 import { drawPlan, type Plan, randomOf } from './plan.js';
 import { states } from './states.js';
 
@@ -61,7 +62,10 @@ class ClusterRun {
       // A group that has answered no client may be an attempt to move a log that was given up.
       return user?.log.mayBePurged ?? true;
     };
-    const fleet = new Fleet({ world, sometimes, mayBeGone });
+    const onStarted = (node: SimulatedNode): void => {
+      for (const user of users) this.#begin({ run: () => user.checkStarted(node) });
+    };
+    const fleet = new Fleet({ world, sometimes, mayBeGone, onStarted });
     this.#fleet = fleet;
     this.#faults = new Faults({ world, sometimes, fleet });
     this.#administrator = new Administrator({ world, sometimes, fleet });

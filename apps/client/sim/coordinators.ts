@@ -125,7 +125,7 @@ export class Coordinators {
     const coordinator = new GroupCoordinator(name, {
       store: view,
       positions: {
-        find: ({ name }, from) => process.hear(logs.find(name, from)),
+        find: (log, from) => process.hear(logs.find(log, from)),
         appendTimeAt: async () => 0,
       },
       security: 'insecure',

@@ -265,6 +265,17 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
+    name: 'deletion-forgotten-at-the-start',
+    trap: 'a node that has just started accepts appends to a log that was deleted long ago',
+    patches: [
+      {
+        file: 'apps/agent/src/logs/node-logs.ts',
+        find: '#isCatchingUp = true;',
+        replace: '#isCatchingUp = false;',
+      },
+    ],
+  },
+  {
     name: 'slept-through-a-restart',
     trap: "a follower sleeps through the restart of its leader's node, and waits for a leader without end",
     patches: [

@@ -28,6 +28,8 @@ export interface Logs {
     openReplicaOf(log: Pick<CatalogLog, 'id' | 'carrier'>): ServedLog | undefined;
   };
   readonly changes: Pick<LogChanges, 'next'>;
+  /** Whether this node's copy of the catalog may lack changes from before its start. */
+  readonly isCatchingUp?: boolean;
 }
 
 export interface LogRouterComponents {
@@ -175,7 +177,9 @@ export class LogRouter {
    */
   async appenderOf(name: string, context: CallContext, wanted?: WantedLog): Promise<Appender> {
     try {
-      return await this.#findAppender(name, context, wanted);
+      // Otherwise, a log that was deleted hours ago could acknowledge the append.
+      const isOld = this.#with.logs()?.isCatchingUp === true;
+      return await this.#findAppender(name, context, isOld ? { ...wanted, isCurrent: true } : wanted);
     } catch (error) {
       throw wanted?.logId === undefined ? this.appendError(error, name, context) : error;
     }

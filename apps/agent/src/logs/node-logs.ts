@@ -6,7 +6,9 @@ import { decodeClusterState } from '../cluster/cluster-state.js';
 import type { Logger } from '../observability/logger.js';
 import { JoinedStore } from '../system/joined-store.js';
 import type { SystemGroup } from '../system/system-group.js';
+import type { SystemStore } from '../system/system-store.js';
 import { SystemCatalog } from './catalog.js';
+import { keys } from './catalog-records.js';
 import type { Catalog, CatalogEntry, LogSettings } from './catalog-types.js';
 import { type DrainProgress, drainProgress } from './drain-progress.js';
 import type { HostedLogInit } from './hosted-log.js';
@@ -65,6 +67,8 @@ export class NodeLogs {
   readonly #voting: () => readonly string[];
   readonly #node: string;
   readonly #zone: string | undefined;
+  readonly #store: SystemStore;
+  #isCatchingUp = true;
   #isRefreshing = false;
   #checksWithoutLeader = 0;
   #timer: Timer | undefined;
@@ -75,6 +79,7 @@ export class NodeLogs {
     // Applications create many logs at once.
     const store = new JoinedStore(system.store, { clock });
     const removed = (): ReadonlySet<string> => decodeClusterState(log.metadata)?.removed ?? new Set();
+    this.#store = store;
     this.#logger = logger;
     this.#clock = clock;
     this.#node = init.node;
@@ -116,6 +121,11 @@ export class NodeLogs {
         isUpgraded: () => protocol() >= protocolNumbers.joiningReplicas,
       },
     );
+  }
+
+  /** Whether this node's copy of the catalog may lack changes from before its start. */
+  get isCatchingUp(): boolean {
+    return this.#isCatchingUp;
   }
 
   start(): void {
@@ -168,7 +178,7 @@ export class NodeLogs {
   /** Updates what this node knows about the others, and checks whether it was removed itself. */
   #checkRegularly(): void {
     this.#timer = this.#clock.after(checkEveryMs, () => {
-      this.#refreshRecords();
+      this.#refresh();
       // The leader of a log carries out that a replica leaves. A removed node that leads one
       // cannot, because it does not see the catalog any more. So it hands over the leadership.
       void (this.#mustHandOver() ? this.#handOver() : Promise.resolve()).then(() => {
@@ -177,12 +187,15 @@ export class NodeLogs {
     });
   }
 
-  /** Learns what the catalog knows about the nodes, and adds the zone of this one. */
-  #refreshRecords(): void {
+  /** Catches up once, learns what the catalog knows about the nodes, and adds this one's zone. */
+  #refresh(): void {
     if (this.#isRefreshing) return;
     this.#isRefreshing = true;
     const refresh = async (): Promise<void> => {
       await this.nodeRecords.refresh();
+      // After a linearizable read, this node's copy is current.
+      if (this.#isCatchingUp) await this.#store.get(keys.log(defaultId), { signal: this.#closed.signal });
+      this.#isCatchingUp = false;
       if (this.nodeRecords.zones.get(this.#node) === this.#zone) return;
       await this.nodeRecords.setZone(this.#node, this.#zone, this.#closed.signal);
     };

@@ -9,12 +9,13 @@ import { LogLocations } from '../../src/logs/log-locations.js';
 import { LogRouter } from '../../src/logs/log-router.js';
 import { MemoryCatalog } from './memory-catalog.js';
 
-function routerOf(catalog: MemoryCatalog, replica?: ServedLog, createsLogs = false) {
+function routerOf(catalog: MemoryCatalog, replica?: ServedLog, createsLogs = false, isCatchingUp = false) {
   const clock = new SimulatedClock();
   const changes = new LogChanges({ clock });
+  const replicas = { replicaOf: async () => replica, openReplicaOf: () => replica };
   const router = new LogRouter({
     ...{ self: 'n1', createsLogs, clock, wakeup: new Wakeup({ clock }) },
-    logs: () => ({ catalog, replicas: { replicaOf: async () => replica, openReplicaOf: () => replica }, changes }),
+    logs: () => ({ catalog, replicas, changes, isCatchingUp }),
     forwarding: { open: () => expect.unreachable() },
     ...{ serverOf: () => undefined, isDown: () => false, isSilent: () => false },
   });
@@ -79,6 +80,17 @@ it('a trim reaches the log that has the name now, also if this node still knows 
     ...{ there: () => expect.unreachable(), empty: () => expect.unreachable() },
   });
   expect(reached).toBe(log.id);
+});
+
+it('after a start, an append to a deleted log fails, also if this node still knows that log', async () => {
+  const catalog = new MemoryCatalog(['n2']);
+  const old = await catalog.activate((await catalog.create('orders', {})).id);
+  await catalog.delete('orders');
+  const find = catalog.find.bind(catalog);
+  catalog.find = async (name: string, options?: { readonly isCurrent?: boolean }) =>
+    options?.isCurrent ? await find(name) : old;
+  const { router } = routerOf(catalog, undefined, false, true);
+  await expect(router.appenderOf('orders', context)).rejects.toMatchObject({ code: 'LOG_NOT_FOUND' });
 });
 
 it('an append waits for a move, also long after an earlier attempt to move has failed', async () => {
