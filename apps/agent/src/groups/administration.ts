@@ -128,7 +128,7 @@ export class GroupAdministration {
     const added = named.filter(({ id }) => !isKnown.has(id)).map((log) => ({ log, stored: undefined }));
     const moves = await Promise.all(
       sorted([...chosen, ...added]).map(async ({ log, stored }) => {
-        const { offset } = await this.#asking.run(() => positions.find(log, to));
+        const { offset } = await this.#asking.run(() => positions.find(log.name, to, log.id));
         return { log, stored, offset };
       }),
     );
@@ -250,9 +250,9 @@ export class GroupAdministration {
     const { positions } = this.#with;
     try {
       return await this.#asking.run(async () => {
-        const { offset, endOffset } = await positions.find(log, { offset: cursor });
+        const { offset, endOffset } = await positions.find(log.name, { offset: cursor }, log.id);
         const lag = Math.max(endOffset - offset, 0);
-        const lagMs = lag === 0 ? 0 : Math.max(nowMs - (await positions.appendTimeAt(log, offset)), 0);
+        const lagMs = lag === 0 ? 0 : Math.max(nowMs - (await positions.appendTimeAt(log.name, offset, log.id)), 0);
         return { endOffset: BigInt(endOffset), lag: BigInt(lag), lagMs: BigInt(lagMs) };
       });
     } catch (error) {

@@ -211,7 +211,7 @@ export class GroupCoordinator {
       // A new log has only records that the group must get.
       const isNew = log.createRevision > group.createRevision;
       const start = cursor === undefined ? (isNew ? 'start' : from) : { offset: cursor };
-      const { offset } = await positions.find(log, start);
+      const { offset } = await positions.find(log.name, start, log.id);
       if (this.#index.get(id)?.name === log.name) group.startAt(id, offset);
       this.#asked.delete(key);
     } catch (error) {

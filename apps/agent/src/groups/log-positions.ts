@@ -16,10 +16,12 @@ export interface LogPosition {
   readonly endOffset: number;
 }
 
-/** The node that answers may know another log under the name, so the id decides. */
 type AskedLog = Pick<IndexedLog, 'id' | 'name'>;
 
-/** Finds positions in logs that any node stores. */
+/**
+ * Finds positions in logs that any node stores. The node that answers may know an earlier log under
+ * the name, so `logId` decides.
+ */
 export interface LogPositions {
   /**
    * The first offset that a reader gets from here. An offset outside the log becomes the nearest
@@ -27,13 +29,13 @@ export interface LogPositions {
    *
    * @throws ApiError, for example if the log does not answer in time
    */
-  find(log: AskedLog, from: From): Promise<LogPosition>;
+  find(log: string, from: From, logId?: string): Promise<LogPosition>;
   /**
    * When the record at an offset was appended, in milliseconds since 1970-01-01T00:00:00Z.
    *
    * @throws ApiError
    */
-  appendTimeAt(log: AskedLog, offset: number): Promise<number>;
+  appendTimeAt(log: string, offset: number, logId?: string): Promise<number>;
 }
 
 export interface RoutedPositionsComponents {
@@ -66,7 +68,8 @@ export class RoutedPositions implements LogPositions {
     this.#with = components;
   }
 
-  async find(log: AskedLog, from: From): Promise<LogPosition> {
+  async find(name: string, from: From, id: string): Promise<LogPosition> {
+    const log = { id, name };
     if (typeof from === 'object' && 'time' in from) {
       const { bytes, nextOffset, endOffset } = await this.#first(log, from, () => true);
       return { offset: bytes.length > 0 ? baseOffsetOf(bytes) : nextOffset, endOffset };
@@ -77,8 +80,8 @@ export class RoutedPositions implements LogPositions {
     return { offset: Math.min(Math.max(from.offset, startOffset), endOffset), endOffset };
   }
 
-  async appendTimeAt(log: AskedLog, offset: number): Promise<number> {
-    const { bytes } = await this.#first(log, { offset }, (slice) => slice.bytes.length > 0);
+  async appendTimeAt(name: string, offset: number, id: string): Promise<number> {
+    const { bytes } = await this.#first({ id, name }, { offset }, (slice) => slice.bytes.length > 0);
     return appendTimeOf(bytes);
   }
 

@@ -31,8 +31,8 @@ export class TestGroups {
 
   newCoordinator(node: string, store: SystemStore = this.system.store, security: Security = 'insecure') {
     const positions: LogPositions = {
-      find: async ({ name }, from) => {
-        const { start, end } = this.logs.get(name)!;
+      find: async (log, from) => {
+        const { start, end } = this.logs.get(log)!;
         if (from === 'start') return { offset: start, endOffset: end };
         if (from === 'end') return { offset: end, endOffset: end };
         const offset = 'offset' in from ? from.offset : from.time;
