@@ -1,9 +1,9 @@
 import { ApiError, type groupsV1 } from '@commitlog/api/client';
 import { type RecordInput, type RecordView, records } from '@commitlog/record';
 import type { Clock, Random } from '@commitlog/runtime';
+import { askAnyServer } from '../any-server.js';
 import { CommitlogError } from '../errors.js';
 import { isOfEarlierRelease, isPassing, toCommitlogError } from '../failures.js';
-import { LogsClient } from '../logs-client.js';
 import { BatchStream, type BatchStreamInit } from '../read/stream.js';
 import type { Session } from '../session.js';
 import { SyncStream } from './sync-stream.js';
@@ -103,11 +103,14 @@ export class SessionWorld implements GroupWorld {
    * read an earlier log. `DescribeLog` would need the permission `admin`.
    */
   async #idOf(name: string): Promise<string | undefined> {
-    // The log with exactly this name comes first.
-    for await (const log of new LogsClient(this.#session).list({ prefix: name })) {
-      return log.name === name ? log.id : undefined;
-    }
-    return undefined;
+    const session = this.#session;
+    // The log with exactly this name comes first. With a higher limit, the server would search all
+    // logs with the prefix for further ones that the caller may use.
+    const request = { prefix: name, deleted: false, after: '', limit: 1 };
+    const { logs } = await askAnyServer(session, (how) => session.logs.listLogs(request, how), {
+      feature: 'list logs',
+    });
+    return logs.find(({ log }) => log === name)?.id;
   }
 
   /**

@@ -106,6 +106,20 @@ test('transform writes results once if a node still knows an earlier output log'
   expect(results).toEqual(['a', 'b']);
 });
 
+test('transform lists only its output log, also if other names begin with that name', async () => {
+  await Promise.all(['sums', 'sums/1', 'sums/2'].map((log) => client.logs.create(log)));
+  const listLogs = vi.spyOn((await cluster.leader()).node.logsService, 'listLogs');
+  onTestFinished(() => listLogs.mockRestore());
+  for (const endOffset of [1, 2]) {
+    await put('sums/1', 'a');
+    const consumer = other.consumer({ group: 'sums', logs: 'sums/1' });
+    void consumer.transform({ to: 'sums', codec: text() }, ({ value }) => ({ value }));
+    await until('all records are processed', () => consumer.logs[0]?.cursor === endOffset);
+    await consumer.close();
+  }
+  expect(listLogs.mock.settledResults).toMatchObject([{ value: { logs: [{ log: 'sums' }] } }]);
+});
+
 test('transform writes the right bytes when the handler reuses its buffer', async () => {
   await Promise.all(['letters', 'copies'].map((log) => client.logs.create(log)));
   await put('letters', 'a', 'b', 'c');
