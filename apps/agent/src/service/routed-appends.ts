@@ -91,6 +91,8 @@ export class RoutedAppends {
    */
   async #appenderOf(log: string): Promise<Appender> {
     const { router } = this.#with;
+    const { signal } = this.#context;
+    signal.throwIfAborted();
     const used = this.#nodes.get(log);
     if (this.#moved.has(log) || (used !== undefined && router.isSilent(used))) {
       await this.#untilAnswered(log);
@@ -99,6 +101,9 @@ export class RoutedAppends {
     }
     const appender = await router.appenderOf(log, this.#context);
     if (appender.replica !== undefined && this.#nodes.has(log)) await this.#untilAnswered(log);
+    // The search may have waited long for the catalog. After the end of the call, the client may
+    // have read the log, and sent the missing records again.
+    signal.throwIfAborted();
     return appender;
   }
 

@@ -1,4 +1,4 @@
-import { EventEmitter, on } from 'node:events';
+import { EventEmitter, on, once } from 'node:events';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { ApiError, type CallContext, type logV1, toStatus } from '@commitlog/api';
 import { protocolNumbers } from '@commitlog/api/peer';
@@ -14,7 +14,11 @@ interface Numbered {
 class Node {
   /** The values that the logs have stored, in order. */
   readonly stored: string[] = [];
+  readonly call = new AbortController();
   leader = 'n2';
+  /** Each search for the leader waits for this. */
+  confirmation: Promise<unknown> = Promise.resolve();
+  searches = 0;
   readonly #appends: RoutedAppends;
   /** The appends that are on their way to each node, and the stream of its responses. */
   readonly #others = new Map<string, { readonly waiting: Numbered[]; readonly responses: EventEmitter }>();
@@ -22,7 +26,11 @@ class Node {
   constructor() {
     const components = {
       router: {
-        appenderOf: async () => (this.leader === 'n1' ? { replica: {}, log: {} } : { node: this.leader }),
+        appenderOf: async () => {
+          this.searches += 1;
+          await this.confirmation;
+          return this.leader === 'n1' ? { replica: {}, log: {} } : { node: this.leader };
+        },
         requireForwardable() {},
         isSilent: () => false,
         translated: (error: unknown) => error,
@@ -33,13 +41,15 @@ class Node {
       uses: { use() {} },
       protocol: () => protocolNumbers.manyLogs,
     };
-    const context = { signal: new AbortController().signal } as CallContext;
+    const context = { signal: this.call.signal } as CallContext;
     this.#appends = new RoutedAppends(context, components as unknown as RoutedAppendsComponents);
   }
 
   /** Resolves when this node has done all that it can do without the others. */
   async send(log: string, value: string): Promise<void> {
-    void this.#appends.append({ log, batch: Buffer.from(value) });
+    this.#appends.append({ log, batch: Buffer.from(value) }).catch((error: unknown) => {
+      if (error !== this.call.signal.reason) throw error;
+    });
     await nextTurn();
   }
 
@@ -113,4 +123,17 @@ it('goes to the new leader after a refusal, once the former one has answered eve
   expect(node.connected).toEqual(['n2', 'n3']);
   await node.answer('n3');
   expect(node.stored).toEqual(['first', 'second']);
+});
+
+it('drops the appends that still wait for the catalog when their call ends', async () => {
+  const node = new Node();
+  const catalog = new EventEmitter();
+  node.leader = 'n1';
+  node.confirmation = once(catalog, 'answer');
+  await node.send('orders', 'first');
+  await node.send('orders', 'second');
+  node.call.abort();
+  catalog.emit('answer');
+  await nextTurn();
+  expect(node).toMatchObject({ stored: [], searches: 1 });
 });
