@@ -122,7 +122,7 @@ export class LogUser {
     this.#isOver = true;
   }
 
-  /** A node that has just started must refuse appends to a log that was deleted before. */
+  /** A node that has just started must not append to a log that was deleted before. */
   async checkStarted(node: SimulatedNode): Promise<void> {
     const { name, created, world } = this.log;
     const deletion = this.#deletion;
@@ -132,6 +132,8 @@ export class LogUser {
       isApiError,
     );
     if (typeof answer === 'string' || isApiError(answer) || this.#deletion !== deletion) return;
+    // The next node checks the name itself.
+    if (answer.replica === undefined) return;
     world.violated('changes last', `${node.node} accepts appends after its start, although the log is deleted`);
   }
 

@@ -177,9 +177,12 @@ export class LogRouter {
    */
   async appenderOf(name: string, context: CallContext, wanted?: WantedLog): Promise<Appender> {
     try {
+      const mayBeOld = this.#with.logs()?.isCatchingUp === true && wanted?.isCurrent !== true;
+      const appender = await this.#findAppender(name, context, wanted);
+      // The next node checks the name itself. This one may never catch up, if its disk is full.
+      if (!mayBeOld || appender.replica === undefined) return appender;
       // Otherwise, a log that was deleted hours ago could acknowledge the append.
-      const isOld = this.#with.logs()?.isCatchingUp === true;
-      return await this.#findAppender(name, context, isOld ? { ...wanted, isCurrent: true } : wanted);
+      return await this.#findAppender(name, context, { ...wanted, isCurrent: true });
     } catch (error) {
       throw wanted?.logId === undefined ? this.appendError(error, name, context) : error;
     }

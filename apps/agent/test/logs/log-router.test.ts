@@ -83,14 +83,27 @@ it('a trim reaches the log that has the name now, also if this node still knows 
 });
 
 it('after a start, an append to a deleted log fails, also if this node still knows that log', async () => {
-  const catalog = new MemoryCatalog(['n2']);
+  const catalog = new MemoryCatalog(['n1']);
   const old = await catalog.activate((await catalog.create('orders', {})).id);
   await catalog.delete('orders');
   const find = catalog.find.bind(catalog);
   catalog.find = async (name: string, options?: { readonly isCurrent?: boolean }) =>
     options?.isCurrent ? await find(name) : old;
-  const { router } = routerOf(catalog, undefined, false, true);
+  const leader = { member: { self: 'n1@a', leader: 'n1@a' } } as unknown as ServedLog;
+  const { router } = routerOf(catalog, leader, false, true);
   await expect(router.appenderOf('orders', context)).rejects.toMatchObject({ code: 'LOG_NOT_FOUND' });
+});
+
+it('a node that cannot catch up with the catalog passes appends on to the leader', async () => {
+  const catalog = new MemoryCatalog(['n1', 'n2']);
+  const known = await catalog.activate((await catalog.create('orders', {})).id);
+  catalog.find = async (_name: string, options?: { readonly isCurrent?: boolean }) => {
+    if (options?.isCurrent) throw new Error('the disk is too full for the changes of the catalog');
+    return known;
+  };
+  const follower = { member: { self: 'n1@a', leader: 'n2@b' } } as unknown as ServedLog;
+  const { router } = routerOf(catalog, follower, false, true);
+  expect(await router.appenderOf('orders', context)).toMatchObject({ node: 'n2' });
 });
 
 it('an append waits for a move, also long after an earlier attempt to move has failed', async () => {
