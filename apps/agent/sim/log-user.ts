@@ -58,7 +58,7 @@ export class LogUser {
   readonly #isGivenUp: boolean;
   /** The ids of the logs that have taken a name of this one. They are never used. */
   readonly #others: string[] = [];
-  /** From the answer to a deletion until the next change begins. */
+  /** Set while the log is certainly deleted. Each deletion has another object. */
   #deletion: object | undefined;
   #isDoubtful = false;
   #isOver = false;

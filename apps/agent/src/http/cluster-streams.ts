@@ -138,13 +138,13 @@ export class ClusterStreams implements StreamStore {
       this.#with.uses.use(known);
       const old = from === 'end' ? undefined : await this.#reader.old(known, { from, bytesMax }, context);
       if (old !== undefined && old.next < old.end) return pageOf(known, old);
-      const confirmed = this.#reader.bounds(known, context);
-      // Its error counts only if the log still has the name.
-      confirmed.catch(() => {});
+      const askedBounds = this.#reader.bounds(known, context);
+      // If another log has the name now, this request fails, and the read below begins again.
+      askedBounds.catch(() => {});
       const log = await this.#find(name, { isCurrent: true });
       // It was deleted and created again, or got its first record.
       if (log.id !== known.id || log.state !== known.state) return await this.read(name, request, caller);
-      const bounds = await confirmed;
+      const bounds = await askedBounds;
       if (!isVisible(log, bounds)) throw notFound(name);
       const { endOffset: end, isClosed } = bounds;
       const first = from === 'end' ? end : from;
