@@ -52,8 +52,9 @@ export class Faults {
       [0.03, () => this.#down(node, () => node.kill())],
       [0.02, () => this.#down(node, () => node.stop())],
       [0.03, () => this.#wipe(node)],
-      [0.03, () => this.#loseReplica(node)],
+      [0.03, () => this.#loseReplica(node, { isSleepingLeader: false })],
       [0.02, () => this.#end(node)],
+      [0.15, () => this.#loseReplica(node, { isSleepingLeader: true })],
     ];
     await ends.find(([probability]) => happens(probability))?.[1]();
   }
@@ -119,19 +120,22 @@ export class Faults {
     await fleet.start(node);
   }
 
-  /** The directory of one replica disappears. */
-  async #loseReplica(node: SimulatedNode): Promise<void> {
+  /**
+   * The directory of one replica disappears.
+   *
+   * @param isSleepingLeader only such a replica. Its followers trust its node
+   */
+  async #loseReplica(node: SimulatedNode, { isSleepingLeader }: { readonly isSleepingLeader: boolean }): Promise<void> {
     const { world, sometimes, fleet } = this.#with;
-    const groups = [...node.service!.host.groups.values()].filter(({ id }) => id !== 'default' && id !== systemId);
+    const groups = [...node.service!.host.groups.values()]
+      .filter(({ id }) => id !== 'default' && id !== systemId)
+      .filter(({ isLeader, status }) => !isSleepingLeader || (isLeader && status.isAsleep));
     if (groups.length === 0) return;
-    // The followers of a sleeping leader trust its node, which returns at once.
-    const trusted = groups.filter(({ isLeader, status }) => isLeader && status.isAsleep);
-    const isTrusted = trusted.length > 0 && world.random.chance(0.5);
-    const { self } = world.random.pick(isTrusted ? trusted : groups);
-    if (!(await this.#killForLoss(node, (member) => member === self))) return;
+    const { self, isLeader } = world.random.pick(groups);
+    if (!(await this.#killForLoss(node, (member) => member === self, { isLeader }))) return;
     world.trace('replica lost', { member: self });
     sometimes.reached('a replica lost its data');
-    if (isTrusted) sometimes.reached('the leader of a sleeping log lost its data');
+    if (isSleepingLeader) sometimes.reached('the leader of a sleeping log lost its data');
     fleet.quorums.lose((member) => member === self);
     await deleteDirectory(`${logsPath}/${storageOf(self)}`, node.disk.files);
     await fleet.start(node);
@@ -148,12 +152,16 @@ export class Faults {
   }
 
   /** Kills a node if these members on it can lose their data. @returns whether they can */
-  async #killForLoss(node: SimulatedNode, isLost: (member: MemberId) => boolean): Promise<boolean> {
+  async #killForLoss(
+    node: SimulatedNode,
+    isLost: (member: MemberId) => boolean,
+    { isLeader = false } = {},
+  ): Promise<boolean> {
     const { world, fleet } = this.#with;
     if (!fleet.quorums.canLose(isLost)) return false;
     await node.kill();
-    if (!world.plan.replicas.includes(1)) return true;
-    // Until a leader misses the node, it may still make it the only voter of a log.
+    if (isLeader || !world.plan.replicas.includes(1)) return true;
+    // Until a leader on another node misses this one, it may make it the only voter of a log.
     await world.pass(2 * electionTimeoutMs);
     if (fleet.quorums.canLose(isLost)) return true;
     await fleet.start(node);

@@ -85,6 +85,7 @@ export class Fleet {
     node.disk.capacityBytes = Number.POSITIVE_INFINITY;
     const again = await node.start();
     if (again !== 'started') this.#with.world.violated('a node starts', `${node.node} was full, then ${again}`);
+    else this.#with.onStarted(node);
   }
 
   describe(): string {
