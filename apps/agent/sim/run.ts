@@ -9,6 +9,7 @@ import { dayMs, KnownLog } from './known-log.js';
 import { LogUser } from './log-user.js';
 import type { SimulatedNode } from './node.js';
 import { drawPlan, type Plan, randomOf } from './plan.js';
+import { Sleepers } from './sleepers.js';
 import { states } from './states.js';
 
 export interface RunResult extends SeedResult {
@@ -75,6 +76,7 @@ class ClusterRun {
   async run(): Promise<void> {
     const { plan } = this.#world;
     await this.#form();
+    new Sleepers({ world: this.#world, sometimes: this.sometimes, fleet: this.#fleet }).start();
     for (let at = 0; at < plan.logs; at += 1) this.#addUser(`log-${at}`);
     this.#begin(this.#administrator);
     for (let round = 0; round < plan.rounds; round += 1) {
@@ -84,7 +86,6 @@ class ClusterRun {
       await this.#administrator.round();
       if (plan.hasNights && round % 50 === 49) this.#passNight();
       await this.#world.pass(this.#world.random.pick([50, 300, 1500]));
-      this.#watchSleep();
     }
     await this.#end();
   }
@@ -122,13 +123,6 @@ class ClusterRun {
   #passNight(): void {
     this.#world.clock.jumpWall(dayMs);
     this.#world.trace('a day has passed', {});
-  }
-
-  #watchSleep(): void {
-    const isAsleep = this.#fleet.members.some(({ service }) =>
-      [...service!.host.groups.values()].some(({ isLeader, status }) => isLeader && status.isAsleep),
-    );
-    if (isAsleep) this.sometimes.reached('a log slept');
   }
 
   /** Without further faults, everything must get to where it should be. */

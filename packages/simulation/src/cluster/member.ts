@@ -142,6 +142,10 @@ export abstract class SimulatedMember<S extends Service, Plan extends WorldPlan 
     return this.service?.member.isLeader === true;
   }
 
+  get isPaused(): boolean {
+    return this.#process.pause !== undefined;
+  }
+
   get failure(): unknown {
     return this.#process.isDead ? undefined : this.#process.failure;
   }
