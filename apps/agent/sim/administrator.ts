@@ -119,7 +119,7 @@ export class Administrator {
   }
 
   /** Removes a node from the cluster, or adds it again. Only the leader of `default` does that. */
-  async #setRemoved({ node }: SimulatedNode, isRemoved: boolean): Promise<void> {
+  async #setRemoved({ node, hasReturned }: SimulatedNode, isRemoved: boolean): Promise<void> {
     const { world, fleet } = this.#with;
     world.trace(isRemoved ? 'removed' : 'added', { node });
     const set = async (service: NodeService, signal: AbortSignal): Promise<'done'> => {
@@ -132,7 +132,13 @@ export class Administrator {
       return 'done';
     };
     const leader = () => fleet.nodes.find(({ isLeader }) => isLeader);
-    while ((await this.#ask(leader(), set)) !== 'done') await world.wait(500);
+    for (;;) {
+      const answer = await this.#ask(leader(), set);
+      // A node that was added again may have died before it returned.
+      const isForgotten = answer instanceof ApiError && answer.code === 'MEMBER_NOT_FOUND' && hasReturned;
+      if (answer === 'done' || isForgotten) return;
+      await world.wait(500);
+    }
   }
 
   get #any(): SimulatedNode | undefined {

@@ -76,7 +76,11 @@ export class NodeService implements Service {
     const { directory, log, wakeup } = parts;
     this.host = host;
     this.identity = directory.identity!;
-    this.removals = new Removals({ log, roster, wakeup, isSilent: (node) => host.isSilent(node) });
+    this.removals = new Removals({
+      ...{ log, roster, wakeup },
+      isSilent: (node) => host.isSilent(node),
+      hasReplicas: (node) => parts.logs.hasReplicas(node),
+    });
     this.#parts = parts;
     this.#clock = clock;
     this.#router = new LogRouter({

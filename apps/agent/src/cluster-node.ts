@@ -150,7 +150,11 @@ export class ClusterNode implements ClientServices {
     const { clusterId, clusterName, nodeId } = identity;
     const founding = foundingState(configuration, identity);
     const view = new ClusterView({ log, roster, gossip: () => gossip.members() });
-    const removals = new Removals({ log, roster, wakeup, isSilent: (node) => parts.host.isSilent(node) });
+    const removals = new Removals({
+      ...{ log, roster, wakeup },
+      isSilent: (node) => parts.host.isSilent(node),
+      hasReplicas: (node) => logs.hasReplicas(node),
+    });
     const gossipKeys = new GossipKeys({
       ...{ self, keyring, peers, logger },
       nodes: () => view.nodes().filter((node) => !removals.removed.has(node)),

@@ -11,6 +11,8 @@ export interface RemovalsComponents {
   readonly roster: Pick<Roster, 'known'>;
   /** Whether a node sends no heartbeats. Gossip needs longer to notice a failure. */
   readonly isSilent: (node: string) => boolean;
+  /** Whether the catalog has replicas on a node. */
+  readonly hasReplicas: (node: string) => Promise<boolean>;
   readonly wakeup: Wakeup;
 }
 
@@ -41,8 +43,9 @@ export class Removals {
    * `changeMetadata` does; the signal's reason
    */
   async remove(node: string, signal: AbortSignal): Promise<void> {
-    const { log, wakeup } = this.#with;
-    if (!this.#isKnown(node)) {
+    const { log, wakeup, hasReplicas } = this.#with;
+    // Only the catalog knows a node that was added again, but has not returned.
+    if (!this.#isKnown(node) && !(await hasReplicas(node))) {
       throw new ApiError('MEMBER_NOT_FOUND', `there is no node "${node}" in this cluster`, { metadata: { node } });
     }
     const { voters } = log.member.status.configuration.configuration;

@@ -34,7 +34,7 @@ export interface NodeLogsInit extends HostedLogInit {
 export interface NodeLogsComponents extends Omit<ReplicasComponents, 'store' | 'catalog' | 'changes' | 'defaultLog'> {
   /** The log `default`, which every node stores. */
   readonly log: ReplicatedLog;
-  readonly system: Pick<SystemGroup, 'store' | 'isLeader' | 'uses'>;
+  readonly system: Pick<SystemGroup, 'store' | 'opened' | 'isLeader' | 'uses'>;
   /** Whether gossip sees a node alive. */
   readonly isUp: (node: string) => boolean;
 }
@@ -63,6 +63,7 @@ export class NodeLogs {
   readonly #clock: Clock;
   readonly #isRemoved: () => boolean;
   readonly #hasLeader: () => boolean;
+  readonly #hasCatalog: () => boolean;
   /** The ids of the replicas of `default` that vote. */
   readonly #voting: () => readonly string[];
   readonly #node: string;
@@ -86,6 +87,7 @@ export class NodeLogs {
     this.#zone = zone;
     this.#isRemoved = () => removed().has(init.node);
     this.#hasLeader = () => log.member.leader !== null;
+    this.#hasCatalog = () => system.opened !== undefined;
     this.#voting = () => log.member.status.configuration.configuration.voters.map(storageOf);
     const states = new NodeStates(
       { graceMs },
@@ -150,6 +152,15 @@ export class NodeLogs {
   /** The names of the logs whose records only one node has, as this node sees it. */
   onlyCopiesOn(node: string): Promise<readonly string[]> {
     return onlyCopiesOn(node, this.catalog.entries());
+  }
+
+  /** Whether a node has replicas, as this node sees it. False without a copy of the catalog. */
+  async hasReplicas(node: string): Promise<boolean> {
+    if (!this.#hasCatalog()) return false;
+    for await (const { replicas } of this.catalog.entries()) {
+      if (replicas.some((replica) => replica.node === node)) return true;
+    }
+    return false;
   }
 
   /** How far a drained node is, as this node sees it. */

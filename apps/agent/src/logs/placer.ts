@@ -93,7 +93,7 @@ export class Placer {
   async check(): Promise<void> {
     const { isLeader, nodes, clock } = this.#with;
     // Also on other nodes, so that a new leader knows for how long a node has been down.
-    const current = nodes();
+    const members = nodes();
     if (!isLeader()) {
       this.#unwatch();
       return;
@@ -101,6 +101,7 @@ export class Placer {
     this.#watch();
     await this.#expiry.check(this.#entries.values());
     const nowMs = clock.wallMs();
+    const current = withAbsentNodes(members, this.#entries.values());
     const limit = new CopyLimit(this.#entries.values(), current);
     const isCalm = [...current.values()].every((state) => state === 'up' || state === 'down');
     let changes = 0;
@@ -272,6 +273,18 @@ export class Placer {
     ];
     return changed(stored, { message: `replicas change: ${why}`, added, operations });
   }
+}
+
+/**
+ * A removed node that was added again is no member until it runs. It counts as gone meanwhile,
+ * because its replicas would otherwise never be replaced.
+ */
+function withAbsentNodes(members: Nodes, entries: Iterable<CatalogEntry>): Nodes {
+  const nodes = new Map(members);
+  for (const { replicas } of entries) {
+    for (const { node, state } of replicas) if (state !== 'left' && !nodes.has(node)) nodes.set(node, 'gone');
+  }
+  return nodes;
 }
 
 function isStoredNowhere({ log, replicas }: CatalogEntry): boolean {

@@ -11,10 +11,14 @@ interface Situation {
   /** Nodes that gossip has declared failed. */
   readonly failed?: readonly string[];
   readonly silent?: readonly string[];
+  /** The node to remove instead of n3. */
+  readonly node?: string;
+  readonly hasReplicas?: boolean;
 }
 
 /** Removes n3 from the voters n1, n2 and n3. The members change as soon as the state does. */
-async function removeThird({ learners = [], removed = [], failed = [], silent = [] }: Situation) {
+async function removeNode(situation: Situation) {
+  const { learners = [], removed = [], failed = [], silent = [], node = 'n3', hasReplicas = false } = situation;
   const metadata = encodeClusterState({ clusterId: 'c', targetVoters: 3, protocol: 1, removed: new Set(removed) });
   const configuration = { voters: ['n1@a', 'n2@a', 'n3@a'], outgoing: [], learners };
   let isChanged = false;
@@ -36,10 +40,11 @@ async function removeThird({ learners = [], removed = [], failed = [], silent = 
   const removals = new Removals({
     log,
     roster: { known: () => known },
-    isSilent: (node) => silent.includes(node),
+    isSilent: (each) => silent.includes(each),
+    hasReplicas: async () => hasReplicas,
     wakeup: new Wakeup({ clock: nodeClock }),
   });
-  const error = await removals.remove('n3', new AbortController().signal).catch((error: unknown) => error);
+  const error = await removals.remove(node, new AbortController().signal).catch((error: unknown) => error);
   return { isChanged, error };
 }
 
@@ -51,7 +56,7 @@ it.each<[string, Situation, string]>([
   ['another voter and the learner are down', { learners: ['n4@a'], failed: ['n2', 'n4'] }, 'n2'],
   ['the other voters are being removed', { removed: ['n1', 'n2'] }, 'last voter'],
 ])('refuses a removal and changes nothing if %s', async (_, situation, text) => {
-  expect(await removeThird(situation)).toMatchObject({
+  expect(await removeNode(situation)).toMatchObject({
     isChanged: false,
     error: { code: 'FAILED_PRECONDITION', message: expect.stringContaining(text) },
   });
@@ -63,5 +68,10 @@ it.each<[string, Situation]>([
   ['a learner can replace it', { learners: ['n4@a'], failed: ['n2'] }],
   ['the voter that is down is being removed', { failed: ['n2'], removed: ['n2'] }],
 ])('removes a voter if %s', async (_, situation) => {
-  expect(await removeThird(situation)).toEqual({ isChanged: true, error: undefined });
+  expect(await removeNode(situation)).toEqual({ isChanged: true, error: undefined });
+});
+
+it('removes a node that is no member only if it still has replicas', async () => {
+  expect(await removeNode({ node: 'n4', hasReplicas: true })).toEqual({ isChanged: true, error: undefined });
+  expect(await removeNode({ node: 'n4' })).toMatchObject({ isChanged: false, error: { code: 'MEMBER_NOT_FOUND' } });
 });

@@ -67,6 +67,17 @@ test('replaces the replicas of a node that is gone, once', async () => {
   other.stop();
 });
 
+test('replaces the replicas of a node that was added again, but has not returned', async () => {
+  const system = await TestSystem.open('not returned');
+  await active(system, 'orders');
+  const placer = placerOf(system);
+  placer.start();
+  system.nodes = new Map(['a', 'b', 'd'].map((node) => [node, 'up'] as const));
+  await system.pass(5000);
+  expect(await replicasOf(system, 'orders')).toEqual(['a wanted', 'b wanted', 'c leaving', 'd wanted']);
+  placer.stop();
+});
+
 test.each([
   { isCreated: false, expected: ['a left', 'b wanted'], founder: 'b' },
   { isCreated: true, expected: ['a leaving', 'b wanted'], founder: 'a' },
