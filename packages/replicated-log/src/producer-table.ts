@@ -52,6 +52,8 @@ export class ProducerTable {
   /** In the order in which they were last seen. Entries are immutable, so tables can share them. */
   #producers: Map<number, Producer> = new Map();
   #names: Map<string, number> = new Map();
+  /** The producer at the end of that order, if known. Its next batch need not move it. */
+  #lastSeenId: number | undefined;
 
   /** @param producers in the order in which they were last seen */
   constructor(producersMax: number = producersMaxDefault, producers: Iterable<Producer> = []) {
@@ -113,7 +115,11 @@ export class ProducerTable {
   appended(id: number, epoch: number, batch: ProducerBatch): void {
     const producer = this.#producers.get(id);
     if (producer === undefined || producer.epoch !== epoch) return;
-    this.#see({ ...producer, batches: producer.batches.with(batch) });
+    const { subject, name, groupEpoch } = producer;
+    // A spread takes longer than the rest of this method.
+    const changed = { id, epoch, subject, name, groupEpoch, batches: producer.batches.with(batch) };
+    if (id === this.#lastSeenId) this.#producers.set(id, changed);
+    else this.#see(changed);
   }
 
   /** Decides whether a batch may follow those in the log, is one of them, or is wrong. */
@@ -138,6 +144,7 @@ export class ProducerTable {
   #see(producer: Producer): void {
     this.#producers.delete(producer.id);
     this.#producers.set(producer.id, producer);
+    this.#lastSeenId = producer.id;
     if (producer.name !== '') this.#names.set(keyOf(producer), producer.id);
     if (this.#producers.size <= this.#producersMax) return;
     const [oldest] = this.#producers.keys();

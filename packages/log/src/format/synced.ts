@@ -48,7 +48,8 @@ export interface SyncedSlot extends SyncedMark {
 }
 
 export function encodeSlot({ sequence, segmentId, position, end }: SyncedSlot): Buffer {
-  const bytes = Buffer.alloc(slotBytes);
+  // From the pool, because each append writes a slot. The fields cover all bytes.
+  const bytes = Buffer.allocUnsafe(slotBytes);
   bytes.writeUInt32LE(magic, 4);
   writeU64(bytes, sequence, 8);
   writeU64(bytes, segmentId, 16);

@@ -87,9 +87,11 @@ export class Outbox {
   #address(unaddressed: Unaddressed<Message>, to: MemberId, trace: Trace | undefined): Message {
     this.#lastMessage += 1;
     // The object was just created by its sender, so it can be completed in place without a copy.
-    const message = unaddressed as { -readonly [Field in keyof Message]: Message[Field] } as Message;
-    Object.assign(message, { id: this.#lastMessage, from: this.#self, to });
+    const message = unaddressed as { -readonly [Field in keyof Message]: Message[Field] };
+    message.id = this.#lastMessage;
+    message.from = this.#self;
+    message.to = to;
     trace?.('send', message.kind, { message: message.id, to, messageTerm: message.term });
-    return message;
+    return message as Message;
   }
 }

@@ -185,10 +185,7 @@ export class Applier {
     if (found.length === 0) throw new RaftError('ERR_RAFT_STORAGE', `entry ${next} was written, and is not found`);
     for (const entry of found) {
       const term = this.#core.termAt(next);
-      if (entry.index !== next || entry.term !== term) {
-        const [wanted, got] = [`${next} of term ${term}`, `${entry.index} of term ${entry.term}`];
-        throw new RaftError('ERR_RAFT_STORAGE', `entry ${wanted} is committed, and ${got} was read in its place`);
-      }
+      if (entry.index !== next || entry.term !== term) throw otherEntry(next, term, entry);
       if (entry.type === 'data') data.push(entry);
       next += 1;
     }
@@ -225,6 +222,11 @@ export class Applier {
     const between = this.#between.splice(0);
     if (!this.#isStopped) for (const run of between) run();
   }
+}
+
+function otherEntry(index: Index, term: number | undefined, found: Entry): RaftError {
+  const [wanted, got] = [`${index} of term ${term}`, `${found.index} of term ${found.term}`];
+  return new RaftError('ERR_RAFT_STORAGE', `entry ${wanted} is committed, and ${got} was read in its place`);
 }
 
 function missing({ id, index }: SnapshotMeta): RaftError {

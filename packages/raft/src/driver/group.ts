@@ -425,7 +425,7 @@ export class RaftGroup {
       const isSending = effects.some(({ kind }) => kind === 'send');
       if (!isSending) this.#writer.start();
       for (const effect of effects) this.#carryOut(effect);
-      if (isSending) queueMicrotask(() => this.#writer.start());
+      if (isSending) void Promise.resolve().then(() => this.#writer.start());
       if (this.#core.isCommitUntold) this.#tellCommit();
       if (wasAsleep && !this.#core.isAsleep) {
         this.#links.woken();

@@ -377,7 +377,8 @@ export class RaftHost {
     this.#packets.add(group, message);
     if (this.#isFlushing) return;
     this.#isFlushing = true;
-    queueMicrotask(() => this.#flush());
+    // `queueMicrotask` is slower: in Node.js it creates an async resource.
+    void Promise.resolve().then(() => this.#flush());
   }
 
   #flush(): void {
