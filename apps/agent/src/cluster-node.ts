@@ -283,6 +283,7 @@ export class ClusterNode implements ClientServices {
         addressOf: (node) => roster.addressOf(node),
         credentials: peers.ofAnyNode,
         isFramed: () => protocol() >= protocolNumbers.frames,
+        allowsShortFrames: () => protocol() >= protocolNumbers.shortFrames,
         clock,
         onBroken: (node, lane, error) => logger.debug({ node, lane, error }, 'a stream to a peer has failed'),
       },

@@ -32,6 +32,8 @@ export const protocolNumbers = {
   forkReads: 9,
   /** Small logs that share a Raft group. */
   sharedGroups: 10,
+  /** Frames without JSON for an append and its acknowledgement. */
+  shortFrames: 11,
 } as const;
 
 /** The protocol numbers that this release knows, both included. */

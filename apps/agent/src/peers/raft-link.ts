@@ -1,9 +1,14 @@
-import type { ChannelCredentials } from '@commitlog/api';
 import { checkHandshake, type peerV1 } from '@commitlog/api/peer';
 import { type Envelope, isSnapshotPart, type Lane, type NodeHeartbeat } from '@commitlog/raft';
 import { batchBytesMaxLargest } from '@commitlog/record';
 import type { Clock } from '@commitlog/runtime';
-import { FramedStream, GrpcStream, type RaftStream, redialAfterMs } from './raft-stream.js';
+import {
+  FramedStream,
+  type FramedStreamComponents,
+  GrpcStream,
+  type RaftStream,
+  redialAfterMs,
+} from './raft-stream.js';
 
 /**
  * Maximum number of bytes that wait for a peer. Further packets are dropped; Raft sends them again.
@@ -34,8 +39,7 @@ export interface LinkInit {
   readonly isFramed: boolean;
 }
 
-export interface LinkComponents {
-  readonly credentials: ChannelCredentials;
+export interface LinkComponents extends FramedStreamComponents {
   readonly clock: Clock;
   /**
    * Called when the peer has answered the handshake. The returned function is called when the

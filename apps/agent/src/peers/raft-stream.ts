@@ -1,7 +1,7 @@
 import { ApiChannel, ApiError, type ChannelCredentials, type Duplex } from '@commitlog/api';
 import { connectFrames, type Frames, peerV1, raftV1 } from '@commitlog/api/peer';
 import type { Envelope, Lane, NodeHeartbeat } from '@commitlog/raft';
-import { frameOfHeartbeat, frameOfPacket } from './frame-codec.js';
+import { FrameEncoder, frameOfHeartbeat } from './frame-codec.js';
 import { encodePacket } from './raft-codec.js';
 
 /** Minimum delay after a lost or refused connection before the next attempt, in ms. */
@@ -22,19 +22,23 @@ export interface RaftStream {
   close(): void;
 }
 
+export interface FramedStreamComponents {
+  readonly credentials: ChannelCredentials;
+  /** Whether all nodes can read short frames. */
+  readonly allowsShortFrames: () => boolean;
+}
+
 /** A framed connection, for clusters whose nodes all know them. */
 export class FramedStream implements RaftStream {
   readonly #address: string;
-  readonly #credentials: ChannelCredentials;
+  readonly #with: FramedStreamComponents;
   readonly #closed = new AbortController();
   #frames: Frames | undefined;
+  #encoder = new FrameEncoder();
 
-  constructor(
-    { address }: { readonly address: string },
-    { credentials }: { readonly credentials: ChannelCredentials },
-  ) {
+  constructor({ address }: { readonly address: string }, components: FramedStreamComponents) {
     this.#address = address;
-    this.#credentials = credentials;
+    this.#with = components;
   }
 
   get unsentBytes(): number {
@@ -43,8 +47,9 @@ export class FramedStream implements RaftStream {
 
   async run(handshake: peerV1.Handshake, onAnswer: (theirs: peerV1.Handshake) => void): Promise<void> {
     const init = { target: this.#address, signal: this.#closed.signal };
-    const frames = await connectFrames(init, { credentials: this.#credentials });
+    const frames = await connectFrames(init, this.#with);
     this.#frames = frames;
+    this.#encoder = new FrameEncoder();
     try {
       frames.send(frameOfHandshake(handshake));
       await frames.receive((frame) => onAnswer(handshakeIn(frame)));
@@ -55,7 +60,7 @@ export class FramedStream implements RaftStream {
   }
 
   sendPacket(packet: readonly Envelope[]): void {
-    this.#frames?.send(frameOfPacket(packet));
+    this.#frames?.send(this.#encoder.encode(packet, this.#with.allowsShortFrames()));
   }
 
   sendHeartbeat(heartbeat: NodeHeartbeat): void {

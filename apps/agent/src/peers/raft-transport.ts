@@ -9,7 +9,7 @@ import {
 import { checkHandshake, type Frames, type peerV1, type raftV1 } from '@commitlog/api/peer';
 import type { Envelope, Lane, NodeHeartbeat, RaftTransport } from '@commitlog/raft';
 import type { Clock } from '@commitlog/runtime';
-import { decodeFrame } from './frame-codec.js';
+import { FrameDecoder } from './frame-codec.js';
 import { decodePacket } from './raft-codec.js';
 import { RaftLink } from './raft-link.js';
 import { frameOfHandshake, handshakeIn, redialAfterMs } from './raft-stream.js';
@@ -32,6 +32,8 @@ export interface GrpcTransportComponents {
    * packet. Default: false.
    */
   readonly isFramed?: () => boolean;
+  /** Whether all nodes can read short frames. Called for every packet. Default: false. */
+  readonly allowsShortFrames?: () => boolean;
   readonly clock: Clock;
   /** Called when a stream to a peer cannot be opened, or fails. Raft continues without it. */
   readonly onBroken: (node: string, lane: Lane, error: unknown) => void;
@@ -86,6 +88,7 @@ export class GrpcTransport implements RaftTransport {
   /** Serves a framed connection that a peer has opened. */
   async serveFrames(frames: Frames, principal: Principal): Promise<void> {
     let peer: Greeted | undefined;
+    let decoder: FrameDecoder | undefined;
     try {
       await frames.receive((frame) => {
         if (peer === undefined) {
@@ -93,7 +96,8 @@ export class GrpcTransport implements RaftTransport {
           frames.send(frameOfHandshake(peer.answer));
           return;
         }
-        const content = decodeFrame(frame, peer.node);
+        decoder ??= new FrameDecoder(peer.node);
+        const content = decoder.decode(frame);
         if (Array.isArray(content)) this.#receive?.(content);
         else this.#takeHeartbeat(peer, content);
       });
@@ -146,10 +150,10 @@ export class GrpcTransport implements RaftTransport {
     const isFramed = this.#components.isFramed?.() ?? false;
     if (known?.address === address && known.isFramed === isFramed) return known;
     known?.close();
-    const { credentials, clock, onBroken } = this.#components;
+    const { credentials, clock, onBroken, allowsShortFrames = () => false } = this.#components;
     const init = { node, lane, address, self: this.#self, isFramed };
     const link = new RaftLink(init, {
-      ...{ credentials, clock },
+      ...{ credentials, clock, allowsShortFrames },
       onOpen: () => this.#opened(node),
       onBroken: (error) => {
         onBroken(node, lane, error);

@@ -4,7 +4,7 @@ import { raftV1 } from '@commitlog/api/peer';
 import { type Envelope, memberId } from '@commitlog/raft';
 import { transportConformance } from '@commitlog/raft/conformance';
 import { describe, expect, it, onTestFinished, test, vi } from 'vitest';
-import { decodeFrame } from '../../src/peers/frame-codec.js';
+import { FrameDecoder } from '../../src/peers/frame-codec.js';
 import { frameOfHandshake } from '../../src/peers/raft-stream.js';
 import { handshakeOf, heartbeat, Node, relayTo } from './nodes.js';
 
@@ -216,6 +216,22 @@ describe.each(kinds)('a link to a peer over $kind', ({ isFramed }) => {
   });
 });
 
+it('names the group again on a new connection, before it sends short frames', async () => {
+  const { a, b, relay } = await relayed(true);
+  const got = heardBy(b);
+  const sent = [1, 2, 3, 4].map((id) => append('a', 'b', id, Buffer.from(`entry ${id}`)));
+  const deliver = async (envelope: Envelope): Promise<void> => {
+    a.send('b', 'bulk', [envelope]);
+    await vi.waitFor(() => expect(got.at(-1)).toEqual(envelope), patience);
+  };
+  for (const envelope of sent.slice(0, 2)) await deliver(envelope);
+  relay.reset();
+  await vi.waitFor(() => expect(a.broken.map(({ lane }) => lane)).toContain('bulk'), patience);
+  a.nowMs = 1000;
+  for (const envelope of sent.slice(2)) await deliver(envelope);
+  expect(got).toEqual(sent);
+});
+
 it('changes from gRPC to frames without reporting a peer as lost', async () => {
   const { a, b } = await started(false);
   await Promise.all([a.flush(b), b.flush(a)]);
@@ -324,10 +340,11 @@ async function slowPeer() {
   });
   server.serveFrames(async (frames) => {
     let isGreeted = false;
+    const decoder = new FrameDecoder('a');
     await frames.receive((frame) => {
       if (isGreeted) {
         seen.packets += 1;
-        seen.lastId = (decodeFrame(frame, 'a') as Envelope[])[0]!.message.id;
+        seen.lastId = (decoder.decode(frame) as Envelope[])[0]!.message.id;
         return;
       }
       isGreeted = true;
