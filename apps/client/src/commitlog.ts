@@ -5,14 +5,17 @@ import type { Groups } from './groups.js';
 import type { LogSettings, Logs } from './logs.js';
 import type { Producer, ProducerSettings } from './producer.js';
 import type { Reading, ReadOptions } from './reading.js';
-import type { Appended, LogRecord, Position, RecordOptions } from './record.js';
+import type { Appended, AppendedBatch, LogRecord, NewRecord, Position, RecordOptions } from './record.js';
 
-/** Options of an append. */
-export interface AppendOptions extends RecordOptions {
+/** Options of an append of one record. */
+export interface AppendOptions extends RecordOptions, AppendBatchOptions {}
+
+/** Options of an append of any number of records. */
+export interface AppendBatchOptions {
   /**
-   * Append only if the record gets exactly this offset, the current end of the log. Otherwise the
-   * append fails with `OFFSET_MISMATCH`, and `actual` is the current end. Conditional appends are
-   * sent one at a time.
+   * Append only if the first record gets exactly this offset, the current end of the log. Otherwise
+   * the append fails with `OFFSET_MISMATCH`, and `actual` is the current end. Conditional appends
+   * are sent one at a time.
    */
   readonly expectedOffset?: number | undefined;
   /**
@@ -51,6 +54,19 @@ export interface Commitlog<T = Uint8Array> {
    * @throws CommitlogError (rejected) with an `outcome`: see {@link AppendOutcome}
    */
   append(value: T, options?: AppendOptions): Promise<Appended>;
+
+  /**
+   * Appends all of these records or none. They get consecutive offsets, so no record of another
+   * append is between them. Everything else is as for {@link append}.
+   *
+   * ```ts
+   * await log.appendBatch([{ value: 'debit', key: 'a' }, { value: 'credit', key: 'b' }]);
+   * ```
+   *
+   * @param records at least one. Together they may be as large as a single record
+   * @throws CommitlogError (rejected) with one `outcome` for all records
+   */
+  appendBatch(records: readonly NewRecord<T>[], options?: AppendBatchOptions): Promise<AppendedBatch>;
 
   /**
    * Appends many records in order, with backpressure. The producer is opened at its first append.

@@ -95,25 +95,33 @@ export function refused(cause: ApiError, outcome: AppendOutcome): CommitlogError
   return toCommitlogError(cause, { outcome, retryable: outcome === 'not-applied' && isPassing(cause) });
 }
 
-/** The error for a record that cannot be encoded. */
-export function unencodable(error: unknown): CommitlogError {
+/** The error for an append that cannot be encoded. @param count number of its records */
+export function unencodable(error: unknown, count = 1): CommitlogError {
   if (error instanceof BatchError && error.code === 'too-large') {
-    return tooLarge(Number(error.found), error.expected!, error);
+    return tooLarge({ bytes: Number(error.found), count }, error.expected!, error);
   }
   const message = error instanceof Error ? error.message : String(error);
   return new CommitlogError('INVALID_ARGUMENT', message, { outcome: 'not-applied', cause: error });
 }
 
 /**
- * A record that the cluster does not accept.
+ * An append that the cluster does not accept.
  *
- * @param bytes the size of a batch with this record alone
+ * @param append the number of its records, and the size of a batch with these alone
  * @param bytesMax the largest batch that the cluster accepts
  */
-export function tooLarge(bytes: number, bytesMax: number, cause?: unknown): CommitlogError {
+export function tooLarge(
+  append: { readonly bytes: number; readonly count: number },
+  bytesMax: number,
+  cause?: unknown,
+): CommitlogError {
+  const { bytes, count } = append;
   const canBeRaised = bytesMax < batchBytesMaxLargest;
   const advice = canBeRaised ? ', or raise the limit with `commitlog cluster record-limit`' : '';
-  const message = `the record takes ${bytes} bytes with its key and headers, and the cluster accepts at most ${bytesMax}: send smaller records${advice}`;
+  const message =
+    count === 1
+      ? `the record takes ${bytes} bytes with its key and headers, and the cluster accepts at most ${bytesMax}: send smaller records${advice}`
+      : `the ${count} records take ${bytes} bytes with their keys and headers, and the cluster accepts at most ${bytesMax} in one batch: send fewer or smaller records${advice}`;
   return new CommitlogError('TOO_LARGE', message, { outcome: 'not-applied', cause });
 }
 

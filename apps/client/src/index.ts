@@ -13,7 +13,14 @@
  */
 export type { Cluster, ClusterServer } from './cluster/directory.js';
 export { bytes, type Codec, json, text } from './codec.js';
-export type { AppendOptions, Commitlog, GetOptions, KeyedAppendOptions, PartitionedLog } from './commitlog.js';
+export type {
+  AppendBatchOptions,
+  AppendOptions,
+  Commitlog,
+  GetOptions,
+  KeyedAppendOptions,
+  PartitionedLog,
+} from './commitlog.js';
 export type {
   ConsumedLog,
   ConsumeFrom,
@@ -51,6 +58,16 @@ export type {
 export { connect } from './node/connect.js';
 export type { Producer, ProducerSettings } from './producer.js';
 export type { ReadFrom, Reading, ReadOptions } from './reading.js';
-export type { Appended, BatchPlace, HeadersInput, LogRecord, Position, RecordBatch, RecordOptions } from './record.js';
+export type {
+  Appended,
+  AppendedBatch,
+  BatchPlace,
+  HeadersInput,
+  LogRecord,
+  NewRecord,
+  Position,
+  RecordBatch,
+  RecordOptions,
+} from './record.js';
 export type { Compression, ConnectSettings, TlsSettings } from './settings.js';
 export type { Token, TokenAction, TokenSettings } from './tokens.js';

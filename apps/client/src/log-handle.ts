@@ -1,10 +1,11 @@
 import { Buffer } from 'node:buffer';
 import { inspect } from 'node:util';
 import { isLogName, logNameProblem } from '@commitlog/api/client';
+import { recordsOf, refuseRecordOptions, withFirstOffset } from './append/batch-append.js';
 import { LogProducer } from './append/log-producer.js';
 import type { Cluster } from './cluster/directory.js';
 import { type Codec, encodeValue, requireCodec } from './codec.js';
-import type { AppendOptions, Commitlog, GetOptions, PartitionedLog } from './commitlog.js';
+import type { AppendBatchOptions, AppendOptions, Commitlog, GetOptions, PartitionedLog } from './commitlog.js';
 import type { Consumer, ConsumerSettings } from './consumer.js';
 import { CommitlogError } from './errors.js';
 import { closed, rejected } from './failures.js';
@@ -19,7 +20,15 @@ import { Partitions } from './partitioned-log.js';
 import type { Producer, ProducerSettings } from './producer.js';
 import { LogReading } from './read/log-reading.js';
 import type { ReadFrom, Reading, ReadOptions } from './reading.js';
-import { type Appended, type LogRecord, type Position, recordOf } from './record.js';
+import {
+  type Appended,
+  type AppendedBatch,
+  hasRecordOptions,
+  type LogRecord,
+  type NewRecord,
+  type Position,
+  recordOf,
+} from './record.js';
 import type { Session } from './session.js';
 
 const requireAppendOptions = optionsCheck<AppendOptions>(
@@ -54,19 +63,27 @@ export class LogHandle<T> implements Commitlog<T> {
 
   append(value: T, options: AppendOptions = {}): Promise<Appended> {
     try {
-      requireAppendOptions(options);
+      requireValid(options);
       const { expectedOffset, signal } = options;
-      if (expectedOffset !== undefined) requireOffset('expectedOffset', expectedOffset);
-      requireSignal(signal);
       const { components, appends } = this.#session;
-      const isPlain =
-        options.key === undefined && options.headers === undefined && options.producerTimeMs === undefined;
       const record = recordOf(
         encodeValue(this.#codec, value),
-        isPlain ? undefined : options,
+        hasRecordOptions(options) ? options : undefined,
         components.clock.wallMs(),
       );
       return appends.append(record, expectedOffset, signal);
+    } catch (error) {
+      return rejected(error);
+    }
+  }
+
+  appendBatch(records: readonly NewRecord<T>[], options: AppendBatchOptions = {}): Promise<AppendedBatch> {
+    try {
+      requireValid(options);
+      refuseRecordOptions(options);
+      const { components, appends } = this.#session;
+      const encoded = recordsOf(records, this.#codec, components.clock.wallMs());
+      return withFirstOffset(appends.appendAll(encoded, options.expectedOffset, options.signal), encoded.length);
     } catch (error) {
       return rejected(error);
     }
@@ -206,6 +223,13 @@ export class LogHandle<T> implements Commitlog<T> {
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
+}
+
+/** @throws CommitlogError `INVALID_ARGUMENT` */
+function requireValid(options: AppendOptions): void {
+  requireAppendOptions(options);
+  if (options.expectedOffset !== undefined) requireOffset('expectedOffset', options.expectedOffset);
+  requireSignal(options.signal);
 }
 
 /** @throws CommitlogError `INVALID_ARGUMENT` */

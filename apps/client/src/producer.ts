@@ -1,4 +1,4 @@
-import type { Appended, RecordOptions } from './record.js';
+import type { Appended, AppendedBatch, NewRecord, RecordOptions } from './record.js';
 
 export interface ProducerSettings {
   /**
@@ -47,6 +47,12 @@ export interface Producer<T> {
    * await it: {@link flush}, {@link close} and `ready` report the first failure.
    */
   append(value: T, options?: RecordOptions): Promise<Appended>;
+
+  /**
+   * Appends all of these records or none, with consecutive offsets, like `Commitlog.appendBatch`.
+   * For many records this is faster than {@link append}, which makes a promise for each.
+   */
+  appendBatch(records: readonly NewRecord<T>[]): Promise<AppendedBatch>;
 
   /**
    * Waits until all records so far are acknowledged.

@@ -20,6 +20,12 @@ export interface Appended extends Position {
   readonly timeMs: number;
 }
 
+/** Acknowledgement of several records. `offset` is that of the last one. */
+export interface AppendedBatch extends Appended {
+  /** Offset of the first record. The others follow it without a gap. */
+  readonly firstOffset: number;
+}
+
 /** Key, headers and time of a record. */
 export interface RecordOptions {
   /** Text is encoded as UTF-8. An empty key differs from no key. */
@@ -31,6 +37,11 @@ export interface RecordOptions {
    * the order of records.
    */
   readonly producerTimeMs?: number | undefined;
+}
+
+/** A record to append. */
+export interface NewRecord<T> extends RecordOptions {
+  readonly value: T;
 }
 
 /** `{ name: value }`, or a list of `{ key, value }`. Text is encoded as UTF-8. */
@@ -92,6 +103,10 @@ export interface RecordBatch<T> extends BatchPlace {
   readonly nextOffset: number;
   /** Set by `Reading.batches` if the log stores the batch compressed. */
   readonly isCompressed?: boolean;
+}
+
+export function hasRecordOptions({ key, headers, producerTimeMs }: RecordOptions): boolean {
+  return key !== undefined || headers !== undefined || producerTimeMs !== undefined;
 }
 
 /**

@@ -31,22 +31,37 @@ export function encodeBatch(records: readonly RecordInput[], options: EncodeOpti
   requireInteger('base time', baseTime, Number.MIN_SAFE_INTEGER, Number.MAX_SAFE_INTEGER);
   requireProducerFields(options);
 
+  const bytes = batchLength(records, baseTime);
+  requireFit(bytes, batchBytesMax);
+
+  const batch = Buffer.allocUnsafe(bytes);
+  writeInt64(batch, headerBytes, baseTime);
+  writeRecords(batch, headerBytes + baseTimeBytes, records, baseTime);
+  sealBatch(batch, batchTypes.data, records.length, options);
+  return batch;
+}
+
+/**
+ * Size of a batch with these records, in bytes.
+ *
+ * @throws BatchError `number` or `record` if they cannot be encoded with this base time
+ */
+export function batchLength(records: readonly RecordInput[], baseTime: number): number {
   let bytes = headerBytes + baseTimeBytes;
   for (const record of records) {
     const length = recordLength(record, requireDelta(record, baseTime));
     bytes += varintBytes(length) + length;
   }
-  requireFit(bytes, batchBytesMax);
+  return bytes;
+}
 
-  const batch = Buffer.allocUnsafe(bytes);
-  writeInt64(batch, headerBytes, baseTime);
-  let at = headerBytes + baseTimeBytes;
+/** Writes records that {@link batchLength} has accepted, beginning at the position `start`. */
+export function writeRecords(batch: Buffer, start: number, records: readonly RecordInput[], baseTime: number): void {
+  let at = start;
   for (const record of records) {
     const delta = requireDelta(record, baseTime);
     at = writeRecord(batch, at, record, delta, recordLength(record, delta));
   }
-  sealBatch(batch, batchTypes.data, records.length, options);
-  return batch;
 }
 
 /**

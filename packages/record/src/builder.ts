@@ -1,5 +1,5 @@
 import { Buffer } from 'node:buffer';
-import { noRecords, requireFit } from './build.js';
+import { batchLength, noRecords, requireFit, writeRecords } from './build.js';
 import { batchTypes, headerBytes } from './header.js';
 import { requireInteger, writeInt64 } from './integers.js';
 import { type BatchLimits, batchBytesMaxOf } from './limits.js';
@@ -62,25 +62,33 @@ export class BatchBuilder {
    *   be encoded. The batch is unchanged then
    */
   add(record: RecordInput): boolean {
-    const isFirst = this.records === 0;
     const baseTime = this.baseTime ?? record.time ?? 0;
     const delta = timeDelta(record, baseTime);
     if (delta === undefined) return false;
     const length = recordLength(record, delta);
-    const bytes = this.bytes + varintBytes(length) + length;
-    if (bytes > (isFirst ? this.batchBytesMax : this.gatherBytesMax)) {
-      this.requireFitAlone(record);
-      return false;
-    }
+    const at = this.bytes;
+    if (!this.reserve(varintBytes(length) + length, 1, baseTime)) return this.refuse([record]);
+    writeRecord(this.scratch, at, record, delta, length);
+    return true;
+  }
 
-    if (bytes > this.scratch.length) this.grow(bytes);
-    if (isFirst) {
-      writeInt64(this.scratch, headerBytes, baseTime);
-      this.baseTime = baseTime;
-    }
-    writeRecord(this.scratch, this.bytes, record, delta, length);
-    this.bytes = bytes;
-    this.records += 1;
+  /**
+   * Adds all of these records to the end of the batch, or none. An empty batch accepts them up to
+   * `batchBytesMax`.
+   *
+   * @returns false as {@link BatchBuilder.add} does
+   * @throws BatchError `count` for no records; `too-large` if no batch has space for all of them;
+   *   `number` or `record` if they cannot be encoded in one batch. The batch is unchanged then
+   */
+  addAll(records: readonly RecordInput[]): boolean {
+    if (records.length === 0) throw noRecords();
+    if (records.length === 1) return this.add(records[0]!);
+    const baseTime = this.baseTime ?? records[0]!.time ?? 0;
+    if (records.some((record) => timeDelta(record, baseTime) === undefined)) return this.refuse(records);
+    const at = this.bytes;
+    const bytes = batchLength(records, baseTime) - emptyBytes;
+    if (!this.reserve(bytes, records.length, baseTime)) return this.refuse(records);
+    writeRecords(this.scratch, at, records, baseTime);
     return true;
   }
 
@@ -115,10 +123,25 @@ export class BatchBuilder {
     if (this.scratch.length > this.gatherBytesMax) this.scratch = Buffer.alloc(0);
   }
 
-  /** If a record fits into no batch, the caller must not try it again with the next one. */
-  private requireFitAlone(record: RecordInput): void {
-    const length = recordLength(record, 0);
-    requireFit(emptyBytes + varintBytes(length) + length, this.batchBytesMax);
+  /** Extends the batch by records that the caller writes next. Returns false if they do not fit. */
+  private reserve(recordBytes: number, count: number, baseTime: number): boolean {
+    const isFirst = this.records === 0;
+    const bytes = this.bytes + recordBytes;
+    if (bytes > (isFirst ? this.batchBytesMax : this.gatherBytesMax)) return false;
+    if (bytes > this.scratch.length) this.grow(bytes);
+    if (isFirst) {
+      writeInt64(this.scratch, headerBytes, baseTime);
+      this.baseTime = baseTime;
+    }
+    this.bytes = bytes;
+    this.records += count;
+    return true;
+  }
+
+  /** Throws if the records fit into no batch, so that the caller does not try the next one. */
+  private refuse(records: readonly RecordInput[]): false {
+    requireFit(batchLength(records, records[0]!.time ?? 0), this.batchBytesMax);
+    return false;
   }
 
   private grow(bytesMin: number): void {

@@ -95,6 +95,40 @@ describe('BatchBuilder', () => {
     expect(baseTimeOf(builder.build())).toBe(Number.MAX_SAFE_INTEGER);
   });
 
+  it('adds several records as it adds them one by one', () => {
+    const builder = new BatchBuilder();
+    fc.assert(
+      fc.property(arbitraryRecords, fc.nat(), (input, cut) => {
+        const at = cut % input.length;
+        if (at > 0) builder.addAll(input.slice(0, at));
+        expect(builder.addAll(input.slice(at))).toBe(true);
+        expect(builder.build(goldenProducer)).toEqual(encodeBatch(input, goldenProducer));
+      }),
+    );
+  });
+
+  it('adds none of several records unless all fit, and accepts them in the next batch', () => {
+    const three = [{ value }, { value }, { value }];
+    const builder = new BatchBuilder({ gatherBytesMax: encodeBatch(three).length - 1 });
+    builder.add({ value });
+    expect(builder.addAll(three)).toBe(false);
+    expect(builder.build()).toEqual(encodeBatch([{ value }]));
+    expect(builder.addAll(three)).toBe(true);
+    expect(builder.build()).toEqual(encodeBatch(three));
+  });
+
+  it('throws for several records that no batch can hold together, and stays unchanged', () => {
+    const builder = new BatchBuilder({ batchBytesMax: 1000 });
+    const half = { value: Buffer.alloc(500) };
+    const farApart = [-1, Number.MAX_SAFE_INTEGER].map((time) => ({ value, time }));
+    expectRefusal(() => builder.addAll([]), 'count');
+    expectRefusal(() => builder.addAll([half, half]), 'too-large', { expected: 1000 });
+    expectRefusal(() => builder.addAll(farApart), 'number');
+    expectRefusal(() => builder.addAll([{ value }, { value: 'text' as never }]), 'record');
+    builder.add({ value, time: 7 });
+    expect(builder.build()).toEqual(encodeBatch([{ value, time: 7 }]));
+  });
+
   it('throws if there is nothing to build', () => {
     const builder = new BatchBuilder();
     expectRefusal(() => builder.build(), 'count');

@@ -30,20 +30,27 @@ export class Callers {
     return this.#failure;
   }
 
-  /** @param nowMs by the monotonic clock */
-  add(nowMs: number, signal: AbortSignal | undefined): PendingAppend {
-    const entry = pendingAppend(nowMs);
+  /**
+   * @param count number of records
+   * @param nowMs by the monotonic clock
+   */
+  add(count: number, nowMs: number, signal: AbortSignal | undefined): PendingAppend {
+    const entry = pendingAppend(count, nowMs);
     this.#waiting += 1;
     if (signal !== undefined) this.#signals.link(entry, signal);
     return entry;
   }
 
-  /** @param entries one for each record of the batch, in order */
+  /**
+   * Gives each caller the position of its last record.
+   *
+   * @param entries all appends of the batch, in order
+   */
   resolve(entries: readonly PendingAppend[], { baseOffset, term, timeMs }: BatchPosition): void {
-    let offset = baseOffset;
+    let offset = baseOffset - 1;
     for (const entry of entries) {
+      offset += entry.count;
       if (this.#end(entry)) entry.resolve({ offset, term, timeMs });
-      offset += 1;
     }
   }
 

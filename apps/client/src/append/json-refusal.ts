@@ -1,6 +1,5 @@
 import { ApiError } from '@commitlog/api/client';
-import { records } from '@commitlog/record';
-import type { PendingAppend, PendingBatch } from './pending.js';
+import { type PendingAppend, type PendingBatch, recordsByAppend } from './pending.js';
 
 /** How a server's message about invalid JSON begins. The error has no code of its own. */
 const messageStart = /^log "[^"]*" takes only JSON[^:]*/;
@@ -18,15 +17,14 @@ export function invalidJsonOf({ refusal, bytes, entries }: PendingBatch): Map<Pe
   const invalid = new Map<PendingAppend, ApiError>();
   const start = refusal?.code === 'INVALID_REQUEST' ? messageStart.exec(refusal.message)?.[0] : undefined;
   if (start === undefined) return invalid;
-  let at = 0;
-  for (const { value } of records(bytes)) {
+  for (const [entry, views] of recordsByAppend(bytes, entries)) {
+    let at = 0;
     try {
-      JSON.parse(decoder.decode(value));
+      for (; at < views.length; at += 1) JSON.parse(decoder.decode(views[at]!.value));
     } catch (cause) {
-      const message = `${start}: ${(cause as Error).message}`;
-      invalid.set(entries[at]!, new ApiError('INVALID_REQUEST', message, { metadata: { field: 'batch' }, cause }));
+      const message = `${start}: ${views.length > 1 ? `records[${at}]: ` : ''}${(cause as Error).message}`;
+      invalid.set(entry, new ApiError('INVALID_REQUEST', message, { metadata: { field: 'batch' }, cause }));
     }
-    at += 1;
   }
   return invalid;
 }

@@ -1,3 +1,4 @@
+import type { RecordInput } from '@commitlog/record';
 import type { Clock } from '@commitlog/runtime';
 import { type Codec, encodeValue } from '../codec.js';
 import type { AppendOptions } from '../commitlog.js';
@@ -5,7 +6,8 @@ import { CommitlogError } from '../errors.js';
 import { rejected } from '../failures.js';
 import { optionsCheck } from '../options.js';
 import type { Producer } from '../producer.js';
-import { type Appended, type RecordOptions, recordOf } from '../record.js';
+import { type Appended, type AppendedBatch, type NewRecord, type RecordOptions, recordOf } from '../record.js';
+import { recordsOf, refuseRecordOptions, withFirstOffset } from './batch-append.js';
 import type { Sender } from './sender.js';
 
 export interface LogProducerComponents<T> {
@@ -49,12 +51,25 @@ export class LogProducer<T> implements Producer<T> {
   }
 
   append(value: T, options?: RecordOptions): Promise<Appended> {
-    const { end } = this.#with.sender;
-    // A record that a closed producer refuses leaves no gap.
-    if (end?.code === 'CLOSED') return rejected(end);
-    const appended = this.#append(value, options);
-    this.#last = appended;
-    return appended;
+    const { codec, clock } = this.#with;
+    try {
+      requireRecordOptions(options);
+      requireUnconditional(options);
+      return this.#append([recordOf(encodeValue(codec, value), options, clock.wallMs())]);
+    } catch (error) {
+      return this.#refuse(error as CommitlogError);
+    }
+  }
+
+  appendBatch(records: readonly NewRecord<T>[], options?: AppendOptions): Promise<AppendedBatch> {
+    const { codec, clock } = this.#with;
+    try {
+      requireUnconditional(options);
+      refuseRecordOptions(options);
+      return withFirstOffset(this.#append(recordsOf(records, codec, clock.wallMs())), records.length);
+    } catch (error) {
+      return this.#refuse(error as CommitlogError);
+    }
   }
 
   async flush(): Promise<Appended | undefined> {
@@ -92,16 +107,23 @@ export class LogProducer<T> implements Producer<T> {
     return this.close();
   }
 
-  #append(value: T, options: RecordOptions | undefined): Promise<Appended> {
-    const { sender, codec, clock } = this.#with;
-    try {
-      requireRecordOptions(options);
-      requireUnconditional(options);
-      return sender.append(recordOf(encodeValue(codec, value), options, clock.wallMs()));
-    } catch (error) {
-      sender.failed(error as CommitlogError);
-      return rejected(error);
-    }
+  #append(records: readonly RecordInput[]): Promise<Appended> {
+    const { sender } = this.#with;
+    // A record that a closed producer refuses leaves no gap.
+    if (sender.end?.code === 'CLOSED') return rejected(sender.end);
+    const appended = sender.appendAll(records);
+    this.#last = appended;
+    return appended;
+  }
+
+  /** An append that cannot be encoded leaves a gap, so the producer fails. */
+  #refuse(error: CommitlogError): Promise<never> {
+    const { sender } = this.#with;
+    if (sender.end?.code === 'CLOSED') return rejected(sender.end);
+    sender.failed(error);
+    const refused = rejected(error);
+    this.#last = refused;
+    return refused;
   }
 
   get #failure(): CommitlogError | undefined {

@@ -7,35 +7,38 @@ import {
   batchBytesMaxLargest,
   countOf,
   type RecordInput,
+  type RecordView,
   records,
 } from '@commitlog/record';
 import type { CommitlogError } from '../errors.js';
 import type { Appended } from '../record.js';
 
-/** One append and its caller. */
+/** One append and its caller. All its records are in the same batch. */
 export interface PendingAppend {
   /** The caller's promise. */
   readonly promise: Promise<Appended>;
   readonly resolve: (appended: Appended) => void;
   readonly reject: (error: CommitlogError) => void;
+  /** Number of records, at least 1. */
+  readonly count: number;
   /** Start time by the monotonic clock. */
   readonly sinceMs: number;
   /** Unsubscribes from the signal that can cancel the append. */
   unlink: (() => void) | undefined;
   /** Whether the promise has settled. */
   isOver: boolean;
-  /** The batch of the record, once there is room for it. */
+  /** The batch of the records, once there is room for them. */
   batch: PendingBatch | undefined;
 }
 
-export function pendingAppend(sinceMs: number): PendingAppend {
+export function pendingAppend(count: number, sinceMs: number): PendingAppend {
   let resolve!: PendingAppend['resolve'];
   let reject!: PendingAppend['reject'];
   const promise = new Promise<Appended>((resolved, rejected) => {
     resolve = resolved;
     reject = rejected;
   });
-  return { promise, resolve, reject, sinceMs, unlink: undefined, isOver: false, batch: undefined };
+  return { promise, resolve, reject, count, sinceMs, unlink: undefined, isOver: false, batch: undefined };
 }
 
 /** Builders for reuse. Each keeps a buffer of up to 1 MiB. */
@@ -44,7 +47,7 @@ const buildersMax = 16;
 
 /**
  * Records are collected up to 1 MiB: larger batches are no faster, and all batches in flight are in
- * memory. A larger record gets a batch of its own.
+ * memory. A larger append gets a batch of its own.
  */
 const limits = { gatherBytesMax: batchBytesMaxDefault, batchBytesMax: batchBytesMaxLargest };
 
@@ -58,7 +61,7 @@ function takeBuilder(): BatchBuilder {
  */
 export class PendingBatch {
   readonly entries: PendingAppend[] = [];
-  /** Required offset of the record, for a conditional append. */
+  /** Required offset of the first record, for a conditional append. */
   readonly expectedOffset: number | undefined;
   /** Sequence of the first record, once sealed. */
   baseSequence = 0;
@@ -89,7 +92,7 @@ export class PendingBatch {
 
   /** Number of records in the batch, including those whose caller has given up. */
   get count(): number {
-    return this.#bytes === undefined ? this.entries.length : countOf(this.#bytes);
+    return this.#bytes === undefined ? this.entries.reduce((sum, { count }) => sum + count, 0) : countOf(this.#bytes);
   }
 
   get hasWaiting(): boolean {
@@ -97,11 +100,11 @@ export class PendingBatch {
   }
 
   /**
-   * @returns false if there is no room for the record
-   * @throws BatchError if the record is invalid or too large for any batch
+   * @returns false if there is no room for all the records
+   * @throws BatchError if a record is invalid, or they are too large for any batch
    */
-  add(record: RecordInput, entry: PendingAppend): boolean {
-    if (!this.#builder!.add(record)) return false;
+  add(input: readonly RecordInput[], entry: PendingAppend): boolean {
+    if (!this.#builder!.addAll(input)) return false;
     this.entries.push(entry);
     entry.batch = this;
     return true;
@@ -142,19 +145,27 @@ export class PendingBatch {
   }
 
   #withoutThoseOver(bytes: Buffer): void {
-    const entries = this.entries.splice(0);
-    let at = 0;
+    const appends = recordsByAppend(bytes, this.entries.splice(0));
     // With another base time, the remaining records might not all fit.
     this.#builder!.clear(baseTimeOf(bytes));
-    for (const record of records(bytes)) {
-      const entry = entries[at]!;
-      if (!entry.isOver) this.add(record, entry);
-      at += 1;
-    }
+    for (const [entry, views] of appends) if (!entry.isOver) this.add(views, entry);
   }
 
   #release(): void {
     if (this.#builder !== undefined && builders.length < buildersMax) builders.push(this.#builder);
     this.#builder = undefined;
   }
+}
+
+/** Pairs each append of an encoded batch with its records. */
+export function recordsByAppend(
+  batch: Buffer,
+  entries: readonly PendingAppend[],
+): readonly (readonly [PendingAppend, readonly RecordView[]])[] {
+  const all = [...records(batch)];
+  let end = 0;
+  return entries.map((entry) => {
+    end += entry.count;
+    return [entry, all.slice(end - entry.count, end)];
+  });
 }

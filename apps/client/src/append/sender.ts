@@ -138,13 +138,18 @@ export class Sender {
    * settles.
    */
   append(record: RecordInput, expectedOffset?: number, signal?: AbortSignal): Promise<Appended> {
+    return this.appendAll([record], expectedOffset, signal);
+  }
+
+  /** Appends one or more records in one batch. Resolves with the position of the last one. */
+  appendAll(records: readonly RecordInput[], expectedOffset?: number, signal?: AbortSignal): Promise<Appended> {
     const refusal = this.#refusalOf(signal);
     if (refusal !== undefined) {
       this.#callers.remember(refusal);
       return rejected(refusal);
     }
-    const entry = this.#callers.add(this.#with.clock.monotonicMs(), signal);
-    this.#unsent.add({ entry, record, expectedOffset });
+    const entry = this.#callers.add(records.length, this.#with.clock.monotonicMs(), signal);
+    this.#unsent.add({ entry, records, expectedOffset });
     this.#schedulePump();
     this.#deadlines.watch();
     return entry.promise;
@@ -290,8 +295,9 @@ export class Sender {
   }
 
   #refuseInvalid(entry: PendingAppend, cause: unknown): void {
-    this.#callers.reject(entry, unencodable(cause));
-    if (this.#settings.mode === 'stream') this.#fail(unencodable(cause));
+    const error = unencodable(cause, entry.count);
+    this.#callers.reject(entry, error);
+    if (this.#settings.mode === 'stream') this.#fail(error);
   }
 
   #schedulePump(): void {
@@ -323,7 +329,7 @@ export class Sender {
 
   /** A server of an older release would end the stream, and with it the appends of others. */
   #refuseTooLarge(batch: PendingBatch): void {
-    const error = tooLarge(batch.byteLength, this.#with.wire.batchBytesMax);
+    const error = tooLarge({ bytes: batch.byteLength, count: batch.count }, this.#with.wire.batchBytesMax);
     this.#refusals.rejectBatch(batch, error);
     if (this.#settings.mode === 'stream') this.#fail(error);
     this.#afterSettling();

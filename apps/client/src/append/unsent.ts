@@ -5,7 +5,7 @@ import { Queue } from './queue.js';
 /** An append that is not in a batch yet. */
 export interface NewAppend {
   readonly entry: PendingAppend;
-  readonly record: RecordInput;
+  readonly records: readonly RecordInput[];
   readonly expectedOffset: number | undefined;
 }
 
@@ -22,7 +22,7 @@ export class Unsent {
   #batches: PendingBatch[] = [];
   #bytes = 0;
 
-  /** @param onInvalid called for a record that cannot be encoded */
+  /** @param onInvalid called for an append that cannot be encoded */
   constructor(bytesMax: number, onInvalid: (entry: PendingAppend, error: unknown) => void) {
     this.#bytesMax = bytesMax;
     this.#onInvalid = onInvalid;
@@ -112,17 +112,17 @@ export class Unsent {
     return { batches: this.#batches.splice(0), outside };
   }
 
-  #admit({ record, expectedOffset, entry }: NewAppend): void {
+  #admit({ records, expectedOffset, entry }: NewAppend): void {
     try {
       let batch = this.#batches.at(-1);
       if (batch === undefined || batch.isConditional || expectedOffset !== undefined) {
         batch = this.#begin(expectedOffset);
       }
       let before = batch.byteLength;
-      if (!batch.add(record, entry)) {
+      if (!batch.add(records, entry)) {
         batch = this.#begin(undefined);
         before = batch.byteLength;
-        batch.add(record, entry);
+        batch.add(records, entry);
       }
       this.#bytes += batch.byteLength - before;
     } catch (error) {

@@ -76,15 +76,7 @@ export class SessionWorld implements GroupWorld {
     return {
       id: sender.identity?.producerId ?? 0,
       lastOffset: sender.identity?.lastOffset,
-      async append(records) {
-        // Appends of one turn are sent as one batch, if they fit.
-        const appended = await Promise.all(records.map((record) => sender.append(record))).catch((error) => {
-          // An invalid record also fails those before it, with `PRODUCER_FAILED`. Report the cause,
-          // because a retry cannot succeed.
-          throw sender.failure ?? error;
-        });
-        return appended.at(-1)!.offset;
-      },
+      append: async (records) => (await sender.appendAll(records)).offset,
       close,
     };
   }

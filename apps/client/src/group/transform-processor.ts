@@ -6,16 +6,14 @@ import { type Codec, encodeValue } from '../codec.js';
 import { CommitlogError } from '../errors.js';
 import { decode, wantedOf } from '../read/log-reading.js';
 import type { StoredBatch } from '../read/stream.js';
-import { type LogRecord, type RecordOptions, recordOf } from '../record.js';
+import { type LogRecord, type NewRecord, recordOf } from '../record.js';
 import type { Attempts } from './attempts.js';
 import { Changes } from './changes.js';
 import type { GroupOutput } from './group-output.js';
 import type { HandlerContext, LogWorker, Processor } from './log-worker.js';
 
 /** A record to write. */
-export interface OutputRecord<U> extends RecordOptions {
-  readonly value: U;
-}
+export interface OutputRecord<U> extends NewRecord<U> {}
 
 /** The results for one record: none, one, or several that are written together. */
 export type Output<U> = OutputRecord<U> | readonly OutputRecord<U>[] | undefined;

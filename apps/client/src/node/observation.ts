@@ -57,7 +57,7 @@ export function observeAppends(log: string): SenderObserver {
       }
       if (!appendChannel.hasSubscribers) return;
       const durationMs = known === undefined ? 0 : performance.now() - known.beganMs;
-      const [records, bytes, attempts] = [batch.entries.length, batch.byteLength, known?.attempts ?? 0];
+      const [records, bytes, attempts] = [batch.count, batch.byteLength, known?.attempts ?? 0];
       appendChannel.publish({ log, records, bytes, attempts, durationMs, error });
     },
     retrying(error, delayMs) {

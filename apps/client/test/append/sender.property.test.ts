@@ -10,7 +10,8 @@ const deadlineMs = 400;
 const times = [0, Number.MAX_SAFE_INTEGER, Number.MIN_SAFE_INTEGER, 1, 2, 3];
 
 interface Told {
-  readonly value: string;
+  /** Of its records. Each begins with the number of the record in the run. */
+  readonly values: readonly string[];
   readonly isConditional: boolean;
   offset?: number;
   error?: CommitlogError;
@@ -25,6 +26,8 @@ class Run {
   readonly sender: Sender;
 
   readonly settleMs: number;
+  /** Number of records of all appends. */
+  records = 0;
 
   constructor(seed: number, trouble: number, mode: 'independent' | 'stream', isNamed = false, settleMs = 0) {
     this.settleMs = settleMs;
@@ -36,16 +39,19 @@ class Run {
     wire.sender = this.sender;
   }
 
-  append(bytes: number, expectedOffset?: number, signal?: AbortSignal): void {
+  append({ bytes, count = 1 }: { bytes: number; count?: number }, expectedOffset?: number, signal?: AbortSignal): void {
     const { clock } = this.cluster;
     const told: Told = {
-      value: `${this.told.length} `.padEnd(bytes, '.'),
+      values: Array.from({ length: count }, (_, at) => `${this.records + at} `.padEnd(bytes / count, '.')),
       isConditional: expectedOffset !== undefined,
       madeMs: clock.nowMs,
     };
     this.told.push(told);
+    this.records += count;
+    const time = times[this.told.length % times.length]!;
+    const records = told.values.map((value) => ({ value: Buffer.from(value), time }));
     this.sender
-      .append({ value: Buffer.from(told.value), time: times[this.told.length % times.length]! }, expectedOffset, signal)
+      .appendAll(records, expectedOffset, signal)
       .then(
         ({ offset }) => {
           told.offset = offset;
@@ -72,7 +78,13 @@ class Run {
     const places = values.map((value) => Number.parseInt(value, 10));
     const inOrder = places.toSorted((one, other) => one - other);
     assert.deepEqual(places, inOrder, 'the records in the log are out of order');
-    for (const { value, offset, error, tookMs } of this.told) {
+    const offsets = new Map(values.map((value, offset) => [value, offset]));
+    for (const { values: own, offset, error, tookMs } of this.told) {
+      const value = own.at(-1)!;
+      const last = offsets.get(value);
+      const together = own.map((_, at) => (last === undefined ? undefined : last - own.length + 1 + at));
+      const found = own.map((each) => offsets.get(each));
+      assert.deepEqual(found, together, 'the records of an append are not all in the log, one after the other');
       assert.ok(
         tookMs !== undefined && tookMs <= deadlineMs + this.settleMs + 1,
         `${value} was settled after ${tookMs} ms`,
@@ -91,6 +103,8 @@ const step = fc.record({
   waitMs: fc.integer({ min: 0, max: 120 }),
   appends: fc.integer({ min: 1, max: 30 }),
   bytes: fc.constantFrom(20, 300, 9000, 70_000),
+  /** Records of each append, which share its bytes. */
+  count: fc.constantFrom(1, 1, 2, 5),
   isConditional: fc.boolean(),
   abortAfterMs: fc.option(fc.integer({ min: 0, max: 60 }), { nil: undefined }),
 });
@@ -99,12 +113,12 @@ const step = fc.record({
  * within its own deadline.
  */
 const forgottenAfterTrouble = [
-  { waitMs: 14, appends: 21, bytes: 20, isConditional: true, abortAfterMs: 0 },
-  { waitMs: 54, appends: 28, bytes: 20, isConditional: false, abortAfterMs: undefined },
-  { waitMs: 100, appends: 21, bytes: 20, isConditional: false, abortAfterMs: undefined },
-  { waitMs: 118, appends: 2, bytes: 20, isConditional: false, abortAfterMs: undefined },
-  { waitMs: 48, appends: 10, bytes: 20, isConditional: false, abortAfterMs: undefined },
-  { waitMs: 105, appends: 29, bytes: 20, isConditional: false, abortAfterMs: undefined },
+  { waitMs: 14, appends: 21, bytes: 20, count: 1, isConditional: true, abortAfterMs: 0 },
+  { waitMs: 54, appends: 28, bytes: 20, count: 1, isConditional: false, abortAfterMs: undefined },
+  { waitMs: 100, appends: 21, bytes: 20, count: 1, isConditional: false, abortAfterMs: undefined },
+  { waitMs: 118, appends: 2, bytes: 20, count: 1, isConditional: false, abortAfterMs: undefined },
+  { waitMs: 48, appends: 10, bytes: 20, count: 1, isConditional: false, abortAfterMs: undefined },
+  { waitMs: 105, appends: 29, bytes: 20, count: 1, isConditional: false, abortAfterMs: undefined },
 ];
 const seeds = fc.integer({ min: 0, max: 2 ** 31 });
 
@@ -116,18 +130,18 @@ test('appends each record once, in order, on a network that loses, delays and re
     fc.array(step, { maxLength: 25 }),
     async (seed, trouble, steps) => {
       const run = new Run(seed, trouble, 'independent');
-      for (const { waitMs, appends, bytes, isConditional, abortAfterMs } of steps) {
+      for (const { waitMs, appends, bytes, count, isConditional, abortAfterMs } of steps) {
         for (let at = 0; at < appends; at += 1) {
           const abort = new AbortController();
           if (abortAfterMs !== undefined && at % 3 === 0) run.cluster.clock.after(abortAfterMs, () => abort.abort());
           // Sometimes the current end, sometimes an offset that the log has not reached.
           const expected = run.cluster.values.length + run.cluster.random.below(4);
-          run.append(bytes, isConditional && at % 5 === 0 ? expected : undefined, abort.signal);
+          run.append({ bytes, count }, isConditional && at % 5 === 0 ? expected : undefined, abort.signal);
         }
         await run.cluster.clock.pass(waitMs);
       }
       await run.heal();
-      run.append(20);
+      run.append({ bytes: 20 });
       await run.heal();
       run.check();
       expect(run.told.at(-1)!.offset, 'a healed cluster takes the next').toBeDefined();
@@ -151,23 +165,24 @@ test('in stream mode, the log holds all records up to some point', async () => {
     fc.array(step, { maxLength: 25 }),
     async (seed, trouble, isNamed, settleMs, steps) => {
       const run = new Run(seed, trouble, 'stream', isNamed, settleMs);
-      for (const { waitMs, appends, bytes } of steps) {
-        for (let at = 0; at < appends; at += 1) run.append(bytes);
+      for (const { waitMs, appends, bytes, count } of steps) {
+        for (let at = 0; at < appends; at += 1) run.append({ bytes, count });
         await run.cluster.clock.pass(waitMs);
       }
       await run.heal();
       run.check();
       const places = run.cluster.values.map((value) => Number.parseInt(value, 10));
       expect(places).toEqual(places.map((_, at) => at));
-      // What a program can conclude from the outcomes: all records up to `atLeast` are in the log,
+      // What a program can conclude from the outcomes: all appends up to `atLeast` are in the log,
       // and none from `atMost` on.
       const atLeast = run.told.findLastIndex(({ offset }) => offset !== undefined) + 1;
       const atMost = run.told.findLastIndex(({ error }) => error?.outcome === 'unknown') + 1;
-      expect(places.length).toBeGreaterThanOrEqual(atLeast);
-      expect(places.length).toBeLessThanOrEqual(Math.max(atLeast, atMost));
+      const recordsOf = (appends: number): number => run.told.slice(0, appends).flatMap(({ values }) => values).length;
+      expect(places.length).toBeGreaterThanOrEqual(recordsOf(atLeast));
+      expect(places.length).toBeLessThanOrEqual(recordsOf(Math.max(atLeast, atMost)));
       if (settleMs > 0) certain[atMost > atLeast ? 'no' : 'yes'] += 1;
       expect([run.sender.pending, run.sender.pendingBytes], 'nothing is kept').toEqual([0, 0]);
-      ends[places.length === run.told.length ? 'whole' : 'cut'] += 1;
+      ends[places.length === run.records ? 'whole' : 'cut'] += 1;
     },
   );
   await fc.assert(run, { numRuns: 250 });
