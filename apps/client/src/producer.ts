@@ -50,7 +50,7 @@ export interface Producer<T> {
 
   /**
    * Appends all of these records or none, with consecutive offsets, like `Commitlog.appendBatch`.
-   * For many records this is faster than {@link append}, which makes a promise for each.
+   * It takes less processor time than {@link append}, which makes a promise for each record.
    */
   appendBatch(records: readonly NewRecord<T>[]): Promise<AppendedBatch>;
 

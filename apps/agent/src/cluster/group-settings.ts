@@ -79,7 +79,9 @@ function commonSettings(configuration: Configuration, { clusterId }: Identity): 
     scrub: { bytesPerSecond: configuration['scrub.rate'], everyMs: configuration['scrub.every'] },
     raft: {
       ...raftSettings(configuration),
-      inflightCountMax: 2,
+      // Few, so that small appends are sent together. But full ones must cover what a busy client
+      // has in flight. Otherwise one follower falls behind, and gets its entries from the disk.
+      inflightCountMax: 4,
       // Cache of entries that are on disk: what a client may have in flight, with a reserve. A
       // follower that is further behind gets entries read from the disk.
       cacheBytesMax: 6 * 1024 * 1024,
