@@ -9,7 +9,11 @@ interface Sdk {
 export interface SdkConnection extends SdkLog {
   readonly logs: { create(name: string, settings: object): Promise<unknown> };
   log(name: string): SdkLog;
-  producer(): Pick<SdkLog, 'append'>;
+  producer(): SdkProducer;
+}
+
+interface SdkProducer extends Pick<SdkLog, 'append'> {
+  appendBatch(records: readonly { readonly value: Uint8Array }[]): Promise<unknown>;
 }
 
 export interface SdkLog {

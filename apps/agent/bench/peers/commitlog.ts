@@ -7,7 +7,7 @@ const batchRecords = 1000;
 
 export const commitlog: System = {
   title: 'Commitlog',
-  settings: 'defaults, in the cluster that `pnpm bench:cluster` uses',
+  settings: 'defaults, in the cluster that `pnpm bench:cluster` uses; `appendBatch` of 1,000 records for batches',
   sync: 'synced on a quorum before the acknowledgement',
   prepare: async () => undefined,
   async measure(cluster, durations) {
@@ -26,11 +26,7 @@ export async function connectCommitlog(cluster: ProcessCluster): Promise<PeerCli
     batches: {
       records: batchRecords,
       inFlight: 16,
-      append: async () => {
-        // A producer keeps the order, so the last acknowledgement is for all.
-        for (let at = 1; at < batchRecords; at += 1) void producer.append(value);
-        await producer.append(value);
-      },
+      append: () => producer.appendBatch(Array.from({ length: batchRecords }, () => ({ value }))),
     },
     async read(limit) {
       let found = 0;
