@@ -145,7 +145,9 @@ export class Sender {
   appendAll(records: readonly RecordInput[], expectedOffset?: number, signal?: AbortSignal): Promise<Appended> {
     const refusal = this.#refusalOf(signal);
     if (refusal !== undefined) {
-      this.#callers.remember(refusal);
+      // A later append would leave a gap in the stream.
+      if (this.#settings.mode === 'stream' && this.#end === undefined) this.failed(refusal);
+      else this.#callers.remember(refusal);
       return rejected(refusal);
     }
     const entry = this.#callers.add(records.length, this.#with.clock.monotonicMs(), signal);
@@ -194,7 +196,7 @@ export class Sender {
     this.#afterSettling();
   }
 
-  /** A record could not be encoded. In `stream` mode, no later record may be appended. */
+  /** An append was refused before it had a batch. In `stream` mode, no later record may be appended. */
   failed(error: CommitlogError): void {
     this.#callers.remember(error);
     this.#fail(error);

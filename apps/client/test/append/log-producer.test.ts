@@ -84,3 +84,18 @@ test('is not ready while very many small records are open', async () => {
   await ready;
   expect(await appended[0]).toMatchObject({ offset: 0 });
 });
+
+test('stops when too many appends wait for space, so that its stream has no gap', async () => {
+  const { sender, wire, clock, opened } = openSender({ mode: 'stream', pendingBytesMax: 1 });
+  const producer = new LogProducer(undefined, { sender, codec: text(), clock, onOver: () => {} });
+  void producer.append('first');
+  await clock.pass(0);
+  opened();
+  for (let count = 0; count < 1_000_000; count += 1) void producer.append('');
+  const refused = outcomeOf(producer.append('refused'));
+  sender.answered({ baseOffset: 0, term: 1, timeMs: 0 });
+  const later = outcomeOf(producer.append('later'));
+  await clock.pass(0);
+  expect([refused.code, later.code]).toEqual(['OVERLOADED', 'PRODUCER_FAILED']);
+  expect(wire.sent.flatMap(({ values }) => values)).toEqual(['first']);
+});
