@@ -79,8 +79,8 @@ function commonSettings(configuration: Configuration, { clusterId }: Identity): 
     scrub: { bytesPerSecond: configuration['scrub.rate'], everyMs: configuration['scrub.every'] },
     raft: {
       ...raftSettings(configuration),
-      // Few, so that small appends are sent together. But full ones must cover what a busy client
-      // has in flight. Otherwise one follower falls behind, and gets its entries from the disk.
+      // Unanswered messages to a follower. With more, fewer small appends share a message. With
+      // two, a follower falls behind a busy client, and the leader reads its entries from disk.
       inflightCountMax: 4,
       // Cache of entries that are on disk: what a client may have in flight, with a reserve. A
       // follower that is further behind gets entries read from the disk.

@@ -16,6 +16,9 @@ export interface Route {
   readonly to: MemberId;
 }
 
+/** Makes the compiler report a new field of a message, which short frames would drop. */
+type Whole<Kind extends Message['kind']> = Required<Extract<Message, { kind: Kind }>>;
+
 const kinds = { append: 1, accepted: 2 } as const;
 
 /** The position of a number in a frame. */
@@ -47,12 +50,30 @@ export function decodeShortFrame(frame: Buffer, { from, to }: Route): Message {
     const prevIndex = numberIn(frame, 3);
     const prevTerm = numberIn(frame, 4);
     const entries: Entry[] = [{ index: prevIndex + 1, term, type: 'data', data: frame.subarray(at(6)) }];
-    return { kind: 'append', term, prevIndex, prevTerm, entries, commit: numberIn(frame, 5), id, from, to };
+    return {
+      kind: 'append',
+      term,
+      prevIndex,
+      prevTerm,
+      entries,
+      commit: numberIn(frame, 5),
+      id,
+      from,
+      to,
+    } satisfies Whole<'append'>;
   }
   if (kind === kinds.accepted && frame.length === at(5)) {
     const permit = numberIn(frame, 4);
     const match = numberIn(frame, 3);
-    return { kind: 'append-accepted', term, match, permit: permit === 0 ? undefined : permit, id, from, to };
+    return {
+      kind: 'append-accepted',
+      term,
+      match,
+      permit: permit === 0 ? undefined : permit,
+      id,
+      from,
+      to,
+    } satisfies Whole<'append-accepted'>;
   }
   throw new Error(`expected an append or its acknowledgement, got ${frame.length} bytes of kind ${kind}`);
 }
