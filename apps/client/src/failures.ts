@@ -1,6 +1,6 @@
 import { inspect } from 'node:util';
 import type { ApiError, ApiErrorCode } from '@commitlog/api/client';
-import { BatchError, batchBytesMaxLargest } from '@commitlog/record';
+import { BatchError, batchBytesMaxLargest, encodeBatch, type RecordInput } from '@commitlog/record';
 import { type AppendOutcome, CommitlogError, type CommitlogErrorCode, type CommitlogErrorValues } from './errors.js';
 
 /** Server error codes and their codes in this library. All others are `INTERNAL`. */
@@ -95,13 +95,23 @@ export function refused(cause: ApiError, outcome: AppendOutcome): CommitlogError
   return toCommitlogError(cause, { outcome, retryable: outcome === 'not-applied' && isPassing(cause) });
 }
 
-/** The error for an append that cannot be encoded. @param count number of its records */
-export function unencodable(error: unknown, count = 1): CommitlogError {
+/** The error for an append whose records cannot be encoded. */
+export function unencodable(error: unknown, records: readonly RecordInput[]): CommitlogError {
   if (error instanceof BatchError && error.code === 'too-large') {
-    return tooLarge({ bytes: Number(error.found), count }, error.expected!, error);
+    return tooLarge({ bytes: Number(error.found), count: records.length }, error.expected!, error);
   }
-  const message = error instanceof Error ? error.message : String(error);
+  const at = records.length > 1 ? records.findIndex(isInvalid) : -1;
+  const message = `${at < 0 ? '' : `records[${at}]: `}${error instanceof Error ? error.message : String(error)}`;
   return new CommitlogError('INVALID_ARGUMENT', message, { outcome: 'not-applied', cause: error });
+}
+
+function isInvalid(record: RecordInput): boolean {
+  try {
+    encodeBatch([record], { batchBytesMax: batchBytesMaxLargest });
+    return false;
+  } catch (error) {
+    return !(error instanceof BatchError && error.code === 'too-large');
+  }
 }
 
 /**

@@ -1,7 +1,7 @@
 import { Buffer } from 'node:buffer';
 import { inspect } from 'node:util';
 import { isLogName, logNameProblem } from '@commitlog/api/client';
-import { recordsOf, refuseRecordOptions, withFirstOffset } from './append/batch-append.js';
+import { recordsOf } from './append/batch-records.js';
 import { LogProducer } from './append/log-producer.js';
 import type { Cluster } from './cluster/directory.js';
 import { type Codec, encodeValue, requireCodec } from './codec.js';
@@ -23,7 +23,6 @@ import type { ReadFrom, Reading, ReadOptions } from './reading.js';
 import {
   type Appended,
   type AppendedBatch,
-  hasRecordOptions,
   type LogRecord,
   type NewRecord,
   type Position,
@@ -31,7 +30,7 @@ import {
 } from './record.js';
 import type { Session } from './session.js';
 
-const requireAppendOptions = optionsCheck<AppendOptions>(
+const requireAppendOptionNames = optionsCheck<AppendOptions>(
   'expectedOffset',
   'key',
   'headers',
@@ -63,7 +62,7 @@ export class LogHandle<T> implements Commitlog<T> {
 
   append(value: T, options: AppendOptions = {}): Promise<Appended> {
     try {
-      requireValid(options);
+      requireAppendOptions(options);
       const { expectedOffset, signal } = options;
       const { components, appends } = this.#session;
       const record = recordOf(
@@ -79,11 +78,13 @@ export class LogHandle<T> implements Commitlog<T> {
 
   appendBatch(records: readonly NewRecord<T>[], options: AppendBatchOptions = {}): Promise<AppendedBatch> {
     try {
-      requireValid(options);
-      refuseRecordOptions(options);
+      requireAppendOptions(options);
+      if (hasRecordOptions(options)) {
+        throw invalid('key, headers and producerTimeMs belong to each record: write [{ value, key }]');
+      }
       const { components, appends } = this.#session;
       const encoded = recordsOf(records, this.#codec, components.clock.wallMs());
-      return withFirstOffset(appends.appendAll(encoded, options.expectedOffset, options.signal), encoded.length);
+      return appends.appendBatch(encoded, options.expectedOffset, options.signal);
     } catch (error) {
       return rejected(error);
     }
@@ -226,10 +227,14 @@ export class LogHandle<T> implements Commitlog<T> {
 }
 
 /** @throws CommitlogError `INVALID_ARGUMENT` */
-function requireValid(options: AppendOptions): void {
-  requireAppendOptions(options);
+function requireAppendOptions(options: AppendOptions): void {
+  requireAppendOptionNames(options);
   if (options.expectedOffset !== undefined) requireOffset('expectedOffset', options.expectedOffset);
   requireSignal(options.signal);
+}
+
+function hasRecordOptions({ key, headers, producerTimeMs }: AppendOptions): boolean {
+  return key !== undefined || headers !== undefined || producerTimeMs !== undefined;
 }
 
 /** @throws CommitlogError `INVALID_ARGUMENT` */

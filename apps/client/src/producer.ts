@@ -51,6 +51,8 @@ export interface Producer<T> {
   /**
    * Appends all of these records or none, with consecutive offsets, like `Commitlog.appendBatch`.
    * It takes less processor time than {@link append}, which makes a promise for each record.
+   *
+   * @param records at least one. An empty list is refused, but does not end the producer
    */
   appendBatch(records: readonly NewRecord<T>[]): Promise<AppendedBatch>;
 

@@ -105,10 +105,6 @@ export interface RecordBatch<T> extends BatchPlace {
   readonly isCompressed?: boolean;
 }
 
-export function hasRecordOptions({ key, headers, producerTimeMs }: RecordOptions): boolean {
-  return key !== undefined || headers !== undefined || producerTimeMs !== undefined;
-}
-
 /**
  * Converts a value and its options to a record for a batch.
  *

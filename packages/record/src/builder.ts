@@ -66,9 +66,13 @@ export class BatchBuilder {
     const delta = timeDelta(record, baseTime);
     if (delta === undefined) return false;
     const length = recordLength(record, delta);
-    const at = this.bytes;
-    if (!this.reserve(varintBytes(length) + length, 1, baseTime)) return this.refuse([record]);
-    writeRecord(this.scratch, at, record, delta, length);
+    const bytes = this.bytes + varintBytes(length) + length;
+    if (!this.makeRoom(bytes)) {
+      this.requireFitAlone([record]);
+      return false;
+    }
+    writeRecord(this.scratch, this.bytes, record, delta, length);
+    this.extend(bytes, 1, baseTime);
     return true;
   }
 
@@ -84,11 +88,14 @@ export class BatchBuilder {
     if (records.length === 0) throw noRecords();
     if (records.length === 1) return this.add(records[0]!);
     const baseTime = this.baseTime ?? records[0]!.time ?? 0;
-    if (records.some((record) => timeDelta(record, baseTime) === undefined)) return this.refuse(records);
-    const at = this.bytes;
-    const bytes = batchLength(records, baseTime) - emptyBytes;
-    if (!this.reserve(bytes, records.length, baseTime)) return this.refuse(records);
-    writeRecords(this.scratch, at, records, baseTime);
+    const isNear = records.every((record) => timeDelta(record, baseTime) !== undefined);
+    const bytes = isNear ? this.bytes + batchLength(records, baseTime) - emptyBytes : Number.POSITIVE_INFINITY;
+    if (!this.makeRoom(bytes)) {
+      this.requireFitAlone(records);
+      return false;
+    }
+    writeRecords(this.scratch, this.bytes, records, baseTime);
+    this.extend(bytes, records.length, baseTime);
     return true;
   }
 
@@ -123,25 +130,26 @@ export class BatchBuilder {
     if (this.scratch.length > this.gatherBytesMax) this.scratch = Buffer.alloc(0);
   }
 
-  /** Extends the batch by records that the caller writes next. Returns false if they do not fit. */
-  private reserve(recordBytes: number, count: number, baseTime: number): boolean {
-    const isFirst = this.records === 0;
-    const bytes = this.bytes + recordBytes;
-    if (bytes > (isFirst ? this.batchBytesMax : this.gatherBytesMax)) return false;
+  /** Returns false if the batch may not grow to this size. */
+  private makeRoom(bytes: number): boolean {
+    if (bytes > (this.records === 0 ? this.batchBytesMax : this.gatherBytesMax)) return false;
     if (bytes > this.scratch.length) this.grow(bytes);
-    if (isFirst) {
+    return true;
+  }
+
+  /** Counts records that were written. @param bytes the new size of the batch */
+  private extend(bytes: number, count: number, baseTime: number): void {
+    if (this.records === 0) {
       writeInt64(this.scratch, headerBytes, baseTime);
       this.baseTime = baseTime;
     }
     this.bytes = bytes;
     this.records += count;
-    return true;
   }
 
-  /** Throws if the records fit into no batch, so that the caller does not try the next one. */
-  private refuse(records: readonly RecordInput[]): false {
+  /** If records fit into no batch, the caller must not try them again with the next one. */
+  private requireFitAlone(records: readonly RecordInput[]): void {
     requireFit(batchLength(records, records[0]!.time ?? 0), this.batchBytesMax);
-    return false;
   }
 
   private grow(bytesMin: number): void {

@@ -1,6 +1,6 @@
 import { CommitlogError } from '../errors.js';
 import { aborted } from '../failures.js';
-import { type PendingAppend, pendingAppend } from './pending.js';
+import type { PendingAppend } from './pending.js';
 import type { BatchPosition } from './sender-components.js';
 import { Signals } from './signals.js';
 
@@ -30,15 +30,9 @@ export class Callers {
     return this.#failure;
   }
 
-  /**
-   * @param count number of records
-   * @param nowMs by the monotonic clock
-   */
-  add(count: number, nowMs: number, signal: AbortSignal | undefined): PendingAppend {
-    const entry = pendingAppend(count, nowMs);
+  add(entry: PendingAppend, signal: AbortSignal | undefined): void {
     this.#waiting += 1;
     if (signal !== undefined) this.#signals.link(entry, signal);
-    return entry;
   }
 
   /**
@@ -49,8 +43,10 @@ export class Callers {
   resolve(entries: readonly PendingAppend[], { baseOffset, term, timeMs }: BatchPosition): void {
     let offset = baseOffset - 1;
     for (const entry of entries) {
+      const firstOffset = offset + 1;
       offset += entry.count;
-      if (this.#end(entry)) entry.resolve({ offset, term, timeMs });
+      if (!this.#end(entry)) continue;
+      entry.resolve(entry.wantsFirstOffset ? { firstOffset, offset, term, timeMs } : { offset, term, timeMs });
     }
   }
 

@@ -1,5 +1,6 @@
 import { ApiError } from '@commitlog/api/client';
-import { type PendingAppend, type PendingBatch, recordsByAppend } from './pending.js';
+import { records } from '@commitlog/record';
+import type { PendingAppend, PendingBatch } from './pending.js';
 
 /** How a server's message about invalid JSON begins. The error has no code of its own. */
 const messageStart = /^log "[^"]*" takes only JSON[^:]*/;
@@ -17,13 +18,16 @@ export function invalidJsonOf({ refusal, bytes, entries }: PendingBatch): Map<Pe
   const invalid = new Map<PendingAppend, ApiError>();
   const start = refusal?.code === 'INVALID_REQUEST' ? messageStart.exec(refusal.message)?.[0] : undefined;
   if (start === undefined) return invalid;
-  for (const [entry, views] of recordsByAppend(bytes, entries)) {
-    let at = 0;
-    try {
-      for (; at < views.length; at += 1) JSON.parse(decoder.decode(views[at]!.value));
-    } catch (cause) {
-      const message = `${start}: ${views.length > 1 ? `records[${at}]: ` : ''}${(cause as Error).message}`;
-      invalid.set(entry, new ApiError('INVALID_REQUEST', message, { metadata: { field: 'batch' }, cause }));
+  const views = records(bytes)[Symbol.iterator]();
+  for (const entry of entries) {
+    for (let at = 0; at < entry.count; at += 1) {
+      const { value } = views.next().value!;
+      try {
+        if (!invalid.has(entry)) JSON.parse(decoder.decode(value));
+      } catch (cause) {
+        const message = `${start}: ${entry.count > 1 ? `records[${at}]: ` : ''}${(cause as Error).message}`;
+        invalid.set(entry, new ApiError('INVALID_REQUEST', message, { metadata: { field: 'batch' }, cause }));
+      }
     }
   }
   return invalid;

@@ -1,4 +1,3 @@
-import type { RecordInput } from '@commitlog/record';
 import type { Clock } from '@commitlog/runtime';
 import { type Codec, encodeValue } from '../codec.js';
 import type { AppendOptions } from '../commitlog.js';
@@ -7,7 +6,7 @@ import { rejected } from '../failures.js';
 import { optionsCheck } from '../options.js';
 import type { Producer } from '../producer.js';
 import { type Appended, type AppendedBatch, type NewRecord, type RecordOptions, recordOf } from '../record.js';
-import { recordsOf, refuseRecordOptions, withFirstOffset } from './batch-append.js';
+import { recordsOf } from './batch-records.js';
 import type { Sender } from './sender.js';
 
 export interface LogProducerComponents<T> {
@@ -51,24 +50,27 @@ export class LogProducer<T> implements Producer<T> {
   }
 
   append(value: T, options?: RecordOptions): Promise<Appended> {
-    const { codec, clock } = this.#with;
+    const { sender, codec, clock } = this.#with;
+    // A record that a closed producer refuses leaves no gap.
+    if (sender.end?.code === 'CLOSED') return rejected(sender.end);
     try {
       requireRecordOptions(options);
       requireUnconditional(options);
-      return this.#append([recordOf(encodeValue(codec, value), options, clock.wallMs())]);
+      return this.#asLast(sender.append(recordOf(encodeValue(codec, value), options, clock.wallMs())));
     } catch (error) {
-      return this.#refuse(error as CommitlogError);
+      return this.#fail(error);
     }
   }
 
-  appendBatch(records: readonly NewRecord<T>[], options?: AppendOptions): Promise<AppendedBatch> {
-    const { codec, clock } = this.#with;
+  appendBatch(records: readonly NewRecord<T>[], options?: unknown): Promise<AppendedBatch> {
+    const { sender, codec, clock } = this.#with;
+    if (sender.end?.code === 'CLOSED') return rejected(sender.end);
     try {
-      requireUnconditional(options);
-      refuseRecordOptions(options);
-      return withFirstOffset(this.#append(recordsOf(records, codec, clock.wallMs())), records.length);
+      requireNoOptions(options);
+      return this.#asLast(sender.appendBatch(recordsOf(records, codec, clock.wallMs())));
     } catch (error) {
-      return this.#refuse(error as CommitlogError);
+      // An empty list leaves no gap.
+      return Array.isArray(records) && records.length === 0 ? rejected(error) : this.#fail(error);
     }
   }
 
@@ -107,23 +109,16 @@ export class LogProducer<T> implements Producer<T> {
     return this.close();
   }
 
-  #append(records: readonly RecordInput[]): Promise<Appended> {
-    const { sender } = this.#with;
-    // A record that a closed producer refuses leaves no gap.
-    if (sender.end?.code === 'CLOSED') return rejected(sender.end);
-    const appended = sender.appendAll(records);
+  /** Remembers the append for which `flush` waits. */
+  #asLast<Result extends Appended>(appended: Promise<Result>): Promise<Result> {
     this.#last = appended;
     return appended;
   }
 
-  /** An append that cannot be encoded leaves a gap, so the producer fails. */
-  #refuse(error: CommitlogError): Promise<never> {
-    const { sender } = this.#with;
-    if (sender.end?.code === 'CLOSED') return rejected(sender.end);
-    sender.failed(error);
-    const refused = rejected(error);
-    this.#last = refused;
-    return refused;
+  /** Refuses an invalid append, and all later ones. */
+  #fail(error: unknown): Promise<never> {
+    this.#with.sender.failed(error as CommitlogError);
+    return this.#asLast(rejected(error));
   }
 
   get #failure(): CommitlogError | undefined {
@@ -163,6 +158,13 @@ export class LogProducer<T> implements Producer<T> {
 function requireUnconditional(options: AppendOptions | undefined): void {
   if (options?.expectedOffset === undefined) return;
   const message = 'expectedOffset: a producer has no conditional appends, so use `log.append`';
+  throw new CommitlogError('INVALID_ARGUMENT', message, { outcome: 'not-applied' });
+}
+
+/** Programs without types may pass the options of `log.appendBatch`. */
+function requireNoOptions(options: unknown): void {
+  if (options === undefined) return;
+  const message = 'appendBatch of a producer has no options: for expectedOffset or signal, use `log.appendBatch`';
   throw new CommitlogError('INVALID_ARGUMENT', message, { outcome: 'not-applied' });
 }
 

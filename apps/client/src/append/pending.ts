@@ -7,20 +7,21 @@ import {
   batchBytesMaxLargest,
   countOf,
   type RecordInput,
-  type RecordView,
   records,
 } from '@commitlog/record';
 import type { CommitlogError } from '../errors.js';
-import type { Appended } from '../record.js';
+import type { Appended, AppendedBatch } from '../record.js';
 
 /** One append and its caller. All its records are in the same batch. */
 export interface PendingAppend {
   /** The caller's promise. */
   readonly promise: Promise<Appended>;
-  readonly resolve: (appended: Appended) => void;
+  readonly resolve: (appended: Appended | AppendedBatch) => void;
   readonly reject: (error: CommitlogError) => void;
   /** Number of records, at least 1. */
   readonly count: number;
+  /** Whether the caller also gets the offset of the first record. */
+  readonly wantsFirstOffset: boolean;
   /** Start time by the monotonic clock. */
   readonly sinceMs: number;
   /** Unsubscribes from the signal that can cancel the append. */
@@ -31,14 +32,24 @@ export interface PendingAppend {
   batch: PendingBatch | undefined;
 }
 
-export function pendingAppend(count: number, sinceMs: number): PendingAppend {
+export function pendingAppend(count: number, wantsFirstOffset: boolean, sinceMs: number): PendingAppend {
   let resolve!: PendingAppend['resolve'];
   let reject!: PendingAppend['reject'];
   const promise = new Promise<Appended>((resolved, rejected) => {
     resolve = resolved;
     reject = rejected;
   });
-  return { promise, resolve, reject, count, sinceMs, unlink: undefined, isOver: false, batch: undefined };
+  return {
+    promise,
+    resolve,
+    reject,
+    count,
+    wantsFirstOffset,
+    sinceMs,
+    unlink: undefined,
+    isOver: false,
+    batch: undefined,
+  };
 }
 
 /** Builders for reuse. Each keeps a buffer of up to 1 MiB. */
@@ -145,27 +156,19 @@ export class PendingBatch {
   }
 
   #withoutThoseOver(bytes: Buffer): void {
-    const appends = recordsByAppend(bytes, this.entries.splice(0));
+    const entries = this.entries.splice(0);
+    const all = [...records(bytes)];
+    let at = 0;
     // With another base time, the remaining records might not all fit.
     this.#builder!.clear(baseTimeOf(bytes));
-    for (const [entry, views] of appends) if (!entry.isOver) this.add(views, entry);
+    for (const entry of entries) {
+      if (!entry.isOver) this.add(all.slice(at, at + entry.count), entry);
+      at += entry.count;
+    }
   }
 
   #release(): void {
     if (this.#builder !== undefined && builders.length < buildersMax) builders.push(this.#builder);
     this.#builder = undefined;
   }
-}
-
-/** Pairs each append of an encoded batch with its records. */
-export function recordsByAppend(
-  batch: Buffer,
-  entries: readonly PendingAppend[],
-): readonly (readonly [PendingAppend, readonly RecordView[]])[] {
-  const all = [...records(batch)];
-  let end = 0;
-  return entries.map((entry) => {
-    end += entry.count;
-    return [entry, all.slice(end - entry.count, end)];
-  });
 }

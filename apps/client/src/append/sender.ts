@@ -4,16 +4,16 @@ import type { Timer } from '@commitlog/runtime';
 import { Backoff } from '../backoff.js';
 import { CommitlogError } from '../errors.js';
 import { aborted, closed, isWorthWaiting, refused, rejected, tooLarge, tooLate, unencodable } from '../failures.js';
-import type { Appended } from '../record.js';
+import type { Appended, AppendedBatch } from '../record.js';
 import { Callers } from './callers.js';
 import { Deadlines, type TimedAppends } from './deadlines.js';
 import { InFlight } from './in-flight.js';
 import { LimitRefresh } from './limit-refresh.js';
 import { Openers } from './openers.js';
-import type { PendingAppend, PendingBatch } from './pending.js';
+import { type PendingBatch, pendingAppend } from './pending.js';
 import { Refusals } from './refusals.js';
 import type { BatchPosition, ProducerIdentity, SenderComponents, SenderSettings } from './sender-components.js';
-import { Unsent } from './unsent.js';
+import { type NewAppend, Unsent } from './unsent.js';
 
 /**
  * Number of open appends above which a producer waits. An open append takes about 1 kB besides its
@@ -88,7 +88,7 @@ export class Sender {
     this.#backoff = new Backoff(components.random);
     this.#openers = new Openers(components.clock);
     this.#limitRefresh = new LimitRefresh(components, () => this.#pump());
-    this.#unsent = new Unsent(settings.pendingBytesMax, (entry, error) => this.#refuseInvalid(entry, error));
+    this.#unsent = new Unsent(settings.pendingBytesMax, (append, error) => this.#refuseInvalid(append, error));
     this.#inFlight = new InFlight(this.#unsent, components);
     const { observer } = components;
     this.#refusals = new Refusals(settings, { callers: this.#callers, unsent: this.#unsent, observer });
@@ -138,23 +138,12 @@ export class Sender {
    * settles.
    */
   append(record: RecordInput, expectedOffset?: number, signal?: AbortSignal): Promise<Appended> {
-    return this.appendAll([record], expectedOffset, signal);
+    return this.#append([record], false, expectedOffset, signal);
   }
 
-  /** Appends one or more records in one batch. Resolves with the position of the last one. */
-  appendAll(records: readonly RecordInput[], expectedOffset?: number, signal?: AbortSignal): Promise<Appended> {
-    const refusal = this.#refusalOf(signal);
-    if (refusal !== undefined) {
-      // A later append would leave a gap in the stream.
-      if (this.#settings.mode === 'stream' && this.#end === undefined) this.failed(refusal);
-      else this.#callers.remember(refusal);
-      return rejected(refusal);
-    }
-    const entry = this.#callers.add(records.length, this.#with.clock.monotonicMs(), signal);
-    this.#unsent.add({ entry, records, expectedOffset });
-    this.#schedulePump();
-    this.#deadlines.watch();
-    return entry.promise;
+  /** Appends one or more records in the same batch, like {@link append}. */
+  appendBatch(records: readonly RecordInput[], expectedOffset?: number, signal?: AbortSignal): Promise<AppendedBatch> {
+    return this.#append(records, true, expectedOffset, signal) as Promise<AppendedBatch>;
   }
 
   /**
@@ -196,7 +185,7 @@ export class Sender {
     this.#afterSettling();
   }
 
-  /** An append was refused before it had a batch. In `stream` mode, no later record may be appended. */
+  /** An append was refused at once. In `stream` mode, no later record may be appended. */
   failed(error: CommitlogError): void {
     this.#callers.remember(error);
     this.#fail(error);
@@ -288,6 +277,27 @@ export class Sender {
     this.#with.wire.reset();
   }
 
+  #append(
+    records: readonly RecordInput[],
+    wantsFirstOffset: boolean,
+    expectedOffset?: number,
+    signal?: AbortSignal,
+  ): Promise<Appended> {
+    const refusal = this.#refusalOf(signal);
+    if (refusal !== undefined) {
+      // A later append would leave a gap in the stream.
+      if (this.#settings.mode === 'stream' && this.#end === undefined) this.failed(refusal);
+      else this.#callers.remember(refusal);
+      return rejected(refusal);
+    }
+    const entry = pendingAppend(records.length, wantsFirstOffset, this.#with.clock.monotonicMs());
+    this.#callers.add(entry, signal);
+    this.#unsent.add({ entry, records, expectedOffset });
+    this.#schedulePump();
+    this.#deadlines.watch();
+    return entry.promise;
+  }
+
   #refusalOf(signal: AbortSignal | undefined): CommitlogError | undefined {
     if (this.#end !== undefined) return this.#end;
     if (signal?.aborted) return aborted(signal, { outcome: 'not-applied' });
@@ -296,8 +306,8 @@ export class Sender {
     return new CommitlogError('OVERLOADED', message, { outcome: 'not-applied', retryable: true });
   }
 
-  #refuseInvalid(entry: PendingAppend, cause: unknown): void {
-    const error = unencodable(cause, entry.count);
+  #refuseInvalid({ entry, records }: NewAppend, cause: unknown): void {
+    const error = unencodable(cause, records);
     this.#callers.reject(entry, error);
     if (this.#settings.mode === 'stream') this.#fail(error);
   }

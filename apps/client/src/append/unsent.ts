@@ -17,13 +17,13 @@ export interface NewAppend {
  */
 export class Unsent {
   readonly #bytesMax: number;
-  readonly #onInvalid: (entry: PendingAppend, error: unknown) => void;
+  readonly #onInvalid: (append: NewAppend, error: unknown) => void;
   readonly #outside = new Queue<NewAppend>();
   #batches: PendingBatch[] = [];
   #bytes = 0;
 
   /** @param onInvalid called for an append that cannot be encoded */
-  constructor(bytesMax: number, onInvalid: (entry: PendingAppend, error: unknown) => void) {
+  constructor(bytesMax: number, onInvalid: (append: NewAppend, error: unknown) => void) {
     this.#bytesMax = bytesMax;
     this.#onInvalid = onInvalid;
   }
@@ -112,7 +112,8 @@ export class Unsent {
     return { batches: this.#batches.splice(0), outside };
   }
 
-  #admit({ records, expectedOffset, entry }: NewAppend): void {
+  #admit(append: NewAppend): void {
+    const { records, expectedOffset, entry } = append;
     try {
       let batch = this.#batches.at(-1);
       if (batch === undefined || batch.isConditional || expectedOffset !== undefined) {
@@ -126,7 +127,7 @@ export class Unsent {
       }
       this.#bytes += batch.byteLength - before;
     } catch (error) {
-      this.#onInvalid(entry, error);
+      this.#onInvalid(append, error);
     }
   }
 

@@ -140,7 +140,7 @@ export class Attempts {
     try {
       batch = encodeBatch([letter], { batchBytesMax: batchBytesMaxLargest });
     } catch (error) {
-      throw unencodable(error);
+      throw unencodable(error, [letter]);
     }
     await this.#with.world.appendDeadLetters({ group, memberId, logId, epoch, batch });
   }

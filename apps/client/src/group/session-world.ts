@@ -76,7 +76,7 @@ export class SessionWorld implements GroupWorld {
     return {
       id: sender.identity?.producerId ?? 0,
       lastOffset: sender.identity?.lastOffset,
-      append: async (records) => (await sender.appendAll(records)).offset,
+      append: async (records) => (await sender.appendBatch(records)).offset,
       close,
     };
   }

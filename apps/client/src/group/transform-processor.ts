@@ -133,7 +133,7 @@ export class TransformProcessor<T, U> implements Processor {
       this.#with.fail(new CommitlogError('TOO_LARGE', message, { offset: nextOffset - 1 }));
       return false;
     }
-    while (!this.#isOver && this.#next !== undefined && this.#next.bytes + bytes > stepBytesMax) {
+    while (!this.#isOver && this.#next !== undefined && !fitsInto(this.#next, records, bytes)) {
       await this.#changes.next();
     }
     if (this.#isOver) return false;
@@ -158,6 +158,13 @@ export class TransformProcessor<T, U> implements Processor {
     this.#isWriting = false;
     this.#changes.notify();
   }
+}
+
+/** A batch stores each time as its difference from the first one, which must be a safe integer. */
+function fitsInto(step: Step, records: readonly RecordInput[], bytes: number): boolean {
+  const baseTime = step.records[0]?.time;
+  const isNear = baseTime === undefined || records.every(({ time }) => Number.isSafeInteger(time! - baseTime));
+  return isNear && step.bytes + bytes <= stepBytesMax;
 }
 
 function isList<U>(output: NonNullable<Output<U>>): output is readonly OutputRecord<U>[] {

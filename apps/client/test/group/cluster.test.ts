@@ -69,6 +69,22 @@ test('transform writes results once, also when another consumer continues', asyn
   expect(results).toEqual(['0 a tax', '0 b tax', '1 a tax', '1 b tax']);
 });
 
+test('transform writes results whose times are too far apart for one batch', async () => {
+  await Promise.all(['dates', 'dated'].map((log) => client.logs.create(log)));
+  const times = [1, 2, Number.MIN_SAFE_INTEGER, 3];
+  await put('dates', ...times.map(String));
+  const consumer = client.consumer({ group: 'dated', logs: 'dates' });
+  const ended = consumer.transform({ to: 'dated', codec: text() }, ({ value }) => ({
+    value,
+    producerTimeMs: Number(value),
+  }));
+  await Promise.race([ended, until('all records are processed', () => consumer.logs[0]?.cursor === times.length)]);
+  await consumer.close();
+  const results: number[] = [];
+  for await (const { producerTimeMs } of client.log('dated').read()) results.push(producerTimeMs);
+  expect(results).toEqual(times);
+});
+
 test('transform writes results once if a node still knows an earlier output log', async () => {
   const { catalog } = (await cluster.leader()).node.logs;
   await Promise.all(['sales', 'totals'].map((log) => client.logs.create(log)));

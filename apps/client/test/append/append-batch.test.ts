@@ -98,9 +98,10 @@ test.each<[string, unknown, object, string]>([
   ['one record without an array', { value: 'a' }, {}, 'expected an array'],
   ['values in place of records', ['a'], {}, "records[0]: expected { value, key?, headers? }, got 'a'"],
   ['a value of another type', [{ value: 'a' }, { value: 5 }], {}, 'records[1]: cannot encode the value'],
-  ['an invalid key', [{ value: 'a' }, { value: 'b', key: 5 }], {}, 'key must be a Uint8Array'],
-  ['a misspelled key', [{ value: 'a', Key: 'k' }], {}, 'records[0]: unknown option "Key"'],
-  ['a condition in a record', [{ value: 'a', expectedOffset: 5 }], {}, 'belongs to the whole batch'],
+  ['an invalid key', [{ value: 'a' }, { value: 'b', key: 5 }], {}, "records[1]: a record's key must be"],
+  ['an invalid time', [{ value: 'a' }, { value: 'b', producerTimeMs: 0.5 }], {}, 'records[1]: record time'],
+  ['data next to the value', [{ sensor: 't1', value: '21' }], {}, 'got "sensor": put your data into value'],
+  ['a condition in a record', [{ value: 'a', expectedOffset: 5 }], {}, 'records[0]: expected only the fields'],
   ['a misspelled condition', [{ value: 'a' }], { expected_offset: 5 }, 'did you mean "expectedOffset"'],
   ['a key for the whole batch', [{ value: 'a' }], { key: 'k' }, 'belong to each record'],
 ])('refuses %s, and appends nothing', async (_name, records, options, message) => {
@@ -122,4 +123,30 @@ test('a producer mixes batches and single records, and stops at an invalid batch
   await expect(producer.appendBatch(batchOf('e'))).rejects.toMatchObject({ code: 'PRODUCER_FAILED' });
   await expect(producer.close()).rejects.toMatchObject({ code: 'INVALID_ARGUMENT' });
   expect(await valuesOf(log)).toEqual(['a', 'b', 'c']);
+});
+
+test('a producer refuses options, and continues after an empty list', async () => {
+  const log = await newLog('empty');
+  const producer = log.producer();
+  void producer.append('a');
+  await expect(producer.appendBatch([])).rejects.toMatchObject({ code: 'INVALID_ARGUMENT' });
+  await producer.append('b');
+  const untyped = producer.appendBatch.bind(producer) as (...args: unknown[]) => Promise<unknown>;
+  await expect(untyped(batchOf('c'), { expectedOffset: 9 })).rejects.toThrow('has no options');
+  expect(await valuesOf(log)).toEqual(['a', 'b']);
+});
+
+test('resolves batches and single appends in the order of their offsets', async () => {
+  const log = await newLog('ordered');
+  const seen: number[] = [];
+  const appends = [log.appendBatch(batchOf('a', 'b')), log.append('c'), log.appendBatch(batchOf('d'))];
+  await Promise.all(appends.map((append) => append.then(({ offset }) => seen.push(offset))));
+  expect(seen).toEqual([1, 2, 3]);
+});
+
+test('copies records that were read, with their keys and headers', async () => {
+  const [source, copy] = await Promise.all([newLog('source'), newLog('copy')]);
+  const original = await source.get(await source.append('tea', { key: 'k', headers: { unit: 'cup' } }));
+  const copied = await copy.get(await copy.appendBatch([original]));
+  expect([copied.value, `${copied.key}`, `${copied.header('unit')}`]).toEqual(['tea', 'k', 'cup']);
 });

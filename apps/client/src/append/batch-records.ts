@@ -1,0 +1,49 @@
+import { inspect } from 'node:util';
+import type { RecordInput } from '@commitlog/record';
+import { type Codec, encodeValue } from '../codec.js';
+import { CommitlogError } from '../errors.js';
+import { LogRecord, type NewRecord, recordOf } from '../record.js';
+
+const fields: ReadonlySet<string> = new Set<keyof NewRecord<unknown>>(['value', 'key', 'headers', 'producerTimeMs']);
+
+/**
+ * Checks the records of an `appendBatch`, and encodes their values.
+ *
+ * @throws CommitlogError `INVALID_ARGUMENT`, with the place of the invalid record
+ */
+export function recordsOf<T>(records: readonly NewRecord<T>[], codec: Codec<T>, nowMs: number): RecordInput[] {
+  if (!Array.isArray(records) || records.length === 0) {
+    throw invalid(`records: expected an array with at least one { value }, got ${shown(records)}`);
+  }
+  const encoded: RecordInput[] = [];
+  try {
+    for (const record of records as readonly NewRecord<T>[]) {
+      requireRecord(record);
+      encoded.push(recordOf(encodeValue(codec, record.value), record, nowMs));
+    }
+  } catch (cause) {
+    throw invalid(`records[${encoded.length}]: ${(cause as Error).message}`, cause);
+  }
+  return encoded;
+}
+
+/** Refuses unknown fields: they are a misplaced option, or data that belongs in the value. */
+function requireRecord(record: NewRecord<unknown>): void {
+  if (typeof record !== 'object' || record === null || !('value' in record)) {
+    throw invalid(`expected { value, key?, headers? }, got ${shown(record)}`);
+  }
+  // A record that was read also has its position.
+  if (record instanceof LogRecord) return;
+  for (const name in record) {
+    if (fields.has(name)) continue;
+    throw invalid(`expected only the fields ${[...fields].join(', ')}, got "${name}": put your data into value`);
+  }
+}
+
+function shown(value: unknown): string {
+  return inspect(value, { depth: 0, maxArrayLength: 5, maxStringLength: 40, breakLength: Number.POSITIVE_INFINITY });
+}
+
+function invalid(message: string, cause?: unknown): CommitlogError {
+  return new CommitlogError('INVALID_ARGUMENT', message, { outcome: 'not-applied', cause });
+}
