@@ -37,7 +37,7 @@ export interface ReadOptions {
    * - `committed`: the records that the server knows to be committed. Other servers may have more;
    *   a read without `follow` ends at this server's end.
    * - `linearizable`: includes all records that were committed when the read began, on any server.
-   *   Needs a leader of the log to begin, and without `logId` also one of the catalog of logs.
+   *   Needs a leader to begin.
    * - Default: starts as `committed`. Without `follow`, the leader confirms the end before the read
    *   ends; `UNAVAILABLE` if no leader does within `deadlineMs`.
    */

@@ -194,20 +194,7 @@ export class RoutedLogService implements Handlers<Definition> {
     responses: ReadResponses,
     { isRepeated = false }: { readonly isRepeated?: boolean } = {},
   ): Promise<void> {
-    const confirmed = await this.#withConfirmedLog(request, context);
-    await this.#readOwn(await this.#sendInherited(confirmed, context, responses), context, responses, isRepeated);
-  }
-
-  /**
-   * Gives a linearizable read the id of the log that has the name now. This node's copy of the
-   * catalog may still have a deleted log under that name.
-   */
-  async #withConfirmedLog(request: logV1.ReadRequest, context: CallContext): Promise<logV1.ReadRequest> {
-    const { log: name, logId, consistency, forkSource } = request;
-    if (isDefault(name) || logId !== undefined || consistency !== logV1.Consistency.LINEARIZABLE) return request;
-    const hasForksOnly = forkSource === true || context.timesForwarded > 0;
-    const { log } = await this.#with.router.locate(name, context, { isCurrent: true, hasForksOnly });
-    return { ...request, logId: log.id };
+    await this.#readOwn(await this.#sendInherited(request, context, responses), context, responses, isRepeated);
   }
 
   /**

@@ -151,18 +151,6 @@ describe('three agents with HTTP clients', () => {
     expect(await (await fetch(urlOf(other, 'again/4'))).text()).toBe('["new"]');
   });
 
-  it('a linearizable read finds the new log on a node that still knows the deleted one', async () => {
-    await replaceUnnoticed('again/5');
-    const request = logV1.ReadRequest.fromPartial({ log: 'again/5', consistency: logV1.Consistency.LINEARIZABLE });
-    const values: string[] = [];
-    for await (const response of channelTo('n2').client(logV1.LogDefinition).read(request)) {
-      for (const batch of batches(Buffer.from(response.batches))) {
-        for (const { value } of records(batch)) values.push(`${value}`);
-      }
-    }
-    expect(values).toEqual(['"first"']);
-  });
-
   it('reads a fork of very many small records', async () => {
     await put(urlOf('n1', 'tiny'), json);
     const ones = JSON.stringify(Array.from({ length: 100_000 }, () => 1));
