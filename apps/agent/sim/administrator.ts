@@ -128,17 +128,18 @@ export class Administrator {
       if (!isRemoved) await service.confirm();
       // An earlier attempt may have had no answer.
       if (removals.removed.has(node) === isRemoved) return 'done';
-      await (isRemoved ? removals.remove(node, signal) : removals.add(node));
+      try {
+        await (isRemoved ? removals.remove(node, signal) : removals.add(node));
+      } catch (error) {
+        // A node that was added again may have died before it returned. Without replicas, the
+        // cluster has no trace of it.
+        const isUnknown = error instanceof ApiError && error.code === 'MEMBER_NOT_FOUND';
+        if (!isUnknown || !hasReturned || (await nodesWithReplicas(service)).has(node)) throw error;
+      }
       return 'done';
     };
     const leader = () => fleet.nodes.find(({ isLeader }) => isLeader);
-    for (;;) {
-      const answer = await this.#ask(leader(), set);
-      // A node that was added again may have died before it returned.
-      const isForgotten = answer instanceof ApiError && answer.code === 'MEMBER_NOT_FOUND' && hasReturned;
-      if (answer === 'done' || isForgotten) return;
-      await world.wait(500);
-    }
+    while ((await this.#ask(leader(), set)) !== 'done') await world.wait(500);
   }
 
   get #any(): SimulatedNode | undefined {
@@ -152,6 +153,12 @@ export class Administrator {
   ): Promise<T | Expected | NoAnswer> {
     return node === undefined ? 'given up' : await node.ask(call, isExpected);
   }
+}
+
+async function nodesWithReplicas({ logs }: NodeService): Promise<ReadonlySet<string>> {
+  const nodes = new Set<string>();
+  for await (const { replicas } of logs.catalog.entries()) for (const { node } of replicas) nodes.add(node);
+  return nodes;
 }
 
 function isExpected(error: unknown): error is Expected {

@@ -119,6 +119,7 @@ export class NodeLogs {
       {
         ...{ store, catalog, nodes, zones, clock, random, logger },
         uses: system.uses,
+        goneAmong: (absent) => states.goneAmong(absent),
         isLeader: () => system.isLeader,
         isUpgraded: () => protocol() >= protocolNumbers.joiningReplicas,
       },

@@ -25,6 +25,8 @@ export class NodeStates {
   readonly #graceMs: number;
   readonly #with: NodeStatesComponents;
   readonly #downSinceMs: Map<string, number> = new Map();
+  /** The same for nodes that are no members. */
+  readonly #absentSinceMs: Map<string, number> = new Map();
 
   constructor({ graceMs }: NodeStatesInit, components: NodeStatesComponents) {
     this.#graceMs = graceMs;
@@ -33,14 +35,13 @@ export class NodeStates {
 
   /** The nodes in random order, which spreads the replicas. */
   current(): Nodes {
-    const { members, removed, draining, isUp, clock, random } = this.#with;
-    const nowMs = clock.monotonicMs();
+    const { members, removed, draining, random } = this.#with;
     const states = new Map<string, NodeState>();
     for (const node of removed()) states.set(node, 'removed');
     const present = new Set([...members()].filter((node) => !states.has(node)));
     for (const node of this.#downSinceMs.keys()) if (!present.has(node)) this.#downSinceMs.delete(node);
     for (const node of shuffled([...present], random)) {
-      const state = this.#stateOf(node, isUp(node), nowMs);
+      const state = this.#stateOf(node, this.#downSinceMs);
       // No need to wait until a drained node returns.
       const drained = state === 'up' ? 'draining' : 'gone';
       states.set(node, draining().has(node) ? drained : state);
@@ -48,13 +49,24 @@ export class NodeStates {
     return states;
   }
 
-  #stateOf(node: string, isUp: boolean, nowMs: number): NodeState {
-    if (isUp) {
-      this.#downSinceMs.delete(node);
+  /**
+   * Which of these nodes, which are no members, have been down for the grace period. Call this
+   * regularly too, with all such nodes. One that is up may be a member that this node does not know
+   * yet, because its copy of `default` is behind.
+   */
+  goneAmong(absent: ReadonlySet<string>): readonly string[] {
+    for (const node of this.#absentSinceMs.keys()) if (!absent.has(node)) this.#absentSinceMs.delete(node);
+    return [...absent].filter((node) => this.#stateOf(node, this.#absentSinceMs) === 'gone');
+  }
+
+  #stateOf(node: string, downSinceMs: Map<string, number>): NodeState {
+    if (this.#with.isUp(node)) {
+      downSinceMs.delete(node);
       return 'up';
     }
-    const sinceMs = this.#downSinceMs.get(node) ?? nowMs;
-    this.#downSinceMs.set(node, sinceMs);
+    const nowMs = this.#with.clock.monotonicMs();
+    const sinceMs = downSinceMs.get(node) ?? nowMs;
+    downSinceMs.set(node, sinceMs);
     return nowMs - sinceMs >= this.#graceMs ? 'gone' : 'down';
   }
 }

@@ -32,6 +32,8 @@ export interface PlacerComponents {
   readonly isLeader: () => boolean;
   /** The nodes of the cluster, in random order. */
   readonly nodes: () => Nodes;
+  /** Which of these nodes, which are no members, have been down for too long. Default: none. */
+  readonly goneAmong?: (absent: ReadonlySet<string>) => readonly string[];
   /** Default: all nodes are in the same zone. */
   readonly zones?: () => Zones;
   /**
@@ -91,9 +93,9 @@ export class Placer {
 
   /** Checks all logs once. Errors of single logs are logged, and the next check tries again. */
   async check(): Promise<void> {
-    const { isLeader, nodes, clock } = this.#with;
+    const { isLeader, clock } = this.#with;
     // Also on other nodes, so that a new leader knows for how long a node has been down.
-    const members = nodes();
+    const current = this.#currentNodes();
     if (!isLeader()) {
       this.#unwatch();
       return;
@@ -101,7 +103,6 @@ export class Placer {
     this.#watch();
     await this.#expiry.check(this.#entries.values());
     const nowMs = clock.wallMs();
-    const current = withAbsentNodes(members, this.#entries.values());
     const limit = new CopyLimit(this.#entries.values(), current);
     const isCalm = [...current.values()].every((state) => state === 'up' || state === 'down');
     let changes = 0;
@@ -116,6 +117,20 @@ export class Placer {
     }
     const isDue = changes === 0 && clock.monotonicMs() >= this.#balanceDueMs;
     if (isDue && this.#isUpgraded) await this.#balance(limit);
+  }
+
+  /**
+   * A removed node that was added again is no member until it runs. If it stays down, its replicas
+   * must be replaced like those of a member.
+   */
+  #currentNodes(): Nodes {
+    const nodes = new Map(this.#with.nodes());
+    const absent = new Set<string>();
+    for (const { replicas } of this.#entries.values()) {
+      for (const { node, state } of replicas) if (state !== 'left' && !nodes.has(node)) absent.add(node);
+    }
+    for (const node of this.#with.goneAmong?.(absent) ?? []) nodes.set(node, 'gone');
+    return nodes;
   }
 
   /** Evens out what the nodes store and lead. */
@@ -273,18 +288,6 @@ export class Placer {
     ];
     return changed(stored, { message: `replicas change: ${why}`, added, operations });
   }
-}
-
-/**
- * A removed node that was added again is no member until it runs. It counts as gone meanwhile,
- * because its replicas would otherwise never be replaced.
- */
-function withAbsentNodes(members: Nodes, entries: Iterable<CatalogEntry>): Nodes {
-  const nodes = new Map(members);
-  for (const { replicas } of entries) {
-    for (const { node, state } of replicas) if (state !== 'left' && !nodes.has(node)) nodes.set(node, 'gone');
-  }
-  return nodes;
 }
 
 function isStoredNowhere({ log, replicas }: CatalogEntry): boolean {

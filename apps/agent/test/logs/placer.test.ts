@@ -2,6 +2,7 @@ import { nodeOf } from '@commitlog/raft';
 import { expect, test } from 'vitest';
 import { prefixes } from '../../src/logs/catalog-records.js';
 import type { CatalogEntry } from '../../src/logs/catalog-types.js';
+import { NodeStates } from '../../src/logs/node-states.js';
 import type { Nodes } from '../../src/logs/placement.js';
 import { Placer } from '../../src/logs/placer.js';
 import { ReplicaRegister } from '../../src/logs/replica-register.js';
@@ -67,14 +68,37 @@ test('replaces the replicas of a node that is gone, once', async () => {
   other.stop();
 });
 
-test('replaces the replicas of a node that was added again, but has not returned', async () => {
-  const system = await TestSystem.open('not returned');
+test.each([
+  { name: 'replaces them after the grace period if it is down', isUp: false, expected: ['c leaving', 'd wanted'] },
+  { name: 'keeps them if it is up, because this node may be behind', isUp: true, expected: ['c wanted'] },
+])('a node with replicas is no member: $name', async ({ isUp, expected }) => {
+  const system = await TestSystem.open('no member');
   await active(system, 'orders');
-  const placer = placerOf(system);
+  const { store, catalog, clock, random } = system;
+  const none = (): ReadonlySet<string> => new Set();
+  const states = new NodeStates(
+    { graceMs: 5000 },
+    {
+      members: () => ['a', 'b', 'd'],
+      removed: none,
+      draining: none,
+      isUp: (node) => node !== 'c' || isUp,
+      clock,
+      random,
+    },
+  );
+  const placer = new Placer(
+    { everyMs: 1000, keepDeletedMs, balanceAfterMs: 60_000 },
+    {
+      ...{ store, catalog, clock, logger, random, isLeader: () => true, uses: new LastUses({ clock }) },
+      ...{ nodes: () => states.current(), goneAmong: (absent) => states.goneAmong(absent) },
+    },
+  );
   placer.start();
-  system.nodes = new Map(['a', 'b', 'd'].map((node) => [node, 'up'] as const));
-  await system.pass(5000);
-  expect(await replicasOf(system, 'orders')).toEqual(['a wanted', 'b wanted', 'c leaving', 'd wanted']);
+  await system.pass(4000);
+  expect(await replicasOf(system, 'orders')).toEqual(['a wanted', 'b wanted', 'c wanted']);
+  await system.pass(6000);
+  expect(await replicasOf(system, 'orders')).toEqual(['a wanted', 'b wanted', ...expected]);
   placer.stop();
 });
 
