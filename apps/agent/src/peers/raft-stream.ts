@@ -1,5 +1,5 @@
 import { ApiChannel, ApiError, type ChannelCredentials, type Duplex } from '@commitlog/api';
-import { connectFrames, type Frames, peerV1, raftV1 } from '@commitlog/api/peer';
+import { connectFrames, type Frames, peerV1, protocolNumbers, raftV1 } from '@commitlog/api/peer';
 import type { Envelope, Lane, NodeHeartbeat } from '@commitlog/raft';
 import { FrameEncoder, frameOfHeartbeat } from './frame-codec.js';
 import { encodePacket } from './raft-codec.js';
@@ -35,6 +35,8 @@ export class FramedStream implements RaftStream {
   readonly #closed = new AbortController();
   #frames: Frames | undefined;
   #encoder = new FrameEncoder();
+  /** The cluster's protocol number ignores removed nodes, which may still have replicas. */
+  #peerKnowsShortFrames = false;
 
   constructor({ address }: { readonly address: string }, components: FramedStreamComponents) {
     this.#address = address;
@@ -52,7 +54,11 @@ export class FramedStream implements RaftStream {
     this.#encoder = new FrameEncoder();
     try {
       frames.send(frameOfHandshake(handshake));
-      await frames.receive((frame) => onAnswer(handshakeIn(frame)));
+      await frames.receive((frame) => {
+        const theirs = handshakeIn(frame);
+        this.#peerKnowsShortFrames = theirs.protocolMax >= protocolNumbers.shortFrames;
+        onAnswer(theirs);
+      });
     } finally {
       this.#frames = undefined;
       frames.close();
@@ -60,7 +66,8 @@ export class FramedStream implements RaftStream {
   }
 
   sendPacket(packet: readonly Envelope[]): void {
-    this.#frames?.send(this.#encoder.encode(packet, this.#with.allowsShortFrames()));
+    const mayBeShort = this.#peerKnowsShortFrames && this.#with.allowsShortFrames();
+    this.#frames?.send(this.#encoder.encode(packet, mayBeShort));
   }
 
   sendHeartbeat(heartbeat: NodeHeartbeat): void {

@@ -1,11 +1,12 @@
 import { setImmediate } from 'node:timers/promises';
 import { type ApiError, ApiServer, ServerCredentials } from '@commitlog/api';
-import { raftV1 } from '@commitlog/api/peer';
+import { protocolNumbers, raftV1 } from '@commitlog/api/peer';
 import { type Envelope, memberId } from '@commitlog/raft';
 import { transportConformance } from '@commitlog/raft/conformance';
 import { describe, expect, it, onTestFinished, test, vi } from 'vitest';
 import { FrameDecoder } from '../../src/peers/frame-codec.js';
 import { frameOfHandshake } from '../../src/peers/raft-stream.js';
+import { isShort } from '../../src/peers/short-frames.js';
 import { handshakeOf, heartbeat, Node, relayTo } from './nodes.js';
 
 /** Timeout for conditions on real sockets. */
@@ -230,6 +231,29 @@ it('names the group again on a new connection, before it sends short frames', as
   a.nowMs = 1000;
   for (const envelope of sent.slice(2)) await deliver(envelope);
   expect(got).toEqual(sent);
+});
+
+it('sends no short frames to a node of an older release, which may run after its removal', async () => {
+  const frames: Buffer[] = [];
+  const server = new ApiServer(
+    { address: '127.0.0.1:0' },
+    { credentials: ServerCredentials.createInsecure(), security: 'insecure', onDefect: () => {} },
+  );
+  const older = { ...handshakeOf('d'), toNodeId: 'a', protocolMax: protocolNumbers.shortFrames - 1 };
+  server.serveFrames((connection) =>
+    connection.receive((frame) => {
+      if (frames.push(frame) === 1) connection.send(frameOfHandshake(older));
+    }),
+  );
+  await server.start();
+  onTestFinished(() => server.stop(0));
+  const { addresses, a } = await started(true);
+  addresses.set('d', `127.0.0.1:${server.port}`);
+  for (const id of [1, 2]) {
+    a.send('d', 'bulk', [append('a', 'd', id, Buffer.from('entry'))]);
+    await vi.waitFor(() => expect(frames).toHaveLength(1 + id), patience);
+  }
+  expect(frames.slice(1).map(isShort)).toEqual([false, false]);
 });
 
 it('changes from gRPC to frames without reporting a peer as lost', async () => {
