@@ -94,7 +94,7 @@ export class Placer {
   /** Checks all logs once. Errors of single logs are logged, and the next check tries again. */
   async check(): Promise<void> {
     const { isLeader, clock } = this.#with;
-    // Also on other nodes, so that a new leader knows for how long a node has been down.
+    // Also on other nodes, so that a new leader knows for how long a member has been down.
     const current = this.#currentNodes();
     if (!isLeader()) {
       this.#unwatch();
@@ -121,7 +121,8 @@ export class Placer {
 
   /**
    * A removed node that was added again is no member until it runs. If it stays down, its replicas
-   * must be replaced like those of a member.
+   * must be replaced like those of a member. Only the leader knows such nodes, so their grace
+   * period begins again with each leader.
    */
   #currentNodes(): Nodes {
     const nodes = new Map(this.#with.nodes());
