@@ -32,7 +32,7 @@ export type CommitlogErrorCode =
   /** The producer was opened again under its name. Only the newest producer can append. */
   | 'PRODUCER_FENCED'
   /**
-   * An earlier append of this producer failed: see `cause`. To avoid a gap, the producer accepts no
+   * Another append of this producer failed: see `cause`. To avoid a gap, the producer accepts no
    * more records. Open another.
    */
   | 'PRODUCER_FAILED'

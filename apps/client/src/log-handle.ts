@@ -78,6 +78,10 @@ export class LogHandle<T> implements Commitlog<T> {
 
   appendBatch(records: readonly NewRecord<T>[], options: AppendBatchOptions = {}): Promise<AppendedBatch> {
     try {
+      // An offset or a second list of records would be ignored.
+      if (typeof options !== 'object' || Array.isArray(options)) {
+        throw invalid(`options: expected { expectedOffset?, signal? }, got ${inspect(options, { depth: 0 })}`);
+      }
       requireAppendOptions(options);
       if (hasRecordOptions(options)) {
         throw invalid('key, headers and producerTimeMs belong to each record: write [{ value, key }]');

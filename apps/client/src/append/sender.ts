@@ -302,8 +302,12 @@ export class Sender {
     if (this.#end !== undefined) return this.#end;
     if (signal?.aborted) return aborted(signal, { outcome: 'not-applied' });
     if (this.#unsent.outsideCount < outsideMax) return undefined;
-    const message = `${outsideMax} appends are waiting for space: await some of them, or use a producer and its \`ready\``;
-    return new CommitlogError('OVERLOADED', message, { outcome: 'not-applied', retryable: true });
+    const retryable = this.#settings.mode === 'independent';
+    const advice = retryable
+      ? 'await some of them, or use a producer and its `ready`'
+      : 'the producer stops, and sends none of them. Await its `ready` before each append';
+    const message = `${outsideMax} appends are waiting for space: ${advice}`;
+    return new CommitlogError('OVERLOADED', message, { outcome: 'not-applied', retryable });
   }
 
   #refuseInvalid({ entry, records }: NewAppend, cause: unknown): void {
@@ -450,7 +454,7 @@ export class Sender {
    */
   #fail(error: CommitlogError): void {
     if (this.#end !== undefined && this.#end.code !== 'CLOSED') return;
-    const message = `an earlier append of this producer failed: ${error.message}`;
+    const message = `another append of this producer failed: ${error.message}`;
     const behind = new CommitlogError('PRODUCER_FAILED', message, { outcome: 'not-applied', cause: error });
     this.#end = behind;
     this.#openers.settle(error);

@@ -162,8 +162,11 @@ export class TransformProcessor<T, U> implements Processor {
 
 /** A batch stores each time as its difference from the first one, which must be a safe integer. */
 function fitsInto(step: Step, records: readonly RecordInput[], bytes: number): boolean {
+  // A program without types may give a time that is no number. The producer refuses such a record.
   const baseTime = step.records[0]?.time;
-  const isNear = baseTime === undefined || records.every(({ time }) => Number.isSafeInteger(time! - baseTime));
+  const isNear =
+    typeof baseTime !== 'number' ||
+    records.every(({ time }) => typeof time === 'number' && Number.isSafeInteger(time - baseTime));
   return isNear && step.bytes + bytes <= stepBytesMax;
 }
 

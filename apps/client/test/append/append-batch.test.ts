@@ -103,6 +103,7 @@ test.each<[string, unknown, object, string]>([
   ['data next to the value', [{ sensor: 't1', value: '21' }], {}, 'got "sensor": put your data into value'],
   ['a condition in a record', [{ value: 'a', expectedOffset: 5 }], {}, 'records[0]: expected only the fields'],
   ['a misspelled condition', [{ value: 'a' }], { expected_offset: 5 }, 'did you mean "expectedOffset"'],
+  ['a second list of records', [{ value: 'a' }], [{ value: 'b' }], 'options: expected { expectedOffset?'],
   ['a key for the whole batch', [{ value: 'a' }], { key: 'k' }, 'belong to each record'],
 ])('refuses %s, and appends nothing', async (_name, records, options, message) => {
   await expect(client.appendBatch(records as never, options)).rejects.toMatchObject({

@@ -98,4 +98,5 @@ test('stops when too many appends wait for space, so that its stream has no gap'
   await clock.pass(0);
   expect([refused.code, later.code]).toEqual(['OVERLOADED', 'PRODUCER_FAILED']);
   expect(wire.sent.flatMap(({ values }) => values)).toEqual(['first']);
+  await expect(producer.flush()).rejects.toMatchObject({ code: 'OVERLOADED', retryable: false });
 });

@@ -85,6 +85,16 @@ test('transform writes results whose times are too far apart for one batch', asy
   expect(results).toEqual(times);
 });
 
+test('transform reports a time that is no number as an invalid argument', async () => {
+  await Promise.all(['stamps', 'stamped'].map((log) => client.logs.create(log)));
+  await put('stamps', 'a', 'b', 'c');
+  const consumer = client.consumer({ group: 'stamped', logs: 'stamps' });
+  const ended = consumer.transform({ to: 'stamped', codec: text() }, ({ value }) => {
+    return { value, producerTimeMs: value === 'c' ? (5n as never) : 5 };
+  });
+  await expect(ended).rejects.toMatchObject({ code: 'INVALID_ARGUMENT' });
+});
+
 test('transform writes results once if a node still knows an earlier output log', async () => {
   const { catalog } = (await cluster.leader()).node.logs;
   await Promise.all(['sales', 'totals'].map((log) => client.logs.create(log)));
