@@ -58,7 +58,7 @@ async function openLocked(
   settings: ResolvedSettings,
   clock: Clock,
 ): Promise<Log> {
-  const { cluster, log, segmentBytes, segmentMs, groupBytesMax, pendingBytesMax, batchBytesMax, checkpoint } = settings;
+  const { cluster, log, batchBytesMax, checkpoint } = settings;
   const pool = new FilePool(directory, settings.openFilesMax);
   const home: SegmentHome = { directory, pool, identity: { cluster, log } };
   const found = await directory.files.list(directory.path);
@@ -77,8 +77,7 @@ async function openLocked(
     },
   );
   durable.set(segments.end.index);
-  const limits = { segmentBytes, segmentMs, groupBytesMax, pendingBytesMax };
-  const writer = new Writer({ directory, segments, synced, durable, fence, clock }, limits, checkpoint);
+  const writer = new Writer({ directory, segments, synced, durable, fence, clock }, settings, checkpoint);
   const admission = { batchBytesMax, types: Object.values(batchTypes) };
   const release = (): Promise<void> =>
     closeAll([

@@ -42,6 +42,12 @@ export interface LogSettings {
    * no limit.
    */
   readonly segmentMs?: number;
+  /**
+   * Number of batches at which a segment is sealed, 1 or more. Opening a log checks each batch of
+   * its last segment, so this limits the time that it takes. Sealing writes the manifest and a
+   * checkpoint, so the segment first grows to 32 times their size. Default: no limit.
+   */
+  readonly segmentBatches?: number;
   /** Maximum batch size in bytes, header included, 64 to 2^31 − 65. Default: 1 MiB. */
   readonly batchBytesMax?: number;
   /**
@@ -65,7 +71,10 @@ export interface LogSettings {
   readonly checkpoint?: (at: LogPosition) => Uint8Array | undefined;
 }
 
-export type ResolvedSettings = Required<Omit<LogSettings, 'segmentMs'>> & { readonly segmentMs: number | undefined };
+export type ResolvedSettings = Required<Omit<LogSettings, 'segmentMs' | 'segmentBatches'>> & {
+  readonly segmentMs: number | undefined;
+  readonly segmentBatches: number | undefined;
+};
 
 /** @throws LogError `settings` for the first invalid value */
 export function resolveSettings(settings: LogSettings): ResolvedSettings {
@@ -74,6 +83,7 @@ export function resolveSettings(settings: LogSettings): ResolvedSettings {
     cluster = zeroId,
     storageId = zeroId,
     segmentMs,
+    segmentBatches,
     create = true,
     checkpoint = () => undefined,
   } = settings ?? {};
@@ -93,6 +103,8 @@ export function resolveSettings(settings: LogSettings): ResolvedSettings {
     log: integer('log', settings.log ?? 0, 0, Number.MAX_SAFE_INTEGER),
     segmentBytes: integer('segmentBytes', settings.segmentBytes ?? 128 * mebibyte, 4096, 2 ** 31),
     segmentMs: segmentMs === undefined ? undefined : integer('segmentMs', segmentMs, 1, Number.MAX_SAFE_INTEGER),
+    segmentBatches:
+      segmentBatches === undefined ? undefined : integer('segmentBatches', segmentBatches, 1, Number.MAX_SAFE_INTEGER),
     batchBytesMax: integer(
       'batchBytesMax',
       settings.batchBytesMax ?? batchBytesMaxDefault,

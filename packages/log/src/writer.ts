@@ -19,6 +19,9 @@ import type { Append, Change, Roll } from './work.js';
  */
 const overlapFromBatches = 128;
 
+/** Approximate size of a segment's entry in the manifest. */
+const manifestEntryBytes = 128;
+
 export interface WriterLimits extends SegmentLimits {
   /** Maximum size of one write; a single batch may be longer. */
   readonly groupBytesMax: number;
@@ -55,6 +58,8 @@ export class Writer {
   #plan: SegmentPlan;
   #gatheringSince: number | undefined;
   #isSavingState = false;
+  /** Size of the last checkpoint since the log was opened. */
+  #stateBytes = 0;
   #draining: Promise<void> | undefined;
   /** Calls that wait while a truncation or reset moves the tail. */
   readonly #turns = new Turns();
@@ -245,8 +250,12 @@ export class Writer {
   }
 
   #planRoll(bytes: number, { appendTime }: LogPosition): void {
-    if (!this.#plan.isDue(bytes, appendTime, this.#limits, this.#clock)) return;
-    this.#queue.push({ kind: 'roll', state: this.#stateToSave() });
+    const sealBytes = this.#stateBytes + manifestEntryBytes * this.#segments.all.length;
+    const isDue = this.#plan.isDue(bytes, appendTime, this.#limits, this.#clock);
+    if (!isDue && !this.#plan.hasManyBatches(sealBytes, this.#limits)) return;
+    const state = this.#stateToSave();
+    this.#stateBytes = state?.length ?? 0;
+    this.#queue.push({ kind: 'roll', state });
     this.#plan.roll();
   }
 

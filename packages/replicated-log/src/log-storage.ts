@@ -107,6 +107,11 @@ interface Parts extends Omit<SnapshotsComponents, 'isFull'> {
  */
 const groupBytesMax = 4 * 1024 * 1024;
 /**
+ * A member that starts applies all batches of its last segment, in about 10 µs each. A segment of
+ * 1 GiB could have millions.
+ */
+const segmentBatches = 32_768;
+/**
  * With less free space than this in addition to the reserve, or than a segment if that is smaller,
  * the disk counts as full.
  */
@@ -179,7 +184,13 @@ export class LogStorage implements RaftStorage {
     const { reserve, isNew } = await reserveOf(dir, files, shared);
     const carried = new CarriedLogs({ producersMax, rangeBytes: carriedRangeBytes });
     const state = new LogState(producersMax, carried);
-    const logSettings = { groupBytesMax, ...ofLog, dir: `${dir}/log`, checkpoint: () => state.encode() };
+    const logSettings = {
+      groupBytesMax,
+      segmentBatches,
+      ...ofLog,
+      dir: `${dir}/log`,
+      checkpoint: () => state.encode(),
+    };
     const open = (): Promise<Log> => openLog(logSettings, { files, clock });
     // New logs must not use up the reserve of others.
     const log = await (isNew ? open() : reserve.spend(open));

@@ -442,3 +442,16 @@ test('given a disk that was full, when it is asked for room twice at once, and w
   const asked = [storage.hasSpace(), storage.hasSpace(), storage.write([persist({ entries: bigs(2, 3) })])];
   expect((await Promise.allSettled(asked)).map(({ status }) => status)).toEqual(asked.map(() => 'fulfilled'));
 });
+
+test('a start applies only the batches of the last segment, however large segments may be', async () => {
+  const disk = new SimulatedDisk();
+  const settings = { segmentBytes: 2 ** 30 };
+  const storage = await open(disk, settings);
+  for (let first = 1; first <= 40_000; first += 1000) {
+    const entries = Array.from({ length: 1000 }, (_, at) => dataEntry(first + at, 1));
+    await storage.write([persist({ entries })]);
+    for (const { data } of entries) storage.state.apply(Buffer.from(data));
+  }
+  const again = await reopen(disk, settings);
+  expect([again.state.applied.index, again.log.durable.index]).toEqual([32_000, 40_000]);
+});
