@@ -1,6 +1,7 @@
 import type { Buffer } from 'node:buffer';
 import { type Log, type LogPosition, origin } from '@commitlog/log';
 import { type DerivedState, decodeState, stateFrom } from './derived-state.js';
+import { surelyContains } from './term-runs.js';
 
 /**
  * Returns the state from which a replica continues: the latest of its snapshot's state and the
@@ -8,10 +9,11 @@ import { type DerivedState, decodeState, stateFrom } from './derived-state.js';
  */
 export async function newestState(log: Log, snapshot: Buffer | undefined): Promise<DerivedState> {
   const base = snapshot === undefined ? stateFrom(origin) : decodeState(snapshot);
-  // Raft determines whether this log contains the batches after the snapshot's start.
-  const atStart = { ...base, applied: base.start };
+  // The snapshot may come from another member. A log that contains its last batch also contains the
+  // same batches before that one.
+  const applied = (await surelyContains(log, base.applied)) ? base.applied : base.start;
   const saved = await newestCheckpoint(log);
-  if (saved === undefined || saved.applied.index <= atStart.applied.index) return atStart;
+  if (saved === undefined || saved.applied.index <= applied.index) return { ...base, applied };
   // The checkpoint may be older than the log's present start, which never moves back.
   return { ...saved, start: furthest([saved.start, base.start, log.start]) };
 }

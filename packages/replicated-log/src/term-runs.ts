@@ -40,6 +40,13 @@ export async function mayContain(log: Log, { index, term }: Known): Promise<bool
   return before.term <= term && term <= after.term;
 }
 
+/** Whether the log contains this entry, and its term can be read. */
+export async function surelyContains(log: Log, { index, term }: Known): Promise<boolean> {
+  if (index <= log.start.index || index > log.durable.index) return false;
+  const found = await nearest(log, index, log.start, 'before');
+  return found.index === index && found.term === term;
+}
+
 /** Finds every entry after `from` up to `to` whose term differs from the previous one. */
 async function findChanges(log: Log, from: Known, to: Known, changes: TermRun[]): Promise<void> {
   if (from.term === to.term) return;

@@ -455,3 +455,21 @@ test('a start applies only the batches of the last segment, however large segmen
   const again = await reopen(disk, settings);
   expect([again.state.applied.index, again.log.durable.index]).toEqual([32_000, 40_000]);
 });
+
+test.each([
+  ['contains its last batch: after that batch', bigs(1, 10), 8],
+  ['ends before its last batch: at the start', bigs(1, 7), 3],
+  ['has another batch in place of its last one: at the start', [...bigs(1, 7), ...bigs(8, 10, 2)], 3],
+])('continues with the state of a snapshot in a log that %s', async (_name, entries, applied) => {
+  const leader = await open(new SimulatedDisk());
+  await leader.write([persist({ entries: bigs(1, 8) })]);
+  for (const { data } of bigs(1, 8)) leader.state.apply(Buffer.from(data));
+  leader.state.trimmed(await leader.log.positionAt(3));
+  const [snapshot, data] = [meta(3, 1), leader.state.encode()];
+
+  const disk = new SimulatedDisk();
+  const storage = await open(disk);
+  await storage.write([persist({ entries })]);
+  await storage.write([{ kind: 'stage-chunk', snapshot, offset: 0, data }, persist({ install: snapshot })]);
+  expect((await reopen(disk)).state.applied.index).toBe(applied);
+});

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { ReplicatedLog, RetentionSettings } from '../src/index.js';
+import { LogStorage, type ReplicatedLog, type RetentionSettings } from '../src/index.js';
 import { batchOf, Logs, valuesIn } from './logs.js';
 
 /** About eight batches fill a segment. */
@@ -198,5 +198,21 @@ test('frees its only segment by a trim of all records, and not by a size limit',
   expect(Math.min(...sizes(logs))).toBeGreaterThan(20_000);
   await logs.settled((await logs.leading()).trim(20));
   await logs.until('free space', () => Math.max(...sizes(logs)) < 1000);
+  await logs.stop();
+});
+
+test('does not apply the whole log at a start if each segment was sealed by a trim', async () => {
+  const settings = { retention: { bytesMax: 60_000, checkMs: 1000 }, segmentBytes: 2 ** 30, segmentBatches: 10 };
+  const logs = await new Logs('steady', settings).startAll();
+  for (let second = 0; second < 60; second += 1) {
+    await append(logs, 4 * second, 4 * second + 4);
+    await logs.pass(1000);
+  }
+  const { files } = logs.disks[0]!.clone();
+  await using storage = await LogStorage.open({ dir: '/member' }, { files, clock: logs.clock });
+  const { start, durable, checkpoints } = storage.log;
+  expect(checkpoints).toEqual([]);
+  expect(durable.index - start.index).toBeGreaterThan(30);
+  expect(durable.index - storage.state.applied.index).toBeLessThan(15);
   await logs.stop();
 });
