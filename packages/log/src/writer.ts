@@ -20,7 +20,7 @@ import type { Append, Change, Roll } from './work.js';
 const overlapFromBatches = 128;
 
 /** Approximate size of a segment's entry in the manifest. */
-const manifestEntryBytes = 128;
+const manifestEntryBytes = 200;
 
 export interface WriterLimits extends SegmentLimits {
   /** Maximum size of one write; a single batch may be longer. */

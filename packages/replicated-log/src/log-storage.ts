@@ -116,6 +116,11 @@ const segmentBatches = 32_768;
  * the disk counts as full.
  */
 const roomBytesMax = 512 * 1024;
+/**
+ * A start and a trim write a new manifest next to the old one, also on a full disk. This is about
+ * twice the size of a segment's entry in it.
+ */
+const reserveBytesPerSegment = 512;
 /** Maximum number of unreadable entries that a failed read reports. */
 const namedMax = 1024;
 
@@ -203,6 +208,7 @@ export class LogStorage implements RaftStorage {
       const repairs = await Repairs.open(dir, files, log, await termRuns(log));
       const staged = new StagedSnapshot(dir, files, reserve);
       await staged.clear();
+      await reserve.growTo(reserveBytesPerSegment * log.segments.length);
       await reserve.fill();
       const tail = (): LogPosition => log.tail;
       const format = new BatchFormat({ batchBytesMax }, { clock: newAppendClock?.(tail) ?? clock, tail });
@@ -327,6 +333,7 @@ export class LogStorage implements RaftStorage {
   }
 
   async hasSpace(): Promise<boolean> {
+    await this.#reserve.growTo(reserveBytesPerSegment * this.log.segments.length);
     const nowMs = this.#clock.monotonicMs();
     const freeBytes = await this.#reserve.freeBytes(nowMs);
     if (freeBytes < this.#roomBytes) this.#isFull = true;

@@ -3,10 +3,7 @@ import { isNoSpace } from '@commitlog/log';
 import { type Files, hasErrorCode, type OpenFile } from '@commitlog/runtime';
 import { removeIfThere, writeNew } from './side-file.js';
 
-/**
- * Sufficient for several new segments, manifests of some thousand segments, and thousands of small
- * entries.
- */
+/** Sufficient for several new segments, a small manifest, and thousands of small entries. */
 const bytesMin = 256 * 1024;
 /**
  * Size of the pieces in which the reserve is released. Other programs may take space that is not
@@ -36,7 +33,7 @@ export class Reserve {
   readonly #files: Files;
   readonly #path: string;
   readonly #directory: string;
-  readonly #bytes: number;
+  #bytes: number;
   readonly #answerMs: number;
   readonly #answers: Map<'free' | 'room', { readonly untilMs: number; readonly answer: Promise<unknown> }> = new Map();
   #isWhole = false;
@@ -72,6 +69,16 @@ export class Reserve {
    */
   async fill(): Promise<boolean> {
     return this.#isWhole || (await this.#inTurn(() => this.#fill()));
+  }
+
+  /** From now on, the reserve is whole only with at least this size. {@link fill} allocates it. */
+  async growTo(bytes: number): Promise<void> {
+    if (bytes <= this.#wholeBytes) return;
+    await this.#inTurn(async () => {
+      this.#wholeBytes = Math.max(this.#wholeBytes, Math.ceil(bytes / pieceBytes) * pieceBytes);
+      this.#bytes = Math.max(this.#bytes, this.#wholeBytes);
+      this.#isWhole = false;
+    });
   }
 
   /**

@@ -473,3 +473,23 @@ test.each([
   await storage.write([{ kind: 'stage-chunk', snapshot, offset: 0, data }, persist({ install: snapshot })]);
   expect((await reopen(disk)).state.applied.index).toBe(applied);
 });
+
+test('starts and trims on a full disk with a manifest of more than 256 KiB', async () => {
+  const disk = new SimulatedDisk();
+  const storage = await open(disk);
+  // Each entry fills a segment.
+  const entryAt = (index: number): Entry => dataEntry(index, 1, '.'.repeat(2100), index - 1);
+  for (let index = 1; index <= 1800; index += 1) {
+    // Raft asks once a second.
+    if (index % 100 === 0) await storage.hasSpace();
+    await storage.write([persist({ entries: [entryAt(index)] })]);
+  }
+  expect(disk.bytesOf('/member/log/MANIFEST').length).toBeGreaterThan(256 * 1024);
+  const full = disk.clone();
+  full.capacityBytes = full.usedBytes;
+  const again = await open(full);
+  full.capacityBytes = full.usedBytes;
+  const data = await stateAt(again, 10);
+  await again.write([{ kind: 'save-snapshot', snapshot: meta(10, 1), data, logStart: 10 }]);
+  expect(again.log.start.index).toBe(10);
+});
