@@ -6,9 +6,6 @@ import { bufferOf } from '@commitlog/runtime';
 import { isEssential } from './entries.js';
 import type { Reserve } from './reserve.js';
 
-/** Part of the reserve for hard states, truncations and trims. */
-const leftBytes = 64 * 1024;
-
 interface Append {
   readonly first: Index;
   readonly last: Index;
@@ -74,7 +71,7 @@ export class Appends {
     // One at a time, because the log may write only some of several before the disk is full.
     for (const append of small) {
       for (const batch of append.batches) {
-        await this.#reserve.spend(() => this.#log.appendStamped([batch]), leftBytes);
+        await this.#reserve.spend(() => this.#log.appendStamped([batch]), this.#reserve.urgentBytes);
       }
       this.done += 1;
     }

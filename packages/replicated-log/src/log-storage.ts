@@ -116,11 +116,8 @@ const segmentBatches = 32_768;
  * the disk counts as full.
  */
 const roomBytesMax = 512 * 1024;
-/**
- * A start and a trim write a new manifest next to the old one, also on a full disk. This is about
- * twice the size of a segment's entry in it.
- */
-const reserveBytesPerSegment = 512;
+/** Upper estimate for the size of a segment's entry in the manifest. */
+const manifestEntryBytes = 256;
 /** Maximum number of unreadable entries that a failed read reports. */
 const namedMax = 1024;
 
@@ -141,7 +138,7 @@ export class LogStorage implements RaftStorage {
   readonly format: BatchFormat;
   /**
    * The state derived from the committed batches by {@link logMachine}. Saved whenever a segment is
-   * sealed.
+   * full, and with each snapshot.
    */
   readonly state: LogState;
   /** The logs that share the Raft group of this one. Part of `state`. */
@@ -208,7 +205,7 @@ export class LogStorage implements RaftStorage {
       const repairs = await Repairs.open(dir, files, log, await termRuns(log));
       const staged = new StagedSnapshot(dir, files, reserve);
       await staged.clear();
-      await reserve.growTo(reserveBytesPerSegment * log.segments.length);
+      await reserve.growFor(manifestEntryBytes * log.segments.length);
       await reserve.fill();
       const tail = (): LogPosition => log.tail;
       const format = new BatchFormat({ batchBytesMax }, { clock: newAppendClock?.(tail) ?? clock, tail });
@@ -333,7 +330,7 @@ export class LogStorage implements RaftStorage {
   }
 
   async hasSpace(): Promise<boolean> {
-    await this.#reserve.growTo(reserveBytesPerSegment * this.log.segments.length);
+    await this.#reserve.growFor(manifestEntryBytes * this.log.segments.length);
     const nowMs = this.#clock.monotonicMs();
     const freeBytes = await this.#reserve.freeBytes(nowMs);
     if (freeBytes < this.#roomBytes) this.#isFull = true;

@@ -5,6 +5,7 @@ import { removeIfThere, writeNew } from './side-file.js';
 
 /** Sufficient for several new segments, a small manifest, and thousands of small entries. */
 const bytesMin = 256 * 1024;
+const urgentBytesMin = 64 * 1024;
 /**
  * Size of the pieces in which the reserve is released. Other programs may take space that is not
  * used at once.
@@ -41,6 +42,8 @@ export class Reserve {
   #isSmall = false;
   /** The size that it had when it was last whole. Records must not get the released part. */
   #wholeBytes: number = bytesMin;
+  /** Size of the largest manifest of the logs that use the reserve, in whole pieces. */
+  #manifestBytes = 0;
   #isRewritten = false;
   /** Runs one operation at a time. */
   #turn: Promise<unknown> = Promise.resolve();
@@ -71,13 +74,22 @@ export class Reserve {
     return this.#isWhole || (await this.#inTurn(() => this.#fill()));
   }
 
-  /** From now on, the reserve is whole only with at least this size. {@link fill} allocates it. */
-  async growTo(bytes: number): Promise<void> {
-    if (bytes <= this.#wholeBytes) return;
+  /** The part for hard states, truncations and trims, which other operations must leave. */
+  get urgentBytes(): number {
+    return urgentBytesMin + this.#manifestBytes;
+  }
+
+  /**
+   * A start and a trim write a new manifest next to the old one. From now on, the reserve is whole
+   * only with twice the size of this one. {@link fill} allocates the space.
+   */
+  async growFor(manifestBytes: number): Promise<void> {
+    const rounded = Math.floor(manifestBytes / pieceBytes) * pieceBytes;
+    if (rounded <= this.#manifestBytes) return;
     await this.#inTurn(async () => {
-      this.#wholeBytes = Math.max(this.#wholeBytes, Math.ceil(bytes / pieceBytes) * pieceBytes);
-      this.#bytes = Math.max(this.#bytes, this.#wholeBytes);
-      this.#isWhole = false;
+      this.#manifestBytes = Math.max(this.#manifestBytes, rounded);
+      this.#bytes = Math.max(this.#bytes, 2 * rounded);
+      if (this.#wholeBytes < 2 * rounded) this.#isWhole = false;
     });
   }
 
@@ -169,10 +181,14 @@ export class Reserve {
     try {
       const isAmple = this.#bytes > bytesMin && this.#isAmple(await this.#freeBytes());
       this.#isSmall = this.#bytes > bytesMin && !isAmple;
-      this.#isWhole = await this.#withFile(
-        async (file) =>
-          (isAmple && (await this.#allocate(file, this.#bytes))) || (await this.#allocate(file, this.#wholeBytes)),
-      );
+      const needed = Math.max(this.#wholeBytes, 2 * this.#manifestBytes);
+      this.#isWhole = await this.#withFile(async (file) => {
+        if (isAmple && (await this.#allocate(file, this.#bytes))) return true;
+        if (await this.#allocate(file, needed)) return true;
+        // It cannot grow, but must get back what it has released.
+        if (needed > this.#wholeBytes) await this.#allocate(file, this.#wholeBytes);
+        return false;
+      });
     } catch (error) {
       if (!isNoSpace(error)) throw error;
     }
