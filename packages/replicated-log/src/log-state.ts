@@ -24,7 +24,7 @@ export interface CarriedState {
 /**
  * The state derived from the committed batches of a log: the producers, the HTTP requests, the
  * metadata, the logical start, and the applied position. It is kept in memory, and saved when a
- * segment is sealed and with each snapshot.
+ * segment is full and with each snapshot.
  */
 export class LogState {
   readonly #producersMax: number | undefined;

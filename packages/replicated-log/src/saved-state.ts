@@ -19,16 +19,22 @@ export async function newestState(log: Log, snapshot: Buffer | undefined): Promi
 }
 
 /**
- * The state of a log at its logical start, if the snapshot with that state is lost. Without a later
- * checkpoint, producers that were last seen before the start are unknown. Their batches are
- * refused, so nothing is appended twice.
+ * The state of a log at its logical start, if the snapshot with that state is lost. It comes from a
+ * checkpoint or an older snapshot whose state belongs to a later point. Without one, producers that
+ * were last seen before the start are unknown. Their batches are refused, so nothing is appended
+ * twice.
  *
- * @returns `undefined` if there is no such checkpoint, and `isRequired`
+ * @returns `undefined` if there is none, and `isRequired`
  */
-export async function stateAtStart(log: Log, isRequired: boolean): Promise<DerivedState | undefined> {
+export async function stateAtStart(
+  log: Log,
+  olderSnapshot: Buffer | undefined,
+  isRequired: boolean,
+): Promise<DerivedState | undefined> {
   const { start } = log;
-  const saved = await newestCheckpoint(log);
-  if (saved !== undefined && saved.derived.index >= start.index) return { ...saved, start, applied: start };
+  const candidates = [await newestCheckpoint(log), olderSnapshot && decodeState(olderSnapshot)];
+  const saved = candidates.find((state) => state !== undefined && state.derived.index >= start.index);
+  if (saved !== undefined) return { ...saved, start, applied: start };
   return isRequired ? undefined : stateFrom(start);
 }
 

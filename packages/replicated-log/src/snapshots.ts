@@ -92,7 +92,7 @@ export class Snapshots {
       if (!isNoSpace(error) || !this.#settings.isDerivable) throw error;
       // A snapshot with many producers may be larger than the reserve, so the log frees space
       // first. The snapshot is valid even if it is only in memory: the next start derives it from
-      // the manifest and the newest checkpoint.
+      // the manifest, and a checkpoint or the previous snapshot.
       await this.#trim(start, true);
       return await save().catch((again: unknown) => {
         if (!isNoSpace(again)) throw again;
@@ -117,7 +117,7 @@ export class Snapshots {
       const message = `the snapshot of entry ${start.index} cannot be read, and the members as of there are not known. Nothing was changed. Rebuild this replica from its peers under a new storage id`;
       throw new RaftError('ERR_RAFT_STORAGE', message);
     }
-    const state = await stateAtStart(this.#log, this.#settings.carriesLogs);
+    const state = await stateAtStart(this.#log, this.newest?.data, this.#settings.carriesLogs);
     if (state === undefined) {
       const message = `the snapshot of entry ${start.index} cannot be read, and has the state of the logs that share this group. Nothing was changed. Rebuild this replica from its peers under a new storage id`;
       throw new RaftError('ERR_RAFT_STORAGE', message);

@@ -474,22 +474,24 @@ test.each([
   expect((await reopen(disk)).state.applied.index).toBe(applied);
 });
 
-test('starts and trims on a full disk with a manifest of more than 256 KiB', async () => {
+test('keeps its producers if a trim has freed too little space for the snapshot, and there is no checkpoint', async () => {
   const disk = new SimulatedDisk();
-  const storage = await open(disk);
-  // Each entry fills a segment.
-  const entryAt = (index: number): Entry => dataEntry(index, 1, '.'.repeat(2100), index - 1);
-  for (let index = 1; index <= 1800; index += 1) {
-    // Raft asks once a second.
-    if (index % 100 === 0) await storage.hasSpace();
-    await storage.write([persist({ entries: [entryAt(index)] })]);
+  const storage = await open(disk, { founders });
+  for (const entry of [2, 3, 4].map((index) => dataEntry(index, 1, 'x', index - 2))) {
+    await storage.write([persist({ entries: [entry] })]);
+    storage.state.apply(Buffer.from(entry.data));
+    await storage.log.seal();
   }
-  expect(disk.bytesOf('/member/log/MANIFEST').length).toBeGreaterThan(256 * 1024);
-  const full = disk.clone();
-  full.capacityBytes = full.usedBytes;
-  const again = await open(full);
-  full.capacityBytes = full.usedBytes;
-  const data = await stateAt(again, 10);
-  await again.write([{ kind: 'save-snapshot', snapshot: meta(10, 1), data, logStart: 10 }]);
-  expect(again.log.start.index).toBe(10);
+  for (let id = 1; id <= 20_000; id += 1)
+    storage.state.producers.opened({ id, epoch: 0, subject: '', name: `${id}` }, 1);
+  const trim = async (index: number): Promise<void> => {
+    storage.state.trimmed(await storage.log.positionAt(index));
+    const [snapshot, data] = [meta(index, 1), storage.state.encode()];
+    await storage.write([{ kind: 'save-snapshot', snapshot, data, logStart: index }]);
+  };
+  await trim(2);
+  disk.capacityBytes = disk.usedBytes;
+  await trim(3);
+  const again = await reopen(disk);
+  expect([again.snapshot?.meta.id, again.state.producers.size]).toEqual(['derived.3.1', 20_000]);
 });
