@@ -5,7 +5,8 @@ import { removeIfThere, writeNew } from './side-file.js';
 
 /** Sufficient for several new segments, a small manifest, and thousands of small entries. */
 const bytesMin = 256 * 1024;
-const urgentBytesMin = 64 * 1024;
+/** Minimum for the urgent part of the reserve, and for the rest. */
+const partBytesMin = 64 * 1024;
 /**
  * Size of the pieces in which the reserve is released. Other programs may take space that is not
  * used at once.
@@ -76,7 +77,8 @@ export class Reserve {
 
   /** The part for hard states, truncations and trims, which other operations must leave. */
   get urgentBytes(): number {
-    return urgentBytesMin + this.#manifestBytes;
+    // A reserve that could not grow must still have space for a new leader's first entry.
+    return Math.min(partBytesMin + this.#manifestBytes, this.#wholeBytes - partBytesMin);
   }
 
   /**
@@ -185,8 +187,9 @@ export class Reserve {
       this.#isWhole = await this.#withFile(async (file) => {
         if (isAmple && (await this.#allocate(file, this.#bytes))) return true;
         if (await this.#allocate(file, needed)) return true;
-        // It cannot grow, but must get back what it has released.
-        if (needed > this.#wholeBytes) await this.#allocate(file, this.#wholeBytes);
+        // It grows as far as it can, and so gets back what it has released.
+        let bytes = this.#wholeBytes;
+        while (bytes < needed && (await this.#allocate(file, bytes))) bytes = this.#wholeBytes + pieceBytes;
         return false;
       });
     } catch (error) {

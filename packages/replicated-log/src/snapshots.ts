@@ -94,10 +94,7 @@ export class Snapshots {
       // first. The snapshot is valid even if it is only in memory: the next start derives it from
       // the manifest, and a checkpoint or the previous snapshot.
       await this.#trim(start, true);
-      return await save().catch((again: unknown) => {
-        if (!isNoSpace(again)) throw again;
-        this.#file.hold(snapshot);
-      });
+      return await this.#saveOrHold(snapshot);
     }
     await this.#trim(start);
   }
@@ -125,13 +122,19 @@ export class Snapshots {
     const { index, term } = start;
     const { configuration, index: configurationIndex } = placed;
     const meta = { id: `derived.${index}.${term}`, index, term, configuration, configurationIndex };
-    const snapshot = { meta, data: encodeState(state) };
-    await this.#reserve
-      .spend(() => this.#file.save(snapshot))
-      .catch((error: unknown) => {
-        if (!isNoSpace(error)) throw error;
-        this.#file.hold(snapshot);
-      });
+    await this.#saveOrHold({ meta, data: encodeState(state) });
+  }
+
+  /** Keeps the snapshot only in memory if the disk has no space for it. */
+  async #saveOrHold(snapshot: Snapshot): Promise<void> {
+    try {
+      await this.#reserve.spend(() => this.#file.save(snapshot));
+    } catch (error) {
+      if (!isNoSpace(error)) throw error;
+      this.#file.hold(snapshot);
+      // The attempt has released the whole reserve.
+      await this.#reserve.fill();
+    }
   }
 
   async #readablePosition(index: Index): Promise<LogPosition | undefined> {

@@ -474,7 +474,7 @@ test.each([
   expect((await reopen(disk)).state.applied.index).toBe(applied);
 });
 
-test('keeps its producers if a trim has freed too little space for the snapshot, and there is no checkpoint', async () => {
+test('keeps its producers and its reserve without a checkpoint, if a trim frees too little space for the snapshot', async () => {
   const disk = new SimulatedDisk();
   const storage = await open(disk, { founders });
   for (const entry of [2, 3, 4].map((index) => dataEntry(index, 1, 'x', index - 2))) {
@@ -492,6 +492,10 @@ test('keeps its producers if a trim has freed too little space for the snapshot,
   await trim(2);
   disk.capacityBytes = disk.usedBytes;
   await trim(3);
-  const again = await reopen(disk);
+  expect(disk.bytesOf('/member/RESERVE').length).toBe(256 * 1024);
+  const copy = disk.clone();
+  copy.capacityBytes = disk.capacityBytes;
+  const again = await open(copy);
   expect([again.snapshot?.meta.id, again.state.producers.size]).toEqual(['derived.3.1', 20_000]);
+  expect(copy.bytesOf('/member/RESERVE').length).toBe(256 * 1024);
 });

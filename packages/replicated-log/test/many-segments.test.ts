@@ -6,7 +6,7 @@ import { encodeMetadata } from '../src/control-batches.js';
 import { encodeState, stateFrom } from '../src/derived-state.js';
 import { entryOf } from '../src/entries.js';
 import { LogStorage } from '../src/index.js';
-import { dataEntry } from './entries.js';
+import { controlBatchAt, dataEntry } from './entries.js';
 
 /* A start and a trim write a whole manifest, which must fit into the reserve of a full disk. */
 
@@ -57,10 +57,11 @@ test('starts and trims on a full disk with a manifest of more than 256 KiB', asy
   expect(await trim(storage, 10)).toBe(10);
 });
 
-test('keeps the reserve that it has if a larger one does not fit', async () => {
+test("stores a new leader's first entry and trims, although the reserve has no space to grow", async () => {
   const disk = filled(older.clone());
   const storage = await open(disk);
   filled(disk);
+  await append(storage, entryOf(controlBatchAt('noop', 1001, 1, 1000)));
   expect(await trim(storage, 10)).toBe(10);
 });
 
@@ -77,4 +78,13 @@ test('can trim after essential entries have used their part of the reserve', asy
   };
   await expect(changeMetadata()).rejects.toThrow(NoSpaceError);
   expect(await trim(storage, 10)).toBe(10);
+});
+
+test('gets back the space that a start has used, if a part of the reserve was missing before', async () => {
+  const disk = large.clone();
+  const file = await disk.files.open('/member/RESERVE', 'write');
+  await file.resize(512 * 1024);
+  await file.close();
+  await open(filled(disk));
+  expect(disk.bytesOf('/member/RESERVE').length).toBe(512 * 1024);
 });
