@@ -4,7 +4,7 @@ import type { Index } from '@commitlog/raft';
 import { baseOffsetOf, countOf } from '@commitlog/record';
 import { type CarriedRecord, overheadBytesOf } from './carried-batch.js';
 import { type CarriedBatch, type CarriedPart, carriedBatch, RememberedBatches } from './carried-part.js';
-import { decodeState, stateFrom } from './derived-state.js';
+import { decodeState, jsonBytesOf, stateFrom } from './derived-state.js';
 import { positionAfter } from './entries.js';
 import { type CarriedState, LogState } from './log-state.js';
 import { NewestBatches } from './newest-batches.js';
@@ -18,6 +18,8 @@ const rangeBytesDefault = 1024 * 1024;
 /** Number of batches of a group whose entries are remembered. */
 const rememberedMax = 20_000;
 const numbersPerPart = 13;
+/** Maximum encoded size of the lengths and the stage of a log, or of the numbers of the group. */
+const fixedBytesMax = 64;
 
 export interface CarriedLogsSettings {
   /** Number of producers that each log remembers. */
@@ -39,6 +41,7 @@ export class CarriedLogState {
   #parts: CarriedPart[] = [];
   /** Most logs do not change between two checkpoints. */
   #encoded: Buffer | undefined;
+  #encodedBytesMax: number | undefined;
 
   constructor(id: string, settings: CarriedLogsSettings, remembered: RememberedBatches) {
     this.id = id;
@@ -86,7 +89,7 @@ export class CarriedLogState {
    * @param written what the group had written before that entry, in bytes
    */
   append(batch: Buffer, entry: LogPosition, written: number): void {
-    this.#encoded = undefined;
+    this.#forgetEncoded();
     const before = this.state.applied;
     const { term, appendTime } = entry;
     const after = { index: before.index + 1, term, nextOffset: before.nextOffset + countOf(batch), appendTime };
@@ -106,7 +109,7 @@ export class CarriedLogState {
     const after = positionAfter(batch);
     const part = this.partOf(after.index);
     if (part === undefined) return;
-    this.#encoded = undefined;
+    this.#forgetEncoded();
     let at = this.#parts.indexOf(part);
     const before = { ...after, index: after.index - 1, nextOffset: baseOffsetOf(batch) };
     // A leader copies a part from its start. If the copies of two leaders overlap, the part may
@@ -131,12 +134,25 @@ export class CarriedLogState {
     const { start, applied, isClosed } = this.state;
     this.state.resume({ ...stateFrom(applied), start, requests: { producers: [], isClosed } });
     this.#parts = [];
-    this.#encoded = undefined;
+    this.#forgetEncoded();
+  }
+
+  /** Upper bound for this log's share of the group's encoded state. */
+  get encodedBytesMax(): number {
+    const partBytes = numbersPerPart * varintBytesMax * this.#parts.length;
+    // A log that is not open is named twice.
+    this.#encodedBytesMax ??= fixedBytesMax + 2 * jsonBytesOf(this.id) + this.state.encodedBytesMax + partBytes;
+    return this.#encodedBytesMax;
   }
 
   encode(): Buffer {
     this.#encoded ??= this.#encode();
     return this.#encoded;
+  }
+
+  #forgetEncoded(): void {
+    this.#encoded = undefined;
+    this.#encodedBytesMax = undefined;
   }
 
   #encode(): Buffer {
@@ -155,7 +171,7 @@ export class CarriedLogState {
     const state = decodeState(bytes.subarray(reader.at, reader.at + stateBytes));
     reader.at += stateBytes;
     this.state.resume(state);
-    this.#encoded = undefined;
+    this.#forgetEncoded();
     this.#parts = Array.from({ length: reader.read() }, () => readPart(reader));
     return reader.at;
   }
@@ -309,6 +325,12 @@ export class CarriedLogs implements CarriedState {
     this.#written += overheadBytesOf(id) + ('batch' in record ? record.batch.length : 0);
     const isTrimmed = (this.#logs.get(id)?.state.start.nextOffset ?? 0) > firstOffset;
     if (isTrimmed || kind === 'release' || kind === 'removal') this.#lastDropped = entry.index;
+  }
+
+  get encodedBytesMax(): number {
+    let sum = fixedBytesMax;
+    for (const log of this.#logs.values()) sum += log.encodedBytesMax;
+    return sum;
   }
 
   encode(): Buffer | undefined {

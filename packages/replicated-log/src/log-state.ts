@@ -4,12 +4,15 @@ import { baseSequenceOf, countOf, hasRequest, producerEpochOf, producerIdOf } fr
 import { bufferOf } from '@commitlog/runtime';
 import type { CarriedRecord } from './carried-batch.js';
 import { controlRecordOf } from './control-batches.js';
-import { type DerivedState, decodeState, encodeState } from './derived-state.js';
+import { type DerivedState, decodeState, encodeState, jsonBytesOf } from './derived-state.js';
 import { positionAfter } from './entries.js';
 import { changeOf } from './log-request.js';
 import { decodeProducers, encodeProducers } from './producer-codec.js';
 import { ProducerTable } from './producer-table.js';
 import { RequestTable } from './request-table.js';
+
+/** Maximum encoded size of the positions of a state, and of the names of its fields. */
+const fixedBytesMax = 512;
 
 /** The state of the logs that share the Raft group of a log. */
 export interface CarriedState {
@@ -17,6 +20,8 @@ export interface CarriedState {
   apply(record: CarriedRecord, entry: LogPosition): void;
   /** @returns `undefined` if there are no logs */
   encode(): Buffer | undefined;
+  /** Upper bound for the size of what `encode` returns. Default: 0. */
+  readonly encodedBytesMax?: number;
   /** Restores what `encode` has returned. */
   resume(bytes: Buffer | undefined): void;
 }
@@ -105,6 +110,12 @@ export class LogState {
    */
   trimmed(start: LogPosition): void {
     if (start.index > this.#start.index && start.index <= this.#applied.index) this.#start = start;
+  }
+
+  /** Upper bound for the size of what `encode` returns. It visits no producer, so it is cheap. */
+  get encodedBytesMax(): number {
+    const tableBytes = this.#producers.encodedBytesMax + this.#requests.encodedBytesMax;
+    return fixedBytesMax + jsonBytesOf(this.#metadata) + tableBytes + (this.#carried?.encodedBytesMax ?? 0);
   }
 
   encode(): Buffer {

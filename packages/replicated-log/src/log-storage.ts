@@ -60,10 +60,7 @@ export interface LogStorageSettings extends Omit<LogSettings, 'checkpoint'> {
    * member. Default: 100,000.
    */
   readonly producersMax?: number;
-  /**
-   * Whether a lost snapshot can be derived from the log's own files. Then a full disk frees space
-   * before it stores a snapshot. Set it to false if snapshots name other files. Default: true.
-   */
+  /** @deprecated Has no effect: a snapshot is always stored before its entries are removed. */
   readonly isSnapshotDerivable?: boolean;
   /**
    * Whether other logs share the Raft group of this one. The state of these logs cannot be derived
@@ -178,7 +175,7 @@ export class LogStorage implements RaftStorage {
   static async open(settings: LogStorageSettings, components: LogStorageComponents): Promise<LogStorage> {
     checkSettings(settings);
     const { files, clock, newAppendClock, reserve: shared } = components;
-    const { dir, founders, firstOffset = 0, producersMax, isSnapshotDerivable = true, ...others } = settings;
+    const { dir, founders, firstOffset = 0, producersMax, ...others } = settings;
     const { carriesLogs = false, carriedRangeBytes, ...ofLog } = others;
     const { batchBytesMax = batchBytesMaxDefault, segmentBytes = roomBytesMax } = settings;
     const roomBytes = Math.min(segmentBytes, roomBytesMax);
@@ -205,16 +202,16 @@ export class LogStorage implements RaftStorage {
       const repairs = await Repairs.open(dir, files, log, await termRuns(log));
       const staged = new StagedSnapshot(dir, files, reserve);
       await staged.clear();
-      await reserve.growFor(manifestEntryBytes * log.segments.length);
-      await reserve.fill();
       const tail = (): LogPosition => log.tail;
       const format = new BatchFormat({ batchBytesMax }, { clock: newAppendClock?.(tail) ?? clock, tail });
       const storage = new LogStorage(
-        { roomBytes, isDerivable: isSnapshotDerivable, carriesLogs },
+        { roomBytes, carriesLogs },
         { log, format, state, carried, clock, configurations, file: snapshot, repairs, reserve, staged },
       );
       await storage.#snapshots.rederive();
       state.resume(await newestState(log, snapshot.newest?.data));
+      await storage.#growReserve();
+      await reserve.fill();
       if (first !== undefined && log.tail.index === 0) {
         if (firstOffset === 0) await storage.#found(first);
         else {
@@ -330,13 +327,15 @@ export class LogStorage implements RaftStorage {
   }
 
   async hasSpace(): Promise<boolean> {
-    await this.#reserve.growFor(manifestEntryBytes * this.log.segments.length);
+    await this.#growReserve();
     const nowMs = this.#clock.monotonicMs();
     const freeBytes = await this.#reserve.freeBytes(nowMs);
     if (freeBytes < this.#roomBytes) this.#isFull = true;
     // Free space may be unavailable because of a quota, so only a write shows that there is space
     // again.
     else if (this.#isFull) this.#isFull = !(await this.#reserve.hasRoom(this.#roomBytes, nowMs));
+    // The next append would fill it too, but the disk may be full by then.
+    else if (!this.#reserve.isWhole) this.#isFull = !(await this.#reserve.fill());
     return !this.#isFull;
   }
 
@@ -359,6 +358,10 @@ export class LogStorage implements RaftStorage {
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
+  }
+
+  #growReserve(): Promise<void> {
+    return this.#reserve.growFor(manifestEntryBytes * this.log.segments.length, this.state.encodedBytesMax);
   }
 
   /** Executes the parts of an operation that are not appends. */

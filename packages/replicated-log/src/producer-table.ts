@@ -1,5 +1,6 @@
 import type { Index } from '@commitlog/raft';
 import type { Random } from '@commitlog/runtime';
+import { jsonBytesOf } from './derived-state.js';
 import { type ProducerBatch, ProducerWindow } from './producer-window.js';
 
 /**
@@ -42,6 +43,8 @@ export const producersMaxDefault = 100_000;
 
 const sequences = 2 ** 32;
 const epochMax = 0xffff;
+/** Maximum encoded size of a producer without its subject, name and batches. */
+const producerBytesMax = 76;
 
 /**
  * The producers and their latest batches. The table is a pure function of a log's batches, without
@@ -54,15 +57,21 @@ export class ProducerTable {
   #names: Map<string, number> = new Map();
   /** The producer at the end of that order, if known. Its next batch need not move it. */
   #lastSeenId: number | undefined;
+  #encodedBytesMax = 0;
 
   /** @param producers in the order in which they were last seen */
   constructor(producersMax: number = producersMaxDefault, producers: Iterable<Producer> = []) {
     this.#producersMax = producersMax;
-    for (const producer of producers) this.#see(producer);
+    for (const producer of producers) this.#add(producer);
   }
 
   get size(): number {
     return this.#producers.size;
+  }
+
+  /** Upper bound for the encoded size of the producers. */
+  get encodedBytesMax(): number {
+    return this.#encodedBytesMax;
   }
 
   /** In the order in which they were last seen. */
@@ -78,6 +87,7 @@ export class ProducerTable {
     const copy = new ProducerTable(this.#producersMax);
     copy.#producers = new Map(this.#producers);
     copy.#names = new Map(this.#names);
+    copy.#encodedBytesMax = this.#encodedBytesMax;
     return copy;
   }
 
@@ -108,7 +118,7 @@ export class ProducerTable {
     const producer = { ...others, id: id === 0 ? index : id, batches };
     // The name now belongs to another id, so the previous producer is fenced.
     if (holder !== undefined && holder.id !== producer.id) this.#drop(holder.id);
-    this.#see(producer);
+    this.#add(producer);
   }
 
   /** Applies a data batch. It changes nothing for a producer that is no longer in this table. */
@@ -118,6 +128,7 @@ export class ProducerTable {
     const { subject, name, groupEpoch } = producer;
     // A spread takes longer than the rest of this method.
     const changed = { id, epoch, subject, name, groupEpoch, batches: producer.batches.with(batch) };
+    this.#encodedBytesMax += changed.batches.byteLength - producer.batches.byteLength;
     if (id === this.#lastSeenId) this.#producers.set(id, changed);
     else this.#see(changed);
   }
@@ -140,6 +151,13 @@ export class ProducerTable {
     return { kind: ahead < sequences / 2 ? 'gap' : 'stale', expected };
   }
 
+  /** Adds a producer, in place of its previous epoch. */
+  #add(producer: Producer): void {
+    this.#drop(producer.id);
+    this.#encodedBytesMax += encodedBytesMaxOf(producer);
+    this.#see(producer);
+  }
+
   /** Marks a producer as seen, and removes the one that was not seen for longest. */
   #see(producer: Producer): void {
     this.#producers.delete(producer.id);
@@ -155,6 +173,7 @@ export class ProducerTable {
     const producer = this.#producers.get(id);
     if (producer === undefined) return;
     this.#producers.delete(id);
+    this.#encodedBytesMax -= encodedBytesMaxOf(producer);
     if (this.#names.get(keyOf(producer)) === id) this.#names.delete(keyOf(producer));
   }
 }
@@ -162,6 +181,10 @@ export class ProducerTable {
 /** One of 2^52 ids, all of which are above every index. */
 export function randomProducerId(random: Random): number {
   return 2 ** 52 + (random.uint32() % 2 ** 20) * 2 ** 32 + random.uint32();
+}
+
+function encodedBytesMaxOf({ subject, name, batches }: Producer): number {
+  return producerBytesMax + jsonBytesOf(subject) + jsonBytesOf(name) + batches.byteLength;
 }
 
 /** Unique, because neither part contains a NUL. */

@@ -65,6 +65,11 @@ export class ProducerWindow {
     return baseOffset + count === 0 ? undefined : baseOffset + count - 1;
   }
 
+  /** Size of the encoded batches. */
+  get byteLength(): number {
+    return this.#bytes.length;
+  }
+
   /** The window of the next epoch: without batches, and with the same last offset. */
   reopened(): ProducerWindow {
     const { baseOffset, count, term, appendTime } = this.#last;

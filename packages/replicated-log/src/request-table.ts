@@ -1,4 +1,5 @@
 import { Buffer } from 'node:buffer';
+import { jsonBytesOf } from './derived-state.js';
 import type { RequestChange, RequestProducer } from './log-request.js';
 import { producersMaxDefault } from './producer-table.js';
 
@@ -35,6 +36,8 @@ interface Producer {
 
 /** Clients repeat only their last requests. */
 const repeatedMax = 100;
+/** Maximum encoded size of a producer without its key. */
+const producerBytesMax = 37;
 
 /**
  * The producers of HTTP requests to a log, the last `Stream-Seq`, and whether the log is closed. A
@@ -48,18 +51,26 @@ export class RequestTable {
   readonly #producersMax: number;
   /** By id and owner, in the order in which they were last seen. */
   readonly #producers: Map<string, Producer>;
+  /** Encoded size of the keys of all producers. */
+  #keyBytes = 0;
   #streamSequence: string | undefined;
   #isClosed: boolean;
 
   constructor(producersMax: number = producersMaxDefault, saved: SavedRequests = { producers: [] }) {
     this.#producersMax = producersMax;
     this.#producers = new Map(saved.producers.map(([key, epoch, sequence]) => [key, { epoch, sequence }]));
+    for (const key of this.#producers.keys()) this.#keyBytes += jsonBytesOf(key);
     this.#streamSequence = saved.streamSequence;
     this.#isClosed = saved.isClosed ?? false;
   }
 
   get isClosed(): boolean {
     return this.#isClosed;
+  }
+
+  /** Upper bound for the encoded size of the producers and the last `Stream-Seq`. */
+  get encodedBytesMax(): number {
+    return this.#keyBytes + producerBytesMax * this.#producers.size + jsonBytesOf(this.#streamSequence ?? '');
   }
 
   clone(): RequestTable {
@@ -104,12 +115,18 @@ export class RequestTable {
     if (producer !== undefined) {
       const { epoch, sequence } = producer;
       const key = keyOf(producer);
-      this.#producers.delete(key);
+      if (!this.#producers.delete(key)) this.#keyBytes += jsonBytesOf(key);
       this.#producers.set(key, { epoch, sequence });
-      if (this.#producers.size > this.#producersMax) this.#producers.delete(this.#producers.keys().next().value!);
+      if (this.#producers.size > this.#producersMax) this.#forgetOldest();
     }
     if (streamSequence !== undefined) this.#streamSequence = streamSequence;
     if (close) this.#isClosed = true;
+  }
+
+  #forgetOldest(): void {
+    const [oldest] = this.#producers.keys();
+    this.#producers.delete(oldest!);
+    this.#keyBytes -= jsonBytesOf(oldest!);
   }
 }
 

@@ -45,6 +45,8 @@ export class Reserve {
   #wholeBytes: number = bytesMin;
   /** Size of the largest manifest of the logs that use the reserve, in whole pieces. */
   #manifestBytes = 0;
+  /** The same for their next snapshots. */
+  #snapshotBytes = 0;
   #isRewritten = false;
   /** Runs one operation at a time. */
   #turn: Promise<unknown> = Promise.resolve();
@@ -78,20 +80,21 @@ export class Reserve {
   /** The part for hard states, truncations and trims, which other operations must leave. */
   get urgentBytes(): number {
     // A reserve that could not grow must still have space for a new leader's first entry.
-    return Math.min(partBytesMin + this.#manifestBytes, this.#wholeBytes - partBytesMin);
+    return Math.min(partBytesMin + this.#manifestBytes + this.#snapshotBytes, this.#wholeBytes - partBytesMin);
   }
 
   /**
-   * A start and a trim write a new manifest next to the old one. From now on, the reserve is whole
-   * only with twice the size of this one. {@link fill} allocates the space.
+   * A start and a trim write a new manifest next to the old one, and a trim also a new snapshot.
+   * From now on, the reserve is whole only with twice these sizes. {@link fill} allocates the space.
    */
-  async growFor(manifestBytes: number): Promise<void> {
-    const rounded = Math.floor(manifestBytes / pieceBytes) * pieceBytes;
-    if (rounded <= this.#manifestBytes) return;
+  async growFor(manifestBytes: number, snapshotBytes = 0): Promise<void> {
+    const [manifest, snapshot] = [inWholePieces(manifestBytes), inWholePieces(snapshotBytes)];
+    if (manifest <= this.#manifestBytes && snapshot <= this.#snapshotBytes) return;
     await this.#inTurn(async () => {
-      this.#manifestBytes = Math.max(this.#manifestBytes, rounded);
-      this.#bytes = Math.max(this.#bytes, 2 * rounded);
-      if (this.#wholeBytes < 2 * rounded) this.#isWhole = false;
+      this.#manifestBytes = Math.max(this.#manifestBytes, manifest);
+      this.#snapshotBytes = Math.max(this.#snapshotBytes, snapshot);
+      this.#bytes = Math.max(this.#bytes, this.#neededBytes);
+      if (this.#wholeBytes < this.#neededBytes) this.#isWhole = false;
     });
   }
 
@@ -101,9 +104,10 @@ export class Reserve {
    *
    * @param run must change nothing when it throws for lack of space, because it is called again
    * @param leftBytes part of the reserve to keep for more urgent operations
+   * @param stepBytes how much to release before each attempt. Default and minimum: 32 KiB
    * @throws errors of `run`
    */
-  async spend<T>(run: () => Promise<T>, leftBytes = 0): Promise<T> {
+  async spend<T>(run: () => Promise<T>, leftBytes = 0, stepBytes = 0): Promise<T> {
     // While there is space, the logs that share a reserve do not wait for each other.
     try {
       return await run();
@@ -115,7 +119,7 @@ export class Reserve {
         try {
           return await run();
         } catch (error) {
-          if (!isNoSpace(error) || !(await this.#giveUpPiece(leftBytes))) throw error;
+          if (!isNoSpace(error) || !(await this.#giveUpPiece(leftBytes, stepBytes))) throw error;
         }
       }
     });
@@ -146,6 +150,11 @@ export class Reserve {
     return nowMs === undefined ? probe() : this.#recent('room', nowMs, probe);
   }
 
+  get #neededBytes(): number {
+    // A trim that frees nothing may leave a larger snapshot, and the next trim writes another one.
+    return Math.max(bytesMin, 2 * this.#manifestBytes) + 2 * this.#snapshotBytes;
+  }
+
   /** Hundreds of logs that share the reserve ask the same each second. */
   #recent<T>(question: 'free' | 'room', nowMs: number, ask: () => Promise<T>): Promise<T> {
     const known = this.#answers.get(question);
@@ -160,8 +169,8 @@ export class Reserve {
   }
 
   /** A large reserve must not take the last space of a disk. */
-  #isAmple(freeBytes: number): boolean {
-    return freeBytes > 4 * this.#bytes;
+  #isAmple(freeBytes: number, bytes = this.#bytes): boolean {
+    return freeBytes > 4 * bytes;
   }
 
   async #hasRoom(bytes: number): Promise<boolean> {
@@ -183,7 +192,7 @@ export class Reserve {
     try {
       const isAmple = this.#bytes > bytesMin && this.#isAmple(await this.#freeBytes());
       this.#isSmall = this.#bytes > bytesMin && !isAmple;
-      const needed = Math.max(this.#wholeBytes, 2 * this.#manifestBytes);
+      const needed = Math.max(this.#wholeBytes, this.#neededBytes);
       this.#isWhole = await this.#withFile(async (file) => {
         if (isAmple && (await this.#allocate(file, this.#bytes))) return true;
         if (await this.#allocate(file, needed)) return true;
@@ -201,6 +210,8 @@ export class Reserve {
   /** Makes the file at least this large. */
   async #allocate(file: OpenFile, wanted: number): Promise<boolean> {
     const size = await file.size();
+    // The previous process has enlarged it, possibly for a log that is not open yet.
+    if (size > this.#bytes && !this.#isAmple(await this.#freeBytes(), size)) this.#bytes = size;
     const end = Math.min(Math.max(size, wanted), this.#bytes);
     const from = this.#isRewritten ? Math.min(size, this.#bytes) : 0;
     try {
@@ -218,12 +229,12 @@ export class Reserve {
   }
 
   /** @returns whether a piece was released */
-  async #giveUpPiece(leftBytes: number): Promise<boolean> {
+  async #giveUpPiece(leftBytes: number, stepBytes: number): Promise<boolean> {
     this.#isWhole = false;
     return await this.#withFile(async (file) => {
       const size = await file.size();
       if (size <= leftBytes) return false;
-      await file.resize(Math.max(0, size - pieceBytes));
+      await file.resize(Math.max(0, size - Math.max(pieceBytes, inWholePieces(stepBytes))));
       // Some file systems free the blocks of a file only with its next sync.
       await file.sync();
       return true;
@@ -256,4 +267,9 @@ export class Reserve {
   get #probe(): string {
     return `${this.#path}.probe`;
   }
+}
+
+/** Rounds down: the minimum size of a reserve has space for the rest. */
+function inWholePieces(bytes: number): number {
+  return Math.floor(bytes / pieceBytes) * pieceBytes;
 }

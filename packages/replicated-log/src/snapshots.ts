@@ -10,9 +10,8 @@ import type { Snapshot, SnapshotFile } from './snapshot-file.js';
 import type { StagedSnapshot } from './staged-snapshot.js';
 import { mayContain, termRuns } from './term-runs.js';
 
-/** See `isSnapshotDerivable` and `carriesLogs` in `LogStorageSettings`. */
+/** See `carriesLogs` in `LogStorageSettings`. */
 export interface SnapshotsSettings {
-  readonly isDerivable: boolean;
   readonly carriesLogs: boolean;
 }
 
@@ -70,33 +69,25 @@ export class Snapshots {
   async install(meta: SnapshotMeta, isReplaced: boolean): Promise<void> {
     const snapshot = { meta, data: await this.#staged.take(meta.id) };
     const position = positionIn(snapshot);
-    if (meta.index >= this.newestIndex) await this.#reserve.spend(() => this.#file.save(snapshot));
+    if (meta.index >= this.newestIndex) await this.#store(snapshot);
     if (isReplaced) await this.#reserve.spend(() => replaceBy(snapshot, this.#log, this.#configurations));
     this.#state.trimmed(position);
     if (isReplaced) await this.#repairs.truncate(0);
     else if (meta.index > this.#log.start.index) await this.#trim(position);
   }
 
-  /** Stores a snapshot of this member, and trims the log through `logStart`. */
+  /**
+   * Stores a snapshot of this member, and then trims the log through `logStart`. The order holds on
+   * a full disk too: until the snapshot is stored, the state may be only in the entries.
+   */
   async save(snapshot: Snapshot, logStart: Index): Promise<void> {
     const position = positionIn(snapshot);
     if (position.index < this.newestIndex) return;
-    const save = (): Promise<void> => this.#reserve.spend(() => this.#file.save(snapshot));
-    if (logStart <= this.#log.start.index) return await save();
+    await this.#store(snapshot);
+    if (logStart <= this.#log.start.index) return;
     const start = logStart === position.index ? position : await this.#readablePosition(logStart);
     // The log keeps its start if damage hides the new one. The next snapshot trims it.
-    if (start === undefined) return await save();
-    try {
-      await save();
-    } catch (error) {
-      if (!isNoSpace(error) || !this.#settings.isDerivable) throw error;
-      // A snapshot with many producers may be larger than the reserve, so the log frees space
-      // first. The snapshot is valid even if it is only in memory: the next start derives it from
-      // the manifest, and a checkpoint or the previous snapshot.
-      await this.#trim(start, true);
-      return await this.#saveOrHold(snapshot);
-    }
-    await this.#trim(start);
+    if (start !== undefined) await this.#trim(start);
   }
 
   /**
@@ -122,18 +113,23 @@ export class Snapshots {
     const { index, term } = start;
     const { configuration, index: configurationIndex } = placed;
     const meta = { id: `derived.${index}.${term}`, index, term, configuration, configurationIndex };
-    await this.#saveOrHold({ meta, data: encodeState(state) });
+    const snapshot = { meta, data: encodeState(state) };
+    await this.#store(snapshot).catch((error: unknown) => {
+      if (!isNoSpace(error)) throw error;
+      // The next start derives it again.
+      this.#file.hold(snapshot);
+    });
   }
 
-  /** Keeps the snapshot only in memory if the disk has no space for it. */
-  async #saveOrHold(snapshot: Snapshot): Promise<void> {
+  async #store(snapshot: Snapshot): Promise<void> {
+    // Each attempt writes the snapshot from its beginning, so a large one needs large steps.
+    const stepBytes = snapshot.data.length / 8;
     try {
-      await this.#reserve.spend(() => this.#file.save(snapshot));
+      await this.#reserve.spend(() => this.#file.save(snapshot), 0, stepBytes);
     } catch (error) {
-      if (!isNoSpace(error)) throw error;
-      this.#file.hold(snapshot);
-      // The attempt has released the whole reserve.
-      await this.#reserve.fill();
+      // The attempts have released the whole reserve.
+      if (isNoSpace(error)) await this.#reserve.fill();
+      throw error;
     }
   }
 
@@ -145,8 +141,8 @@ export class Snapshots {
   }
 
   /** The next write waits for the removal of files only if it needs their space. */
-  async #trim(position: LogPosition, isSpaceNeeded = this.#isFull()): Promise<void> {
-    const options = { isRemovalAwaited: isSpaceNeeded };
+  async #trim(position: LogPosition): Promise<void> {
+    const options = { isRemovalAwaited: this.#isFull() };
     await this.#reserve.spend(() => this.#log.trimBefore(position.index + 1, position, options));
     this.#configurations.compact(position.index);
     await this.#repairs.trimmed().catch((error: unknown) => {

@@ -1,5 +1,6 @@
 import { encodeBatch, stampBatch } from '@commitlog/record';
 import { describe, expect, test } from 'vitest';
+import { CarriedLogs } from '../src/carried-logs.js';
 import { encodeRegistration, encodeTrim } from '../src/control-batches.js';
 import { decodeState } from '../src/derived-state.js';
 import { positionAfter } from '../src/entries.js';
@@ -68,4 +69,46 @@ test('never moves the start back, even if a later batch says so', () => {
   stampBatch(back, { index: 9, term: 1, baseOffset: 6, appendTime: 1009 });
   state.apply(back);
   expect(state.start.index).toBe(3);
+});
+
+describe('the bound for the encoded size', () => {
+  const large = 2 ** 52;
+  const textOf = (at: number): string => `${at}`.padEnd(40, '\u0001€"');
+  const changes: Record<string, (at: number, state: LogState, carried: CarriedLogs) => void> = {
+    producers: (at, { producers }) => {
+      const opening = producers.opening({ subject: textOf(0), name: textOf(at % 2 === 0 ? 0 : at), groupEpoch: large });
+      producers.opened(opening, large + at);
+      const { id, epoch } = producers.named(opening)!;
+      for (let sequence = 0; sequence < at % 100; sequence += 1) {
+        producers.appended(id, epoch, {
+          sequence,
+          count: 1,
+          baseOffset: large + 100 * at + sequence,
+          term: 1,
+          appendTime: large,
+        });
+      }
+    },
+    'HTTP requests': (at, { requests }) => {
+      const producer = { id: textOf(at % 2 === 0 ? 0 : at), owner: textOf(0), epoch: large, sequence: large };
+      requests.apply({ producer, streamSequence: textOf(at), close: true });
+    },
+    'logs that share the group': (at, _state, carried) => {
+      const entry = { index: large + at, term: large, nextOffset: 0, appendTime: large };
+      carried.apply({ kind: 'append', log: `${at % 20}`.padEnd(100, '.'), batch: data(0) }, entry);
+    },
+  };
+
+  test.each(Object.entries(changes))('is close above the size of %s, also after a restart', (_name, change) => {
+    const carried = new CarriedLogs({ rangeBytes: 1 });
+    const state = new LogState(30, carried);
+    for (let at = 0; at < 300; at += 1) {
+      change(at, state, carried);
+      expect(state.encodedBytesMax).toBeGreaterThanOrEqual(state.encode().length);
+    }
+    expect(state.encodedBytesMax).toBeLessThan(3 * state.encode().length);
+    const restarted = new LogState(30, new CarriedLogs());
+    restarted.resume(decodeState(state.encode()));
+    expect(restarted.encodedBytesMax).toBe(state.encodedBytesMax);
+  });
 });

@@ -474,7 +474,7 @@ test.each([
   expect((await reopen(disk)).state.applied.index).toBe(applied);
 });
 
-test('keeps its producers and its reserve without a checkpoint, if a trim frees too little space for the snapshot', async () => {
+test('keeps its producers and its reserve if an earlier release has trimmed without a snapshot', async () => {
   const disk = new SimulatedDisk();
   const storage = await open(disk, { founders });
   for (const entry of [2, 3, 4].map((index) => dataEntry(index, 1, 'x', index - 2))) {
@@ -484,15 +484,10 @@ test('keeps its producers and its reserve without a checkpoint, if a trim frees 
   }
   for (let id = 1; id <= 20_000; id += 1)
     storage.state.producers.opened({ id, epoch: 0, subject: '', name: `${id}` }, 1);
-  const trim = async (index: number): Promise<void> => {
-    storage.state.trimmed(await storage.log.positionAt(index));
-    const [snapshot, data] = [meta(index, 1), storage.state.encode()];
-    await storage.write([{ kind: 'save-snapshot', snapshot, data, logStart: index }]);
-  };
-  await trim(2);
-  disk.capacityBytes = disk.usedBytes;
-  await trim(3);
-  expect(disk.bytesOf('/member/RESERVE').length).toBe(256 * 1024);
+  storage.state.trimmed(await storage.log.positionAt(2));
+  await storage.write([{ kind: 'save-snapshot', snapshot: meta(2, 1), data: storage.state.encode(), logStart: 2 }]);
+  await storage.log.trimBefore(4);
+  disk.capacityBytes = disk.usedBytes + 1000;
   const copy = disk.clone();
   copy.capacityBytes = disk.capacityBytes;
   const again = await open(copy);

@@ -1,0 +1,111 @@
+import { NoSpaceError, type StorageOperation } from '@commitlog/raft';
+import { SeededRandom, SimulatedClock, SimulatedDisk } from '@commitlog/simulation';
+import { expect, test } from 'vitest';
+import { LogStorage, Reserve } from '../src/index.js';
+import { dataEntry } from './entries.js';
+import { batchOf, Logs } from './logs.js';
+
+/* Trims on a full disk, with a snapshot that is larger than the usual reserve of 256 KiB. */
+
+const founders = { voters: ['a@1'], learners: [] };
+const producers = 2000;
+const nameOf = (id: number): string => `${id}`.padEnd(250, '.');
+
+function open({ files }: SimulatedDisk, reserve?: Reserve, dir = '/member'): Promise<LogStorage> {
+  return LogStorage.open({ dir, founders }, { files, clock: new SimulatedClock(), reserve });
+}
+
+/** Entries 2 to 4 have a segment each, which is much smaller than the snapshot. */
+async function withProducers(disk: SimulatedDisk, reserve?: Reserve): Promise<LogStorage> {
+  const storage = await open(disk, reserve);
+  for (const entry of [2, 3, 4].map((index) => dataEntry(index, 1, 'x', index - 2))) {
+    await storage.write([{ kind: 'persist', entries: [entry], repairs: [] }]);
+    storage.state.apply(Buffer.from(entry.data));
+    await storage.log.seal();
+  }
+  for (let id = 1; id <= producers; id += 1) {
+    storage.state.producers.opened({ id, epoch: 0, subject: '', name: nameOf(id) }, 1);
+  }
+  return storage;
+}
+
+async function trimOf({ state, log }: LogStorage, index: number): Promise<StorageOperation> {
+  state.trimmed(await log.positionAt(index));
+  const configuration = { ...founders, outgoing: [] };
+  const snapshot = { id: `s${index}`, index, term: 1, configuration, configurationIndex: 1 };
+  return { kind: 'save-snapshot', snapshot, data: state.encode(), logStart: index };
+}
+
+test('a power cut at any point of a trim leaves the entries, or their producers', async () => {
+  const disk = new SimulatedDisk();
+  const storage = await withProducers(disk);
+  await storage.hasSpace();
+  disk.capacityBytes = disk.usedBytes;
+  const crashed: SimulatedDisk[] = [];
+  const trim = await trimOf(storage, 3);
+  disk.onOperation = () => void crashed.push(disk.crash('lost', new SeededRandom('trim')));
+  await storage.write([trim]);
+  const found = new Set<string>();
+  for (const each of [...crashed, disk.clone()]) {
+    each.capacityBytes = Number.POSITIVE_INFINITY;
+    const { log, state } = await open(each);
+    found.add(log.start.index === 0 ? 'all entries' : `${state.producers.size} producers`);
+  }
+  expect([...found]).toEqual(['all entries', `${producers} producers`]);
+});
+
+test('keeps the entries and the reserve until the snapshot fits', async () => {
+  const disk = new SimulatedDisk();
+  const storage = await withProducers(disk);
+  disk.capacityBytes = disk.usedBytes;
+  const trim = await trimOf(storage, 3);
+  await expect(storage.write([trim])).rejects.toThrow(NoSpaceError);
+  expect([storage.log.start.index, disk.bytesOf('/member/RESERVE').length]).toEqual([0, 256 * 1024]);
+  disk.capacityBytes += 2 ** 20;
+  await storage.write([trim]);
+  expect(storage.log.start.index).toBe(3);
+});
+
+test('a start on a full disk keeps the shared reserve for a log that opens later', async () => {
+  const disk = new SimulatedDisk();
+  await (await open(disk, new Reserve('/', disk.files), '/other')).close();
+  const storage = await withProducers(disk, new Reserve('/', disk.files));
+  await storage.hasSpace();
+  await storage.close();
+  const grownBytes = disk.bytesOf('/RESERVE').length;
+  expect(grownBytes).toBeGreaterThan(storage.state.encode().length);
+  disk.capacityBytes = disk.usedBytes + 100_000;
+  await (await open(disk, new Reserve('/', disk.files), '/other')).close();
+  expect(disk.bytesOf('/RESERVE').length).toBe(grownBytes);
+  disk.capacityBytes = Number.POSITIVE_INFINITY;
+  await open(disk, new Reserve('/', disk.files), '/other');
+  expect(disk.bytesOf('/RESERVE').length).toBe(256 * 1024);
+});
+
+test('a group keeps its producers through trims that free nothing, and restarts', async () => {
+  const logs = await new Logs('large snapshot', { segmentBytes: 2 ** 24 }).startAll();
+  const first = await logs.leading();
+  const opening = Array.from({ length: producers }, (_, id) => first.openProducer({ name: nameOf(id) }));
+  const [producer] = await logs.settled(Promise.all(opening));
+  const batchAt = (sequence: number): Buffer => batchOf(['.'.repeat(200_000)], producer, sequence);
+  for (let at = 0; at < 10; at += 1) await logs.settled(first.append(batchAt(at)));
+  await logs.pass(1500);
+  for (const disk of logs.disks) disk.capacityBytes = disk.usedBytes;
+  for (const before of [1, 2, 3, 10]) {
+    await logs.pass(3000);
+    await logs.settled((await logs.leading()).trim(before));
+    await logs.pass(1000);
+    for (const at of [0, 1, 2]) {
+      const { capacityBytes } = logs.disks[at]!;
+      await logs.cutPower(at);
+      logs.disks[at]!.capacityBytes = capacityBytes;
+    }
+    await logs.startAll();
+  }
+  await logs.pass(3000);
+  for (const at of [9, 10]) {
+    expect(await logs.settled((await logs.leading()).append(batchAt(at)))).toMatchObject({ baseOffset: at });
+  }
+  expect(logs.failures).toEqual([]);
+  await logs.stop();
+});
