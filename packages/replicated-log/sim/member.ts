@@ -67,15 +67,13 @@ export class Member extends SimulatedMember<ReplicatedLog, Plan> {
   }
 
   /**
-   * Flips a bit on the disk, only in a sealed segment, so that it is not taken for a torn write.
+   * Flips a bit in the snapshot or a sealed segment. In the last segment, it could be taken for a
+   * torn write.
    */
   flipBit(): void {
-    this.flipBitOf(
-      this.disk
-        .paths()
-        .filter((path) => path.endsWith('.log'))
-        .slice(0, -1),
-    );
+    const paths = this.disk.paths();
+    const sealed = paths.filter((path) => path.endsWith('.log')).slice(0, -1);
+    this.flipBitOf([...sealed, ...paths.filter((path) => path.endsWith('/SNAPSHOT'))]);
   }
 
   /** Describes the batches that this member should serve but cannot read from its disk. */

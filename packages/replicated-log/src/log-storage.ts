@@ -7,6 +7,7 @@ import {
   type MemberId,
   type MemberSet,
   NoSpaceError,
+  type RaftError,
   type RaftStorage,
   type StorageOperation,
   type StoredState,
@@ -149,6 +150,7 @@ export class LogStorage implements RaftStorage {
   readonly #roomBytes: number;
   /** Whether the last write or check found no space. */
   #isFull = false;
+  #snapshotProblem: RaftError | undefined;
 
   private constructor(settings: SnapshotsSettings & { readonly roomBytes: number }, parts: Parts) {
     this.log = parts.log;
@@ -168,8 +170,8 @@ export class LogStorage implements RaftStorage {
    * Opens or creates a member's directory, and completes what a crash has interrupted.
    *
    * @throws LogError as `openLog` does
-   * @throws RaftError `ERR_RAFT_STORAGE` if damage hides terms or members: this replica must be
-   *   rebuilt under a new storage id
+   * @throws RaftError `ERR_RAFT_STORAGE` if damage hides terms, members or producers: this replica
+   *   must be rebuilt under a new storage id
    * @throws TypeError if the founders are not a valid group
    */
   static async open(settings: LogStorageSettings, components: LogStorageComponents): Promise<LogStorage> {
@@ -208,7 +210,7 @@ export class LogStorage implements RaftStorage {
         { roomBytes, carriesLogs },
         { log, format, state, carried, clock, configurations, file: snapshot, repairs, reserve, staged },
       );
-      await storage.#snapshots.rederive();
+      storage.#snapshotProblem = await storage.#snapshots.rederive();
       state.resume(await newestState(log, snapshot.newest?.data));
       await storage.#growReserve();
       await reserve.fill();
@@ -234,6 +236,11 @@ export class LogStorage implements RaftStorage {
   /** The newest snapshot. Its data is a `DerivedState`. */
   get snapshot(): Snapshot | null {
     return this.#snapshots.newest;
+  }
+
+  /** Set if the snapshot was lost when this storage was opened. It should be logged. */
+  get snapshotProblem(): RaftError | undefined {
+    return this.#snapshotProblem;
   }
 
   /** The first damaged entries that are known and have not been fetched yet, up to `countMax`. */

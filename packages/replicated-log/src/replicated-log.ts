@@ -232,6 +232,8 @@ export class ReplicatedLog extends ServedLog {
     let opened: ReplicatedLog | undefined;
     let group: RaftGroup | undefined;
     try {
+      if (storage.snapshotProblem)
+        onProblem?.({ group: id, kind: 'snapshot-unreadable', error: storage.snapshotProblem });
       await beforeJoining?.();
       group = await host.open(
         id,

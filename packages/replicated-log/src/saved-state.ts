@@ -20,22 +20,15 @@ export async function newestState(log: Log, snapshot: Buffer | undefined): Promi
 
 /**
  * The state of a log at its logical start, if the snapshot with that state is lost. It comes from a
- * checkpoint or an older snapshot whose state belongs to a later point. Without one, producers that
- * were last seen before the start are unknown. Their batches are refused, so nothing is appended
- * twice.
+ * checkpoint or an older snapshot whose state belongs to a later point.
  *
- * @returns `undefined` if there is none, and `isRequired`
+ * @returns `undefined` if there is none
  */
-export async function stateAtStart(
-  log: Log,
-  olderSnapshot: Buffer | undefined,
-  isRequired: boolean,
-): Promise<DerivedState | undefined> {
+export async function stateAtStart(log: Log, olderSnapshot: Buffer | undefined): Promise<DerivedState | undefined> {
   const { start } = log;
   const candidates = [await newestCheckpoint(log), olderSnapshot && decodeState(olderSnapshot)];
   const saved = candidates.find((state) => state !== undefined && state.derived.index >= start.index);
-  if (saved !== undefined) return { ...saved, start, applied: start };
-  return isRequired ? undefined : stateFrom(start);
+  return saved && { ...saved, start, applied: start };
 }
 
 /** The newest readable checkpoint. */

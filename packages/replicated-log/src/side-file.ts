@@ -39,6 +39,11 @@ export class SideFile {
     throw new RaftError('ERR_RAFT_STORAGE', message);
   }
 
+  /** Whether there is a file, intact or not. */
+  async exists(): Promise<boolean> {
+    return (await readWhole(this.#files, this.path)) !== undefined;
+  }
+
   /** Replaces the content durably. After a crash, the file has the old content or the new one. */
   async save(content: Uint8Array, version = 1): Promise<void> {
     const header = Buffer.alloc(headerBytes);

@@ -21,7 +21,7 @@ export class SnapshotFile {
     this.#file = file;
   }
 
-  /** An unreadable snapshot is treated as missing: `LogStorage` derives another from the log. */
+  /** If the file is missing or damaged, there is no newest snapshot. */
   static async open(directory: string, files: Files): Promise<SnapshotFile> {
     const opened = new SnapshotFile(new SideFile(directory, 'SNAPSHOT', files));
     const content = await opened.#file.load();
@@ -31,6 +31,15 @@ export class SnapshotFile {
       opened.#newest = { meta, data: content.subarray(dataAt) };
     }
     return opened;
+  }
+
+  get path(): string {
+    return this.#file.path;
+  }
+
+  /** Whether the file exists, and was unreadable when it was opened. */
+  async isDamaged(): Promise<boolean> {
+    return this.#newest === null && (await this.#file.exists());
   }
 
   get newest(): Snapshot | null {

@@ -1,7 +1,7 @@
 import { isNoSpace, type Log, LogError, type LogPosition } from '@commitlog/log';
 import { type Index, RaftError, type SnapshotMeta } from '@commitlog/raft';
 import type { Configurations } from './configurations.js';
-import { decodeState, encodeState } from './derived-state.js';
+import { decodeState, encodeState, stateFrom } from './derived-state.js';
 import type { LogState } from './log-state.js';
 import type { Repairs } from './repairs.js';
 import type { Reserve } from './reserve.js';
@@ -26,6 +26,8 @@ export interface SnapshotsComponents {
   /** Whether the last write or check found no space. */
   readonly isFull: () => boolean;
 }
+
+const forgotten = 'the producers, the metadata and a closing from before its start, and may store a retry twice';
 
 /** Stores the snapshots of a member, and removes the entries that they replace from its log. */
 export class Snapshots {
@@ -92,33 +94,54 @@ export class Snapshots {
 
   /**
    * A log that does not begin at 0 needs a snapshot of what was before. If that is lost, it is
-   * derived from the manifest.
+   * derived from the manifest and a checkpoint.
    *
-   * @throws RaftError `ERR_RAFT_STORAGE` if the members at that point are lost too, or the state of
-   *   other logs
+   * @returns what has happened, if the snapshot was lost
+   * @throws RaftError `ERR_RAFT_STORAGE` if the members at that point are lost too, or state that
+   *   this member must not forget
    */
-  async rederive(): Promise<void> {
+  async rederive(): Promise<RaftError | undefined> {
     const { start } = this.#log;
-    if (start.index <= this.newestIndex) return;
+    if (start.index <= this.newestIndex) return undefined;
     const placed = this.#configurations.at(start.index);
     if (placed === undefined) {
       const message = `the snapshot of entry ${start.index} cannot be read, and the members as of there are not known. Nothing was changed. Rebuild this replica from its peers under a new storage id`;
       throw new RaftError('ERR_RAFT_STORAGE', message);
     }
-    const state = await stateAtStart(this.#log, this.newest?.data, this.#settings.carriesLogs);
-    if (state === undefined) {
-      const message = `the snapshot of entry ${start.index} cannot be read, and has the state of the logs that share this group. Nothing was changed. Rebuild this replica from its peers under a new storage id`;
-      throw new RaftError('ERR_RAFT_STORAGE', message);
-    }
+    const state = await stateAtStart(this.#log, this.newest?.data);
+    if (state === undefined) await this.#requireForgettable();
     const { index, term } = start;
     const { configuration, index: configurationIndex } = placed;
     const meta = { id: `derived.${index}.${term}`, index, term, configuration, configurationIndex };
-    const snapshot = { meta, data: encodeState(state) };
+    const snapshot = { meta, data: encodeState(state ?? stateFrom(start)) };
     await this.#store(snapshot).catch((error: unknown) => {
       if (!isNoSpace(error)) throw error;
       // The next start derives it again.
       this.#file.hold(snapshot);
     });
+    const result =
+      state === undefined
+        ? `This replica has forgotten ${forgotten}. If the log has other replicas, rebuild this one from them under a new storage id`
+        : 'Nothing is lost: it was derived from other files';
+    return new RaftError('ERR_RAFT_STORAGE', `${this.#file.path} had no snapshot of entry ${index}. ${result}`);
+  }
+
+  /**
+   * A member without its state would store retries twice, and pass the loss on in its snapshots. It
+   * may start only if the file is missing or old: earlier releases leave that after a trim on a full
+   * disk, possibly on all members. And an operator removes the file to keep the last replica.
+   */
+  async #requireForgettable(): Promise<void> {
+    const { path } = this.#file;
+    const remedy = 'Nothing was changed. Rebuild this replica from its peers under a new storage id';
+    if (this.#settings.carriesLogs) {
+      const message = `${path} cannot be read, and has the state of the logs that share this group. ${remedy}`;
+      throw new RaftError('ERR_RAFT_STORAGE', message);
+    }
+    if (await this.#file.isDamaged()) {
+      const message = `${path} is damaged: its checksum is wrong. ${remedy}. If it is the last replica, remove the file: the log keeps its records, but forgets ${forgotten}`;
+      throw new RaftError('ERR_RAFT_STORAGE', message);
+    }
   }
 
   async #store(snapshot: Snapshot): Promise<void> {

@@ -248,7 +248,7 @@ test('given a lost file of configurations, then they are found in the log', asyn
   expect(configurations).toEqual([{ index: 1, configuration: { ...founders, outgoing: [] } }]);
 });
 
-test('given a snapshot that cannot be read any more, then the same is derived from where the log starts', async () => {
+test('given a missing snapshot, then the same is derived from where the log starts', async () => {
   const disk = new SimulatedDisk();
   const storage = await open(disk, { founders });
   await storage.write([persist({ entries: [2, 3, 4].map((index) => dataEntry(index, 1, 'x', index - 2)) })]);
@@ -256,7 +256,7 @@ test('given a snapshot that cannot be read any more, then the same is derived fr
   const data = await stateAt(storage, 3);
   await storage.write([{ kind: 'save-snapshot', snapshot, data, logStart: 3 }]);
   await storage.close();
-  disk.flipBit('/member/SNAPSHOT', 300);
+  await disk.files.remove('/member/SNAPSHOT');
   const again = await open(disk);
   const { snapshot: derived, start } = await again.load();
   expect([start, derived]).toEqual([
@@ -266,7 +266,7 @@ test('given a snapshot that cannot be read any more, then the same is derived fr
   expect((await again.readSnapshot('derived.3.1', 0, 1000))?.data).toEqual(data);
 });
 
-test('given a configuration that was cut, and a snapshot that cannot be read any more, then what is derived has the members of before', async () => {
+test('given a configuration that was cut, and a missing snapshot, then what is derived has the members of before', async () => {
   const disk = new SimulatedDisk();
   const storage = await open(disk, { founders });
   const never = encodeConfiguration({ voters: ['x@1'], outgoing: [], learners: [] });
@@ -282,7 +282,7 @@ test('given a configuration that was cut, and a snapshot that cannot be read any
   const snapshot = { ...meta(3, 3), configurationIndex: 1 };
   await storage.write([{ kind: 'save-snapshot', snapshot, data: await stateAt(storage, 3), logStart: 3 }]);
   await storage.close();
-  disk.flipBit('/member/SNAPSHOT', 300);
+  await disk.files.remove('/member/SNAPSHOT');
   expect((await (await open(disk)).load()).snapshot).toEqual({ ...snapshot, id: 'derived.3.3' });
 });
 
