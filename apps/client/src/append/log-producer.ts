@@ -164,6 +164,8 @@ function requireUnconditional(options: AppendOptions | undefined): void {
 /** Programs without types may pass the options of `log.appendBatch`. */
 function requireNoOptions(options: unknown): void {
   if (options === undefined) return;
+  const isPlain = typeof options === 'object' && options?.constructor === Object;
+  if (isPlain && Object.values(options).every((value) => value === undefined)) return;
   const message = 'appendBatch of a producer has no options: for expectedOffset or signal, use `log.appendBatch`';
   throw new CommitlogError('INVALID_ARGUMENT', message, { outcome: 'not-applied' });
 }

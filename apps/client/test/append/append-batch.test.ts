@@ -131,8 +131,8 @@ test('a producer refuses options, and continues after an empty list', async () =
   const producer = log.producer();
   void producer.append('a');
   await expect(producer.appendBatch([])).rejects.toMatchObject({ code: 'INVALID_ARGUMENT' });
-  await producer.append('b');
   const untyped = producer.appendBatch.bind(producer) as (...args: unknown[]) => Promise<unknown>;
+  await untyped(batchOf('b'), { signal: undefined });
   await expect(untyped(batchOf('c'), { expectedOffset: 9 })).rejects.toThrow('has no options');
   expect(await valuesOf(log)).toEqual(['a', 'b']);
 });
