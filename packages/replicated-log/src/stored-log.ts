@@ -45,6 +45,8 @@ interface StoredState {
   readonly state: LogState;
   readonly carried: CarriedLogs;
   readonly isPartial: boolean;
+  /** Whether no snapshot or checkpoint has the state of the entries that were trimmed. */
+  readonly isStateLost: boolean;
 }
 
 const readAheadBytesDefault = 128 * 1024 * 1024;
@@ -109,6 +111,11 @@ export async function* readStoredCarried(
 export class StoredCarrier {
   /** The logs by their ids. The last batches count, as in {@link isStoredClosed}. */
   readonly logs: ReadonlyMap<string, StoredCarriedLog>;
+  /**
+   * Whether the group's snapshot is lost. Then `logs` may lack logs, and all of its logs are partial,
+   * because their offsets are unknown.
+   */
+  readonly isStateLost: boolean;
   readonly #settings: StoredCarrierSettings;
   readonly #with: LogStorageComponents;
   /** The logs whose batches are all on disk, sorted by id. */
@@ -117,15 +124,17 @@ export class StoredCarrier {
 
   private constructor(
     settings: StoredCarrierSettings,
-    { log, carried }: StoredState,
+    { log, carried, isStateLost }: StoredState,
     components: LogStorageComponents,
   ) {
     this.#settings = settings;
     this.#with = components;
+    this.isStateLost = isStateLost;
     const logs = new Map<string, StoredCarriedLog>();
     for (const [id, { state, stage, parts }] of carried) {
       const { nextOffset, term } = state.applied;
-      const isPartial = parts.some((part) => part.firstEntry <= log.start.index || part.lastEntry > log.tail.index);
+      const isPartial =
+        isStateLost || parts.some((part) => part.firstEntry <= log.start.index || part.lastEntry > log.tail.index);
       logs.set(id, { nextOffset, term, isClosed: state.requests.isClosed, isPartial, stage });
     }
     this.logs = logs;
@@ -153,8 +162,9 @@ export class StoredCarrier {
    */
   async *batchesOf(id: string): AsyncGenerator<Buffer, void, undefined> {
     const log = this.logs.get(id);
-    if (log === undefined) return;
-    if (log.isPartial) throw new Error(`${this.#settings.dir} does not contain all batches of the log "${id}"`);
+    if (log === undefined && !this.isStateLost) return;
+    if (log === undefined || log.isPartial)
+      throw new Error(`${this.#settings.dir} does not contain all batches of the log "${id}"`);
     if (!this.#readAhead.has(id)) {
       // Free the memory before the next pass.
       this.#readAhead.clear();
@@ -238,7 +248,8 @@ async function openStored(member: StoredMember, components: LogStorageComponents
           state.apply(batch);
       }
     }
-    return { log, state, carried, isPartial: log.tail.index === 0 || log.tail.index < saved.derived.index };
+    const isPartial = log.tail.index === 0 || log.tail.index < saved.derived.index;
+    return { log, state, carried, isPartial, isStateLost: saved.derived.index < log.start.index };
   } catch (error) {
     await log.close();
     throw error;

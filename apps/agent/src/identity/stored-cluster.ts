@@ -73,7 +73,7 @@ export async function readStoredCluster(
     // In a replica that is still joining, logs would look empty or shorter than they are.
     const replica = replicas.get(id)?.find(({ isJoining }) => !isJoining);
     const carrier = replica && (await unlessUnfinished(replica, StoredCarrier.read(replica, components)));
-    if (carrier !== undefined) carriers.set(id, carrier);
+    if (carrier !== undefined && !carrier.isStateLost) carriers.set(id, carrier);
   }
   const logs: StoredLog[] = [];
   for (const log of listed.filter(({ isCarrier }) => !isCarrier)) {

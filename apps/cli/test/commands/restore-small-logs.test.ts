@@ -2,7 +2,7 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Agent, createAgent, readIdentity } from '@commitlog/agent';
 import { type Commitlog, connect, text } from '@commitlog/client';
-import { openLog } from '@commitlog/log';
+import { type Log, openLog } from '@commitlog/log';
 import { nodeClock, nodeFiles } from '@commitlog/runtime/node';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { lastLine, scratch, typed } from '../command-line.js';
@@ -124,6 +124,19 @@ it('reads the carrier once for many small logs, and reports them if it is missin
   expect([records, missing.toSorted()]).toEqual([{ default: 1 }, names.toSorted()]);
 });
 
+it('reports small logs as missing if their trimmed carrier has lost its snapshot', async () => {
+  const { dir } = await scratch();
+  const old = await started(join(dir, 'old'), { bootstrap: true });
+  await old.client.append('tea');
+  for (const name of ['early', 'late']) await old.client.logs.create(name);
+  for (const name of ['early', 'late', 'late']) await old.client.log(name).append(name);
+  const carrier = `logs/${(await entryOf(old, 'late')).replicas[0]!.id}/log`;
+  await old.stop();
+  await changeLog(dir, carrier, (log) => log.trimBefore(log.tail.index));
+  const { records, missing } = await restore(dir);
+  expect([records, missing.toSorted()]).toEqual([{ default: 1 }, ['early', 'late']]);
+});
+
 /** Stops a node whose log `moved` has moved with 4 records. Returns the paths of the Raft logs. */
 async function withMovedLog(dir: string): Promise<Record<'own' | 'carrier' | 'catalog', string>> {
   const node = await started(join(dir, 'old'), { bootstrap: true });
@@ -140,10 +153,14 @@ async function withMovedLog(dir: string): Promise<Record<'own' | 'carrier' | 'ca
 
 /** Removes the last entry of a Raft log, as if the node had not received it. */
 async function dropLastEntry(dir: string, path: string): Promise<void> {
+  await changeLog(dir, path, (log) => log.truncateAfter(log.tail.index - 1));
+}
+
+async function changeLog(dir: string, path: string, change: (log: Log) => Promise<unknown>): Promise<void> {
   const components = { files: nodeFiles, clock: nodeClock };
   const { clusterId: cluster } = (await readIdentity(join(dir, 'old'), components))!;
   const log = await openLog({ dir: join(dir, 'old', path), create: false, cluster }, components);
-  await log.truncateAfter(log.tail.index - 1);
+  await change(log);
   await log.close();
 }
 
