@@ -291,7 +291,11 @@ export class ClusterNode implements ClientServices {
     const onProblem = (problem: Problem | ScrubProblem): void => {
       metrics.problem(problem.kind);
       if (problem.kind === 'entries-lost') logger.error({ problem }, entriesLost);
-      else logger.warn({ problem }, 'a problem that the node recovers from');
+      else
+        logger.warn(
+          { problem, ...('error' in problem && { error: problem.error }) },
+          'a problem that the node recovers from',
+        );
     };
     const isUnderstood = (): boolean => protocol() >= protocolNumbers.sleepingGroups;
     const host = new RaftHost(

@@ -39,6 +39,9 @@ export function startProblem(error: unknown, configuration: Configuration): stri
     case 'EPERM':
       if (port === undefined) return `this user has no permission for ${place}: change its owner or mode`;
       return `this user may not use port ${port} of ${setting}: choose a port above 1023`;
+    case 'ERR_RAFT_STORAGE':
+    case 'corrupt':
+      return `${(error as Error).message}. See "A disk is damaged" in docs/operations.md`;
     default:
       return error instanceof Error ? error.message : String(error);
   }
