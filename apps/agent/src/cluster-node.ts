@@ -290,12 +290,10 @@ export class ClusterNode implements ClientServices {
     );
     const onProblem = (problem: Problem | ScrubProblem): void => {
       metrics.problem(problem.kind);
-      if (problem.kind === 'entries-lost') logger.error({ problem }, entriesLost);
-      else
-        logger.warn(
-          { problem, ...('error' in problem && { error: problem.error }) },
-          'a problem that the node recovers from',
-        );
+      const fields = { problem, ...('error' in problem && { error: problem.error }) };
+      if (problem.kind === 'entries-lost') logger.error(fields, entriesLost);
+      else if (problem.kind === 'snapshot-unreadable') logger.error(fields, 'a snapshot on this disk was lost');
+      else logger.warn(fields, 'a problem that the node recovers from');
     };
     const isUnderstood = (): boolean => protocol() >= protocolNumbers.sleepingGroups;
     const host = new RaftHost(

@@ -80,7 +80,7 @@ export class KvStorage implements RaftStorage {
     const { files, clock } = components;
     requireDir(settings.dir);
     const dir = `${settings.dir}/raft`;
-    const ofLog = { segmentBytes: segmentBytesDefault, ...settings, dir };
+    const ofLog = { segmentBytes: segmentBytesDefault, ...settings, dir, isSnapshotDerivable: false };
     const log = await LogStorage.open(ofLog, { ...components, newAppendClock: (tail) => new AppendClock(clock, tail) });
     const room = new Room(dir, files, ofLog.segmentBytes);
     try {
