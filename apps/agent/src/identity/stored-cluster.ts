@@ -69,16 +69,19 @@ export async function readStoredCluster(
     .map(decodeLog)
     .filter(({ state }) => state === 'created' || state === 'active');
   const carriers = new Map<string, StoredCarrier>();
+  const inLostCarriers = new Set<string>();
   for (const { id } of listed.filter(({ isCarrier }) => isCarrier)) {
     // In a replica that is still joining, logs would look empty or shorter than they are.
     const replica = replicas.get(id)?.find(({ isJoining }) => !isJoining);
     const carrier = replica && (await unlessUnfinished(replica, StoredCarrier.read(replica, components)));
-    if (carrier !== undefined && !carrier.isStateLost) carriers.set(id, carrier);
+    if (carrier?.isStateLost) for (const log of carrier.logs.keys()) inLostCarriers.add(log);
+    else if (carrier !== undefined) carriers.set(id, carrier);
   }
   const logs: StoredLog[] = [];
   for (const log of listed.filter(({ isCarrier }) => !isCarrier)) {
     const { id, name, settings, createdMs, stream, deadLettersOf } = log;
-    const records = await recordsOf(log, { replicas: replicas.get(id) ?? [], carriers }, components);
+    const found = await recordsOf(log, { replicas: replicas.get(id) ?? [], carriers }, components);
+    const records = found === 'created' && inLostCarriers.has(id) ? 'elsewhere' : found;
     const optional = { ...(stream && { stream }), ...(deadLettersOf && { deadLettersOf }) };
     logs.push({ id, name, settings, createdMs, ...optional, records });
   }
