@@ -61,7 +61,10 @@ export interface LogStorageSettings extends Omit<LogSettings, 'checkpoint'> {
    * member. Default: 100,000.
    */
   readonly producersMax?: number;
-  /** @deprecated Has no effect: a snapshot is always stored before its entries are removed. */
+  /**
+   * Whether a lost snapshot can be derived from the log's own files. Then a full disk may free
+   * space before it stores a snapshot. Use false if snapshots name other files. Default: true.
+   */
   readonly isSnapshotDerivable?: boolean;
   /**
    * Whether other logs share the Raft group of this one. The state of these logs cannot be derived
@@ -177,7 +180,7 @@ export class LogStorage implements RaftStorage {
   static async open(settings: LogStorageSettings, components: LogStorageComponents): Promise<LogStorage> {
     checkSettings(settings);
     const { files, clock, newAppendClock, reserve: shared } = components;
-    const { dir, founders, firstOffset = 0, producersMax, ...others } = settings;
+    const { dir, founders, firstOffset = 0, producersMax, isSnapshotDerivable = true, ...others } = settings;
     const { carriesLogs = false, carriedRangeBytes, ...ofLog } = others;
     const { batchBytesMax = batchBytesMaxDefault, segmentBytes = roomBytesMax } = settings;
     const roomBytes = Math.min(segmentBytes, roomBytesMax);
@@ -207,7 +210,7 @@ export class LogStorage implements RaftStorage {
       const tail = (): LogPosition => log.tail;
       const format = new BatchFormat({ batchBytesMax }, { clock: newAppendClock?.(tail) ?? clock, tail });
       const storage = new LogStorage(
-        { roomBytes, carriesLogs },
+        { roomBytes, isDerivable: isSnapshotDerivable, carriesLogs },
         { log, format, state, carried, clock, configurations, file: snapshot, repairs, reserve, staged },
       );
       storage.#snapshotProblem = await storage.#snapshots.rederive();
@@ -341,7 +344,7 @@ export class LogStorage implements RaftStorage {
     // Free space may be unavailable because of a quota, so only a write shows that there is space
     // again.
     else if (this.#isFull) this.#isFull = !(await this.#reserve.hasRoom(this.#roomBytes, nowMs));
-    // The next append would fill it too, but the disk may be full by then.
+    // The next append would fill it too, but may find the disk full.
     else if (!this.#reserve.isWhole) this.#isFull = !(await this.#reserve.fill());
     return !this.#isFull;
   }

@@ -11,7 +11,8 @@ const partBytesMin = 64 * 1024;
  * Size of the pieces in which the reserve is released. Other programs may take space that is not
  * used at once.
  */
-const pieceBytes = 32 * 1024;
+export const pieceBytes: number = 32 * 1024;
+const piece = Buffer.alloc(pieceBytes, 0xff);
 
 export interface ReserveOptions {
   /** Name of the file. Default: `RESERVE`. */
@@ -80,12 +81,12 @@ export class Reserve {
   /** The part for hard states, truncations and trims, which other operations must leave. */
   get urgentBytes(): number {
     // A reserve that could not grow must still have space for a new leader's first entry.
-    return Math.min(partBytesMin + this.#manifestBytes + this.#snapshotBytes, this.#wholeBytes - partBytesMin);
+    return Math.min(partBytesMin + this.#manifestBytes, this.#wholeBytes - partBytesMin);
   }
 
   /**
    * A start and a trim write a new manifest next to the old one, and a trim also a new snapshot.
-   * From now on, the reserve is whole only with twice these sizes. {@link fill} allocates the space.
+   * From now on, the reserve is whole only with twice these sizes. {@link fill} allocates them.
    */
   async growFor(manifestBytes: number, snapshotBytes = 0): Promise<void> {
     const [manifest, snapshot] = [inWholePieces(manifestBytes), inWholePieces(snapshotBytes)];
@@ -151,7 +152,7 @@ export class Reserve {
   }
 
   get #neededBytes(): number {
-    // A trim that frees nothing may leave a larger snapshot, and the next trim writes another one.
+    // Twice, because both continue to grow until the next call of `growFor`.
     return Math.max(bytesMin, 2 * this.#manifestBytes) + 2 * this.#snapshotBytes;
   }
 
@@ -176,7 +177,7 @@ export class Reserve {
   async #hasRoom(bytes: number): Promise<boolean> {
     if (!(await this.#fill())) return false;
     try {
-      await writeNew(this.#files, this.#probe, [Buffer.alloc(bytes, 0xff)]);
+      await writeNew(this.#files, this.#probe, filler(bytes));
       return true;
     } catch (error) {
       if (isNoSpace(error)) return false;
@@ -197,14 +198,24 @@ export class Reserve {
         if (isAmple && (await this.#allocate(file, this.#bytes))) return true;
         if (await this.#allocate(file, needed)) return true;
         // It grows as far as it can, and so gets back what it has released.
-        let bytes = this.#wholeBytes;
-        while (bytes < needed && (await this.#allocate(file, bytes))) bytes = this.#wholeBytes + pieceBytes;
+        if (needed > bytesMin) await this.#allocatePart(file, needed);
         return false;
       });
     } catch (error) {
       if (!isNoSpace(error)) throw error;
     }
     return this.#isWhole;
+  }
+
+  /** Makes the file as large as the disk allows, if it has no space for this size. */
+  async #allocatePart(file: OpenFile, tooLargeBytes: number): Promise<void> {
+    let [low, high] = [await file.size(), tooLargeBytes];
+    if (!this.#isRewritten && !(await this.#allocate(file, low))) return;
+    while (high - low >= 2 * pieceBytes) {
+      const middle = low + inWholePieces((high - low) / 2);
+      if (await this.#allocate(file, middle)) low = middle;
+      else high = middle;
+    }
   }
 
   /** Makes the file at least this large. */
@@ -215,7 +226,7 @@ export class Reserve {
     const end = Math.min(Math.max(size, wanted), this.#bytes);
     const from = this.#isRewritten ? Math.min(size, this.#bytes) : 0;
     try {
-      file.write([Buffer.alloc(end - from, 0xff)], from);
+      file.write(filler(end - from), from);
       await file.sync();
     } catch (error) {
       if (!isNoSpace(error)) throw error;
@@ -224,7 +235,7 @@ export class Reserve {
     }
     if (size > this.#bytes) await file.resize(this.#bytes);
     this.#isRewritten = true;
-    this.#wholeBytes = end;
+    this.#wholeBytes = Math.max(this.#wholeBytes, end);
     return true;
   }
 
@@ -267,6 +278,11 @@ export class Reserve {
   get #probe(): string {
     return `${this.#path}.probe`;
   }
+}
+
+/** Content of this size, which takes no memory of its own. */
+function filler(bytes: number): Buffer[] {
+  return [...new Array<Buffer>(Math.floor(bytes / pieceBytes)).fill(piece), piece.subarray(0, bytes % pieceBytes)];
 }
 
 /** Rounds down: the minimum size of a reserve has space for the rest. */

@@ -38,6 +38,8 @@ export class Retention {
   /** Whether the policy has changed since the last check began. */
   #isChanged = false;
   #isDropping = false;
+  /** The start whose snapshot has failed. A large one is too expensive to repeat for each entry. */
+  #failedStart: Index | undefined;
   #isStopped = false;
 
   constructor({ checkMs = checkMsDefault, ...policy }: RetentionSettings, components: RetentionComponents) {
@@ -63,14 +65,19 @@ export class Retention {
   /** The logical start may have moved: delete the segments before it. */
   drop(): void {
     const { log, state, group, onProblem } = this.#with;
-    if (this.#isDropping || this.#isStopped || log.start.index >= state.start.index) return;
+    const { index } = state.start;
+    if (this.#isDropping || this.#isStopped || log.start.index >= index || this.#failedStart === index) return;
     this.#isDropping = true;
     group
       .snapshot()
-      // The next check tries again.
-      .catch((error: unknown) => this.#isStopped || onProblem({ group: group.id, kind: 'snapshot-failed', error }))
+      .catch((error: unknown) => {
+        // The next check tries again.
+        this.#failedStart = index;
+        if (!this.#isStopped) onProblem({ group: group.id, kind: 'snapshot-failed', error });
+      })
       .finally(() => {
         this.#isDropping = false;
+        if (state.start.index > index) this.drop();
       });
   }
 
@@ -100,6 +107,7 @@ export class Retention {
   }
 
   async #check(): Promise<void> {
+    this.#failedStart = undefined;
     this.drop();
     // Leadership may change meanwhile. Then the new leader continues.
     await this.#with.beforeCheck().catch(() => {});

@@ -1,5 +1,6 @@
 import type { Buffer } from 'node:buffer';
 import { type Log, type LogPosition, origin } from '@commitlog/log';
+import type { Index } from '@commitlog/raft';
 import { type DerivedState, decodeState, stateFrom } from './derived-state.js';
 import { surelyContains } from './term-runs.js';
 
@@ -26,14 +27,32 @@ export async function newestState(log: Log, snapshot: Buffer | undefined): Promi
  */
 export async function stateAtStart(log: Log, olderSnapshot: Buffer | undefined): Promise<DerivedState | undefined> {
   const { start } = log;
-  const candidates = [await newestCheckpoint(log), olderSnapshot && decodeState(olderSnapshot)];
-  const saved = candidates.find((state) => state !== undefined && state.derived.index >= start.index);
+  const saved = stateReaching(start.index, await newestCheckpoint(log), olderSnapshot);
   return saved && { ...saved, start, applied: start };
 }
 
+/**
+ * Whether {@link stateAtStart} will find a state after a trim through `start`. The trim removes
+ * earlier checkpoints, and a truncation may remove those after `committed`.
+ */
+export async function isStateSaved(
+  log: Log,
+  olderSnapshot: Buffer | undefined,
+  { start, committed }: { readonly start: Index; readonly committed: Index },
+): Promise<boolean> {
+  const lasting = log.checkpoints.filter(({ index }) => index >= start && index <= committed);
+  return stateReaching(start, await newestCheckpoint(log, lasting), olderSnapshot) !== undefined;
+}
+
+function stateReaching(index: Index, checkpoint?: DerivedState, snapshot?: Buffer): DerivedState | undefined {
+  return [checkpoint, snapshot && decodeState(snapshot)].find(
+    (state) => state !== undefined && state.derived.index >= index,
+  );
+}
+
 /** The newest readable checkpoint. */
-async function newestCheckpoint(log: Log): Promise<DerivedState | undefined> {
-  for (const key of log.checkpoints.toReversed()) {
+async function newestCheckpoint(log: Log, keys = log.checkpoints): Promise<DerivedState | undefined> {
+  for (const key of keys.toReversed()) {
     const bytes = await log.readCheckpoint(key);
     if (bytes === undefined) continue;
     const state = decodeState(bytes);

@@ -15,7 +15,8 @@ export interface Snapshot {
  */
 export class SnapshotFile {
   readonly #file: SideFile;
-  #newest: Snapshot | null = null;
+  #stored: Snapshot | null = null;
+  #held: Snapshot | null = null;
 
   private constructor(file: SideFile) {
     this.#file = file;
@@ -28,7 +29,7 @@ export class SnapshotFile {
     if (content !== undefined) {
       const dataAt = 4 + content.readUInt32LE(0);
       const meta = JSON.parse(content.toString('utf8', 4, dataAt)) as SnapshotMeta;
-      opened.#newest = { meta, data: content.subarray(dataAt) };
+      opened.#stored = { meta, data: content.subarray(dataAt) };
     }
     return opened;
   }
@@ -39,16 +40,21 @@ export class SnapshotFile {
 
   /** Whether the file exists, and was unreadable when it was opened. */
   async isDamaged(): Promise<boolean> {
-    return this.#newest === null && (await this.#file.exists());
+    return this.#stored === null && (await this.#file.exists());
   }
 
   get newest(): Snapshot | null {
-    return this.#newest;
+    return this.#held ?? this.#stored;
+  }
+
+  /** The snapshot in the file. */
+  get stored(): Snapshot | null {
+    return this.#stored;
   }
 
   /** Makes a snapshot the newest until the process ends, if the disk has no space for it. */
   hold(snapshot: Snapshot): void {
-    this.#newest = snapshot;
+    this.#held = snapshot;
   }
 
   /** Makes a snapshot the newest. */
@@ -57,6 +63,7 @@ export class SnapshotFile {
     const length = Buffer.alloc(4);
     length.writeUInt32LE(described.length);
     await this.#file.save(Buffer.concat([length, described, snapshot.data]));
-    this.#newest = snapshot;
+    this.#stored = snapshot;
+    this.#held = null;
   }
 }

@@ -4,14 +4,15 @@ import type { Configurations } from './configurations.js';
 import { decodeState, encodeState, stateFrom } from './derived-state.js';
 import type { LogState } from './log-state.js';
 import type { Repairs } from './repairs.js';
-import type { Reserve } from './reserve.js';
-import { stateAtStart } from './saved-state.js';
+import { pieceBytes, type Reserve } from './reserve.js';
+import { isStateSaved, stateAtStart } from './saved-state.js';
 import type { Snapshot, SnapshotFile } from './snapshot-file.js';
 import type { StagedSnapshot } from './staged-snapshot.js';
 import { mayContain, termRuns } from './term-runs.js';
 
-/** See `carriesLogs` in `LogStorageSettings`. */
+/** See `isSnapshotDerivable` and `carriesLogs` in `LogStorageSettings`. */
 export interface SnapshotsSettings {
+  readonly isDerivable: boolean;
   readonly carriesLogs: boolean;
 }
 
@@ -79,17 +80,27 @@ export class Snapshots {
   }
 
   /**
-   * Stores a snapshot of this member, and then trims the log through `logStart`. The order holds on
-   * a full disk too: until the snapshot is stored, the state may be only in the entries.
+   * Stores a snapshot of this member, and trims the log through `logStart`. Entries are removed
+   * only when a file has the state that was derived from them, also on a full disk.
    */
   async save(snapshot: Snapshot, logStart: Index): Promise<void> {
     const position = positionIn(snapshot);
     if (position.index < this.newestIndex) return;
-    await this.#store(snapshot);
-    if (logStart <= this.#log.start.index) return;
+    if (logStart <= this.#log.start.index) return await this.#store(snapshot);
     const start = logStart === position.index ? position : await this.#readablePosition(logStart);
     // The log keeps its start if damage hides the new one. The next snapshot trims it.
-    if (start !== undefined) await this.#trim(start);
+    if (start === undefined) return await this.#store(snapshot);
+    const isWorthReserve = this.#isWorthReserve(snapshot, logStart);
+    try {
+      await (isWorthReserve ? this.#store(snapshot) : this.#file.save(snapshot));
+    } catch (error) {
+      if (!isNoSpace(error) || !isWorthReserve || !(await this.#mayTrimFirst(logStart))) throw error;
+      await this.#trim(start, true);
+      return await this.#storeOrHold(snapshot);
+    }
+    await this.#trim(start, this.#isFull() || !this.#reserve.isWhole);
+    // Before another program takes the space.
+    await this.#reserve.fill();
   }
 
   /**
@@ -113,12 +124,7 @@ export class Snapshots {
     const { index, term } = start;
     const { configuration, index: configurationIndex } = placed;
     const meta = { id: `derived.${index}.${term}`, index, term, configuration, configurationIndex };
-    const snapshot = { meta, data: encodeState(state ?? stateFrom(start)) };
-    await this.#store(snapshot).catch((error: unknown) => {
-      if (!isNoSpace(error)) throw error;
-      // The next start derives it again.
-      this.#file.hold(snapshot);
-    });
+    await this.#storeOrHold({ meta, data: encodeState(state ?? stateFrom(start)) });
     const result =
       state === undefined
         ? `This replica has forgotten ${forgotten}. If the log has other replicas, rebuild this one from them under a new storage id`
@@ -128,8 +134,8 @@ export class Snapshots {
 
   /**
    * A member without its state would store retries twice, and pass the loss on in its snapshots. It
-   * may start only if the file is missing or old: earlier releases leave that after a trim on a full
-   * disk, possibly on all members. And an operator removes the file to keep the last replica.
+   * may start only if the file is missing or old: earlier releases leave that after a trim on a
+   * full disk, possibly on all members. And an operator removes the file to keep the last replica.
    */
   async #requireForgettable(): Promise<void> {
     const { path } = this.#file;
@@ -139,9 +145,30 @@ export class Snapshots {
       throw new RaftError('ERR_RAFT_STORAGE', message);
     }
     if (await this.#file.isDamaged()) {
-      const message = `${path} is damaged: its checksum is wrong. ${remedy}. If it is the last replica, remove the file: the log keeps its records, but forgets ${forgotten}`;
+      const lastResort = `. If it is the last replica, remove the file: the log keeps its records, but forgets ${forgotten}`;
+      const message = `${path} is damaged: its checksum is wrong. ${remedy}${this.#settings.isDerivable ? lastResort : ''}`;
       throw new RaftError('ERR_RAFT_STORAGE', message);
     }
+  }
+
+  /** Keeps a snapshot that the next start can derive only in memory, if the disk has no space. */
+  async #storeOrHold(snapshot: Snapshot): Promise<void> {
+    await this.#store(snapshot).catch((error: unknown) => {
+      if (!isNoSpace(error)) throw error;
+      this.#file.hold(snapshot);
+    });
+  }
+
+  /** Whether the trim gives back about as much space as its snapshot takes. */
+  #isWorthReserve({ data }: Snapshot, logStart: Index): boolean {
+    const removed = this.#log.segments.slice(0, -1).filter(({ end }) => end.index <= logStart);
+    const freedBytes = removed.reduce((sum, { bytes }) => sum + bytes, this.#file.stored?.data.length ?? 0);
+    return data.length <= freedBytes + pieceBytes;
+  }
+
+  async #mayTrimFirst(start: Index): Promise<boolean> {
+    const range = { start, committed: this.#state.applied.index };
+    return this.#settings.isDerivable && (await isStateSaved(this.#log, this.#file.stored?.data, range));
   }
 
   async #store(snapshot: Snapshot): Promise<void> {
@@ -164,8 +191,8 @@ export class Snapshots {
   }
 
   /** The next write waits for the removal of files only if it needs their space. */
-  async #trim(position: LogPosition): Promise<void> {
-    const options = { isRemovalAwaited: this.#isFull() };
+  async #trim(position: LogPosition, isSpaceNeeded = this.#isFull()): Promise<void> {
+    const options = { isRemovalAwaited: isSpaceNeeded };
     await this.#reserve.spend(() => this.#log.trimBefore(position.index + 1, position, options));
     this.#configurations.compact(position.index);
     await this.#repairs.trimmed().catch((error: unknown) => {

@@ -112,8 +112,8 @@ export class StoredCarrier {
   /** The logs by their ids. The last batches count, as in {@link isStoredClosed}. */
   readonly logs: ReadonlyMap<string, StoredCarriedLog>;
   /**
-   * Whether the group's snapshot is lost. Then `logs` may lack logs, and all of its logs are partial,
-   * because their offsets are unknown.
+   * Whether the group's snapshot is lost. Then `logs` may lack logs, and all of its logs are
+   * partial, because their offsets are unknown.
    */
   readonly isStateLost: boolean;
   readonly #settings: StoredCarrierSettings;

@@ -1,4 +1,4 @@
-import { NoSpaceError, type StorageOperation } from '@commitlog/raft';
+import { type MemberSet, NoSpaceError, type StorageOperation } from '@commitlog/raft';
 import { SeededRandom, SimulatedClock, SimulatedDisk } from '@commitlog/simulation';
 import { expect, test } from 'vitest';
 import { LogStorage, Reserve } from '../src/index.js';
@@ -7,18 +7,18 @@ import { batchOf, Logs } from './logs.js';
 
 /* Trims on a full disk, with a snapshot that is larger than the usual reserve of 256 KiB. */
 
-const founders = { voters: ['a@1'], learners: [] };
+const founders: MemberSet = { voters: ['a@1'], learners: [] };
 const producers = 2000;
 const nameOf = (id: number): string => `${id}`.padEnd(250, '.');
 
 function open({ files }: SimulatedDisk, reserve?: Reserve, dir = '/member'): Promise<LogStorage> {
-  return LogStorage.open({ dir, founders }, { files, clock: new SimulatedClock(), reserve });
+  return LogStorage.open({ dir, founders, segmentBytes: 2 ** 20 }, { files, clock: new SimulatedClock(), reserve });
 }
 
-/** Entries 2 to 4 have a segment each, which is much smaller than the snapshot. */
-async function withProducers(disk: SimulatedDisk, reserve?: Reserve): Promise<LogStorage> {
-  const storage = await open(disk, reserve);
-  for (const entry of [2, 3, 4].map((index) => dataEntry(index, 1, 'x', index - 2))) {
+/** Entries 2 to 4 have a segment each. Only that of entry 3 is larger than the snapshot. */
+async function withProducers(disk: SimulatedDisk, reserve?: Reserve, dir?: string): Promise<LogStorage> {
+  const storage = await open(disk, reserve, dir);
+  for (const entry of [2, 3, 4].map((index) => dataEntry(index, 1, 'x'.repeat(index === 3 ? 700_000 : 1), index - 2))) {
     await storage.write([{ kind: 'persist', entries: [entry], repairs: [] }]);
     storage.state.apply(Buffer.from(entry.data));
     await storage.log.seal();
@@ -36,11 +36,8 @@ async function trimOf({ state, log }: LogStorage, index: number): Promise<Storag
   return { kind: 'save-snapshot', snapshot, data: state.encode(), logStart: index };
 }
 
-test('a power cut at any point of a trim leaves the entries, or their producers', async () => {
-  const disk = new SimulatedDisk();
-  const storage = await withProducers(disk);
-  await storage.hasSpace();
-  disk.capacityBytes = disk.usedBytes;
+/** Trims through entry 3. Returns what a start finds after a power cut at each point of that. */
+async function outcomesOf(disk: SimulatedDisk, storage: LogStorage): Promise<string[]> {
   const crashed: SimulatedDisk[] = [];
   const trim = await trimOf(storage, 3);
   disk.onOperation = () => void crashed.push(disk.crash('lost', new SeededRandom('trim')));
@@ -51,7 +48,15 @@ test('a power cut at any point of a trim leaves the entries, or their producers'
     const { log, state } = await open(each);
     found.add(log.start.index === 0 ? 'all entries' : `${state.producers.size} producers`);
   }
-  expect([...found]).toEqual(['all entries', `${producers} producers`]);
+  return [...found];
+}
+
+test('a power cut at any point of a trim leaves the entries, or their producers', async () => {
+  const disk = new SimulatedDisk();
+  const storage = await withProducers(disk);
+  await storage.hasSpace();
+  disk.capacityBytes = disk.usedBytes;
+  expect(await outcomesOf(disk, storage)).toEqual(['all entries', `${producers} producers`]);
 });
 
 test('keeps the entries and the reserve until the snapshot fits', async () => {
@@ -64,6 +69,53 @@ test('keeps the entries and the reserve until the snapshot fits', async () => {
   disk.capacityBytes += 2 ** 20;
   await storage.write([trim]);
   expect(storage.log.start.index).toBe(3);
+});
+
+test('trims first if the snapshot does not fit, and the previous one has the producers', async () => {
+  const disk = new SimulatedDisk();
+  const storage = await withProducers(disk);
+  await storage.write([await trimOf(storage, 2)]);
+  disk.capacityBytes = disk.usedBytes;
+  expect(await outcomesOf(disk, storage)).toEqual([`${producers} producers`]);
+  expect((await open(disk.clone())).snapshot?.meta.id).toBe('s3');
+});
+
+/** There is a checkpoint after entry 5, and the disk is full. */
+async function withCheckpoint(disk: SimulatedDisk, { isCommitted }: { isCommitted: boolean }): Promise<LogStorage> {
+  const storage = await withProducers(disk);
+  const entries = [5, 6].map((index) => dataEntry(index, 1, 'x'.repeat(700_000), index - 2));
+  await storage.write([{ kind: 'persist', entries, repairs: [] }]);
+  if (isCommitted) for (const { data } of entries) storage.state.apply(Buffer.from(data));
+  disk.capacityBytes = disk.usedBytes;
+  return storage;
+}
+
+test('trims first if the snapshot does not fit, and a checkpoint has the producers', async () => {
+  const disk = new SimulatedDisk();
+  const storage = await withCheckpoint(disk, { isCommitted: true });
+  expect(await outcomesOf(disk, storage)).toEqual(['all entries', `${producers} producers`]);
+});
+
+test('does not rely on a checkpoint that a truncation may remove', async () => {
+  const disk = new SimulatedDisk();
+  const storage = await withCheckpoint(disk, { isCommitted: false });
+  await expect(outcomesOf(disk, storage)).rejects.toThrow(NoSpaceError);
+});
+
+test('trims that free too little leave a shared reserve to those that free more', async () => {
+  const disk = new SimulatedDisk();
+  const reserve = new Reserve('/', disk.files);
+  const storages: LogStorage[] = [];
+  for (const dir of ['/a', '/b', '/c', '/d']) storages.push(await withProducers(disk, reserve, dir));
+  await storages[0]!.hasSpace();
+  disk.capacityBytes = disk.usedBytes;
+  for (const storage of storages) await expect(storage.write([await trimOf(storage, 2)])).rejects.toThrow(NoSpaceError);
+  for (const storage of storages) {
+    await storage.write([await trimOf(storage, 3)]);
+    // Another program takes what is free.
+    disk.capacityBytes = disk.usedBytes;
+  }
+  expect([storages.map(({ log }) => log.start.index), reserve.isWhole]).toEqual([[3, 3, 3, 3], true]);
 });
 
 test('a start on a full disk keeps the shared reserve for a log that opens later', async () => {
@@ -106,6 +158,26 @@ test('a group keeps its producers through trims that free nothing, and restarts'
   for (const at of [9, 10]) {
     expect(await logs.settled((await logs.leading()).append(batchAt(at)))).toMatchObject({ baseOffset: at });
   }
-  expect(logs.failures).toEqual([]);
+  for (const failure of logs.failures) expect(failure).toMatchObject({ kind: 'snapshot-failed' });
+  await logs.stop();
+});
+
+test('repeats a snapshot that did not fit with the next check, not with each append', async () => {
+  const logs = await new Logs('repeated snapshot', {
+    segmentBytes: 2 ** 24,
+    retention: { checkMs: 20_000 },
+  }).startAll();
+  const leader = await logs.leading();
+  const opening = Array.from({ length: 2 * producers }, (_, id) => leader.openProducer({ name: nameOf(id) }));
+  await logs.settled(Promise.all(opening));
+  const append = () => logs.settled(leader.append(batchOf(['tea'])));
+  for (let at = 0; at < 2; at += 1) await append();
+  await logs.pass(1500);
+  for (const disk of logs.disks) disk.capacityBytes = disk.usedBytes + 800_000;
+  await logs.settled(leader.trim(1));
+  for (let at = 0; at < 10; at += 1) await append();
+  expect(logs.failures).toMatchObject(logs.logs.map(() => ({ kind: 'snapshot-failed' })));
+  for (const disk of logs.disks) disk.capacityBytes = Number.POSITIVE_INFINITY;
+  await logs.until('the snapshot is stored', () => logs.disks[0]!.paths().includes('/member/SNAPSHOT'));
   await logs.stop();
 });

@@ -111,3 +111,22 @@ test('reports a full disk that has no space for the directory of a new log', asy
   vi.spyOn(disk.files, 'makeDirectory').mockRejectedValue(full);
   await expect(open('new')).rejects.toMatchObject({ code: 'no-space' });
 });
+
+test('takes back as much as fits, with few syncs, and then still has space for small entries', async () => {
+  const disk = new SimulatedDisk();
+  const reserve = new Reserve('/', disk.files);
+  const write = (name: string, bytes: number) => () => writeNew(disk.files, name, [Buffer.alloc(bytes)]);
+  await reserve.growFor(0, 2 ** 22);
+  await reserve.fill();
+  disk.capacityBytes = disk.usedBytes;
+  await reserve.spend(write('/large', disk.usedBytes - 3_000_000), 0, disk.usedBytes);
+  let syncs = 0;
+  disk.onOperation = ({ method }) => {
+    if (method === 'sync') syncs += 1;
+  };
+  expect(await reserve.fill()).toBe(false);
+  expect(disk.bytesOf('/RESERVE').length).toBeGreaterThan(2_900_000);
+  expect(syncs).toBeLessThan(12);
+  disk.capacityBytes = disk.usedBytes;
+  await reserve.spend(write('/entry', 100), reserve.urgentBytes);
+});
