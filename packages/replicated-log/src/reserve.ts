@@ -105,10 +105,26 @@ export class Reserve {
    *
    * @param run must change nothing when it throws for lack of space, because it is called again
    * @param leftBytes part of the reserve to keep for more urgent operations
-   * @param stepBytes how much to release before each attempt. Default and minimum: 32 KiB
    * @throws errors of `run`
    */
-  async spend<T>(run: () => Promise<T>, leftBytes = 0, stepBytes = 0): Promise<T> {
+  spend<T>(run: () => Promise<T>, leftBytes = 0): Promise<T> {
+    return this.#spend(run, () => this.#giveUpPiece(leftBytes));
+  }
+
+  /**
+   * Like {@link spend}, for a file that may be larger than the reserve. A large file leaves the
+   * urgent part. It gets nothing if it cannot fit, because other programs could take that space.
+   */
+  spendOnFile<T>(bytes: number, write: () => Promise<T>): Promise<T> {
+    if (bytes <= pieceBytes) return this.spend(write);
+    return this.#spend(write, async () => {
+      const missingBytes = Math.max(0, bytes - (await this.#freeBytes()));
+      // Each attempt writes the file from its beginning, so the steps are large.
+      return await this.#giveUpPiece(this.urgentBytes, missingBytes, Math.max(missingBytes, bytes / 8));
+    });
+  }
+
+  async #spend<T>(run: () => Promise<T>, release: () => Promise<boolean>): Promise<T> {
     // While there is space, the logs that share a reserve do not wait for each other.
     try {
       return await run();
@@ -120,7 +136,7 @@ export class Reserve {
         try {
           return await run();
         } catch (error) {
-          if (!isNoSpace(error) || !(await this.#giveUpPiece(leftBytes, stepBytes))) throw error;
+          if (!isNoSpace(error) || !(await release())) throw error;
         }
       }
     });
@@ -239,13 +255,13 @@ export class Reserve {
     return true;
   }
 
-  /** @returns whether a piece was released */
-  async #giveUpPiece(leftBytes: number, stepBytes: number): Promise<boolean> {
+  /** @returns false, and releases nothing, unless there is more than `neededBytes` to release */
+  async #giveUpPiece(leftBytes: number, neededBytes = 0, wantedBytes = 0): Promise<boolean> {
     this.#isWhole = false;
     return await this.#withFile(async (file) => {
       const size = await file.size();
-      if (size <= leftBytes) return false;
-      await file.resize(Math.max(0, size - Math.max(pieceBytes, inWholePieces(stepBytes))));
+      if (size <= leftBytes + neededBytes) return false;
+      await file.resize(Math.max(leftBytes, size - inWholePieces(wantedBytes) - pieceBytes));
       // Some file systems free the blocks of a file only with its next sync.
       await file.sync();
       return true;

@@ -72,7 +72,7 @@ export class Snapshots {
   async install(meta: SnapshotMeta, isReplaced: boolean): Promise<void> {
     const snapshot = { meta, data: await this.#staged.take(meta.id) };
     const position = positionIn(snapshot);
-    if (meta.index >= this.newestIndex) await this.#store(snapshot);
+    if (meta.index >= this.newestIndex) await this.#reserve.spend(() => this.#file.save(snapshot));
     if (isReplaced) await this.#reserve.spend(() => replaceBy(snapshot, this.#log, this.#configurations));
     this.#state.trimmed(position);
     if (isReplaced) await this.#repairs.truncate(0);
@@ -172,12 +172,10 @@ export class Snapshots {
   }
 
   async #store(snapshot: Snapshot): Promise<void> {
-    // Each attempt writes the snapshot from its beginning, so a large one needs large steps.
-    const stepBytes = snapshot.data.length / 8;
     try {
-      await this.#reserve.spend(() => this.#file.save(snapshot), 0, stepBytes);
+      await this.#reserve.spendOnFile(snapshot.data.length, () => this.#file.save(snapshot));
     } catch (error) {
-      // The attempts have released the whole reserve.
+      // The attempts may have released a part of the reserve.
       if (isNoSpace(error)) await this.#reserve.fill();
       throw error;
     }

@@ -1,6 +1,6 @@
 import { type MemberSet, NoSpaceError, type StorageOperation } from '@commitlog/raft';
 import { SeededRandom, SimulatedClock, SimulatedDisk } from '@commitlog/simulation';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { LogStorage, Reserve } from '../src/index.js';
 import { dataEntry } from './entries.js';
 import { batchOf, Logs } from './logs.js';
@@ -69,6 +69,20 @@ test('keeps the entries and the reserve until the snapshot fits', async () => {
   disk.capacityBytes += 2 ** 20;
   await storage.write([trim]);
   expect(storage.log.start.index).toBe(3);
+});
+
+test.each([
+  ['all of the reserve', false, 256],
+  ['enough of the reserve for a start, under a quota', true, 64],
+])('a snapshot that cannot fit always leaves %s', async (_name, isQuota, leftKiB) => {
+  const disk = new SimulatedDisk();
+  const storage = await withProducers(disk);
+  disk.capacityBytes = disk.usedBytes;
+  if (isQuota) vi.spyOn(disk.files, 'freeBytes').mockResolvedValue(2 ** 40);
+  const sizes: number[] = [];
+  disk.onOperation = () => void sizes.push(disk.bytesOf('/member/RESERVE').length);
+  await expect(storage.write([await trimOf(storage, 3)])).rejects.toThrow(NoSpaceError);
+  expect(Math.min(...sizes)).toBe(leftKiB * 1024);
 });
 
 test('trims first if the snapshot does not fit, and the previous one has the producers', async () => {

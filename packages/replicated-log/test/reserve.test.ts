@@ -119,7 +119,8 @@ test('takes back as much as fits, with few syncs, and then still has space for s
   await reserve.growFor(0, 2 ** 22);
   await reserve.fill();
   disk.capacityBytes = disk.usedBytes;
-  await reserve.spend(write('/large', disk.usedBytes - 3_000_000), 0, disk.usedBytes);
+  const largeBytes = disk.usedBytes - 3_000_000;
+  await reserve.spendOnFile(largeBytes + 2_000_000, write('/large', largeBytes));
   let syncs = 0;
   disk.onOperation = ({ method }) => {
     if (method === 'sync') syncs += 1;
