@@ -64,6 +64,12 @@ interface Beginning extends Unwanted {
 
 const everything: Unwanted = { beforeOffset: 0, beforeTime: Number.NEGATIVE_INFINITY };
 
+/**
+ * After this number of consecutive slices without records, a reader looks up the next record.
+ * Thousands of producers may register in a row, and a slice may have only one batch.
+ */
+const emptySlicesMax = 8;
+
 /** Reads committed batches, on any member. */
 export class Reader {
   readonly #with: ReaderComponents;
@@ -99,7 +105,8 @@ export class Reader {
       const { index: throughIndex, nextOffset: endOffset } = state.applied;
       const { isClosed } = state;
       try {
-        if (!('index' in cursor) || cursor.index <= throughIndex) {
+        while (!('index' in cursor) || cursor.index <= throughIndex) {
+          let emptySlices = 0;
           for await (const { bytes, next } of log.slices({ from: cursor, throughIndex, ...limits })) {
             this.#requireServed(indexOf(bytes), wanted, beginning);
             const wantedBefore = wanted;
@@ -113,7 +120,11 @@ export class Reader {
             // All batches were skipped, so a later trim of them must not fail the read.
             if (wanted === wantedBefore) wanted = Math.max(wanted, endOffsetOf(bytes));
             cursor = next;
+            emptySlices = wanted === wantedBefore ? emptySlices + 1 : 0;
+            if (emptySlices === emptySlicesMax) break;
           }
+          if (emptySlices < emptySlicesMax) break;
+          cursor = wanted < endOffset ? ((await this.#locate(wanted, limits)) ?? cursor) : { index: throughIndex + 1 };
         }
       } catch (error) {
         cursor = await this.#behindTrimmed(error, cursor, wanted, beginning, signal);
@@ -128,6 +139,12 @@ export class Reader {
       this.#requireOpen();
       await committed.reached('index' in cursor ? cursor.index : throughIndex + 1, signal);
     }
+  }
+
+  /** Finds the batch with a committed record; `undefined` if the log has left its group. */
+  async #locate(offset: number, limits: Pick<ReadOptions, 'signal'>): Promise<{ readonly index: Index } | undefined> {
+    const { bytes } = await this.#with.log.read({ ...limits, from: { offset }, maxBytes: 1 });
+    return bytes.length > 0 ? { index: indexOf(bytes) } : undefined;
   }
 
   async #begin(from: ReadFrom, follow: boolean, signal: AbortSignal | undefined): Promise<Beginning> {
