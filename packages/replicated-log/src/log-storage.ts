@@ -201,6 +201,8 @@ export class LogStorage implements RaftStorage {
     try {
       if (reserve === shared) await removeIfThere(files, `${dir}/RESERVE`);
       const snapshot = await SnapshotFile.open(dir, files);
+      // What a crash has left may occupy the space of the reserve.
+      await removeIfThere(files, `${snapshot.path}.new`);
       const configurations = await Configurations.open(dir, files, log);
       const { newest } = snapshot;
       if (newest !== null) await reserve.spend(() => completeInstallation(newest, log, configurations));

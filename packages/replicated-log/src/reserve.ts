@@ -78,7 +78,7 @@ export class Reserve {
     return this.#isWhole || (await this.#inTurn(() => this.#fill()));
   }
 
-  /** The part for hard states, truncations and trims, which other operations must leave. */
+  /** The part for hard states, manifests and small snapshots, which other writes must leave. */
   get urgentBytes(): number {
     // A reserve that could not grow must still have space for a new leader's first entry.
     return Math.min(partBytesMin + this.#manifestBytes, this.#wholeBytes - partBytesMin);
@@ -114,13 +114,21 @@ export class Reserve {
   /**
    * Like {@link spend}, for a file that may be larger than the reserve. A large file leaves the
    * urgent part. It gets nothing if it cannot fit, because other programs could take that space.
+   *
+   * @param options.isUrgent whether the file may use the whole reserve in any case
    */
-  spendOnFile<T>(bytes: number, write: () => Promise<T>): Promise<T> {
+  spendOnFile<T>(
+    bytes: number,
+    write: () => Promise<T>,
+    { isUrgent = false }: { readonly isUrgent?: boolean } = {},
+  ): Promise<T> {
     if (bytes <= pieceBytes) return this.spend(write);
     return this.#spend(write, async () => {
       const missingBytes = Math.max(0, bytes - (await this.#freeBytes()));
       // Each attempt writes the file from its beginning, so the steps are large.
-      return await this.#giveUpPiece(this.urgentBytes, missingBytes, Math.max(missingBytes, bytes / 8));
+      const stepBytes = Math.max(missingBytes, bytes / 8);
+      if (isUrgent) return await this.#giveUpPiece(0, 0, stepBytes);
+      return await this.#giveUpPiece(this.urgentBytes, missingBytes, stepBytes);
     });
   }
 

@@ -72,7 +72,7 @@ export class Snapshots {
   async install(meta: SnapshotMeta, isReplaced: boolean): Promise<void> {
     const snapshot = { meta, data: await this.#staged.take(meta.id) };
     const position = positionIn(snapshot);
-    if (meta.index >= this.newestIndex) await this.#reserve.spend(() => this.#file.save(snapshot));
+    if (meta.index >= this.newestIndex) await this.#store(snapshot, { isUrgent: true });
     if (isReplaced) await this.#reserve.spend(() => replaceBy(snapshot, this.#log, this.#configurations));
     this.#state.trimmed(position);
     if (isReplaced) await this.#repairs.truncate(0);
@@ -171,9 +171,9 @@ export class Snapshots {
     return this.#settings.isDerivable && (await isStateSaved(this.#log, this.#file.stored?.data, range));
   }
 
-  async #store(snapshot: Snapshot): Promise<void> {
+  async #store(snapshot: Snapshot, { isUrgent = false } = {}): Promise<void> {
     try {
-      await this.#reserve.spendOnFile(snapshot.data.length, () => this.#file.save(snapshot));
+      await this.#reserve.spendOnFile(snapshot.data.length, () => this.#file.save(snapshot), { isUrgent });
     } catch (error) {
       // The attempts may have released a part of the reserve.
       if (isNoSpace(error)) await this.#reserve.fill();

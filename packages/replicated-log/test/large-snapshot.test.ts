@@ -2,6 +2,7 @@ import { type MemberSet, NoSpaceError, type StorageOperation } from '@commitlog/
 import { SeededRandom, SimulatedClock, SimulatedDisk } from '@commitlog/simulation';
 import { expect, test, vi } from 'vitest';
 import { LogStorage, Reserve } from '../src/index.js';
+import { writeNew } from '../src/side-file.js';
 import { dataEntry } from './entries.js';
 import { batchOf, Logs } from './logs.js';
 
@@ -29,7 +30,10 @@ async function withProducers(disk: SimulatedDisk, reserve?: Reserve, dir?: strin
   return storage;
 }
 
-async function trimOf({ state, log }: LogStorage, index: number): Promise<StorageOperation> {
+async function trimOf(
+  { state, log }: LogStorage,
+  index: number,
+): Promise<Extract<StorageOperation, { kind: 'save-snapshot' }>> {
   state.trimmed(await log.positionAt(index));
   const configuration = { ...founders, outgoing: [] };
   const snapshot = { id: `s${index}`, index, term: 1, configuration, configurationIndex: 1 };
@@ -194,4 +198,29 @@ test('repeats a snapshot that did not fit with the next check, not with each app
   for (const disk of logs.disks) disk.capacityBytes = Number.POSITIVE_INFINITY;
   await logs.until('the snapshot is stored', () => logs.disks[0]!.paths().includes('/member/SNAPSHOT'));
   await logs.stop();
+});
+
+test('an installation whose space is taken gives up after few attempts, and keeps the reserve', async () => {
+  const { snapshot, data } = await trimOf(await withProducers(new SimulatedDisk()), 3);
+  const disk = new SimulatedDisk();
+  const storage = await open(disk);
+  const { usedBytes } = disk;
+  await storage.write([{ kind: 'stage-chunk', snapshot, offset: 0, data }]);
+  disk.capacityBytes = usedBytes;
+  let attempts = 0;
+  disk.onOperation = ({ method, path }) => {
+    if (method === 'write' && path === '/member/SNAPSHOT.new') attempts += 1;
+  };
+  const installing = storage.write([{ kind: 'persist', install: snapshot, entries: [], repairs: [] }]);
+  await expect(installing).rejects.toThrow(NoSpaceError);
+  expect(disk.bytesOf('/member/RESERVE').length).toBe(256 * 1024);
+  expect(attempts).toBeLessThan(6);
+});
+
+test('a start frees the space of a snapshot that a crash has interrupted', async () => {
+  const disk = new SimulatedDisk();
+  await (await open(disk)).close();
+  await writeNew(disk.files, '/member/SNAPSHOT.new', [Buffer.alloc(200_000)]);
+  await open(disk);
+  expect(disk.paths()).not.toContain('/member/SNAPSHOT.new');
 });
