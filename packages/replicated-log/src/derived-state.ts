@@ -40,11 +40,6 @@ export function encodeState({ producers, carried, ...state }: DerivedState): Buf
   return Buffer.concat([length, json, producers, ...(carried ? [carried] : [])]);
 }
 
-/** Size of a text in an encoded state. */
-export function jsonBytesOf(text: string): number {
-  return Buffer.byteLength(JSON.stringify(text));
-}
-
 /** The state of a log of which only the start is known. */
 export function stateFrom(start: LogPosition): DerivedState {
   return { start, applied: start, derived: start, metadata: '', producers: Buffer.alloc(0) };

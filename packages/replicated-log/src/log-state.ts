@@ -4,8 +4,9 @@ import { baseSequenceOf, countOf, hasRequest, producerEpochOf, producerIdOf } fr
 import { bufferOf } from '@commitlog/runtime';
 import type { CarriedRecord } from './carried-batch.js';
 import { controlRecordOf } from './control-batches.js';
-import { type DerivedState, decodeState, encodeState, jsonBytesOf } from './derived-state.js';
+import { type DerivedState, decodeState, encodeState } from './derived-state.js';
 import { positionAfter } from './entries.js';
+import { jsonBytesOf } from './json-bytes.js';
 import { changeOf } from './log-request.js';
 import { decodeProducers, encodeProducers } from './producer-codec.js';
 import { ProducerTable } from './producer-table.js';

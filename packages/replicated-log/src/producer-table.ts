@@ -1,6 +1,6 @@
 import type { Index } from '@commitlog/raft';
 import type { Random } from '@commitlog/runtime';
-import { jsonBytesOf } from './derived-state.js';
+import { jsonBytesOf } from './json-bytes.js';
 import { type ProducerBatch, ProducerWindow } from './producer-window.js';
 
 /**

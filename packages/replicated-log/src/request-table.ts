@@ -1,5 +1,5 @@
 import { Buffer } from 'node:buffer';
-import { jsonBytesOf } from './derived-state.js';
+import { jsonBytesOf } from './json-bytes.js';
 import type { RequestChange, RequestProducer } from './log-request.js';
 import { producersMaxDefault } from './producer-table.js';
 
