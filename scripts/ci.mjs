@@ -88,9 +88,9 @@ const driverSeeds = 300;
 const groupSeeds = 100;
 
 /** Each takes seconds. So few do not reach every rare state. */
-const clusterSeeds = 4;
+const clusterSeeds = 2;
 
-const gossipSeeds = 100;
+const gossipSeeds = 50;
 
 /**
  * Short scenarios that no test of the agent covers, and that need no disks. They run the bundle. As

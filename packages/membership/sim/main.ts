@@ -20,8 +20,9 @@ import { MembershipSummary } from './summary.js';
 const usage = `usage: pnpm sim membership [--seeds N | --seed 0x…] [--mutant NAME] [--cores N] [--json]
        pnpm sim membership mutants [--only NAME] [--quick] [--cores N] [--json]`;
 
-/** Number of seeds for which false positives are counted, with and without Lifeguard. */
-const seedsForFalsePositives = 4;
+/** Counting false positives with and without Lifeguard is slow, so short runs count less often. */
+const seedsPerCount = 25;
+const countsMax = 4;
 
 await runSimulation(
   {
@@ -44,6 +45,6 @@ await runSimulation(
 /** The longest jobs first, so that all cores finish together. */
 function countsOf(seeds: readonly string[]): SlowInit[] {
   return seeds
-    .slice(0, seedsForFalsePositives)
+    .slice(0, Math.min(Math.ceil(seeds.length / seedsPerCount), countsMax))
     .flatMap((seed) => [true, false].map((isLifeguardOn): SlowInit => ({ seed, isLifeguardOn })));
 }
