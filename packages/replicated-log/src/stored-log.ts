@@ -27,6 +27,8 @@ export interface StoredCopy extends StoredEnd {
    * without all batches that the snapshot describes.
    */
   readonly isPartial: boolean;
+  /** Set if the log's snapshot is lost. Then it may be closed although `isClosed` is false. */
+  readonly isStateLost?: true;
 }
 
 /** A log in the stored log of a carrier. */
@@ -69,10 +71,10 @@ export async function isStoredClosed(member: StoredMember, components: LogStorag
  * @throws LogError if the log cannot be read
  */
 export async function storedCopy(member: StoredMember, components: LogStorageComponents): Promise<StoredCopy> {
-  const { log, state, isPartial } = await openStored(member, components);
+  const { log, state, isPartial, isStateLost } = await openStored(member, components);
   const { nextOffset, term } = log.tail;
   await log.close();
-  return { nextOffset, term, isClosed: state.requests.isClosed, isPartial };
+  return { nextOffset, term, isClosed: state.requests.isClosed, isPartial, ...(isStateLost && { isStateLost }) };
 }
 
 /**

@@ -1,7 +1,7 @@
 import { defaultLog } from '@commitlog/api';
 import { type KeyValue, readStoredKeys } from '@commitlog/kv';
 import { LogError } from '@commitlog/log';
-import { isStoredClosed, type StoredCarriedLog, StoredCarrier, storedCopy } from '@commitlog/replicated-log';
+import { type StoredCarriedLog, StoredCarrier, type StoredCopy, storedCopy } from '@commitlog/replicated-log';
 import { type Clock, type Files, hasErrorCode } from '@commitlog/runtime';
 import { CursorScan, decodeGroup, groupKeys, parseGroupKey } from '../groups/group-records.js';
 import { decodeLog, decodeReplica, prefixes } from '../logs/catalog-records.js';
@@ -20,9 +20,8 @@ export interface StoredLog
   readonly records: 'created' | 'elsewhere' | OwnRecords | RecordsToRestore;
 }
 
-interface OwnRecords {
+interface OwnRecords extends Pick<StoredCopy, 'isClosed' | 'isStateLost'> {
   readonly dir: string;
-  readonly isClosed: boolean;
 }
 
 interface Components {
@@ -40,6 +39,8 @@ interface LocalReplica extends CatalogReplica {
 export interface StoredCluster {
   /** Whether `default` is closed. */
   readonly isDefaultClosed: boolean;
+  /** Set if the snapshot of `default` is lost. Then the log may be closed in any case. */
+  readonly isDefaultStateLost?: true;
   /** The logs other than `default`, without carriers. */
   readonly logs: readonly StoredLog[];
   readonly groups: readonly GroupToRestore[];
@@ -85,8 +86,9 @@ export async function readStoredCluster(
     const optional = { ...(stream && { stream }), ...(deadLettersOf && { deadLettersOf }) };
     logs.push({ id, name, settings, createdMs, ...optional, records });
   }
-  const isDefaultClosed = await isStoredClosed({ dir: `${dir}/logs/${defaultLog}`, cluster: clusterId }, components);
-  return { isDefaultClosed, logs, groups: groupsIn(entries) };
+  const first = await storedCopy({ dir: `${dir}/logs/${defaultLog}`, cluster: clusterId }, components);
+  const lost = first.isStateLost && { isDefaultStateLost: first.isStateLost };
+  return { isDefaultClosed: first.isClosed, ...lost, logs, groups: groupsIn(entries) };
 }
 
 /**
@@ -114,7 +116,11 @@ async function recordsOf(
   }
   const [replica] = replicas;
   if (replica === undefined) return state === 'created' ? 'created' : 'elsewhere';
-  return { dir: `${replica.dir}/log`, isClosed: await isStoredClosed(replica, components) };
+  return ownRecords(replica, await storedCopy(replica, components));
+}
+
+function ownRecords({ dir }: LocalReplica, { isClosed, isStateLost }: StoredCopy): OwnRecords {
+  return { dir: `${dir}/log`, isClosed, ...(isStateLost && { isStateLost }) };
 }
 
 function carriedRecords(carrier: StoredCarrier, id: string): StoredLog['records'] {
@@ -143,7 +149,7 @@ async function movedRecords(
     const copy = await unlessUnfinished(replica, storedCopy(replica, components));
     if (copy === undefined) continue;
     const isComplete = finalOffset > 0 ? copy.nextOffset >= finalOffset : !copy.isPartial;
-    if (isComplete) return { dir: `${replica.dir}/log`, isClosed: copy.isClosed };
+    if (isComplete) return ownRecords(replica, copy);
   }
   return undefined;
 }

@@ -22,7 +22,7 @@ export interface RestoreSource {
   readonly groups: readonly GroupToRestore[];
   /** Logs whose records only other nodes have. */
   readonly missing: readonly string[];
-  /** A message for each log that has fewer records than the backup states. */
+  /** A message for each log that cannot be restored completely. */
   readonly warnings?: readonly string[];
 }
 
@@ -81,7 +81,7 @@ async function withActualEnds(
       log.directory === undefined ? 0 : (await endOf({ dir: directoryOf(dir, log.directory) }, components)).nextOffset;
     // A directory without records ends at 0, wherever its log continues.
     const isShort = end > 0 && end < log.nextOffset;
-    if (isShort) warnings.push(endsEarly(log, end));
+    if (isShort) warnings.push(`${endsEarly(log, end)}: the records in between are lost`);
     logs.push(isShort ? { ...log, nextOffset: end } : log);
   }
   return { logs, warnings };
@@ -140,6 +140,12 @@ function streamOf(log: BackedUpLog): Pick<LogToRestore, 'stream'> {
   };
 }
 
+interface Replica {
+  readonly dir: string;
+  readonly isClosed: boolean;
+  readonly isStateLost?: boolean | undefined;
+}
+
 async function nodeIn(dir: string, logDir: string, components: Components): Promise<RestoreSource> {
   // Loaded on demand, because it contains a whole server.
   const { AgentError, readIdentity, readStoredCluster } = await import('@commitlog/agent');
@@ -147,24 +153,28 @@ async function nodeIn(dir: string, logDir: string, components: Components): Prom
     if (cause instanceof AgentError) throw new CommandError('wrong-file', cause.message, { path: dir, cause });
     throw unreadable(cause, dir);
   }))!;
-  const recordsOf = async (path: string, isClosed: boolean): Promise<RecordsToRestore> => {
+  const warnings: string[] = [];
+  const recordsOf = async (name: string, { dir: path, isClosed, isStateLost }: Replica): Promise<RecordsToRestore> => {
+    if (isStateLost && !isClosed) {
+      warnings.push(`the snapshot of the log "${name}" is lost. If the log was closed, close it again`);
+    }
     const settings = { dir: path, cluster: identity.clusterId };
     return { batches: recordsIn(settings, components), emptyAt: await endOf(settings, components), isClosed };
   };
   const others: LogToRestore[] = [];
   const missing: string[] = [];
-  const { isDefaultClosed, logs, groups } = await readStoredCluster(dir, identity, components);
+  const { isDefaultClosed, isDefaultStateLost, logs, groups } = await readStoredCluster(dir, identity, components);
   for (const { records, ...log } of logs) {
     if (records === 'elsewhere') missing.push(log.name);
     else if (records === 'created') others.push({ ...log, batches: recordsIn(undefined, components) });
     else if ('batches' in records) others.push({ ...log, ...records });
-    else others.push({ ...log, ...(await recordsOf(records.dir, records.isClosed)) });
+    else others.push({ ...log, ...(await recordsOf(log.name, records)) });
   }
-  const first = await recordsOf(logDir, isDefaultClosed);
+  const first = await recordsOf('default', { dir: logDir, isClosed: isDefaultClosed, isStateLost: isDefaultStateLost });
   // Without any logs, there is nothing to restore.
   const { emptyAt: _, ...onlyRecords } = first;
   return {
-    ...{ isNode: true, groups, missing },
+    ...{ isNode: true, groups, missing, warnings },
     first: others.length > 0 ? first : onlyRecords,
     others: restorableLogs(others),
   };

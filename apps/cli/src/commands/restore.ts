@@ -59,7 +59,7 @@ async function restore(from: string, to: string, options: RestoreOptions, invoca
   await requireDirectory(source, world);
   await requireNew(dir, world);
   const { isNode, first, others, groups, missing, warnings = [] } = await sourceIn(source, world);
-  for (const warning of warnings) world.err.write(`commitlog: warning: ${warning}: the records in between are lost\n`);
+  for (const warning of warnings) world.err.write(`commitlog: warning: ${warning}\n`);
   const signal = world.interruption();
   await makeDirectory(dir, world);
   const progress = new Progress(world.err, world.clock);

@@ -135,6 +135,21 @@ it('reports small logs as missing if their trimmed carrier has lost its snapshot
   await changeLog(dir, carrier, (log) => log.trimBefore(log.tail.index));
   const { records, missing } = await restore(dir);
   expect([records, missing.toSorted()]).toEqual([{ default: 1 }, ['early', 'late']]);
+  // This catalog is older than the first append to `late`.
+  await dropLastEntry(dir, 'system/raft/log');
+  expect((await restore(dir)).missing).toContain('late');
+});
+
+it('warns that a trimmed log without its snapshot may have been closed', async () => {
+  const { dir } = await scratch();
+  const { own } = await withMovedLog(dir);
+  await rm(join(dir, 'old', own, '../SNAPSHOT'));
+  for (const path of [own, 'logs/default/log']) await changeLog(dir, path, (log) => log.trimBefore(log.tail.index));
+  const { status, err } = await typed(['restore', 'old', 'new', '--node-id', 'n1'], { cwd: dir });
+  expect(status).toBe(0);
+  for (const name of ['default', 'moved']) {
+    expect(err).toContain(`warning: the snapshot of the log "${name}" is lost. If the log was closed, close it again`);
+  }
 });
 
 /** Stops a node whose log `moved` has moved with 4 records. Returns the paths of the Raft logs. */
