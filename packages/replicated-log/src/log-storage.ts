@@ -195,14 +195,18 @@ export class LogStorage implements RaftStorage {
       dir: `${dir}/log`,
       checkpoint: () => state.encode(),
     };
-    const open = (): Promise<Log> => openLog(logSettings, { files, clock });
+    const open = (): Promise<Log> =>
+      openLog(logSettings, { files, clock }).catch(async (error: unknown) => {
+        // The reserve tries again.
+        if (isNoSpace(error)) await SnapshotFile.removeUnfinished(dir, files);
+        throw error;
+      });
     // New logs must not use up the reserve of others.
     const log = await (isNew ? open() : reserve.spend(open));
     try {
       if (reserve === shared) await removeIfThere(files, `${dir}/RESERVE`);
       const snapshot = await SnapshotFile.open(dir, files);
-      // What a crash has left may occupy the space of the reserve.
-      await removeIfThere(files, `${snapshot.path}.new`);
+      await SnapshotFile.removeUnfinished(dir, files);
       const configurations = await Configurations.open(dir, files, log);
       const { newest } = snapshot;
       if (newest !== null) await reserve.spend(() => completeInstallation(newest, log, configurations));

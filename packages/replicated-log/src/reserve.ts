@@ -132,6 +132,14 @@ export class Reserve {
     });
   }
 
+  /** Runs a write that must not get the space that the reserve has released for others. */
+  protectFrom<T>(write: () => Promise<T>): Promise<T> {
+    return this.#inTurn(async () => {
+      await this.#fill();
+      return await write();
+    });
+  }
+
   async #spend<T>(run: () => Promise<T>, release: () => Promise<boolean>): Promise<T> {
     // While there is space, the logs that share a reserve do not wait for each other.
     try {

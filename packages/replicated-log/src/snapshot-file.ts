@@ -1,7 +1,7 @@
 import { Buffer } from 'node:buffer';
 import type { SnapshotMeta } from '@commitlog/raft';
 import type { Files } from '@commitlog/runtime';
-import { SideFile } from './side-file.js';
+import { removeIfThere, SideFile } from './side-file.js';
 
 /** A snapshot and its content: the state that is derived from the log up to its index. */
 export interface Snapshot {
@@ -32,6 +32,11 @@ export class SnapshotFile {
       opened.#stored = { meta, data: content.subarray(dataAt) };
     }
     return opened;
+  }
+
+  /** Removes what a crash has left of a snapshot. It may occupy the space of the reserve. */
+  static async removeUnfinished(directory: string, files: Files): Promise<void> {
+    await removeIfThere(files, `${directory}/SNAPSHOT.new`);
   }
 
   get path(): string {

@@ -92,7 +92,7 @@ export class Snapshots {
     if (start === undefined) return await this.#store(snapshot);
     const isWorthReserve = this.#isWorthReserve(snapshot, logStart);
     try {
-      await (isWorthReserve ? this.#store(snapshot) : this.#file.save(snapshot));
+      await (isWorthReserve ? this.#store(snapshot) : this.#reserve.protectFrom(() => this.#file.save(snapshot)));
     } catch (error) {
       if (!isNoSpace(error) || !isWorthReserve || !(await this.#mayTrimFirst(logStart))) throw error;
       await this.#trim(start, true);

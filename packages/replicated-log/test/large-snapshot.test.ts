@@ -1,8 +1,9 @@
+import { setImmediate } from 'node:timers/promises';
 import { type MemberSet, NoSpaceError, type StorageOperation } from '@commitlog/raft';
 import { SeededRandom, SimulatedClock, SimulatedDisk } from '@commitlog/simulation';
 import { expect, test, vi } from 'vitest';
 import { LogStorage, Reserve } from '../src/index.js';
-import { writeNew } from '../src/side-file.js';
+import { removeIfThere, SideFile, writeNew } from '../src/side-file.js';
 import { dataEntry } from './entries.js';
 import { batchOf, Logs } from './logs.js';
 
@@ -136,6 +137,25 @@ test('trims that free too little leave a shared reserve to those that free more'
   expect([storages.map(({ log }) => log.start.index), reserve.isWhole]).toEqual([[3, 3, 3, 3], true]);
 });
 
+test('a trim that frees too little does not take what the reserve has released for another', async () => {
+  const disk = new SimulatedDisk();
+  const reserve = new Reserve('/', disk.files);
+  const storage = await withProducers(disk, reserve);
+  await storage.hasSpace();
+  disk.capacityBytes = disk.usedBytes;
+  const trim = await trimOf(storage, 2);
+  let trimming: Promise<unknown> | undefined;
+  await reserve.spendOnFile(trim.data.length, async () => {
+    if (!reserve.isWhole) {
+      trimming ??= storage.write([trim]).catch((error: unknown) => error);
+      // A simulated disk finishes all that it can within one turn of the event loop.
+      await setImmediate();
+    }
+    await new SideFile('/', 'OTHER', disk.files).save(Buffer.from(trim.data));
+  });
+  expect(await trimming).toBeInstanceOf(NoSpaceError);
+});
+
 test('a start on a full disk keeps the shared reserve for a log that opens later', async () => {
   const disk = new SimulatedDisk();
   await (await open(disk, new Reserve('/', disk.files), '/other')).close();
@@ -217,10 +237,15 @@ test('an installation whose space is taken gives up after few attempts, and keep
   expect(attempts).toBeLessThan(6);
 });
 
-test('a start frees the space of a snapshot that a crash has interrupted', async () => {
+test.each([false, true])('a start frees the space of an interrupted snapshot; no other space: %s', async (isFull) => {
   const disk = new SimulatedDisk();
   await (await open(disk)).close();
   await writeNew(disk.files, '/member/SNAPSHOT.new', [Buffer.alloc(200_000)]);
+  if (isFull) {
+    await removeIfThere(disk.files, '/member/RESERVE');
+    await writeNew(disk.files, '/member/RESERVE', []);
+    disk.capacityBytes = disk.usedBytes;
+  }
   await open(disk);
   expect(disk.paths()).not.toContain('/member/SNAPSHOT.new');
 });
