@@ -2,10 +2,11 @@ import { Buffer } from 'node:buffer';
 import { type Log, openLog } from '@commitlog/log';
 import { batchBytesMaxLargest, batches, batchTypes, typeOf } from '@commitlog/record';
 import { type CarriedLogState, CarriedLogs } from './carried-logs.js';
+import { encodeState } from './derived-state.js';
 import { LogState } from './log-state.js';
 import type { LogStorageComponents, LogStorageSettings } from './log-storage.js';
 import { carriedEntries, PartSearch, placedBatch } from './part-search.js';
-import { newestState } from './saved-state.js';
+import { newestState, stateAtStart } from './saved-state.js';
 import { SnapshotFile } from './snapshot-file.js';
 
 /** The directory of a member that is not running. */
@@ -241,7 +242,9 @@ async function openStored(member: StoredMember, components: LogStorageComponents
     const carried = new CarriedLogs();
     const state = new LogState(undefined, carried);
     const { newest } = await SnapshotFile.open(member.dir, components.files);
-    const saved = await newestState(log, newest?.data);
+    const isSnapshotOld = (newest?.meta.index ?? 0) < log.start.index;
+    const derived = isSnapshotOld ? await stateAtStart(log, newest?.data) : undefined;
+    const saved = await newestState(log, derived === undefined ? newest?.data : encodeState(derived));
     state.resume(saved);
     const from = { index: Math.max(state.applied.index, log.start.index) + 1 };
     if (from.index <= log.tail.index) {

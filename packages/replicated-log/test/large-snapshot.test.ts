@@ -2,7 +2,7 @@ import { setImmediate } from 'node:timers/promises';
 import { type MemberSet, NoSpaceError, type StorageOperation } from '@commitlog/raft';
 import { SeededRandom, SimulatedClock, SimulatedDisk } from '@commitlog/simulation';
 import { expect, test, vi } from 'vitest';
-import { LogStorage, Reserve } from '../src/index.js';
+import { LogStorage, Reserve, storedCopy } from '../src/index.js';
 import { removeIfThere, SideFile, writeNew } from '../src/side-file.js';
 import { dataEntry } from './entries.js';
 import { batchOf, Logs } from './logs.js';
@@ -119,6 +119,18 @@ test('does not rely on a checkpoint that a truncation may remove', async () => {
   const disk = new SimulatedDisk();
   const storage = await withCheckpoint(disk, { isCommitted: false });
   await expect(outcomesOf(disk, storage)).rejects.toThrow(NoSpaceError);
+});
+
+test('a restore finds the state in the previous snapshot, although a checkpoint lacks it', async () => {
+  const disk = new SimulatedDisk();
+  const storage = await withCheckpoint(disk, { isCommitted: false });
+  disk.capacityBytes = Number.POSITIVE_INFINITY;
+  storage.state.apply(Buffer.from(dataEntry(5, 1, 'x'.repeat(700_000), 3).data));
+  await storage.write([await trimOf(storage, 2)]);
+  await storage.log.trimBefore(6);
+  await storage.close();
+  const copy = await storedCopy({ dir: '/member' }, { files: disk.files, clock: new SimulatedClock() });
+  expect(copy).not.toHaveProperty('isStateLost');
 });
 
 test('trims that free too little leave a shared reserve to those that free more', async () => {
