@@ -197,7 +197,7 @@ export class LogStorage implements RaftStorage {
     };
     const open = (): Promise<Log> =>
       openLog(logSettings, { files, clock }).catch(async (error: unknown) => {
-        // The reserve tries again.
+        // This may free space for the next attempt, which `reserve.spend` makes.
         if (isNoSpace(error)) await SnapshotFile.removeUnfinished(dir, files);
         throw error;
       });

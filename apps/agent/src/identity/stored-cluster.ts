@@ -39,7 +39,7 @@ interface LocalReplica extends CatalogReplica {
 export interface StoredCluster {
   /** Whether `default` is closed. */
   readonly isDefaultClosed: boolean;
-  /** Set if the snapshot of `default` is lost. Then the log may be closed in any case. */
+  /** Set if the snapshot of `default` is lost. Then `isDefaultClosed` may be wrongly false. */
   readonly isDefaultStateLost?: true;
   /** The logs other than `default`, without carriers. */
   readonly logs: readonly StoredLog[];
