@@ -3,7 +3,7 @@ import { ApiError, adminV1, fromStatus, logV1, type ServiceClient } from '@commi
 import { encodeBatch } from '@commitlog/record';
 import type { NodeProcess, ProcessCluster } from './cluster.js';
 import type { HistoryEvent } from './history.js';
-import { connectSdk, type SdkLog, sdkOfThisTree } from './sdk.js';
+import { connectSdk, installedSdk, type SdkLog } from './sdk.js';
 import { recordsIn, storedOn } from './stored-log.js';
 
 /** After this time without an answer, a client tries another node. */
@@ -65,7 +65,7 @@ export class Load {
     const admin = cluster.client(await cluster.leader(), adminV1.AdminServiceDefinition);
     const from = Number((await admin.getLogInfo({ log: '' })).endOffset);
     const load = new Load(cluster, from, recordsPerBatch);
-    if (isSdk) load.#sdk = await connectSdk(sdkOfThisTree, cluster, { deadlineMs: sdkDeadlineMs });
+    if (isSdk) load.#sdk = await connectSdk(installedSdk, cluster, { deadlineMs: sdkDeadlineMs });
     for (let at = 0; at < writers; at += 1) {
       // The offset makes the names unique in the log.
       const name = `writer ${from}.${at}`;

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { logsV1, logV1 } from '@commitlog/api';
 import type { NodeProcess, ProcessCluster } from './cluster.js';
 import type { HistoryEvent } from './history.js';
-import { connectSdk, type SdkConnection, sdkOfThisTree } from './sdk.js';
+import { connectSdk, installedSdk, type SdkConnection } from './sdk.js';
 import { storedOn } from './stored-log.js';
 import { until } from './until.js';
 
@@ -32,7 +32,7 @@ export class ManyLogsLoad {
 
   /** Creates logs with three replicas, and resolves when each has a record. */
   static async start(cluster: ProcessCluster, count: number): Promise<ManyLogsLoad> {
-    const load = new ManyLogsLoad(cluster, await connectSdk(sdkOfThisTree, cluster, { deadlineMs }));
+    const load = new ManyLogsLoad(cluster, await connectSdk(installedSdk, cluster, { deadlineMs }));
     for (let at = 0; at < count; at += 1) {
       const log = `logs/${at}`;
       await load.#sdk.logs.create(log, { replicas: 3 });

@@ -88,10 +88,17 @@ export async function runScenario(scenario: Scenario, options: RunOptions): Prom
       recoveries.push(load.longestPauseMs(beganMs));
     };
     const disturbAppends: Stage['disturbAppends'] = async (change) => {
+      // grpc-js formats a stack trace for each failed call. Parsing the source maps of this program
+      // for that would delay the writers by tens of milliseconds.
+      process.setSourceMapsEnabled(false);
       const beganMs = performance.now();
-      await change();
-      await load.acknowledge(recordsBetween);
-      await manyLogs?.acknowledgeAll();
+      try {
+        await change();
+        await load.acknowledge(recordsBetween);
+        await manyLogs?.acknowledgeAll();
+      } finally {
+        process.setSourceMapsEnabled(true);
+      }
       recoveries.push(Math.max(load.longestAppendMs(beganMs), manyLogs?.longestAppendMs(beganMs) ?? 0));
     };
     const cycles = options.cycles ?? scenario.cycles;
