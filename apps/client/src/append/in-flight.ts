@@ -48,15 +48,15 @@ export class InFlight {
   }
 
   /**
-   * Whether the first unsent batch may be sent now. A batch must be large enough to send while
-   * others are in flight. A conditional batch travels alone, because a refusal would leave a gap
-   * for the batches after it.
+   * Whether the first unsent batch may be sent now. While others are in flight, it must be large
+   * or urgent. A conditional batch travels alone, because a refusal would leave a gap for the
+   * batches after it.
    */
-  maySend(batch: PendingBatch, producer: ProducerIdentity): boolean {
+  maySend(batch: PendingBatch, producer: ProducerIdentity, isUrgent: boolean): boolean {
     if (this.isEmpty) return true;
     if (batch.isConditional || this.#batches[0]!.isConditional) return false;
     const isFull = batch.byteLength >= concurrentBytesMin || this.#unsent.batches.length > 1;
-    return isFull && this.#batches.length < Math.min(inFlightMax, producer.inFlightMax);
+    return (isFull || isUrgent) && this.#batches.length < Math.min(inFlightMax, producer.inFlightMax);
   }
 
   /** Gives a batch the next sequence, and sends it. */

@@ -249,7 +249,7 @@ export class Sender {
     const isPrompt = this.#backoff.tries <= promptRetriesMax;
     switch (this.#phase) {
       case 'waiting':
-        if (isPrompt) this.#retry();
+        if (isPrompt) this.leaderReady();
         break;
       case 'opening':
         this.#reset();
@@ -268,7 +268,12 @@ export class Sender {
 
   /** A leader was elected or can be reached again, so there is no need to wait any longer. */
   leaderReady(): void {
+    if (this.#phase !== 'waiting') return;
+    const wasRefused = this.#inFlight.isEmpty;
     this.#retry();
+    // Appends that began during the election do not wait for another round trip. After a batch
+    // with an open outcome they do, so that they can still fail as `not-applied`.
+    if (wasRefused) this.#pump(true);
   }
 
   /** Discards the current stream. The next request opens a new one. */
@@ -325,8 +330,12 @@ export class Sender {
     });
   }
 
-  /** Sends the batches that may be sent now. */
-  #pump(): void {
+  /**
+   * Sends the batches that may be sent now.
+   *
+   * @param isUrgent whether a small batch is sent while others are in flight
+   */
+  #pump(isUrgent = false): void {
     this.#unsent.removeEmpty();
     if (this.#phase === 'closed' && (this.#unsent.batches.length > 0 || !this.#openers.isEmpty)) {
       this.#phase = 'opening';
@@ -335,7 +344,7 @@ export class Sender {
     }
     while (this.#phase === 'ready') {
       const batch = this.#unsent.batches[0];
-      if (batch === undefined || !this.#inFlight.maySend(batch, this.#identity!)) return;
+      if (batch === undefined || !this.#inFlight.maySend(batch, this.#identity!, isUrgent)) return;
       if (this.#limitRefresh.delays(batch)) return;
       this.#unsent.shift();
       if (batch.byteLength <= this.#with.wire.batchBytesMax) this.#inFlight.send(batch, this.#identity!);

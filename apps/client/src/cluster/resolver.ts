@@ -91,7 +91,9 @@ class DirectoryResolver implements experimental.Resolver {
     // Without a connection, each call would fail. The balancer asks again when it has one.
     if (isFirst || directory.connected.size === 0) return;
     void directory.refresh();
-    void directory.seekLeader();
+    // The loss of a follower causes no election.
+    const { leader, connected } = directory;
+    if (leader === undefined || !connected.has(leader)) void directory.seekLeader();
   }
 
   destroy(): void {

@@ -107,6 +107,8 @@ const step = fc.record({
   count: fc.constantFrom(1, 1, 2, 5),
   isConditional: fc.boolean(),
   abortAfterMs: fc.option(fc.integer({ min: 0, max: 60 }), { nil: undefined }),
+  /** What the client learns about the leader at the end of the step. */
+  news: fc.constantFrom(undefined, undefined, 'leaderChanged', 'leaderReady'),
 });
 /**
  * At the end of a long disturbance the log forgets the producer. The next append must still finish
@@ -119,7 +121,7 @@ const forgottenAfterTrouble = [
   { waitMs: 118, appends: 2, bytes: 20, count: 1, isConditional: false, abortAfterMs: undefined },
   { waitMs: 48, appends: 10, bytes: 20, count: 1, isConditional: false, abortAfterMs: undefined },
   { waitMs: 105, appends: 29, bytes: 20, count: 1, isConditional: false, abortAfterMs: undefined },
-];
+].map((step) => ({ ...step, news: undefined }));
 const seeds = fc.integer({ min: 0, max: 2 ** 31 });
 
 test('appends each record once, in order, on a network that loses, delays and repeats', async () => {
@@ -130,7 +132,7 @@ test('appends each record once, in order, on a network that loses, delays and re
     fc.array(step, { maxLength: 25 }),
     async (seed, trouble, steps) => {
       const run = new Run(seed, trouble, 'independent');
-      for (const { waitMs, appends, bytes, count, isConditional, abortAfterMs } of steps) {
+      for (const { waitMs, appends, bytes, count, isConditional, abortAfterMs, news } of steps) {
         for (let at = 0; at < appends; at += 1) {
           const abort = new AbortController();
           if (abortAfterMs !== undefined && at % 3 === 0) run.cluster.clock.after(abortAfterMs, () => abort.abort());
@@ -139,6 +141,7 @@ test('appends each record once, in order, on a network that loses, delays and re
           run.append({ bytes, count }, isConditional && at % 5 === 0 ? expected : undefined, abort.signal);
         }
         await run.cluster.clock.pass(waitMs);
+        if (news !== undefined) run.sender[news]();
       }
       await run.heal();
       run.append({ bytes: 20 });
@@ -165,9 +168,10 @@ test('in stream mode, the log holds all records up to some point', async () => {
     fc.array(step, { maxLength: 25 }),
     async (seed, trouble, isNamed, settleMs, steps) => {
       const run = new Run(seed, trouble, 'stream', isNamed, settleMs);
-      for (const { waitMs, appends, bytes, count } of steps) {
+      for (const { waitMs, appends, bytes, count, news } of steps) {
         for (let at = 0; at < appends; at += 1) run.append({ bytes, count });
         await run.cluster.clock.pass(waitMs);
+        if (news !== undefined) run.sender[news]();
       }
       await run.heal();
       run.check();

@@ -308,3 +308,44 @@ describe('records above the limit', () => {
     expect([wire.sent, sender.pendingBytes]).toEqual([[], 0]);
   });
 });
+
+describe('an append that began while the leader changed', () => {
+  async function given(expectedOffset?: number) {
+    const { sender, wire, clock, opened } = openSender();
+    const first = outcomeOf(sender.append({ value: Buffer.from('a') }, expectedOffset));
+    await clock.pass(0);
+    opened();
+    const second = outcomeOf(sender.append({ value: Buffer.from('b') }));
+    await clock.pass(0);
+    const sentAgain = () => wire.sent.slice(1).map(({ sequence, values }) => [sequence, ...values]);
+    return { sender, clock, outcomes: [first, second], sentAgain };
+  }
+
+  test.each(['leaderChanged', 'leaderReady'] as const)('follows the refused batch at once (%s)', async (event) => {
+    const { sender, clock, outcomes, sentAgain } = await given();
+    sender.answered(notNow());
+    sender[event]();
+    expect(sentAgain()).toEqual([
+      [0, 'a'],
+      [1, 'b'],
+    ]);
+    sender.answered(place(0));
+    sender.answered(place(1));
+    await clock.pass(0);
+    expect(outcomes).toEqual([{ offset: 0 }, { offset: 1 }]);
+  });
+
+  test('waits for a batch whose outcome is open', async () => {
+    const { sender, sentAgain } = await given();
+    sender.broke(lost());
+    sender.leaderReady();
+    expect(sentAgain()).toEqual([[0, 'a']]);
+  });
+
+  test('waits for a conditional batch', async () => {
+    const { sender, sentAgain } = await given(0);
+    sender.answered(notNow());
+    sender.leaderReady();
+    expect(sentAgain()).toEqual([[0, 'a']]);
+  });
+});

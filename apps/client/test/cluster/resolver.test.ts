@@ -4,6 +4,7 @@ import { ApiChannel, ChannelCredentials, logV1 } from '@commitlog/api/client';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { Directory } from '../../src/cluster/directory.js';
 import { serveDirectory } from '../../src/cluster/resolver.js';
+import { FakeServer } from '../fake-server.js';
 
 test('failed attempts to connect cause no calls while there is no connection', async () => {
   let attempts = 0;
@@ -27,4 +28,36 @@ test('failed attempts to connect cause no calls while there is no connection', a
   await expect(channel.client(logV1.LogDefinition).getServers({})).rejects.toThrow('cannot reach any server');
   await expect.poll(() => attempts).toBeGreaterThan(2);
   expect(ask).not.toHaveBeenCalled();
+});
+
+test.each([
+  ['leader', [undefined, 2]],
+  ['follower', [undefined]],
+] as const)('expects an election only after losing the leader: the %s stops', async (lost, minLeaderTerms) => {
+  const fakes = { leader: await FakeServer.start(async () => {}), follower: await FakeServer.start(async () => {}) };
+  const servers = Object.entries(fakes).map(([id, { address }]) => ({ id, address, isLeader: id === 'leader' }));
+  const asked = new Set<number | undefined>();
+  const directory = new Directory([], {
+    ask: async (minLeaderTerm) => {
+      asked.add(minLeaderTerm);
+      return { term: 1, servers };
+    },
+    pause: async () => {},
+  });
+  directory.believe({ term: 1, servers });
+  const { target, forget } = serveDirectory(directory);
+  const channel = new ApiChannel({ target }, { credentials: ChannelCredentials.createInsecure() });
+  onTestFinished(async () => {
+    channel.close();
+    forget();
+    await Promise.all([fakes.leader.stop(), fakes.follower.stop()]);
+  });
+  await channel.client(logV1.LogDefinition).getServers({});
+  await expect.poll(() => directory.connected.size).toBe(2);
+  asked.clear();
+
+  await fakes[lost].stop();
+
+  await expect.poll(() => directory.connected.size === 1 && asked.has(undefined)).toBe(true);
+  expect(asked).toEqual(new Set(minLeaderTerms));
 });
