@@ -1,4 +1,5 @@
 import type { peerV1 } from '@commitlog/api/peer';
+import { nodeOf } from '@commitlog/raft';
 import { type Clock, sleep } from '@commitlog/runtime';
 import type { NodeLogs } from '../logs/node-logs.js';
 import type { Logger } from '../observability/logger.js';
@@ -28,6 +29,9 @@ export interface DepartureComponents {
   readonly clock: Clock;
   readonly logger: Logger;
 }
+
+/** Time between the transfer of the store and those of the logs, which it would slow down. */
+const storeAheadMs = 150;
 
 /** What a node does before it closes, so that the cluster continues without a pause. */
 export class Departure {
@@ -69,25 +73,37 @@ export class Departure {
     await gossip.leave();
   }
 
+  /**
+   * The store is first, because appends do not wait for its election. The nodes have then compiled
+   * the code of a transfer, so that the transfers of the logs are a quarter shorter.
+   */
   async #handOverAll(): Promise<void> {
-    const { log, system, logs, clock } = this.#with;
+    const { system, clock } = this.#with;
     this.#hasBegun = true;
-    const pauseMs = leadsOthers(log) || logs.replicas.leadsOthers ? lingerMs : 0;
-    const pause = () => sleep(pauseMs, clock);
-    await Promise.all([
-      // Clients learn the new leaders from this node before it closes.
-      Promise.all([this.#handOver(log), logs.handOver()]).then(pause),
-      // The store comes later: its election would slow the first appends at the new leader.
-      pause().then(() => system.opened && this.#handOver(system.opened)),
-    ]);
+    const store = system.opened;
+    const delayMs = store !== undefined && leadsOthers(store) && this.#leadsLogs ? storeAheadMs : 0;
+    await Promise.all([store && this.#handOver(store), sleep(delayMs, clock).then(() => this.#handOverLogs())]);
   }
 
-  async #handOver(group: Group): Promise<void> {
+  get #leadsLogs(): boolean {
+    return leadsOthers(this.#with.log) || this.#with.logs.replicas.leadsOthers;
+  }
+
+  async #handOverLogs(): Promise<void> {
+    const { log, system, logs, clock } = this.#with;
+    const hasLed = this.#leadsLogs;
+    const storeLeader = system.opened?.member.leader;
+    await Promise.all([this.#handOver(log, storeLeader ? nodeOf(storeLeader) : undefined), logs.handOver()]);
+    // Clients learn the new leaders from this node before it closes.
+    if (hasLed) await sleep(lingerMs, clock);
+  }
+
+  async #handOver(group: Group, preferredNode?: string): Promise<void> {
     const { wakeup, logger, clock } = this.#with;
     const { id } = group.member;
     if (!leadsOthers(group)) return;
     try {
-      const leader = await handOver({ group, wakeup, signal: abortedAfter(clock, handOverMsMax) });
+      const leader = await handOver({ group, preferredNode, wakeup, signal: abortedAfter(clock, handOverMsMax) });
       logger.info({ group: id, leader }, 'transferred leadership');
     } catch (error) {
       logger.info({ group: id, error }, 'could not transfer leadership: the other nodes will elect a leader');

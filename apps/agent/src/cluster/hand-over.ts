@@ -10,6 +10,8 @@ export type Group = Pick<ReplicatedLog, 'member'>;
 export interface HandOverComponents {
   /** The Raft group. */
   readonly group: Group;
+  /** The successor, unless another voter is steadier. See {@link successorOf}. */
+  readonly preferredNode?: string | undefined;
   /** Rung when the leader changes. */
   readonly wakeup: Wakeup;
   readonly signal: AbortSignal;
@@ -31,10 +33,10 @@ const settledMs = 5000;
  * @returns the new leader
  * @throws the signal's reason; ApiError if there is no other voter
  */
-export async function handOver({ group, wakeup, signal }: HandOverComponents): Promise<MemberId> {
+export async function handOver({ group, preferredNode, wakeup, signal }: HandOverComponents): Promise<MemberId> {
   const { member } = group;
   while (member.isLeader) {
-    const isDone = await member.transfer(successorOf(group, ''));
+    const isDone = await member.transfer(successorOf(group, '', preferredNode));
     if (!isDone) await wakeup.next(everyMs, signal);
     signal.throwIfAborted();
   }
@@ -57,9 +59,9 @@ export function abortedAfter(clock: Clock, ms: number): AbortSignal {
 /**
  * The voter that becomes the leader: the named one, or the one with the longest log. A node that
  * has just started is slow, and clients may have no connection to it yet. So among voters that keep
- * up with the log, those that have responded for a while come first.
+ * up with the log, those that have responded for a while come first, and then the preferred one.
  */
-export function successorOf({ member }: Group, node: string): MemberId {
+export function successorOf({ member }: Group, node: string, preferredNode?: string): MemberId {
   const { self, members, configuration } = member.status;
   const { voters } = configuration.configuration;
   if (node !== '') {
@@ -72,7 +74,11 @@ export function successorOf({ member }: Group, node: string): MemberId {
   const others = members.filter((each) => each.member !== self && voters.includes(each.member));
   const steadiness = ({ steadyMs, isCaughtUp }: (typeof others)[number]): number =>
     isCaughtUp ? Math.min(steadyMs, settledMs) : -1;
-  const [best] = others.sort((a, b) => steadiness(b) - steadiness(a) || b.match - a.match);
+  const preference = ({ member, isCaughtUp }: (typeof others)[number]): number =>
+    Number(isCaughtUp && nodeOf(member) === preferredNode);
+  const [best] = others.sort(
+    (a, b) => steadiness(b) - steadiness(a) || preference(b) - preference(a) || b.match - a.match,
+  );
   if (best !== undefined) return best.member;
   throw new ApiError('FAILED_PRECONDITION', 'there is no other voter who could lead');
 }

@@ -1,5 +1,8 @@
 import { nodeOf } from '@commitlog/raft';
+import { nodeClock } from '@commitlog/runtime/node';
 import { expect, it, onTestFinished, vi } from 'vitest';
+import { Departure } from '../../src/cluster/departure.js';
+import { Wakeup } from '../../src/cluster/wakeup.js';
 import { createTestCluster } from '../../src/index.js';
 
 it('a leaving node leaves also if it becomes the leader meanwhile', async () => {
@@ -20,4 +23,52 @@ it('a leaving node leaves also if it becomes the leader meanwhile', async () => 
 
   const members = () => first.log.member.status.configuration.configuration.voters.map(nodeOf);
   await expect.poll(members).not.toContain(leaving.identity.nodeId);
+});
+
+/** A node that leads the store and the log `default`. Of the log, n3 has the most entries. */
+function departing(storeTransferEnds: Promise<void>) {
+  const transfers: string[] = [];
+  const led = (id: string, voters: string[], transferEnds?: Promise<void>) => {
+    const members = voters.map((member, match) => ({ member, match, isCaughtUp: true, steadyMs: 60_000 }));
+    const member = {
+      ...{ id, isLeader: true, leader: 'n1@d' },
+      status: { self: 'n1@d', members, configuration: { configuration: { voters } } },
+      transfer: async (to: string) => {
+        transfers.push(`${id} to ${nodeOf(to)}`);
+        await transferEnds;
+        Object.assign(member, { isLeader: false, leader: to });
+        return true;
+      },
+    };
+    return { member };
+  };
+  const departure = new Departure({
+    log: led('default', ['n1@d', 'n2@d', 'n3@d']),
+    system: { opened: led('system', ['n1@d', 'n3@d', 'n2@d'], storeTransferEnds), stop() {} },
+    logs: { replicas: { leadsOthers: false }, handOver: async () => {} },
+    reconciler: { stop() {} },
+    wakeup: new Wakeup({ clock: nodeClock }),
+    clock: nodeClock,
+    logger: { info() {} },
+  } as never);
+  return { departure, transfers };
+}
+
+it('transfers the store first, and then the log to the same node', async () => {
+  const { departure, transfers } = departing(Promise.resolve());
+  await departure.handOver();
+  expect(transfers).toEqual(['system to n2', 'default to n2']);
+});
+
+it('transfers the log also while the transfer of the store hangs', async () => {
+  let end = (): void => {};
+  const { departure, transfers } = departing(
+    new Promise((resolve) => {
+      end = resolve;
+    }),
+  );
+  const ended = departure.handOver();
+  await expect.poll(() => transfers).toEqual(['system to n2', 'default to n3']);
+  end();
+  await ended;
 });

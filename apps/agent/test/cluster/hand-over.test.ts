@@ -47,3 +47,14 @@ it.each([
   Object.assign(members[2]!, { match: 7 }, n3);
   expect(successorOf(group, '')).toBe(successor);
 });
+
+it.each([
+  ['n2@d', {}],
+  ['n3@d', { steadyMs: 100 }],
+  ['n3@d', { isCaughtUp: false }],
+])('chooses %s if n2 is preferred and has %o', (successor, n2) => {
+  const { group, members } = leading(0);
+  Object.assign(members[1]!, { steadyMs: 5000 }, n2);
+  Object.assign(members[2]!, { steadyMs: 60_000 });
+  expect(successorOf(group, '', 'n2')).toBe(successor);
+});
