@@ -1,4 +1,4 @@
-import { nodeOf } from '@commitlog/raft';
+import { type MemberId, nodeOf } from '@commitlog/raft';
 import { nodeClock } from '@commitlog/runtime/node';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { Departure } from '../../src/cluster/departure.js';
@@ -33,7 +33,7 @@ function departing(storeTransferEnds: Promise<void>) {
     const member = {
       ...{ id, isLeader: true, leader: 'n1@d' },
       status: { self: 'n1@d', members, configuration: { configuration: { voters } } },
-      transfer: async (to: string) => {
+      transfer: async (to: MemberId) => {
         transfers.push(`${id} to ${nodeOf(to)}`);
         await transferEnds;
         Object.assign(member, { isLeader: false, leader: to });

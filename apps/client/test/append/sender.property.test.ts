@@ -102,9 +102,9 @@ class Run {
 const step = fc.record({
   waitMs: fc.integer({ min: 0, max: 120 }),
   appends: fc.integer({ min: 1, max: 30 }),
-  bytes: fc.constantFrom(20, 300, 9000, 70_000),
+  bytes: fc.constantFrom<number>(20, 300, 9000, 70_000),
   /** Records of each append, which share its bytes. */
-  count: fc.constantFrom(1, 1, 2, 5),
+  count: fc.constantFrom<number>(1, 1, 2, 5),
   isConditional: fc.boolean(),
   abortAfterMs: fc.option(fc.integer({ min: 0, max: 60 }), { nil: undefined }),
   /** What the client learns about the leader at the end of the step. */
