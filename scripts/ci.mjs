@@ -108,9 +108,11 @@ const upgradedFrom = [...new Set([released[0], released.at(-1)])];
 const everyUpgradePassed = ({ upgrades }) =>
   upgrades.length === upgradedFrom.length && upgrades.every((/** @type {{ passed: boolean }} */ each) => each.passed);
 
+/** Without `npxGit`, which builds the package from git a second time. */
+const installChecks = ['tarballNpm', 'tarballPnpm', 'gitNpm', 'esbuild', 'vite', 'typesStrict', 'commonjs'];
+
 /** @type {Verdict} */
-const everyWayWorked = (report) =>
-  Object.keys(report).length === 8 && Object.values(report).every((/** @type {{ ok: boolean }} */ { ok }) => ok);
+const everyWayWorked = (report) => installChecks.every((name) => report[name]?.ok === true);
 
 /**
  * The libraries that use sockets or files of Node.js directly. The tests of the apps take too long
@@ -121,12 +123,8 @@ const newestNode = 26;
 
 /** @type {Step[]} */
 const steps = [
-  {
-    name: 'test',
-    what: 'installs dependencies and runs the tests of every package',
-    command: 'npm test',
-    judged: 'tests',
-  },
+  { name: 'setup', what: 'installs the dependencies', command: 'npm run -s setup', judged: 'exit' },
+  { name: 'test', what: 'the tests of every package', command: 'npm test', judged: 'tests' },
   {
     name: 'newest',
     what: 'runs the tests that depend most on Node.js on its newest supported version',
@@ -287,7 +285,7 @@ const steps = [
   {
     name: 'install',
     what: 'the package `commitlog`, installed from a tarball and from git, bundled and compiled against',
-    command: `${pnpm} test:install --json`,
+    command: `${pnpm} test:install ${installChecks.join(' ')} --json`,
     judged: everyWayWorked,
   },
   { name: 'demo', of: 'cli', what: 'the demo, from the command line', command: 'npm run demo', judged: 'exit' },
