@@ -246,24 +246,14 @@ export class Sender {
 
   /** There may be a new leader. */
   leaderChanged(): void {
-    const isPrompt = this.#backoff.tries <= promptRetriesMax;
-    switch (this.#phase) {
-      case 'waiting':
-        if (isPrompt) this.leaderReady();
-        break;
-      case 'opening':
-        this.#reset();
-        this.openFailed(moved());
-        break;
-      case 'ready':
-      case 'draining':
-        this.#reset();
-        this.broke(moved());
-        break;
-      case 'closed':
-      case 'over':
-        break;
+    if (this.#phase === 'opening') {
+      this.#reset();
+      this.openFailed(moved());
+    } else if (this.#phase === 'ready' || this.#phase === 'draining') {
+      this.#reset();
+      this.broke(moved());
     }
+    if (this.#backoff.tries <= promptRetriesMax) this.leaderReady();
   }
 
   /** A leader was elected or can be reached again, so there is no need to wait any longer. */

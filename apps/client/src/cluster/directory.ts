@@ -78,6 +78,8 @@ export class Directory implements Cluster {
   #connected: ReadonlySet<string> = new Set();
   #batchBytesMax = batchBytesMaxDefault;
   #acceptsLz4 = false;
+  /** Number of hints that have changed the leader. */
+  #hints = 0;
   #refreshing: Promise<boolean> | undefined;
   /** The last error of a server that was asked. */
   trouble: unknown;
@@ -213,6 +215,7 @@ export class Directory implements Cluster {
    */
   hinted(leader: { readonly id: string; readonly address: string }): void {
     if (this.leader === leader.address) return;
+    this.#hints += 1;
     const others = this.#servers.filter(({ id }) => id !== leader.id).map((server) => ({ ...server, isLeader: false }));
     this.#change(this.#term, [...others, { ...leader, isLeader: true }]);
   }
@@ -239,6 +242,7 @@ export class Directory implements Cluster {
    */
   async #askSome(isEnough: (answer: ClusterAnswer) => boolean, minLeaderTerm?: number): Promise<boolean> {
     const asked = Math.min(this.#with.askedMax ?? 3, this.addresses.length);
+    const hints = this.#hints;
     return await new Promise((resolve) => {
       let open = asked;
       let isAnswered = false;
@@ -253,7 +257,8 @@ export class Directory implements Cluster {
       for (let at = 0; at < asked; at += 1) {
         this.#with.ask(minLeaderTerm).then((answer) => {
           isAnswered = true;
-          this.believe(answer);
+          // A hint that came after the question is newer than a response of the same term.
+          if (hints === this.#hints || answer.term > this.#term) this.believe(answer);
           if (isEnough(answer)) resolve(true);
           settled();
         }, failed);

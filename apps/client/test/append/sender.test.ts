@@ -349,3 +349,29 @@ describe('an append that began while the leader changed', () => {
     expect(sentAgain()).toEqual([[0, 'a']]);
   });
 });
+
+test('follows a new leader at once with several batches in flight, but not without end', async () => {
+  const { sender, wire, clock, opened } = openSender();
+  outcomeOf(sender.append({ value: big('a') }));
+  await clock.pass(0);
+  opened();
+  outcomeOf(sender.append({ value: big('b') }));
+  await clock.pass(0);
+  const redirect = (): void => {
+    sender.answered(notNow());
+    sender.leaderChanged();
+  };
+  redirect();
+  expect(wire.sent.map(({ sequence }) => sequence)).toEqual([0, 1, 0, 1]);
+  // Two servers name each other.
+  for (let time = 0; time < 10; time += 1) redirect();
+  expect(wire.sent).toHaveLength(8);
+});
+
+test('opens the producer at a new leader at once', async () => {
+  const { sender, wire, clock } = openSender();
+  outcomeOf(sender.append({ value: Buffer.from('a') }));
+  await clock.pass(0);
+  sender.leaderChanged();
+  expect(wire.opens).toBe(2);
+});
