@@ -73,16 +73,30 @@ export class Departure {
     await gossip.leave();
   }
 
+  async #handOverAll(): Promise<void> {
+    const { clock } = this.#with;
+    this.#hasBegun = true;
+    const deadlineMs = clock.monotonicMs() + handOverMsMax;
+    await this.#handOverInOrder();
+    // Another node may have chosen this one as its successor meanwhile. Repeat only once, because
+    // two nodes that stop could choose each other.
+    if ((this.#leadsStore || this.#leadsLogs) && clock.monotonicMs() < deadlineMs) await this.#handOverInOrder();
+  }
+
   /**
    * The store is first, because appends do not wait for its election. The nodes have then compiled
    * the code of a transfer, so that the transfers of the logs are a quarter shorter.
    */
-  async #handOverAll(): Promise<void> {
+  async #handOverInOrder(): Promise<void> {
     const { system, clock } = this.#with;
-    this.#hasBegun = true;
     const store = system.opened;
-    const delayMs = store !== undefined && leadsOthers(store) && this.#leadsLogs ? storeAheadMs : 0;
+    const delayMs = this.#leadsStore && this.#leadsLogs ? storeAheadMs : 0;
     await Promise.all([store && this.#handOver(store), sleep(delayMs, clock).then(() => this.#handOverLogs())]);
+  }
+
+  get #leadsStore(): boolean {
+    const store = this.#with.system.opened;
+    return store !== undefined && leadsOthers(store);
   }
 
   get #leadsLogs(): boolean {

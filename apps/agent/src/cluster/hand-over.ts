@@ -1,5 +1,5 @@
 import { ApiError } from '@commitlog/api';
-import { type MemberId, membersOf, nodeOf } from '@commitlog/raft';
+import { type MemberId, type MemberStatus, membersOf, nodeOf } from '@commitlog/raft';
 import type { ReplicatedLog } from '@commitlog/replicated-log';
 import type { Clock } from '@commitlog/runtime';
 import type { Wakeup } from './wakeup.js';
@@ -35,8 +35,11 @@ const settledMs = 5000;
  */
 export async function handOver({ group, preferredNode, wakeup, signal }: HandOverComponents): Promise<MemberId> {
   const { member } = group;
+  const tried: MemberId[] = [];
   while (member.isLeader) {
-    const isDone = await member.transfer(successorOf(group, '', preferredNode));
+    const successor = successorOf(group, '', { preferredNode, tried });
+    tried.push(successor);
+    const isDone = await member.transfer(successor);
     if (!isDone) await wakeup.next(everyMs, signal);
     signal.throwIfAborted();
   }
@@ -56,12 +59,13 @@ export function abortedAfter(clock: Clock, ms: number): AbortSignal {
   return abort.signal;
 }
 
-/**
- * The voter that becomes the leader: the named one, or the one with the longest log. A node that
- * has just started is slow, and clients may have no connection to it yet. So among voters that keep
- * up with the log, those that have responded for a while come first, and then the preferred one.
- */
-export function successorOf({ member }: Group, node: string, preferredNode?: string): MemberId {
+export interface Preferences extends Pick<HandOverComponents, 'preferredNode'> {
+  /** The targets of failed transfers, in order. A voter with a damaged log does not campaign. */
+  readonly tried?: readonly MemberId[];
+}
+
+/** The voter that becomes the leader: the named one, or the first by {@link bySuitability}. */
+export function successorOf({ member }: Group, node: string, preferences: Preferences = {}): MemberId {
   const { self, members, configuration } = member.status;
   const { voters } = configuration.configuration;
   if (node !== '') {
@@ -72,13 +76,24 @@ export function successorOf({ member }: Group, node: string, preferredNode?: str
     throw new ApiError(code, `"${node}" is no voter, and cannot lead`, { metadata: { node } });
   }
   const others = members.filter((each) => each.member !== self && voters.includes(each.member));
-  const steadiness = ({ steadyMs, isCaughtUp }: (typeof others)[number]): number =>
-    isCaughtUp ? Math.min(steadyMs, settledMs) : -1;
-  const preference = ({ member, isCaughtUp }: (typeof others)[number]): number =>
-    Number(isCaughtUp && nodeOf(member) === preferredNode);
-  const [best] = others.sort(
-    (a, b) => steadiness(b) - steadiness(a) || preference(b) - preference(a) || b.match - a.match,
-  );
+  const [best] = others.sort(bySuitability(preferences));
   if (best !== undefined) return best.member;
   throw new ApiError('FAILED_PRECONDITION', 'there is no other voter who could lead');
+}
+
+/** Compares voters by a list of ranks. The first rank that differs decides. */
+function bySuitability({ preferredNode, tried = [] }: Preferences): (a: MemberStatus, b: MemberStatus) => number {
+  const ranksOf = ({ member, match, isCaughtUp, isLost, isPredecessor, steadyMs }: MemberStatus): number[] => {
+    const turn = -tried.lastIndexOf(member);
+    if (isLost || !isCaughtUp) return [0, turn, Number(!isLost), match];
+    // A node that has just given up its leadership may be stopping, too. One that has just started
+    // is slow, and clients may have no connection to it yet.
+    const steadiness = isPredecessor && steadyMs < settledMs ? -1 : Math.min(steadyMs, settledMs);
+    return [1, turn, steadiness, Number(nodeOf(member) === preferredNode), match];
+  };
+  return (a, b) => {
+    const ofA = ranksOf(a);
+    const differences = ranksOf(b).map((rank, at) => rank - (ofA[at] ?? 0));
+    return differences.find((difference) => difference !== 0) ?? 0;
+  };
 }

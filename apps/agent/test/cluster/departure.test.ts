@@ -2,6 +2,7 @@ import { type MemberId, nodeOf } from '@commitlog/raft';
 import { nodeClock } from '@commitlog/runtime/node';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { Departure } from '../../src/cluster/departure.js';
+import { successorOf } from '../../src/cluster/hand-over.js';
 import { Wakeup } from '../../src/cluster/wakeup.js';
 import { createTestCluster } from '../../src/index.js';
 
@@ -42,7 +43,7 @@ function departing(storeTransferEnds: Promise<void>) {
     };
     return { member };
   };
-  const departure = new Departure({
+  const components = {
     log: led('default', ['n1@d', 'n2@d', 'n3@d']),
     system: { opened: led('system', ['n1@d', 'n3@d', 'n2@d'], storeTransferEnds), stop() {} },
     logs: { replicas: { leadsOthers: false }, handOver: async () => {} },
@@ -50,8 +51,8 @@ function departing(storeTransferEnds: Promise<void>) {
     wakeup: new Wakeup({ clock: nodeClock }),
     clock: nodeClock,
     logger: { info() {} },
-  } as never);
-  return { departure, transfers };
+  };
+  return { departure: new Departure(components as never), transfers, components };
 }
 
 it('transfers the store first, and then the log to the same node', async () => {
@@ -71,4 +72,40 @@ it('transfers the log also while the transfer of the store hangs', async () => {
   await expect.poll(() => transfers).toEqual(['system to n2', 'default to n3']);
   end();
   await ended;
+});
+
+it('transfers a leadership that has arrived during the departure', async () => {
+  const { departure, transfers, components } = departing(Promise.resolve());
+  vi.spyOn(components.logs, 'handOver').mockImplementationOnce(async () => {
+    components.system.opened.member.isLeader = true;
+  });
+  await departure.handOver();
+  expect(transfers).toEqual(['system to n2', 'default to n2', 'system to n2']);
+});
+
+it('does not choose a successor that has just stopped', async () => {
+  // The leader must stay on a busy machine, too.
+  const cluster = await createTestCluster({ nodes: 3, settings: { 'raft.election-timeout': '10 s' } });
+  onTestFinished(() => cluster.stop());
+  const { log } = (await cluster.leader()).node;
+  const stopped = successorOf(log, '');
+  const isLost = () => log.member.status.members.find(({ member }) => member === stopped)?.isLost;
+
+  await cluster.stopNode(nodeOf(stopped));
+
+  await expect.poll(isLost).toBe(true);
+  expect(successorOf(log, '')).not.toBe(stopped);
+  await cluster.startNode(nodeOf(stopped));
+  await expect.poll(isLost).toBeUndefined();
+});
+
+it('a new leader knows which member has transferred the leadership to it', async () => {
+  const cluster = await createTestCluster({ nodes: 3, settings: { 'raft.election-timeout': '10 s' } });
+  onTestFinished(() => cluster.stop());
+  const before = (await cluster.leader()).node;
+
+  await before.handOver();
+
+  const { members } = (await cluster.leader()).node.log.member.status;
+  expect(members.filter(({ isPredecessor }) => isPredecessor)).toMatchObject([{ member: before.log.member.self }]);
 });

@@ -23,10 +23,17 @@ function leading(failures: number) {
   return { asked, members, group: { member } as never, wakeup: new Wakeup({ clock: nodeClock }) };
 }
 
-it('transfers leadership again if an attempt has failed, and waits for the new leader', async () => {
+it('tries the voters in turn if attempts fail, and waits for the new leader', async () => {
   const { asked, ...components } = leading(2);
   expect(await handOver({ ...components, signal: new AbortController().signal })).toBe('n3@d');
-  expect(asked).toEqual(['n3@d', 'n3@d', 'n3@d']);
+  expect(asked).toEqual(['n3@d', 'n2@d', 'n3@d']);
+});
+
+it('tries the same voter again if the other one is down', async () => {
+  const { asked, members, ...components } = leading(1);
+  members[1]!.isCaughtUp = false;
+  await handOver({ ...components, signal: new AbortController().signal });
+  expect(asked).toEqual(['n3@d', 'n3@d']);
 });
 
 it('gives up at the deadline', async () => {
@@ -40,6 +47,8 @@ it.each([
   ['n3@d', { steadyMs: 100 }, { steadyMs: 5000 }],
   ['n3@d', { steadyMs: 100, match: 8 }, { steadyMs: 5000 }],
   ['n2@d', { steadyMs: 100 }, { steadyMs: 5000, isCaughtUp: false }],
+  ['n3@d', { steadyMs: 200, isPredecessor: true }, { steadyMs: 100 }],
+  ['n2@d', { steadyMs: 5000, isPredecessor: true }, { steadyMs: 100 }],
   ['n2@d', { steadyMs: 6000, match: 8 }, { steadyMs: 60_000 }],
 ])('chooses %s if n2 has %o and n3 %o', (successor, n2, n3) => {
   const { group, members } = leading(0);
@@ -52,9 +61,10 @@ it.each([
   ['n2@d', {}],
   ['n3@d', { steadyMs: 100 }],
   ['n3@d', { isCaughtUp: false }],
+  ['n3@d', { isLost: true }],
 ])('chooses %s if n2 is preferred and has %o', (successor, n2) => {
   const { group, members } = leading(0);
   Object.assign(members[1]!, { steadyMs: 5000 }, n2);
   Object.assign(members[2]!, { steadyMs: 60_000 });
-  expect(successorOf(group, '', 'n2')).toBe(successor);
+  expect(successorOf(group, '', { preferredNode: 'n2' })).toBe(successor);
 });

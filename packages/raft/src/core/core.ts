@@ -9,7 +9,7 @@ import { type EntryFormat, plainFormat } from './entry-format.js';
 import { checkFollowersRoom, maybeOffer } from './full-disk.js';
 import { checkQuorum } from './heartbeat.js';
 import { invariant } from './invariant.js';
-import type { MemberId } from './member.js';
+import { type MemberId, nodeOf } from './member.js';
 import { isCaughtUp, proposeMembership } from './membership.js';
 import type { ProgressState } from './progress.js';
 import { propose } from './propose.js';
@@ -35,6 +35,10 @@ export interface MemberStatus {
   readonly isCaughtUp: boolean;
   /** For how long it has responded to this leader without a pause; 0 if it is silent. */
   readonly steadyMs: number;
+  /** Set if its node has probably ended, until it responds again. */
+  readonly isLost?: true;
+  /** Set if it has transferred its leadership to this leader. */
+  readonly isPredecessor?: true;
 }
 
 /** State of a core. */
@@ -258,13 +262,27 @@ export class RaftCore {
     return this.#raft.isLeader && this.#raft.isCommitUntold;
   }
 
+  /** Tells a leader that a node has probably ended. Changes only the status of its members. */
+  noteLost(node: string): void {
+    for (const [member, progress] of this.#raft.progress) if (nodeOf(member) === node) progress.isLost = true;
+  }
+
   get status(): CoreStatus {
     const raft = this.#raft;
     const members: MemberStatus[] = [];
     for (const [member, progress] of raft.progress) {
-      const { state, match } = progress;
+      const { state, match, isLost } = progress;
       const steadyMs = progress.steadyMs(raft.nowMs);
-      members.push({ member, state, match, isCaughtUp: isCaughtUp(raft, member), steadyMs });
+      const isPredecessor = raft.predecessor?.member === member && raft.predecessor.term === raft.term;
+      members.push({
+        member,
+        state,
+        match,
+        isCaughtUp: isCaughtUp(raft, member),
+        steadyMs,
+        ...(isLost && { isLost }),
+        ...(isPredecessor && { isPredecessor }),
+      });
     }
     return {
       self: raft.self,

@@ -195,6 +195,7 @@ export function handleVoteAnswer(raft: Raft, message: VoteGranted | VoteRefused)
 export function handleTimeoutNow(raft: Raft, message: TimeoutNow): void {
   if (raft.role === 'leader' || !raft.isPromotable) return;
   campaignForVote(raft, `told to by ${message.from}`, true);
+  raft.predecessor = { member: message.from, term: raft.term };
 }
 
 function maybeWin(raft: Raft): void {

@@ -86,6 +86,8 @@ export class Progress {
   roundTarget: Index;
   roundStartedAtMs: number;
   isCaughtUp = false;
+  /** See `MemberStatus.isLost`. */
+  isLost = false;
 
   constructor(lastIndex: Index, nowMs: number, settings: ProgressSettings) {
     this.next = lastIndex + 1;
@@ -108,6 +110,7 @@ export class Progress {
   heard(nowMs: number): void {
     if (nowMs - this.heardAtMs > this.#pauseMs) this.#steadySinceMs = nowMs;
     this.heardAtMs = nowMs;
+    this.isLost = false;
   }
 
   /** For how long the member has responded without a pause; 0 during one. */

@@ -83,6 +83,8 @@ export class Raft {
   readonly uncommitted: { last: Index; bytes: number }[] = [];
   uncommittedBytes = 0;
   transfer: { readonly to: MemberId; readonly deadlineMs: number; isSent: boolean } | null = null;
+  /** The last leader that told this member to campaign, and the term of that campaign. */
+  predecessor: { readonly member: MemberId; readonly term: Term } | null = null;
 
   readonly sleep: SleepState;
 

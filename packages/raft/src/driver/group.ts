@@ -352,6 +352,7 @@ export class RaftGroup {
 
   /** Called by the host when a node has probably ended, or no longer leads this group. */
   peerLost(node: string): void {
+    this.#core.noteLost(node);
     const { leader } = this;
     if (leader !== null && nodeOf(leader) === node) this.#step({ kind: 'peer-lost', member: leader });
   }
