@@ -27,6 +27,11 @@ const outsideMax = 1_000_000;
  * name the other.
  */
 const promptRetriesMax = 3;
+/**
+ * Time for which a new leader does not interrupt the opening of a named producer. The former leader
+ * may forward the request. If it arrived after a second request, it would fence this producer.
+ */
+const namedOpenMs = 1000;
 
 /**
  * - `closed`: no producer is open.
@@ -195,16 +200,19 @@ export class Sender {
   /** The producer is open. */
   opened(identity: ProducerIdentity): void {
     if (this.#phase !== 'opening') return;
+    this.#retryTimer?.cancel();
     this.#identity = identity;
     this.#inFlight.restartSequences();
     this.#phase = 'ready';
     this.#openers.settle();
+    if (this.#callers.waiting === 0) this.#backoff.reset();
     this.#pump();
   }
 
   /** The producer could not be opened. */
   openFailed(error: ApiError): void {
     if (this.#phase !== 'opening') return;
+    this.#retryTimer?.cancel();
     this.#trouble = error;
     if (isWorthWaiting(error)) this.#retryLater();
     else {
@@ -247,6 +255,12 @@ export class Sender {
   /** There may be a new leader. */
   leaderChanged(): void {
     if (this.#phase === 'opening') {
+      const remainingMs = this.#openingSinceMs + namedOpenMs - this.#with.clock.monotonicMs();
+      if (this.#settings.isNamed && remainingMs > 0) {
+        this.#retryTimer?.cancel();
+        this.#retryTimer = this.#with.clock.after(remainingMs, () => this.leaderChanged());
+        return;
+      }
       this.#reset();
       this.openFailed(moved());
     } else if (this.#phase === 'ready' || this.#phase === 'draining') {
@@ -261,8 +275,8 @@ export class Sender {
     if (this.#phase !== 'waiting') return;
     const wasRefused = this.#inFlight.isEmpty;
     this.#retry();
-    // Appends that began during the election do not wait for another round trip. After a batch
-    // with an open outcome they do, so that they can still fail as `not-applied`.
+    // Appends that began during the election do not wait for another round trip. But if a batch
+    // may be in the log, small batches still wait, so that they can fail as `not-applied`.
     if (wasRefused) this.#pump(true);
   }
 
@@ -512,7 +526,7 @@ export class Sender {
     if (this.#callers.waiting === 0) {
       this.#deadlines.stop();
       // Delays that earlier appends caused must not use up the deadline of the next one.
-      this.#backoff.reset();
+      if (this.#openers.isEmpty) this.#backoff.reset();
     }
     if (this.#isFailed && this.#inFlight.isEmpty) this.#phase = 'over';
     this.#tellWatchers();

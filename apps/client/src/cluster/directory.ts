@@ -258,7 +258,8 @@ export class Directory implements Cluster {
         this.#with.ask(minLeaderTerm).then((answer) => {
           isAnswered = true;
           // A hint that came after the question is newer than a response of the same term.
-          if (hints === this.#hints || answer.term > this.#term) this.believe(answer);
+          const isOutdated = hints !== this.#hints && answer.term === this.#term;
+          this.believe(isOutdated ? { ...answer, servers: this.#servers } : answer);
           if (isEnough(answer)) resolve(true);
           settled();
         }, failed);

@@ -368,10 +368,45 @@ test('follows a new leader at once with several batches in flight, but not witho
   expect(wire.sent).toHaveLength(8);
 });
 
-test('opens the producer at a new leader at once', async () => {
+test('opens a producer without a name at a new leader at once', async () => {
   const { sender, wire, clock } = openSender();
   outcomeOf(sender.append({ value: Buffer.from('a') }));
   await clock.pass(0);
   sender.leaderChanged();
   expect(wire.opens).toBe(2);
+});
+
+describe('a named producer that is being opened while the leader changes', () => {
+  async function given() {
+    const scripted = openSender({ mode: 'stream', isNamed: true, deadlineMs: 10_000 });
+    outcomeOf(scripted.sender.append({ value: Buffer.from('a') }));
+    await scripted.clock.pass(0);
+    scripted.sender.leaderChanged();
+    scripted.sender.leaderReady();
+    await scripted.clock.pass(900);
+    return scripted;
+  }
+
+  test('waits for the response, so that it does not fence itself', async () => {
+    const { wire, clock, opened } = await given();
+    opened();
+    await clock.pass(2000);
+    expect([wire.opens, wire.sent.length]).toEqual([1, 1]);
+  });
+
+  test('asks the new leader after a second without a response', async () => {
+    const { wire, clock } = await given();
+    await clock.pass(100);
+    expect(wire.opens).toBe(2);
+  });
+});
+
+test('an open without appends waits if two servers name each other', () => {
+  const { sender, wire } = openSender();
+  void sender.open();
+  for (let time = 0; time < 10; time += 1) {
+    sender.openFailed(notNow());
+    sender.leaderChanged();
+  }
+  expect(wire.opens).toBe(4);
 });

@@ -134,13 +134,17 @@ describe('a search for a leader, while the leader is silent', () => {
 });
 
 test('keeps a hint until the response to a later question replaces it', async () => {
-  const directory = new Directory(['a:1'], { ask: () => setImmediate(answer(2, 'n2')), pause, askedMax: 1 });
+  const directory = new Directory(['a:1'], {
+    ask: () => setImmediate({ ...answer(2, 'n2'), batchBytesMax: 8e6 }),
+    pause,
+    askedMax: 1,
+  });
   directory.believe(answer(2, 'n2'));
   const earlier = directory.refresh();
   await Promise.resolve();
   directory.hinted({ id: 'n3', address: 'n3:1' });
   await earlier;
-  expect(directory.leader).toBe('n3:1');
+  expect([directory.leader, directory.batchBytesMax]).toEqual(['n3:1', 8e6]);
   await directory.refresh();
   expect(directory.leader).toBe('n2:1');
 });
