@@ -30,7 +30,7 @@ export interface DepartureComponents {
   readonly logger: Logger;
 }
 
-/** Time between the transfer of the store and those of the logs, which it would slow down. */
+/** Time for the store's election before the logs are transferred, so that they do not overlap. */
 const storeAheadMs = 150;
 
 /** What a node does before it closes, so that the cluster continues without a pause. */
@@ -74,24 +74,26 @@ export class Departure {
   }
 
   async #handOverAll(): Promise<void> {
-    const { clock } = this.#with;
     this.#hasBegun = true;
-    const deadlineMs = clock.monotonicMs() + handOverMsMax;
-    await this.#handOverInOrder();
+    const signal = abortedAfter(this.#with.clock, handOverMsMax);
+    await this.#handOverInOrder(signal);
     // Another node may have chosen this one as its successor meanwhile. Repeat only once, because
     // two nodes that stop could choose each other.
-    if ((this.#leadsStore || this.#leadsLogs) && clock.monotonicMs() < deadlineMs) await this.#handOverInOrder();
+    if ((this.#leadsStore || this.#leadsLogs) && !signal.aborted) await this.#handOverInOrder(signal);
   }
 
   /**
-   * The store is first, because appends do not wait for its election. The nodes have then compiled
-   * the code of a transfer, so that the transfers of the logs are a quarter shorter.
+   * V8 compiles a function when it first runs, so the first transfer of a process is slow. That
+   * transfer is the store's, because appends do not wait for it.
    */
-  async #handOverInOrder(): Promise<void> {
+  async #handOverInOrder(signal: AbortSignal): Promise<void> {
     const { system, clock } = this.#with;
     const store = system.opened;
     const delayMs = this.#leadsStore && this.#leadsLogs ? storeAheadMs : 0;
-    await Promise.all([store && this.#handOver(store), sleep(delayMs, clock).then(() => this.#handOverLogs())]);
+    await Promise.all([
+      store && this.#handOver(store, signal),
+      sleep(delayMs, clock).then(() => this.#handOverLogs(signal)),
+    ]);
   }
 
   get #leadsStore(): boolean {
@@ -103,21 +105,22 @@ export class Departure {
     return leadsOthers(this.#with.log) || this.#with.logs.replicas.leadsOthers;
   }
 
-  async #handOverLogs(): Promise<void> {
+  async #handOverLogs(signal: AbortSignal): Promise<void> {
     const { log, system, logs, clock } = this.#with;
     const hasLed = this.#leadsLogs;
     const storeLeader = system.opened?.member.leader;
-    await Promise.all([this.#handOver(log, storeLeader ? nodeOf(storeLeader) : undefined), logs.handOver()]);
+    const preferredNode = storeLeader ? nodeOf(storeLeader) : undefined;
+    await Promise.all([this.#handOver(log, signal, preferredNode), logs.handOver(signal)]);
     // Clients learn the new leaders from this node before it closes.
     if (hasLed) await sleep(lingerMs, clock);
   }
 
-  async #handOver(group: Group, preferredNode?: string): Promise<void> {
-    const { wakeup, logger, clock } = this.#with;
+  async #handOver(group: Group, signal: AbortSignal, preferredNode?: string): Promise<void> {
+    const { wakeup, logger } = this.#with;
     const { id } = group.member;
     if (!leadsOthers(group)) return;
     try {
-      const leader = await handOver({ group, preferredNode, wakeup, signal: abortedAfter(clock, handOverMsMax) });
+      const leader = await handOver({ group, preferredNode, wakeup, signal });
       logger.info({ group: id, leader }, 'transferred leadership');
     } catch (error) {
       logger.info({ group: id, error }, 'could not transfer leadership: the other nodes will elect a leader');

@@ -10,7 +10,7 @@ export type Group = Pick<ReplicatedLog, 'member'>;
 export interface HandOverComponents {
   /** The Raft group. */
   readonly group: Group;
-  /** The successor, unless another voter is steadier. See {@link successorOf}. */
+  /** Decides between voters that are equally suitable. */
   readonly preferredNode?: string | undefined;
   /** Rung when the leader changes. */
   readonly wakeup: Wakeup;
@@ -60,7 +60,10 @@ export function abortedAfter(clock: Clock, ms: number): AbortSignal {
 }
 
 export interface Preferences extends Pick<HandOverComponents, 'preferredNode'> {
-  /** The targets of failed transfers, in order. A voter with a damaged log does not campaign. */
+  /**
+   * The targets of failed transfers, in order. Other voters come first, because one with a damaged
+   * log responds but does not campaign.
+   */
   readonly tried?: readonly MemberId[];
 }
 
@@ -81,14 +84,15 @@ export function successorOf({ member }: Group, node: string, preferences: Prefer
   throw new ApiError('FAILED_PRECONDITION', 'there is no other voter who could lead');
 }
 
-/** Compares voters by a list of ranks. The first rank that differs decides. */
+/** Compares voters by a list of ranks. At the first difference, the higher rank wins. */
 function bySuitability({ preferredNode, tried = [] }: Preferences): (a: MemberStatus, b: MemberStatus) => number {
   const ranksOf = ({ member, match, isCaughtUp, isLost, isPredecessor, steadyMs }: MemberStatus): number[] => {
+    // Voters that were not tried come first, and then the one whose attempt is the oldest.
     const turn = -tried.lastIndexOf(member);
-    if (isLost || !isCaughtUp) return [0, turn, Number(!isLost), match];
+    if (isLost || !isCaughtUp) return [0, Number(!isLost), turn, match];
     // A node that has just given up its leadership may be stopping, too. One that has just started
     // is slow, and clients may have no connection to it yet.
-    const steadiness = isPredecessor && steadyMs < settledMs ? -1 : Math.min(steadyMs, settledMs);
+    const steadiness = Math.min(steadyMs, isPredecessor && steadyMs < settledMs ? 1 : settledMs);
     return [1, turn, steadiness, Number(nodeOf(member) === preferredNode), match];
   };
   return (a, b) => {

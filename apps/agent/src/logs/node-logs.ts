@@ -173,9 +173,9 @@ export class NodeLogs {
    * Transfers the leadership of all logs to other nodes, and starts no further changes. Where that
    * fails, the other nodes elect a leader.
    */
-  async handOver(): Promise<void> {
+  async handOver(signal?: AbortSignal): Promise<void> {
     this.#placer.stop();
-    await this.#handOver();
+    await this.#handOver(signal);
   }
 
   /** Resolves when everything is synced. Close the system group at the same time. */
@@ -230,8 +230,8 @@ export class NodeLogs {
     return this.#checksWithoutLeader % leaderless.every === leaderless.first;
   }
 
-  async #handOver(): Promise<void> {
-    await this.replicas.handOver().catch((error: unknown) => {
+  async #handOver(signal?: AbortSignal): Promise<void> {
+    await this.replicas.handOver(signal).catch((error: unknown) => {
       this.#logger.info({ error }, 'could not transfer the leadership of all logs');
     });
   }

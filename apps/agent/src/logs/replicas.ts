@@ -172,10 +172,9 @@ export class Replicas {
    *
    * @throws an error if that fails for some of them
    */
-  async handOver(): Promise<void> {
+  async handOver(signal: AbortSignal = abortedAfter(this.#with.clock, handOverMsMax)): Promise<void> {
     const { clock } = this.#with;
     const shared = [...this.#logs.values()].flatMap(({ log }) => (log !== undefined && leadsOthers(log) ? [log] : []));
-    const signal = abortedAfter(clock, handOverMsMax);
     setMaxListeners(0, signal);
     const wakeup = new Wakeup({ clock });
     const transfers = await Promise.allSettled(shared.map((group) => handOver({ group, wakeup, signal })));

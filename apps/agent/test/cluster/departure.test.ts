@@ -14,8 +14,8 @@ it('a leaving node leaves also if it becomes the leader meanwhile', async () => 
   const leaving = nodes.find((node) => node !== first)!;
   // The leader stops at the same time, and chooses the leaving node as its successor.
   const handOver = leaving.logs.handOver.bind(leaving.logs);
-  vi.spyOn(leaving.logs, 'handOver').mockImplementationOnce(async () => {
-    await handOver();
+  vi.spyOn(leaving.logs, 'handOver').mockImplementationOnce(async (signal) => {
+    await handOver(signal);
     const { member } = leaving.log;
     while (!member.isLeader) await (await cluster.leader()).node.log.member.transfer(member.self);
   });
@@ -74,9 +74,9 @@ it('transfers the log also while the transfer of the store hangs', async () => {
   await ended;
 });
 
-it('transfers a leadership that has arrived during the departure', async () => {
+it('transfers a leadership that has arrived during the departure, once', async () => {
   const { departure, transfers, components } = departing(Promise.resolve());
-  vi.spyOn(components.logs, 'handOver').mockImplementationOnce(async () => {
+  vi.spyOn(components.logs, 'handOver').mockImplementation(async () => {
     components.system.opened.member.isLeader = true;
   });
   await departure.handOver();

@@ -36,6 +36,13 @@ it('tries the same voter again if the other one is down', async () => {
   expect(asked).toEqual(['n3@d', 'n3@d']);
 });
 
+it('tries a lagging voter again rather than a lost one', () => {
+  const { group, members } = leading(0);
+  Object.assign(members[1]!, { isCaughtUp: false });
+  Object.assign(members[2]!, { isLost: true });
+  expect(successorOf(group, '', { tried: ['n2@d'] })).toBe('n2@d');
+});
+
 it('gives up at the deadline', async () => {
   const { asked, ...components } = leading(Number.POSITIVE_INFINITY);
   await expect(handOver({ ...components, signal: AbortSignal.timeout(100) })).rejects.toThrow('timeout');
@@ -49,6 +56,7 @@ it.each([
   ['n2@d', { steadyMs: 100 }, { steadyMs: 5000, isCaughtUp: false }],
   ['n3@d', { steadyMs: 200, isPredecessor: true }, { steadyMs: 100 }],
   ['n2@d', { steadyMs: 5000, isPredecessor: true }, { steadyMs: 100 }],
+  ['n2@d', { steadyMs: 200, isPredecessor: true }, { steadyMs: 0 }],
   ['n2@d', { steadyMs: 6000, match: 8 }, { steadyMs: 60_000 }],
 ])('chooses %s if n2 has %o and n3 %o', (successor, n2, n3) => {
   const { group, members } = leading(0);

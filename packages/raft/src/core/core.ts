@@ -9,9 +9,9 @@ import { type EntryFormat, plainFormat } from './entry-format.js';
 import { checkFollowersRoom, maybeOffer } from './full-disk.js';
 import { checkQuorum } from './heartbeat.js';
 import { invariant } from './invariant.js';
-import { type MemberId, nodeOf } from './member.js';
-import { isCaughtUp, proposeMembership } from './membership.js';
-import type { ProgressState } from './progress.js';
+import type { MemberId } from './member.js';
+import { type MemberStatus, memberStatuses, noteLost } from './member-status.js';
+import { proposeMembership } from './membership.js';
 import { propose } from './propose.js';
 import { Raft } from './raft.js';
 import { countReads, read, tickReads } from './reads.js';
@@ -26,20 +26,6 @@ import type { SnapshotMeta } from './snapshot-meta.js';
 import { stepMessage } from './step.js';
 import type { TraceEvent, TraceSink } from './trace.js';
 import { handOver, tickTransfer, transfer } from './transfer.js';
-
-/** State of a member, as its leader sees it. */
-export interface MemberStatus {
-  readonly member: MemberId;
-  readonly state: ProgressState;
-  readonly match: Index;
-  readonly isCaughtUp: boolean;
-  /** For how long it has responded to this leader without a pause; 0 if it is silent. */
-  readonly steadyMs: number;
-  /** Set if its node has probably ended, until it responds again. */
-  readonly isLost?: true;
-  /** Set if it has transferred its leadership to this leader. */
-  readonly isPredecessor?: true;
-}
 
 /** State of a core. */
 export interface CoreStatus {
@@ -264,26 +250,11 @@ export class RaftCore {
 
   /** Tells a leader that a node has probably ended. Changes only the status of its members. */
   noteLost(node: string): void {
-    for (const [member, progress] of this.#raft.progress) if (nodeOf(member) === node) progress.isLost = true;
+    noteLost(this.#raft, node);
   }
 
   get status(): CoreStatus {
     const raft = this.#raft;
-    const members: MemberStatus[] = [];
-    for (const [member, progress] of raft.progress) {
-      const { state, match, isLost } = progress;
-      const steadyMs = progress.steadyMs(raft.nowMs);
-      const isPredecessor = raft.predecessor?.member === member && raft.predecessor.term === raft.term;
-      members.push({
-        member,
-        state,
-        match,
-        isCaughtUp: isCaughtUp(raft, member),
-        steadyMs,
-        ...(isLost && { isLost }),
-        ...(isPredecessor && { isPredecessor }),
-      });
-    }
     return {
       self: raft.self,
       role: raft.role,
@@ -302,7 +273,7 @@ export class RaftCore {
       isRefusingData: raft.isLeader && (raft.isStorageRefusing || raft.isQuorumFull),
       isHalted: raft.isHalted,
       isAsleep: raft.sleep.isAsleep,
-      members,
+      members: memberStatuses(raft),
     };
   }
 

@@ -10,7 +10,7 @@ export {
   membersOf,
   type PlacedConfiguration,
 } from './configuration.js';
-export { type CoreStatus, type MemberStatus, RaftCore } from './core.js';
+export { type CoreStatus, RaftCore } from './core.js';
 export {
   type Effect,
   emptyState,
@@ -25,6 +25,7 @@ export { type Entry, type EntryType, entryBytes, type Index, type Term } from '.
 export { type EntryFormat, plainFormat } from './entry-format.js';
 export { InvariantError } from './invariant.js';
 export { type MemberId, memberId, nodeOf, storageOf } from './member.js';
+export type { MemberStatus } from './member-status.js';
 export { type DurableMessage, isBulk, isSnapshotPart, type Message, type VolatileMessage } from './message.js';
 export { type CoreSettings, checkSettings, defaultSettings } from './settings.js';
 export type { SnapshotMeta } from './snapshot-meta.js';

@@ -195,7 +195,7 @@ export interface GetLogsHealthResponse {
 }
 
 export interface TransferLeadershipRequest {
-  /** Empty: the voter with the longest log. */
+  /** Empty: the leader chooses, and prefers a voter that keeps up. */
   toNodeId: string;
 }
 

@@ -1,0 +1,39 @@
+import type { Index } from './entry.js';
+import { type MemberId, nodeOf } from './member.js';
+import { isCaughtUp } from './membership.js';
+import type { ProgressState } from './progress.js';
+import type { Raft } from './raft.js';
+
+/** State of a member, as its leader sees it. */
+export interface MemberStatus {
+  readonly member: MemberId;
+  readonly state: ProgressState;
+  readonly match: Index;
+  readonly isCaughtUp: boolean;
+  /** For how long it has responded to this leader without a pause; 0 if it is silent. */
+  readonly steadyMs: number;
+  /** Set if its node has probably ended or has left this group, until it responds again. */
+  readonly isLost?: true;
+  /** Set if it has transferred its leadership to this leader, and was not lost since then. */
+  readonly isPredecessor?: true;
+}
+
+/** Empty unless this member leads. */
+export function memberStatuses(raft: Raft): MemberStatus[] {
+  const predecessor = raft.predecessor?.term === raft.term ? raft.predecessor.member : null;
+  const members: MemberStatus[] = [];
+  for (const [member, progress] of raft.progress) {
+    const { state, match, isLost } = progress;
+    const steadyMs = progress.steadyMs(raft.nowMs);
+    const status = { member, state, match, isCaughtUp: isCaughtUp(raft, member), steadyMs };
+    if (isLost) members.push({ isLost, ...status });
+    else members.push(member === predecessor ? { isPredecessor: true, ...status } : status);
+  }
+  return members;
+}
+
+/** A node has probably ended. */
+export function noteLost(raft: Raft, node: string): void {
+  for (const [member, progress] of raft.progress) if (nodeOf(member) === node) progress.isLost = true;
+  if (raft.predecessor !== null && nodeOf(raft.predecessor.member) === node) raft.predecessor = null;
+}
