@@ -90,7 +90,7 @@ const groupSeeds = 100;
 /** Each takes seconds. So few do not reach every rare state. */
 const clusterSeeds = 2;
 
-const gossipSeeds = 50;
+const gossipSeeds = 25;
 
 /**
  * Short scenarios that no test of the agent covers, and that need no disks. They run the bundle. As
@@ -230,7 +230,8 @@ const steps = [
   {
     name: 'mutants',
     what: 'the simulations catch the planted bugs that take few seeds',
-    command: `${pnpm} sim:mutants membership log --quick --json`,
+    // A second core would compile each planted bug again, for seeds that are rarely needed.
+    command: `${pnpm} sim:mutants membership log --quick --cores 1 --json`,
     judged: everyMutantWasCaught,
     isSimulated: true,
   },

@@ -1,4 +1,3 @@
-import { isDeepStrictEqual } from 'node:util';
 import {
   type Configuration,
   decodeConfiguration,
@@ -66,11 +65,18 @@ export class Changes {
   placed(node: Witnessed, at: Index, { index, configuration }: PlacedConfiguration): void {
     const known = this.#committed.findLast((each) => each.index <= at);
     if (known === undefined) return;
-    const isSame = known.index === index && isDeepStrictEqual(known.configuration, configuration);
+    const isSame = known.index === index && isSameConfiguration(known.configuration, configuration);
     check(
       '10 committed configurations',
       isSame,
       `${node.member} takes ${index} for the configuration at ${at}, which is that of ${known.index}`,
     );
   }
+}
+
+/** Runs after each step, where `isDeepStrictEqual` would take a seventh of a simulation's time. */
+function isSameConfiguration(one: Configuration, other: Configuration): boolean {
+  const isSame = (list: keyof Configuration): boolean =>
+    one[list].length === other[list].length && one[list].every((member, at) => member === other[list][at]);
+  return isSame('voters') && isSame('outgoing') && isSame('learners');
 }
