@@ -2,7 +2,7 @@ import type { Clock } from '@commitlog/runtime';
 import { type Codec, encodeValue } from '../codec.js';
 import type { AppendOptions } from '../commitlog.js';
 import { CommitlogError } from '../errors.js';
-import { rejected } from '../failures.js';
+import { closed, rejected } from '../failures.js';
 import { optionsCheck } from '../options.js';
 import type { Producer } from '../producer.js';
 import { type Appended, type AppendedBatch, type NewRecord, type RecordOptions, recordOf } from '../record.js';
@@ -139,6 +139,8 @@ export class LogProducer<T> implements Producer<T> {
     } finally {
       // The sender reports a failure before the outcome of earlier batches.
       await this.#whenSettled();
+      // A pending `open` would continue, and could fence the next producer with this name.
+      this.#with.sender.abandon(closed('the producer'));
       this.#with.onOver();
     }
   }

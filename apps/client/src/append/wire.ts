@@ -59,6 +59,8 @@ export class ProducerWire implements Wire {
   /** Whether a batch was sent since the last check. */
   #isBusy = false;
   #leader: string | undefined;
+  /** Whether the leader has changed since the last request to open the producer. */
+  #hasLeaderChanged = false;
   /** The term of the last answer for which the servers were asked who leads. */
   #askedTerm = 0;
 
@@ -92,6 +94,7 @@ export class ProducerWire implements Wire {
     const attempt = { abort: new AbortController() };
     this.#attempt = attempt;
     this.#unanswered = 1;
+    this.#hasLeaderChanged = false;
     this.#watchStall();
     const settings = { signal: attempt.abort.signal, timeoutMs: deadlineMs };
     const { client, directory } = this.#with;
@@ -109,7 +112,11 @@ export class ProducerWire implements Wire {
         // Without a leader the call fails at once. The servers may know why there is none.
         await known;
         if (!this.#over(attempt)) return;
-        this.#failed(directory.refusal ?? error, (failure) => this.#sender!.openFailed(failure));
+        const failure = asApiError(directory.refusal ?? error);
+        this.#sender!.openFailed(failure);
+        // The error says nothing about a leader that became known after the request.
+        if (this.#hasLeaderChanged) this.#sender!.leaderChanged();
+        else this.#heard(failure);
       },
     );
   }
@@ -156,7 +163,7 @@ export class ProducerWire implements Wire {
 
   /** Never throws. */
   async #receive(attempt: { readonly abort: AbortController; readonly stream: AppendStream }): Promise<void> {
-    let failure: unknown;
+    let failure: ApiError;
     try {
       for await (const { result } of attempt.stream) {
         if (this.#attempt !== attempt) return;
@@ -165,9 +172,11 @@ export class ProducerWire implements Wire {
       }
       failure = new ApiError('UNAVAILABLE', 'the server ended the stream');
     } catch (error) {
-      failure = error;
+      failure = asApiError(error);
     }
-    if (this.#over(attempt)) this.#failed(failure, (error) => this.#sender!.broke(error));
+    if (!this.#over(attempt)) return;
+    this.#sender!.broke(failure);
+    this.#heard(failure);
   }
 
   #answered(result: logV1.AppendResponse['result']): void {
@@ -198,12 +207,6 @@ export class ProducerWire implements Wire {
     return true;
   }
 
-  #failed(error: unknown, tell: (failure: ApiError) => void): void {
-    const failure = error instanceof ApiError ? error : new ApiError('UNKNOWN', String(error), { cause: error });
-    tell(failure);
-    this.#heard(failure);
-  }
-
   /** Uses the leader that the server names, or asks all servers. */
   #heard({ leader, grpc }: ApiError): void {
     if (leader !== undefined) this.#with.directory.hinted(leader);
@@ -224,7 +227,10 @@ export class ProducerWire implements Wire {
     this.#leader = leader;
     // A call that waits for this leader must go on.
     if (isFirst && findsLeader) this.#sender?.leaderReady();
-    else this.#sender?.leaderChanged();
+    else {
+      this.#hasLeaderChanged = true;
+      this.#sender?.leaderChanged();
+    }
   }
 
   #watchIdle(): void {
@@ -254,6 +260,10 @@ export class ProducerWire implements Wire {
 }
 
 type AppendStream = ReturnType<ServiceClient<typeof logV1.LogDefinition>['append']>;
+
+function asApiError(error: unknown): ApiError {
+  return error instanceof ApiError ? error : new ApiError('UNKNOWN', String(error), { cause: error });
+}
 
 function positionOf({ baseOffset, term, appendTimeMs }: logV1.Appended): BatchPosition {
   return { baseOffset: Number(baseOffset), term: Number(term), timeMs: Number(appendTimeMs) };

@@ -6,10 +6,10 @@ import { settled } from './network.js';
 import { openSender, outcomeOf } from './scripted-wire.js';
 
 function given() {
-  const { sender, clock, opened } = openSender({ mode: 'stream' });
+  const { sender, wire, clock, opened } = openSender({ mode: 'stream' });
   const over: string[] = [];
   const components = { sender, codec: text(), clock, onOver: () => void over.push('released') };
-  return { producer: new LogProducer(undefined, components), sender, clock, opened, over };
+  return { producer: new LogProducer(undefined, components), sender, wire, clock, opened, over };
 }
 
 test('close waits for appends in flight when a later record cannot be encoded', async () => {
@@ -99,4 +99,14 @@ test('stops when too many appends wait for space, so that its stream has no gap'
   expect([refused.code, later.code]).toEqual(['OVERLOADED', 'PRODUCER_FAILED']);
   expect(wire.sent.flatMap(({ values }) => values)).toEqual(['first']);
   await expect(producer.flush()).rejects.toMatchObject({ code: 'OVERLOADED', retryable: false });
+});
+
+test('a producer that is closed while it opens does not open later', async () => {
+  const { producer, sender, wire, clock } = given();
+  const opening = producer.open().catch((error: unknown) => error);
+  sender.openFailed(new ApiError('NO_LEADER', 'an election'));
+  await producer.close();
+  await clock.pass(5000);
+  expect(wire.opens).toBe(1);
+  expect(await opening).toMatchObject({ code: 'CLOSED' });
 });

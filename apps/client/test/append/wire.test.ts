@@ -2,7 +2,7 @@ import { ApiError, type logV1, type ServiceClient } from '@commitlog/api/client'
 import { expect, test } from 'vitest';
 import { Sender } from '../../src/append/sender.js';
 import { ProducerWire } from '../../src/append/wire.js';
-import type { Directory } from '../../src/cluster/directory.js';
+import { Directory } from '../../src/cluster/directory.js';
 import { SeededRandom, VirtualClock } from './network.js';
 
 /** A stream that answers its first append, or ends with an error. */
@@ -63,4 +63,38 @@ test('an append that the server refuses after an idle time is known not to be in
   expect(await refused).toMatchObject({ code: 'DEADLINE_EXCEEDED', outcome: 'not-applied' });
   expect(streams).toBeGreaterThan(1);
   wire.close();
+});
+
+test('a lazy client opens a named producer as soon as it knows the leader', async () => {
+  const clock = new VirtualClock();
+  const asked: (number | undefined)[] = [];
+  const directory = new Directory(['n1:1'], {
+    ask: async (minLeaderTerm) => {
+      asked.push(minLeaderTerm);
+      return { term: 1, servers: [{ id: 'n1', address: 'n1:1', isLeader: true }] };
+    },
+    pause: async () => {},
+  });
+  const client = {
+    openProducer: async () => {
+      if (directory.leader === undefined) throw new ApiError('NO_LEADER', 'no leader is known');
+      return { producerId: 1n, epoch: 0, inFlightMax: 5 };
+    },
+  } as unknown as ServiceClient<typeof logV1.LogDefinition>;
+  const wire = new ProducerWire(
+    { log: 'default', name: 'till', deadlineMs: 1000 },
+    { client, directory, clock, backgroundClock: clock },
+  );
+  const sender = new Sender(
+    { deadlineMs: 1000, settleMs: 0, pendingBytesMax: 1_048_576, mode: 'stream', isNamed: true },
+    { wire, clock, random: new SeededRandom(1), defer: queueMicrotask },
+  );
+  wire.attach(sender);
+
+  void sender.open();
+  await clock.pass(0);
+
+  expect(sender.identity).toMatchObject({ producerId: 1 });
+  // A server would hold a question for the next leader, which keeps a short program alive.
+  expect(asked).toEqual([undefined]);
 });
