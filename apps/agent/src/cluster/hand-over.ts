@@ -1,7 +1,7 @@
 import { ApiError } from '@commitlog/api';
 import { type MemberId, type MemberStatus, membersOf, nodeOf } from '@commitlog/raft';
 import type { ReplicatedLog } from '@commitlog/replicated-log';
-import type { Clock } from '@commitlog/runtime';
+import { type Clock, untilAborted } from '@commitlog/runtime';
 import type { Wakeup } from './wakeup.js';
 
 /** A log or a store, on this node. */
@@ -37,11 +37,11 @@ export async function handOver({ group, preferredNode, wakeup, signal }: HandOve
   const { member } = group;
   const tried: MemberId[] = [];
   while (member.isLeader) {
+    signal.throwIfAborted();
     const successor = successorOf(group, '', { preferredNode, tried });
     tried.push(successor);
-    const isDone = await member.transfer(successor);
+    const isDone = await untilAborted(member.transfer(successor), signal);
     if (!isDone) await wakeup.next(everyMs, signal);
-    signal.throwIfAborted();
   }
   // Clients that still ask this node learn the new leader from it.
   await wakeup.until(() => member.leader !== null, { everyMs, signal });

@@ -1,6 +1,6 @@
 import { nodeClock } from '@commitlog/runtime/node';
-import { expect, it } from 'vitest';
-import { handOver, successorOf } from '../../src/cluster/hand-over.js';
+import { expect, it, vi } from 'vitest';
+import { type Group, handOver, successorOf } from '../../src/cluster/hand-over.js';
 import { Wakeup } from '../../src/cluster/wakeup.js';
 
 /** A leader with two followers, whose transfers succeed after some failures. */
@@ -41,6 +41,15 @@ it('tries a lagging voter again rather than a lost one', () => {
   Object.assign(members[1]!, { isCaughtUp: false });
   Object.assign(members[2]!, { isLost: true });
   expect(successorOf(group, '', { tried: ['n2@d'] })).toBe('n2@d');
+});
+
+it('does not wait for a running attempt after the deadline', async () => {
+  const { group, wakeup } = leading(0);
+  const abort = new AbortController();
+  vi.spyOn((group as Group).member, 'transfer').mockReturnValue(new Promise(() => {}));
+  const ended = handOver({ group, wakeup, signal: abort.signal });
+  abort.abort(new Error('too late'));
+  await expect(ended).rejects.toThrow('too late');
 });
 
 it('gives up at the deadline', async () => {

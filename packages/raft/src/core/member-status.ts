@@ -14,7 +14,7 @@ export interface MemberStatus {
   readonly steadyMs: number;
   /** Set if its node has probably ended or has left this group, until it responds again. */
   readonly isLost?: true;
-  /** Set if it has transferred its leadership to this leader, and was not lost since then. */
+  /** Set if it has transferred its leadership to this leader. */
   readonly isPredecessor?: true;
 }
 
@@ -35,5 +35,4 @@ export function memberStatuses(raft: Raft): MemberStatus[] {
 /** A node has probably ended. */
 export function noteLost(raft: Raft, node: string): void {
   for (const [member, progress] of raft.progress) if (nodeOf(member) === node) progress.isLost = true;
-  if (raft.predecessor !== null && nodeOf(raft.predecessor.member) === node) raft.predecessor = null;
 }
