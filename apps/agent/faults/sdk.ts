@@ -28,8 +28,8 @@ export interface SdkLog {
 export const sdkOfThisTree: string = new URL('../../client/src/index.ts', import.meta.url).href;
 
 /**
- * The SDK that users install, bundled by `npm run prepare`. Benchmarks use it, because the loader
- * of the sources makes closures slower.
+ * The SDK that users install, bundled by `npm run prepare`. Benchmarks and fault scenarios use it,
+ * because the loader of the sources makes closures slower.
  */
 export const installedSdk: string = new URL('../../../dist/lib/index.js', import.meta.url).href;
 

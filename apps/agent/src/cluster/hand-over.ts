@@ -90,8 +90,8 @@ function bySuitability({ preferredNode, tried = [] }: Preferences): (a: MemberSt
     // Voters that were not tried come first, and then the one whose attempt is the oldest.
     const turn = -tried.lastIndexOf(member);
     if (isLost || !isCaughtUp) return [0, Number(!isLost), turn, match];
-    // A node that has just given up its leadership may be stopping, too. One that has just started
-    // is slow, and clients may have no connection to it yet.
+    // A node that has just started is slow, and clients may have no connection to it yet. One that
+    // has just given up its leadership may be stopping: with 1 ms, it wins only over a silent node.
     const steadiness = Math.min(steadyMs, isPredecessor && steadyMs < settledMs ? 1 : settledMs);
     return [1, turn, steadiness, Number(nodeOf(member) === preferredNode), match];
   };

@@ -14,7 +14,7 @@ export interface MemberStatus {
   readonly steadyMs: number;
   /** Set if its node has probably ended or has left this group, until it responds again. */
   readonly isLost?: true;
-  /** Set if it has transferred its leadership to this leader. */
+  /** Set if it has transferred its leadership to this leader. Not set together with `isLost`. */
   readonly isPredecessor?: true;
 }
 
