@@ -282,7 +282,8 @@ export class Session {
     const { log, deadlineMs, pendingBytesMax, compression } = this.init;
     const producer = name ?? this.#drawName();
     const { client, directory } = this;
-    const init = { log, name: producer, deadlineMs, owner, compression };
+    const instanceId = Buffer.from(random.bytes(8)).readBigUInt64LE();
+    const init = { log, name: producer, instanceId, deadlineMs, owner, compression };
     const findsLeader = this.#first !== undefined;
     const wire = new ProducerWire(init, { client, directory, clock, backgroundClock, findsLeader });
     const observer = senderObserver?.(log);

@@ -27,6 +27,7 @@ import { needsUpgrade } from './errors.js';
 import { ForkRead, type ForkReadsComponents } from './fork-reads.js';
 import { requireContentType } from './json-records.js';
 import { inFlightMax, type LogService } from './log-service.js';
+import { OpenAttempts } from './open-attempts.js';
 import { pipeline } from './pipeline.js';
 import { answerProduceStream } from './produce-stream.js';
 import { RoutedAppends, type RoutedAppendsComponents } from './routed-appends.js';
@@ -47,6 +48,7 @@ export interface RoutedLogServiceComponents extends RoutedAppendsComponents, Pic
  */
 export class RoutedLogService implements Handlers<Definition> {
   readonly #with: RoutedLogServiceComponents;
+  readonly #attempts: OpenAttempts = new OpenAttempts();
 
   constructor(components: RoutedLogServiceComponents) {
     this.#with = components;
@@ -243,10 +245,15 @@ export class RoutedLogService implements Handlers<Definition> {
   async openProducer(request: logV1.OpenProducerRequest, context: CallContext): Promise<logV1.OpenProducerResponse> {
     const refusal = this.#refusalOf(request, context);
     if (refusal !== undefined) throw refusal;
-    if (isDefault(request.log)) return await this.#with.main.openProducer(request, context);
+    const openHere = (service: LogService): Promise<logV1.OpenProducerResponse> => {
+      // Without an `await` in between, the log gets the attempts in the order of their admission.
+      if (request.attempt !== undefined) this.#attempts.admit(subjectOf(context.principal), request.attempt);
+      return service.openProducer(request, context);
+    };
+    if (isDefault(request.log)) return await openHere(this.#with.main);
     // The id of the producer is valid in one log only. It must not be a deleted log with this name.
     const { replica, node } = await this.#with.router.appenderOf(request.log, context, { isCurrent: true });
-    if (replica !== undefined) return await this.#with.serviceOf(replica).openProducer(request, context);
+    if (replica !== undefined) return await openHere(this.#with.serviceOf(replica));
     return await this.#passOnAppend(request.log, node, context, (client, settings) =>
       client.openProducer(request, settings),
     );

@@ -172,6 +172,21 @@ describe('a log on three of four nodes', () => {
     }
   });
 
+  it.each(['orders', 'default'])('keeps a producer of %s whose first request arrives after its retry', async (log) => {
+    const leader = fronts[cluster.nodes.indexOf(await cluster.leader())]!;
+    // Requests to `default` are not passed on.
+    const delayed = log === 'default' ? leader : fronts[3]!;
+    const instanceId = log === 'default' ? 1n : 2n;
+    const request = { log, name: `till of ${log}` };
+    const { epoch } = await leader.log.openProducer({ ...request, attempt: { instanceId, number: 1 } });
+
+    const late = delayed.log.openProducer({ ...request, attempt: { instanceId, number: 0 } });
+
+    await expect(late).rejects.toMatchObject({ code: 'FAILED_PRECONDITION' });
+    const replacement = { ...request, attempt: { instanceId: 3n, number: 0 } };
+    expect(await delayed.log.openProducer(replacement)).toMatchObject({ epoch: epoch + 1 });
+  });
+
   it('has a repeated batch once, although it came through two nodes', async () => {
     const { producerId, epoch } = await fronts[3]!.log.openProducer({ log: 'orders', name: 'till' });
     const producer = { producerId: Number(producerId), producerEpoch: epoch, baseSequence: 0 };

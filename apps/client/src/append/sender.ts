@@ -29,7 +29,8 @@ const outsideMax = 1_000_000;
 const promptRetriesMax = 3;
 /**
  * Time for which a new leader does not interrupt the opening of a named producer. The former leader
- * may forward the request. If it arrived after a second request, it would fence this producer.
+ * may forward the request. If it arrived after a second request, a server of an older release would
+ * fence this producer.
  */
 const namedOpenMs = 1000;
 

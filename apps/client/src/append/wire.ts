@@ -11,6 +11,8 @@ export interface ProducerWireInit {
   readonly log: string;
   /** The producer's name. */
   readonly name: string;
+  /** 64 random bits, by which a server recognizes repeated requests to open this producer. */
+  readonly instanceId: bigint;
   readonly deadlineMs: number;
   /** Default: `none`. */
   readonly compression?: Compression | undefined;
@@ -53,6 +55,8 @@ export class ProducerWire implements Wire {
   #sender: Sender | undefined;
   /** The current attempt. Results of earlier ones are ignored. */
   #attempt: { readonly abort: AbortController; readonly stream?: AppendStream } | undefined;
+  /** Number of requests to open the producer so far. */
+  #opens = 0;
   #unanswered = 0;
   #stallTimer: Timer | undefined;
   #idleTimer: Timer | undefined;
@@ -89,8 +93,10 @@ export class ProducerWire implements Wire {
   }
 
   open(): void {
-    const { log, name, deadlineMs, owner } = this.#init;
-    const request = { log, name, ...(owner && { group: owner.group, groupEpoch: BigInt(owner.epoch) }) };
+    const { log, name, instanceId, deadlineMs, owner } = this.#init;
+    const ofGroup = owner && { group: owner.group, groupEpoch: BigInt(owner.epoch) };
+    const request = { log, name, attempt: { instanceId, number: this.#opens }, ...ofGroup };
+    this.#opens += 1;
     const attempt = { abort: new AbortController() };
     this.#attempt = attempt;
     this.#unanswered = 1;

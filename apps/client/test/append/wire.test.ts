@@ -27,6 +27,26 @@ function streamWith(error: ApiError | undefined) {
   };
 }
 
+const watch = () => () => {};
+const ask = async () => true;
+const knownLeader = {
+  ...{ term: 1, batchBytesMax: 1_048_576, leader: 'n1' },
+  ...{ onChange: watch, onLeaderReady: watch, refresh: ask, seekLeader: ask },
+} as unknown as Directory;
+
+function senderOf(client: object, clock: VirtualClock, { directory = knownLeader, isNamed = true } = {}) {
+  const wire = new ProducerWire(
+    { log: 'default', name: 'till', instanceId: 7n, deadlineMs: 1000 },
+    { client: client as ServiceClient<typeof logV1.LogDefinition>, directory, clock, backgroundClock: clock },
+  );
+  const sender = new Sender(
+    { deadlineMs: 1000, settleMs: 0, pendingBytesMax: 1_048_576, mode: isNamed ? 'stream' : 'independent', isNamed },
+    { wire, clock, random: new SeededRandom(1), defer: queueMicrotask },
+  );
+  wire.attach(sender);
+  return { sender, wire };
+}
+
 test('an append that the server refuses after an idle time is known not to be in the log', async () => {
   const clock = new VirtualClock();
   let streams = 0;
@@ -36,22 +56,8 @@ test('an append that the server refuses after an idle time is known not to be in
       streams += 1;
       return streamWith(streams === 1 ? undefined : new ApiError('OVERLOADED', 'too many calls'));
     },
-  } as unknown as ServiceClient<typeof logV1.LogDefinition>;
-  const watch = () => () => {};
-  const ask = async () => true;
-  const directory = {
-    ...{ term: 1, batchBytesMax: 1_048_576, leader: 'n1' },
-    ...{ onChange: watch, onLeaderReady: watch, refresh: ask, seekLeader: ask },
-  } as unknown as Directory;
-  const wire = new ProducerWire(
-    { log: 'default', name: 'till', deadlineMs: 1000 },
-    { client, directory, clock, backgroundClock: clock },
-  );
-  const sender = new Sender(
-    { deadlineMs: 1000, settleMs: 0, pendingBytesMax: 1_048_576, mode: 'independent', isNamed: false },
-    { wire, clock, random: new SeededRandom(1), defer: queueMicrotask },
-  );
-  wire.attach(sender);
+  };
+  const { sender, wire } = senderOf(client, clock, { isNamed: false });
 
   const appended = sender.append({ value: Buffer.from('tea') });
   await clock.pass(100);
@@ -80,16 +86,8 @@ test('a lazy client opens a named producer as soon as it knows the leader', asyn
       if (directory.leader === undefined) throw new ApiError('NO_LEADER', 'no leader is known');
       return { producerId: 1n, epoch: 0, inFlightMax: 5 };
     },
-  } as unknown as ServiceClient<typeof logV1.LogDefinition>;
-  const wire = new ProducerWire(
-    { log: 'default', name: 'till', deadlineMs: 1000 },
-    { client, directory, clock, backgroundClock: clock },
-  );
-  const sender = new Sender(
-    { deadlineMs: 1000, settleMs: 0, pendingBytesMax: 1_048_576, mode: 'stream', isNamed: true },
-    { wire, clock, random: new SeededRandom(1), defer: queueMicrotask },
-  );
-  wire.attach(sender);
+  };
+  const { sender } = senderOf(client, clock, { directory });
 
   void sender.open();
   await clock.pass(0);
@@ -97,4 +95,19 @@ test('a lazy client opens a named producer as soon as it knows the leader', asyn
   expect(sender.identity).toMatchObject({ producerId: 1 });
   // A server would hold a question for the next leader, which keeps a short program alive.
   expect(asked).toEqual([undefined]);
+});
+
+test('numbers the attempts to open a producer, so that a server can refuse a late one', async () => {
+  const clock = new VirtualClock();
+  const attempts: unknown[] = [];
+  const openProducer = async ({ attempt }: logV1.OpenProducerRequest) => {
+    if (attempts.push(attempt) < 3) throw new ApiError('UNAVAILABLE', 'the connection was lost');
+    return { producerId: 1n, epoch: 0, inFlightMax: 5 };
+  };
+
+  const opened = senderOf({ openProducer }, clock).sender.open();
+  await clock.pass(1000);
+  await opened;
+
+  expect(attempts).toEqual([0, 1, 2].map((number) => ({ instanceId: 7n, number })));
 });

@@ -230,7 +230,22 @@ export interface OpenProducerRequest {
    * Only with `group`: the epoch in which the group has assigned the work to this member. Returns
    * PRODUCER_FENCED if the producer was opened with a higher one.
    */
-  groupEpoch?: bigint | undefined;
+  groupEpoch?:
+    | bigint
+    | undefined;
+  /** Keeps a delayed request from fencing the producer that its retry has opened. */
+  attempt?: OpenAttempt | undefined;
+}
+
+/**
+ * A server refuses an attempt with FAILED_PRECONDITION if it remembers a higher number with the same
+ * `instance_id`.
+ */
+export interface OpenAttempt {
+  /** Random. Choose a new one for each producer in each process, and keep it for all attempts. */
+  instanceId: bigint;
+  /** 0 for the first request, and one more for each further request. */
+  number: number;
 }
 
 export interface OpenProducerResponse {
@@ -1470,7 +1485,7 @@ export const ReadResponse: MessageFns<ReadResponse> = {
 };
 
 function createBaseOpenProducerRequest(): OpenProducerRequest {
-  return { log: "", name: "", group: undefined, groupEpoch: undefined };
+  return { log: "", name: "", group: undefined, groupEpoch: undefined, attempt: undefined };
 }
 
 export const OpenProducerRequest: MessageFns<OpenProducerRequest> = {
@@ -1489,6 +1504,9 @@ export const OpenProducerRequest: MessageFns<OpenProducerRequest> = {
         throw new globalThis.Error("value provided for field message.groupEpoch of type uint64 too large");
       }
       writer.uint32(104).uint64(message.groupEpoch);
+    }
+    if (message.attempt !== undefined) {
+      OpenAttempt.encode(message.attempt, writer.uint32(114).fork()).join();
     }
     return writer;
   },
@@ -1538,6 +1556,14 @@ export const OpenProducerRequest: MessageFns<OpenProducerRequest> = {
             message.groupEpoch = reader.uint64() as bigint;
             continue;
           }
+          case 14: {
+            if (tag !== 114) {
+              break;
+            }
+
+            message.attempt = OpenAttempt.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1561,6 +1587,81 @@ export const OpenProducerRequest: MessageFns<OpenProducerRequest> = {
     message.groupEpoch = (object.groupEpoch !== undefined && object.groupEpoch !== null)
       ? BigInt(object.groupEpoch)
       : undefined;
+    message.attempt = (object.attempt !== undefined && object.attempt !== null)
+      ? OpenAttempt.fromPartial(object.attempt)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseOpenAttempt(): OpenAttempt {
+  return { instanceId: 0n, number: 0 };
+}
+
+export const OpenAttempt: MessageFns<OpenAttempt> = {
+  encode(message: OpenAttempt, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.instanceId !== 0n) {
+      if (BigInt.asUintN(64, message.instanceId) !== message.instanceId) {
+        throw new globalThis.Error("value provided for field message.instanceId of type uint64 too large");
+      }
+      writer.uint32(80).uint64(message.instanceId);
+    }
+    if (message.number !== 0) {
+      writer.uint32(88).uint32(message.number);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): OpenAttempt {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseOpenAttempt();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 80) {
+              break;
+            }
+
+            message.instanceId = reader.uint64() as bigint;
+            continue;
+          }
+          case 11: {
+            if (tag !== 88) {
+              break;
+            }
+
+            message.number = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<OpenAttempt>, I>>(base?: I): OpenAttempt {
+    return OpenAttempt.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<OpenAttempt>, I>>(object: I): OpenAttempt {
+    const message = createBaseOpenAttempt();
+    message.instanceId = (object.instanceId !== undefined && object.instanceId !== null)
+      ? BigInt(object.instanceId)
+      : 0n;
+    message.number = object.number ?? 0;
     return message;
   },
 };
