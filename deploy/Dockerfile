@@ -9,9 +9,10 @@ ARG BUILD_IMAGE=docker.io/library/node:26-trixie-slim
 FROM --platform=$BUILDPLATFORM $BUILD_IMAGE AS program
 WORKDIR /source
 COPY . .
+# The setup builds `dist`: the program of the npm package, with all libraries except this one.
 RUN npm run -s setup \
- && npm run -s bundle \
- && npx -y pnpm@10.34.9 -s --filter @commitlog/cli deploy --prod --legacy /program \
+ && mkdir /program \
+ && cp -RL --parents LICENSE dist node_modules/@opentelemetry/api /program \
  && rm -rf node_modules ~/.cache ~/.npm ~/.local
 
 FROM --platform=$BUILDPLATFORM $BUILD_IMAGE AS system
@@ -22,7 +23,7 @@ WORKDIR /system
 RUN mkdir -p etc proc dev sys tmp usr/bin usr/lib usr/lib64 usr/local/bin var/lib /data/commitlog \
  && ln -s usr/bin bin && ln -s usr/lib lib && ln -s usr/lib64 lib64 \
  && ln -s busybox usr/bin/sh && ln -s busybox usr/bin/env \
- && ln -s /opt/commitlog/dist/main.js usr/local/bin/commitlog \
+ && ln -s /opt/commitlog/dist/lib/main.js usr/local/bin/commitlog \
  && chmod 1777 tmp \
  && echo 'root:x:0:0:root:/root:/bin/sh' >etc/passwd \
  && echo 'commitlog:x:10001:10001:Commitlog:/var/lib/commitlog:/bin/sh' >>etc/passwd \
