@@ -5,11 +5,26 @@ import { CommitlogError } from './errors.js';
 import { closed, isOfEarlierRelease, isPassing, toCommitlogError } from './failures.js';
 import type { Session } from './session.js';
 
+/** Fields of a request that make it conditional. Servers of earlier releases ignore them. */
+export interface Condition {
+  readonly unchangedSince?: bigint | undefined;
+  readonly logId?: string | undefined;
+}
+
+export interface CallTimeout {
+  readonly timeoutMs: number;
+}
+
 export interface AnyServerOptions {
   /** Whether a call that may have taken effect can be repeated. */
   readonly isRepeatable?: boolean;
   /** What servers of an earlier release cannot do, such as `manage logs`. */
   readonly feature: string;
+  /**
+   * Called before each attempt. With a condition, an attempt that a paused node runs much later is
+   * refused, and cannot undo what the caller has done since.
+   */
+  readonly readCondition?: (how: CallTimeout) => Promise<Condition>;
 }
 
 /**
@@ -19,21 +34,26 @@ export interface AnyServerOptions {
  */
 export async function askAnyServer<T>(
   session: Session,
-  call: (how: { readonly timeoutMs: number }) => Promise<T>,
-  { isRepeatable = true, feature }: AnyServerOptions,
+  call: (how: CallTimeout, condition: Condition) => Promise<T>,
+  { isRepeatable = true, feature, readCondition }: AnyServerOptions,
 ): Promise<T> {
   const { clock, random } = session.components;
   const endMs = clock.monotonicMs() + session.init.deadlineMs;
   const backoff = new Backoff(random);
+  const timeLeft = (): CallTimeout => ({ timeoutMs: Math.max(endMs - clock.monotonicMs(), 1) });
   for (;;) {
     if (session.isClosed) throw closed('the client');
+    let mayRepeat = true;
     try {
-      return await call({ timeoutMs: Math.max(endMs - clock.monotonicMs(), 1) });
+      const condition = readCondition === undefined ? {} : await readCondition(timeLeft());
+      mayRepeat = isRepeatable;
+      return await call(timeLeft(), condition);
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       const delayMs = backoff.nextMs();
       const isOver = clock.monotonicMs() + delayMs >= endMs;
-      if (isOver || !(isRepeatable ? isPassing(error) : error.retry === 'yes')) throw explained(error, feature);
+      const hadNoEffect = error.retry === 'yes' || error.code === 'ABORTED';
+      if (isOver || !(hadNoEffect || (mayRepeat && isPassing(error)))) throw explained(error, feature);
       session.requireFittingTls();
       await sleep(delayMs, clock);
     }
@@ -44,6 +64,10 @@ function explained(error: ApiError, feature: string): CommitlogError {
   if (error.code === 'DEADLINE_EXCEEDED') {
     const message = `${error.message}: check that a majority of the nodes is running`;
     return new CommitlogError('DEADLINE_EXCEEDED', message, { retryable: isPassing(error), cause: error });
+  }
+  if (error.code === 'ABORTED') {
+    const message = 'other calls have changed the same log or group until the deadline: try again';
+    return new CommitlogError('UNAVAILABLE', message, { retryable: true, cause: error });
   }
   if (!isOfEarlierRelease(error)) return toCommitlogError(error, { retryable: isPassing(error) });
   const message = `the servers run an earlier release, which cannot ${feature}: upgrade them`;

@@ -91,7 +91,10 @@ export class CommitlogError extends Error {
   readonly code: CommitlogErrorCode;
   /** For a failed append: whether the record is in the log. */
   declare readonly outcome?: AppendOutcome;
-  /** The call had no effect and may succeed later: it can be repeated unchanged. */
+  /**
+   * The call may succeed later, and can be repeated unchanged. An append has had no effect. A call
+   * that manages logs or groups may still take effect, so repeat it before you rely on the result.
+   */
   readonly retryable: boolean;
   /** The requested offset. For a read that failed, the offset at which to continue. */
   declare readonly offset?: number;

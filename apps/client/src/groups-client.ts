@@ -1,5 +1,5 @@
 import type { groupsV1, ServiceClient } from '@commitlog/api/client';
-import { askAnyServer } from './any-server.js';
+import { type AnyServerOptions, askAnyServer, type CallTimeout, type Condition } from './any-server.js';
 import { CommitlogError } from './errors.js';
 import { requireGroupName, wireFrom } from './group/settings.js';
 import type { GroupDetails, GroupLogDescription, GroupSummary, Groups, MovedCursor, ResetOptions } from './groups.js';
@@ -8,7 +8,7 @@ import type { Session } from './session.js';
 import { requireSettings } from './settings.js';
 
 type Client = ServiceClient<typeof groupsV1.GroupsDefinition>;
-type Settings = Parameters<Client['listGroups']>[1];
+type Call<T> = (client: Client, how: CallTimeout, condition: Condition) => Promise<T>;
 
 /** Maximum number of entries in one response. */
 const pageMax = 1000;
@@ -55,7 +55,10 @@ export class GroupsClient implements Groups {
     const { to, logs = [], dryRun = false } = options;
     const names = typeof logs === 'string' ? [logs] : [...logs];
     const request = { group: named(name), logs: names, to: wireFrom(to, 'to'), isDryRun: dryRun };
-    const { logs: moved } = await this.#call((client, how) => client.resetGroup(request, how));
+    const { logs: moved } = await this.#call(
+      (client, how, condition) => client.resetGroup({ ...request, ...condition }, how),
+      { readCondition: (how) => this.#unchanged(how) },
+    );
     return moved.map(({ log, oldCursor, newCursor }) => ({
       log,
       ...(oldCursor !== undefined && { oldCursor: Number(oldCursor) }),
@@ -65,12 +68,24 @@ export class GroupsClient implements Groups {
 
   async delete(name: string): Promise<void> {
     const request = { group: named(name) };
-    await this.#call((client, how) => client.deleteGroup(request, how), false);
+    await this.#call((client, how, condition) => client.deleteGroup({ ...request, ...condition }, how), {
+      isRepeatable: false,
+      readCondition: (how) => this.#unchanged(how),
+    });
   }
 
-  #call<T>(call: (client: Client, how: Settings) => Promise<T>, isRepeatable = true): Promise<T> {
+  async #unchanged(how: CallTimeout): Promise<Condition> {
+    // An empty page is enough: no name begins with `~`.
+    const { revision } = await this.#session.groups.listGroups({ prefix: '~', after: '', limit: 1 }, how);
+    return { unchangedSince: revision };
+  }
+
+  #call<T>(call: Call<T>, options: Partial<AnyServerOptions> = {}): Promise<T> {
     const session = this.#session;
-    return askAnyServer(session, (how) => call(session.groups, how), { isRepeatable, feature: 'store cursors' });
+    return askAnyServer(session, (how, condition) => call(session.groups, how, condition), {
+      feature: 'store cursors',
+      ...options,
+    });
   }
 }
 

@@ -1,6 +1,6 @@
 import { inspect } from 'node:util';
 import { isLogName, logNameProblem, logsV1, type ServiceClient } from '@commitlog/api/client';
-import { type AnyServerOptions, askAnyServer } from './any-server.js';
+import { type AnyServerOptions, askAnyServer, type CallTimeout, type Condition } from './any-server.js';
 import { CommitlogError } from './errors.js';
 import type {
   ListOptions,
@@ -19,7 +19,7 @@ import { requireSettings } from './settings.js';
 import type { Token, TokenSettings } from './tokens.js';
 
 type Client = ServiceClient<typeof logsV1.LogsDefinition>;
-type Settings = Parameters<Client['createLog']>[1];
+type Call<T> = (client: Client, how: CallTimeout, condition: Condition) => Promise<T>;
 
 const partitionsMax = 256;
 const durationMs = { ms: 1, s: 1000, min: 60_000, h: 3_600_000, d: 86_400_000 };
@@ -81,7 +81,10 @@ export class LogsClient implements Logs {
   async change(name: string, settings: LogSettings): Promise<LogDescription> {
     requireSettings(settings, "{ retention: { maxAge: '30d' } }");
     const request = { log: named(name), ...wireSettings(settings) };
-    return described((await this.#call((client, how) => client.changeLog(request, how))).log);
+    const { log } = await this.#call((client, how, condition) => client.changeLog({ ...request, ...condition }, how), {
+      readCondition: (how) => this.#unchanged(name, how),
+    });
+    return described(log);
   }
 
   async trim(name: string, options: { readonly before: number }): Promise<number> {
@@ -90,13 +93,25 @@ export class LogsClient implements Logs {
       throw invalid(`before: expected a whole number from 0 to 2^53 − 1, got ${String(before)}`);
     }
     const request = { log: named(name), beforeOffset: BigInt(before) };
-    const { startOffset } = await this.#call((client, how) => client.trimLog(request, how), { feature: 'trim logs' });
+    let logId: string | undefined;
+    // Only once: the offset does not apply to a later log with this name.
+    const readCondition = async (how: CallTimeout): Promise<Condition> => {
+      logId ??= (await this.#session.logs.describeLog({ log: name }, how)).log?.id;
+      return { logId };
+    };
+    const { startOffset } = await this.#call(
+      (client, how, condition) => client.trimLog({ ...request, ...condition }, how),
+      { feature: 'trim logs', readCondition },
+    );
     return Number(startOffset);
   }
 
   async delete(name: string): Promise<LogDescription> {
     const request = { log: named(name) };
-    const { log } = await this.#call((client, how) => client.deleteLog(request, how), { isRepeatable: false });
+    const { log } = await this.#call((client, how, condition) => client.deleteLog({ ...request, ...condition }, how), {
+      isRepeatable: false,
+      readCondition: (how) => this.#unchanged(name, how),
+    });
     return described(log);
   }
 
@@ -118,9 +133,16 @@ export class LogsClient implements Logs {
     return { token, expireTimeMs: Number(expireTimeMs) };
   }
 
-  #call<T>(call: (client: Client, how: Settings) => Promise<T>, options: Partial<AnyServerOptions> = {}): Promise<T> {
+  async #unchanged(log: string, how: CallTimeout): Promise<Condition> {
+    return { unchangedSince: (await this.#session.logs.describeLog({ log }, how)).revision };
+  }
+
+  #call<T>(call: Call<T>, options: Partial<AnyServerOptions> = {}): Promise<T> {
     const session = this.#session;
-    return askAnyServer(session, (how) => call(session.logs, how), { feature: 'manage logs', ...options });
+    return askAnyServer(session, (how, condition) => call(session.logs, how, condition), {
+      feature: 'manage logs',
+      ...options,
+    });
   }
 }
 

@@ -11,8 +11,8 @@ async function clientOf(methods: Partial<Service>): Promise<Commitlog> {
   );
   const none = () => Promise.reject(new Error('not here'));
   server.serve(groupsV1.GroupsDefinition, {
-    ...{ sync: none, syncStream: none, appendDeadLetters: none, listGroups: none, describeGroup: none },
-    ...{ resetGroup: none, deleteGroup: none, ...methods },
+    ...{ sync: none, syncStream: none, appendDeadLetters: none, describeGroup: none },
+    ...{ listGroups: () => ({ groups: [], next: '' }), resetGroup: none, deleteGroup: none, ...methods },
   });
   await server.start();
   onTestFinished(() => server.stop(0));

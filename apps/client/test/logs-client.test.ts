@@ -41,7 +41,7 @@ async function connectTo(answer: () => { log: logsV1.LogDescription }) {
     { credentials: ServerCredentials.createInsecure(), security: 'insecure', onDefect: console.error },
   );
   server.serve(logsV1.LogsDefinition, {
-    ...{ listLogs: none, describeLog: none, changeLog: none, undeleteLog: none },
+    ...{ listLogs: none, describeLog: () => ({ log: undefined, replicas: [] }), changeLog: none, undeleteLog: none },
     ...{ createLog: answer, deleteLog: answer },
     ...{ createToken: none, trimLog: none, openPartitions: none },
   });

@@ -4,6 +4,7 @@ import { type Clock, sleep } from '@commitlog/runtime';
 import { ownCopy } from '../logs/catalog-records.js';
 import { TaskLimit } from '../logs/task-limit.js';
 import { pagesOf } from '../system/pages.js';
+import { revisionOf } from '../system/revision.js';
 import type { SystemStore } from '../system/system-store.js';
 import { type Group, leaseMs } from './group.js';
 import type { GroupAccess } from './group-access.js';
@@ -51,14 +52,15 @@ export class GroupAdministration {
     principal: Principal,
   ): Promise<groupsV1.ListGroupsResponse> {
     const wanted = pageOf(limit);
+    const revision = BigInt(await revisionOf(this.#with.store, ownCopy));
     const groups: groupsV1.GroupSummary[] = [];
     for await (const entry of this.#records(prefix, after)) {
       const { group } = parseGroupKey(entry.key);
       if (!this.#with.access.has(principal, ['join', 'admin'], group)) continue;
       groups.push(await this.#summaryOf(group, decodeGroup(entry).createdMs));
-      if (groups.length === wanted) return { groups, next: group };
+      if (groups.length === wanted) return { groups, next: group, revision };
     }
-    return { groups, next: '' };
+    return { groups, next: '', revision };
   }
 
   async describe(
@@ -103,8 +105,12 @@ export class GroupAdministration {
     };
   }
 
-  async reset(request: groupsV1.ResetGroupRequest, principal: Principal): Promise<groupsV1.ResetGroupResponse> {
-    const { access, index, rounds, positions } = this.#with;
+  async reset(
+    request: groupsV1.ResetGroupRequest,
+    principal: Principal,
+    signal?: AbortSignal,
+  ): Promise<groupsV1.ResetGroupResponse> {
+    const { access, index, rounds, positions, store } = this.#with;
     const name = requireGroupName(request.group);
     const wish = requireWish(request.logs, false);
     if (request.to === undefined) {
@@ -115,11 +121,11 @@ export class GroupAdministration {
     access.requireOnGroup(principal, ['admin'], name);
     await index.loaded();
     const named = this.#named(wish.patterns.filter((pattern) => !isPrefix(pattern)));
-    const known = await rounds.run({
+    const { known, isNew } = await rounds.run({
       ...{ groups: [name], isCreating: false },
       change: (find) => {
         const group = named.length > 0 ? find(name) : requireGroup(find, name);
-        return () => (group === undefined ? [] : this.#cursorsOf(group));
+        return () => ({ known: group === undefined ? [] : this.#cursorsOf(group), isNew: group === undefined });
       },
     });
     const isWanted = wish.patterns.length === 0 ? () => true : matcherOf(wish);
@@ -133,11 +139,15 @@ export class GroupAdministration {
       }),
     );
     if (!request.isDryRun && moves.length > 0) {
+      const nextRevision = (await revisionOf(store)) + 1;
+      const logs = moves.map(({ log }) => log.id);
+      signal?.throwIfAborted();
       await rounds.run({
         ...{ groups: [name], isCreating: named.length > 0 },
         change: (find) => {
           const group = requireGroup(find, name);
-          for (const { log, offset } of moves) group.reset(log.id, offset);
+          requireUnchanged(group, request.unchangedSince, { logs, isNew });
+          for (const { log, offset } of moves) group.reset(log.id, offset, nextRevision);
           return () => undefined;
         },
       });
@@ -151,8 +161,9 @@ export class GroupAdministration {
   }
 
   async delete(
-    { group: name }: groupsV1.DeleteGroupRequest,
+    { group: name, unchangedSince }: groupsV1.DeleteGroupRequest,
     principal: Principal,
+    signal?: AbortSignal,
   ): Promise<groupsV1.DeleteGroupResponse> {
     const group = requireGroupName(name);
     const { access, index, rounds } = this.#with;
@@ -163,7 +174,10 @@ export class GroupAdministration {
     return await rounds.run({
       ...{ groups: [group], isCreating: false },
       change: (find, nowMs) => {
-        requireUnused(find, group, nowMs).delete();
+        signal?.throwIfAborted();
+        const found = requireUnused(find, group, nowMs);
+        requireUnchanged(found, unchangedSince, { logs: [...found.cursors.keys()], isNew: false });
+        found.delete();
         return () => ({});
       },
     });
@@ -277,6 +291,23 @@ function requireUnused(find: FindGroup, name: string, nowMs: number): Group {
   if (length === 0) return group;
   const message = `group "${name}" has ${length} ${length === 1 ? 'member' : 'members'}: stop them first`;
   throw new ApiError('GROUP_IN_USE', message, { metadata: { group: name } });
+}
+
+/**
+ * Keeps a delayed request from undoing later ones.
+ *
+ * @param options.isNew whether this request creates the group
+ * @throws ApiError `ABORTED`
+ */
+function requireUnchanged(
+  group: Group,
+  since: bigint | undefined,
+  { logs, isNew }: { readonly logs: readonly string[]; readonly isNew: boolean },
+): void {
+  if (since === undefined) return;
+  if ((isNew || group.createRevision <= since) && !logs.some((log) => group.isResetSince(log, since))) return;
+  const message = `group "${group.name}" has changed since revision ${since}, so the call had no effect: try again with the current revision`;
+  throw new ApiError('ABORTED', message);
 }
 
 function describedMember({ id, report, logs }: ReturnType<Group['members']>[number]): groupsV1.GroupMemberDescription {

@@ -54,6 +54,8 @@ export interface HeldReport {
 export interface StoredCursors {
   readonly cursors: ReadonlyMap<string, StoredCursor>;
   readonly latest: LatestCursors;
+  /** The last revision that wrote one of `cursors`; 0 if there are none. */
+  readonly revision: number;
 }
 
 /** What must be written to the store. */
@@ -118,18 +120,23 @@ export class Group {
   readonly #moved: Set<string> = new Set();
   /** Logs whose present position is stored only among the latest cursors. */
   readonly #together: Set<string> = new Set();
+  /** For each log, the revision of its last reset since the group was loaded. */
+  readonly #resetRevisions: Map<string, number> = new Map();
+  /** Stands for all earlier resets, whose revisions are not stored. */
+  readonly #loadedRevision: number;
   #endingMs = Number.POSITIVE_INFINITY;
   #isDeleted = false;
 
   /** @param nowMs the owners in the store have their logs for one lease from now on */
   constructor(
     { name, createdMs, createRevision }: Pick<Group, 'name' | 'createdMs' | 'createRevision'>,
-    { cursors, latest }: StoredCursors,
+    { cursors, latest, revision }: StoredCursors,
     nowMs: number,
   ) {
     this.name = name;
     this.createdMs = createdMs;
     this.createRevision = createRevision;
+    this.#loadedRevision = revision;
     this.#cursors = new Map(cursors);
     for (const [log, stored] of cursors) {
       const { owner } = stored;
@@ -248,8 +255,18 @@ export class Group {
     this.#starts.set(log, cursor);
   }
 
-  /** Moves a cursor, also backwards. The owner gives up the log, and gets it again. */
-  reset(log: string, cursor: number): void {
+  /** Whether the cursor in a log may have been reset after a revision. */
+  isResetSince(log: string, revision: bigint): boolean {
+    return Math.max(this.#resetRevisions.get(log) ?? 0, this.#loadedRevision) > revision;
+  }
+
+  /**
+   * Moves a cursor, also backwards. The owner gives up the log, and gets it again.
+   *
+   * @param revision later than the request, and not later than the write of this reset
+   */
+  reset(log: string, cursor: number, revision: number): void {
+    this.#resetRevisions.set(log, Math.max(this.#resetRevisions.get(log) ?? 0, revision));
     const stored = this.#cursors.get(log) ?? firstCursor(this);
     const epoch = stored.epoch + 1;
     const skippedBefore = stored.skippedBefore + stored.skipped;
@@ -260,6 +277,7 @@ export class Group {
   /** Forgets a log whose data was deleted. */
   forget(log: string): void {
     if (!this.#cursors.delete(log)) return;
+    this.#resetRevisions.delete(log);
     this.#moved.delete(log);
     for (const { logs } of this.#members.values()) logs.delete(log);
     this.#changed.add(log);

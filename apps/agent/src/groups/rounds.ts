@@ -188,7 +188,8 @@ export class Rounds {
       const message = `the cluster has ${cursorsMax} groups and cursors: delete groups that are no longer used`;
       return new ApiError('RESOURCE_EXHAUSTED', message);
     }
-    const stored = found === undefined ? { cursors: new Map(), latest: new Map() } : await this.#cursorsOf(name);
+    const stored =
+      found === undefined ? { cursors: new Map(), latest: new Map(), revision: 0 } : await this.#cursorsOf(name);
     const { createdMs } = found === undefined ? { createdMs: clock.wallMs() } : decodeGroup(found);
     const createRevision =
       found?.createRevision ??
@@ -203,14 +204,17 @@ export class Rounds {
     const prefix = groupKeys.parts(name);
     const cursors = new Map<string, StoredCursor>();
     let latest: LatestCursors = new Map();
+    let revision = 0;
     for await (const { entries } of pagesOf({ prefix }, this.#with)) {
       for (const entry of entries) {
         const key = parseGroupKey(entry.key);
         if (key.kind === 'latest') latest = decodeLatest(entry);
-        if (key.kind === 'cursor') cursors.set(key.log, decodeCursor(entry));
+        if (key.kind !== 'cursor') continue;
+        cursors.set(key.log, decodeCursor(entry));
+        revision = Math.max(revision, entry.modRevision);
       }
     }
-    return { cursors, latest };
+    return { cursors, latest, revision };
   }
 
   /** Ids are never used again, so a log that is missing in the current catalog never comes back. */

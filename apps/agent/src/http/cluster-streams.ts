@@ -123,10 +123,10 @@ export class ClusterStreams implements StreamStore {
     });
   }
 
-  delete(name: string): Promise<void> {
+  delete(name: string, { signal }: Caller): Promise<void> {
     return withStreamErrors(async () => {
       await this.#find(name, { isCurrent: true });
-      await this.#logs.catalog.delete(name);
+      await this.#logs.catalog.delete(name, { signal });
     });
   }
 

@@ -4,6 +4,8 @@ export type CatalogErrorCode =
   | 'not-found'
   /** The name belongs to another log, or the log has other settings. */
   | 'exists'
+  /** The log has changed since the revision that the caller has given. */
+  | 'changed'
   /** A name or setting is invalid: see `field`. */
   | 'invalid'
   /** `default` cannot be changed or deleted. */

@@ -106,6 +106,17 @@ export interface CatalogEntry {
   readonly replicas: readonly CatalogReplica[];
 }
 
+export interface Cancellation {
+  /** Nothing is written if it is aborted before the write begins. */
+  readonly signal?: AbortSignal;
+}
+
+/** Keeps a delayed request from undoing later ones. */
+export interface ChangeOptions extends Cancellation {
+  /** Fails with `changed` if the log was created or changed after this revision. */
+  readonly unchangedSince?: bigint | undefined;
+}
+
 /**
  * Which logs exist, and where their replicas are. Works on every node. Calls fail with a
  * `CatalogError`, or with a `KvError` if the system group cannot answer.
@@ -136,25 +147,32 @@ export interface Catalog {
     readonly hasForksOnly?: boolean;
   }): Promise<{ readonly logs: readonly CatalogLog[]; readonly hasMore: boolean }>;
   /** Succeeds if the log exists and has the given settings, type and time to live. */
-  create(name: string, settings: Partial<LogSettings>, purpose?: LogPurpose): Promise<CatalogLog>;
+  create(
+    name: string,
+    settings: Partial<LogSettings>,
+    purpose?: LogPurpose,
+    options?: Cancellation,
+  ): Promise<CatalogLog>;
   /**
    * Opens the logs `<name>/0`, `<name>/1` and so on, or creates all of them if there are none.
    * Fails with `exists` if there is another number of them, or if they have other settings.
    */
   openPartitions(
     name: string,
-    options: {
+    options: Cancellation & {
       readonly count: number;
       readonly settings: Partial<LogSettings>;
       /** Called before the logs are created. Throws an error if that is not allowed. */
       readonly onCreate: () => void;
     },
   ): Promise<readonly CatalogLog[]>;
+  /** The current revision, for {@link ChangeOptions}. */
+  revision(): Promise<number>;
   /** Replaces the given settings, `retention` as a whole. */
-  change(name: string, settings: Partial<LogSettings>): Promise<CatalogLog>;
-  delete(name: string): Promise<CatalogLog>;
+  change(name: string, settings: Partial<LogSettings>, options?: ChangeOptions): Promise<CatalogLog>;
+  delete(name: string, options?: ChangeOptions): Promise<CatalogLog>;
   /** @param as another name, if the old one is taken */
-  undelete(id: string, as?: string): Promise<CatalogLog>;
+  undelete(id: string, as?: string, options?: Cancellation): Promise<CatalogLog>;
   /**
    * Chooses the replicas of a log, if it has none yet. Called by the first append.
    *

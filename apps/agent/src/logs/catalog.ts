@@ -4,6 +4,7 @@ import { type Change, KvError, type Operation, type ReadOptions, type Transactio
 import { sleep } from '@commitlog/runtime';
 import { newId } from '../identity/data-directory.js';
 import { pagesOf } from '../system/pages.js';
+import { revisionOf } from '../system/revision.js';
 import type { SystemStore } from '../system/system-store.js';
 import { Activation, type ActivationComponents } from './activation.js';
 import { CatalogError, notFound } from './catalog-error.js';
@@ -23,7 +24,15 @@ import {
   servedEntry,
   textOf,
 } from './catalog-records.js';
-import type { Catalog, CatalogEntry, CatalogLog, LogPurpose, LogSettings } from './catalog-types.js';
+import type {
+  Cancellation,
+  Catalog,
+  CatalogEntry,
+  CatalogLog,
+  ChangeOptions,
+  LogPurpose,
+  LogSettings,
+} from './catalog-types.js';
 import { deletion } from './deletion.js';
 import { LogCount } from './log-count.js';
 import {
@@ -37,7 +46,7 @@ import {
   settingsText,
 } from './log-settings.js';
 import { findPartitions, partitionNames } from './partitions.js';
-import { transact } from './transact.js';
+import { type Plan, transact } from './transact.js';
 
 export interface SystemCatalogComponents extends ActivationComponents {
   /** Describes `default`, which every cluster has, and which is not in the store. */
@@ -117,12 +126,17 @@ export class SystemCatalog implements Catalog {
     return logs.length > limit ? { logs: logs.slice(0, limit), hasMore: true } : { logs, hasMore };
   }
 
-  async create(name: string, settings: Partial<LogSettings>, purpose: LogPurpose = {}): Promise<CatalogLog> {
+  async create(
+    name: string,
+    settings: Partial<LogSettings>,
+    purpose: LogPurpose = {},
+    options: Cancellation = {},
+  ): Promise<CatalogLog> {
     requireSettings(settings);
     requirePurpose(purpose);
     if (name === defaultLog) return existing(this.#with.defaultEntry().log, settings, purpose);
     requireName(name);
-    return await transact(this.#store, async () => {
+    return await this.#transact(options, async () => {
       const found = await findStored(this.#store, name, { isCurrent: true });
       if (found !== undefined) return { result: existing(found.log, settings, purpose) };
       const { deadLettersOf, ...stream } = purpose;
@@ -137,12 +151,12 @@ export class SystemCatalog implements Catalog {
 
   async openPartitions(
     name: string,
-    { count, settings, onCreate }: Parameters<Catalog['openPartitions']>[1],
+    { count, settings, onCreate, ...options }: Parameters<Catalog['openPartitions']>[1],
   ): Promise<readonly CatalogLog[]> {
     requireSettings(settings);
     const names = partitionNames(name, count);
     requireName(names.at(-1)!);
-    return await transact(this.#store, async () => {
+    return await this.#transact(options, async () => {
       const found = await findPartitions(this.#store, { name, count });
       if (found.length > 0) return { result: found.map((log) => existing(log, settings, {})) };
       onCreate();
@@ -152,11 +166,15 @@ export class SystemCatalog implements Catalog {
     });
   }
 
-  async change(name: string, settings: Partial<LogSettings>): Promise<CatalogLog> {
+  revision(): Promise<number> {
+    return revisionOf(this.#store);
+  }
+
+  async change(name: string, settings: Partial<LogSettings>, options: ChangeOptions = {}): Promise<CatalogLog> {
     requireSettings(settings);
     refuseDefault(name, 'change it with the settings of the nodes');
-    return await transact(this.#store, async () => {
-      const { log, revision } = await this.#require(name);
+    return await this.#transact(options, async () => {
+      const { log, revision } = await this.#require(name, options);
       const changed = { ...log, settings: { ...log.settings, ...settings } };
       return {
         result: changed,
@@ -168,18 +186,18 @@ export class SystemCatalog implements Catalog {
     });
   }
 
-  async delete(name: string): Promise<CatalogLog> {
+  async delete(name: string, options: ChangeOptions = {}): Promise<CatalogLog> {
     refuseDefault(name, 'it cannot be deleted. Trim it to remove its records');
-    return await transact(this.#store, async () => {
-      const stored = await this.#require(name);
+    return await this.#transact(options, async () => {
+      const stored = await this.#require(name, options);
       const { log, conditions, operations } = await deletion(this.#store, stored, this.#with.clock.wallMs());
       return { result: log, transaction: { if: conditions, do: operations } };
     });
   }
 
-  async undelete(id: string, as?: string): Promise<CatalogLog> {
+  async undelete(id: string, as?: string, options: Cancellation = {}): Promise<CatalogLog> {
     if (as !== undefined) requireName(as);
-    return await transact(this.#store, async () => {
+    return await this.#transact(options, async () => {
       const found = await this.#read(id);
       if (found === undefined || found.log.isCarrier || found.log.state === 'purged') {
         throw notFound(`with the id "${id}"`);
@@ -323,10 +341,16 @@ export class SystemCatalog implements Catalog {
     return readEntry(this.#store, id, { isCurrent: true });
   }
 
-  async #require(name: string): Promise<StoredEntry> {
+  #transact<Result>(options: Cancellation, plan: () => Promise<Plan<Result>>): Promise<Result> {
+    return transact(this.#store, plan, options);
+  }
+
+  async #require(name: string, { unchangedSince }: ChangeOptions): Promise<StoredEntry> {
     const found = await findStored(this.#store, name, { isCurrent: true });
     if (found === undefined || isForksOnly(found.log)) throw notFound(`"${name.slice(0, 512)}"`);
-    return found;
+    if (unchangedSince === undefined || found.revision <= unchangedSince) return found;
+    const message = `the log "${name}" has changed since revision ${unchangedSince}, so the call had no effect: try again with the current revision`;
+    throw new CatalogError('changed', message);
   }
 }
 

@@ -192,7 +192,7 @@ export class LogRouter {
     let found = await this.locate(name, context, wanted).catch(async (error: unknown) => {
       // A new log would not have the wanted id.
       if (!isMissing(error) || wanted?.logId !== undefined || !this.wouldCreate(name, context)) throw error;
-      await withCatalog(() => this.#with.logs()!.catalog.create(name, {}), name);
+      await withCatalog(() => this.#with.logs()!.catalog.create(name, {}, {}, { signal: context.signal }), name);
       return await this.locate(name, context, wanted);
     });
     if (found.log.state === 'created') {
@@ -236,8 +236,8 @@ export class LogRouter {
    * Answers a request that only the log's leader can answer. It may remove records, so the leader
    * of the catalog confirms which log has the name.
    */
-  async lead<T>(name: string, context: CallContext, { here, there, empty }: Answers<T>): Promise<T> {
-    const found = await this.locate(name, context, { isCurrent: true });
+  async lead<T>(name: string, context: CallContext, { here, there, empty, logId }: Answers<T>): Promise<T> {
+    const found = await this.locate(name, context, { logId, isCurrent: true });
     if (found.log.state === 'created') return await empty(found.log);
     const { replica, node } = this.#appender(found, context);
     return await (replica === undefined ? this.passOn(node, context, there) : here(replica, found.log));

@@ -25,7 +25,9 @@ export async function transact<Result>(
 ): Promise<Result> {
   for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
     const { result, transaction } = await plan();
-    if (transaction === undefined || (await store.transact(transaction, options)).succeeded) return result;
+    if (transaction === undefined) return result;
+    options.signal?.throwIfAborted();
+    if ((await store.transact(transaction, options)).succeeded) return result;
   }
   throw new CatalogError('unavailable', 'others change the same log at the same time: try again');
 }

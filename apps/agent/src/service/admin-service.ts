@@ -213,7 +213,7 @@ export class AdminService implements Handlers<Definition> {
     const name = requireLogName(request.log);
     const before = requireInteger('before_offset', request.beforeOffset);
     if (name === logName) return { startOffset: BigInt(await this.#asLeader(() => log.trim(before))) };
-    return { startOffset: await trimLog({ log: name, before }, context, router) };
+    return { startOffset: await trimLog({ log: name, logId: request.logId, before }, context, router) };
   }
 
   async #infoOf(name: string, log: ServedLog): Promise<adminV1.GetLogInfoResponse> {

@@ -5,6 +5,7 @@ import { CatalogError, type CatalogErrorCode } from '../logs/catalog-error.js';
 const codes: Readonly<Record<CatalogErrorCode, ApiErrorCode>> = {
   'not-found': 'LOG_NOT_FOUND',
   exists: 'LOG_EXISTS',
+  changed: 'ABORTED',
   invalid: 'INVALID_REQUEST',
   'default-log': 'INVALID_REQUEST',
   'too-many-logs': 'RESOURCE_EXHAUSTED',

@@ -102,14 +102,14 @@ export class GroupsService implements Handlers<Definition> {
 
   async resetGroup(request: groupsV1.ResetGroupRequest, context: CallContext): Promise<groupsV1.ResetGroupResponse> {
     return await this.#atLeader(context, {
-      here: ({ coordinator }) => coordinator.administration.reset(request, context.principal),
+      here: ({ coordinator }) => coordinator.administration.reset(request, context.principal, context.signal),
       there: (client, settings) => client.resetGroup(request, settings),
     });
   }
 
   async deleteGroup(request: groupsV1.DeleteGroupRequest, context: CallContext): Promise<groupsV1.DeleteGroupResponse> {
     return await this.#atLeader(context, {
-      here: ({ coordinator }) => coordinator.administration.delete(request, context.principal),
+      here: ({ coordinator }) => coordinator.administration.delete(request, context.principal, context.signal),
       there: (client, settings) => client.deleteGroup(request, settings),
     });
   }

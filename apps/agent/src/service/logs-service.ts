@@ -50,13 +50,14 @@ export class LogsService implements Handlers<typeof logsV1.LogsDefinition> {
     this.#with = components;
   }
 
-  async createLog(request: logsV1.CreateLogRequest): Promise<logsV1.CreateLogResponse> {
+  async createLog(request: logsV1.CreateLogRequest, { signal }: CallContext): Promise<logsV1.CreateLogResponse> {
     const name = requireLogName(request.log);
     const purpose = purposeOf(request);
     // Older nodes would accept records of another type.
     const isUpgraded = this.#with.protocol() >= protocolNumbers.requests;
     if (Object.keys(purpose).length > 0 && !isUpgraded) throw needsUpgrade('types and times to live of logs');
-    return { log: described(await withCatalog(() => this.#catalog.create(name, settingsOf(request), purpose), name)) };
+    const create = () => this.#catalog.create(name, settingsOf(request), purpose, { signal });
+    return { log: described(await withCatalog(create, name)) };
   }
 
   async listLogs(
@@ -86,24 +87,29 @@ export class LogsService implements Handlers<typeof logsV1.LogsDefinition> {
     context: CallContext,
   ): Promise<logsV1.DescribeLogResponse> {
     return await this.#withLog(name, context, async (catalog, known) => {
+      // First, so that the description has all changes up to this revision.
+      const revision = known === defaultLog ? undefined : BigInt(await catalog.revision());
       const entry = await catalog.find(known, { isCurrent: true });
       if (entry === undefined) throw await missingLog(known, context, catalog);
-      return describedEntry(entry);
+      return { revision, ...describedEntry(entry) };
     });
   }
 
   async changeLog(request: logsV1.ChangeLogRequest, context: CallContext): Promise<logsV1.ChangeLogResponse> {
-    const change = (catalog: Catalog, known: string) => catalog.change(known, settingsOf(request));
+    const options = { unchangedSince: request.unchangedSince, signal: context.signal };
+    const change = (catalog: Catalog, known: string) => catalog.change(known, settingsOf(request), options);
     return { log: described(await this.#withLog(request.log, context, change)) };
   }
 
-  async deleteLog({ log: name }: logsV1.DeleteLogRequest, context: CallContext): Promise<logsV1.DeleteLogResponse> {
-    return { log: described(await this.#withLog(name, context, (catalog, known) => catalog.delete(known))) };
+  async deleteLog(request: logsV1.DeleteLogRequest, context: CallContext): Promise<logsV1.DeleteLogResponse> {
+    const options = { unchangedSince: request.unchangedSince, signal: context.signal };
+    const remove = (catalog: Catalog, known: string) => catalog.delete(known, options);
+    return { log: described(await this.#withLog(request.log, context, remove)) };
   }
 
   async undeleteLog(
     { log, newName }: logsV1.UndeleteLogRequest,
-    { principal, mayUse }: CallContext,
+    { principal, mayUse, signal }: CallContext,
   ): Promise<logsV1.UndeleteLogResponse> {
     const name = requireLogName(log);
     const other = newName === '' ? undefined : requireLogName(newName);
@@ -118,7 +124,7 @@ export class LogsService implements Handlers<typeof logsV1.LogsDefinition> {
       const [latest] = logs
         .filter((deleted) => deleted.name === name)
         .sort((a, b) => (b.deletedMs ?? 0) - (a.deletedMs ?? 0));
-      if (latest !== undefined) return { log: described(await catalog.undelete(latest.id, other)) };
+      if (latest !== undefined) return { log: described(await catalog.undelete(latest.id, other, { signal })) };
       const named = await catalog.find(name, { isCurrent: true, hasForksOnly: true });
       const message =
         named !== undefined && isForksOnly(named.log)
@@ -131,14 +137,14 @@ export class LogsService implements Handlers<typeof logsV1.LogsDefinition> {
   async trimLog(request: logsV1.TrimLogRequest, context: CallContext): Promise<logsV1.TrimLogResponse> {
     const before = requireInteger('before_offset', request.beforeOffset);
     const startOffset = await this.#withLog(request.log, context, (_catalog, log) =>
-      trimLog({ log, before }, context, this.#with.router),
+      trimLog({ log, logId: request.logId, before }, context, this.#with.router),
     );
     return { startOffset };
   }
 
   async openPartitions(
     request: logsV1.OpenPartitionsRequest,
-    { principal, mayUse }: CallContext,
+    { principal, mayUse, signal }: CallContext,
   ): Promise<logsV1.OpenPartitionsResponse> {
     const name = requireLogName(request.name);
     return await withCatalog(async () => {
@@ -153,7 +159,7 @@ export class LogsService implements Handlers<typeof logsV1.LogsDefinition> {
         const refused = names.find((log) => !mayUse(log, ['admin']));
         if (refused !== undefined) refuse(refused, 'create');
       };
-      const options = { count: names.length, settings: settingsOf(request), onCreate };
+      const options = { count: names.length, settings: settingsOf(request), onCreate, signal };
       return { logs: (await this.#catalog.openPartitions(name, options)).map(described) };
     }, name);
   }

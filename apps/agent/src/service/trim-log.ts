@@ -11,12 +11,14 @@ import { toApiError } from './errors.js';
  * @throws ApiError `OFFSET_OUT_OF_RANGE` if the log ends before this offset; `LOG_NOT_FOUND`
  */
 export async function trimLog(
-  { log, before }: { readonly log: string; readonly before: number },
+  { log, logId, before }: { readonly log: string; readonly logId?: string | undefined; readonly before: number },
   context: CallContext,
   router: Pick<LogRouter, 'lead'>,
 ): Promise<bigint> {
   return await router.lead(log, context, {
+    logId,
     here: async (replica) => {
+      context.signal.throwIfAborted();
       try {
         return BigInt(await replica.trim(before));
       } catch (error) {
@@ -24,7 +26,7 @@ export async function trimLog(
       }
     },
     there: async (node, settings) => {
-      const request = { log, beforeOffset: BigInt(before) };
+      const request = { log, logId, beforeOffset: BigInt(before) };
       return (await node.client(adminV1.AdminServiceDefinition).trimLog(request, settings)).startOffset;
     },
     empty: (found) => {

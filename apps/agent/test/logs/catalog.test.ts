@@ -227,3 +227,24 @@ test('lets other work run while it reads a large catalog', async () => {
   expect(isListed).toBe(false);
   expect((await system.result(listed)).logs).toHaveLength(121);
 });
+
+test('changes nothing for a caller that has gone', async () => {
+  const system = await TestSystem.open('cancelled');
+  const { catalog } = system;
+  await system.result(Promise.all([catalog.create('orders', {}), catalog.create('old', {})]));
+  const { id } = await system.result(catalog.delete('old'));
+  const before = await system.result(catalog.list());
+  const gone = { signal: AbortSignal.abort(new Error('gone')) };
+
+  for (const call of [
+    () => catalog.create('new', {}, {}, gone),
+    () => catalog.openPartitions('new', { count: 2, settings: {}, onCreate: () => {}, ...gone }),
+    () => catalog.change('orders', { retention: { maxAgeMs: 1000 } }, gone),
+    () => catalog.delete('orders', gone),
+    () => catalog.undelete(id, undefined, gone),
+  ]) {
+    await expect(system.result<unknown>(call())).rejects.toThrow('gone');
+  }
+
+  expect(await system.result(catalog.list())).toEqual(before);
+});

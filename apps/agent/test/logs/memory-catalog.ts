@@ -43,6 +43,10 @@ export class MemoryCatalog implements Catalog {
     return await Promise.all(names.map((each) => this.create(each, settings)));
   }
 
+  async revision(): Promise<number> {
+    return 0;
+  }
+
   async change(name: string, settings: Partial<LogSettings>): Promise<CatalogLog> {
     const log = await this.#named(name);
     return this.#replace(log, { settings: { ...log.settings, ...settings } });

@@ -29,9 +29,14 @@ const listed = { prefix: '', after: '', limit: 0, deleted: false };
 describe('the service that manages logs', () => {
   it('creates, changes, deletes and undeletes a log', async () => {
     const service = serviceWith();
-    const { log } = await service.createLog({ log: 'orders', replicas: 1, retention: { maxAgeMs: 1000n } });
+    const { log } = await service.createLog(
+      { log: 'orders', replicas: 1, retention: { maxAgeMs: 1000n } },
+      contextOf(),
+    );
     expect(log).toMatchObject({ log: 'orders', replicas: 1, retention: { maxAgeMs: 1000n } });
-    await expect(service.createLog({ log: 'orders', replicas: 5, retention: undefined })).rejects.toMatchObject({
+    await expect(
+      service.createLog({ log: 'orders', replicas: 5, retention: undefined }, contextOf()),
+    ).rejects.toMatchObject({
       code: 'LOG_EXISTS',
       metadata: { log: 'orders' },
     });
@@ -96,7 +101,7 @@ describe('the service that manages logs', () => {
 
   it('explains why a cluster with older nodes has one log', async () => {
     const service = new LogsService({ logs: () => undefined, protocol: () => 1, tokens, router });
-    await expect(service.createLog({ log: 'orders', retention: undefined })).rejects.toMatchObject({
+    await expect(service.createLog({ log: 'orders', retention: undefined }, contextOf())).rejects.toMatchObject({
       code: 'FAILED_PRECONDITION',
       message: expect.stringContaining('cluster status'),
     });

@@ -182,6 +182,8 @@ export interface ListGroupsResponse {
   groups: GroupSummary[];
   /** Request it as `after` to get further groups. Empty: there are none. */
   next: string;
+  /** Counts the changes to all logs and consumer groups, for `unchanged_since`. */
+  revision?: bigint | undefined;
 }
 
 export interface GroupSummary {
@@ -267,6 +269,11 @@ export interface ResetGroupRequest {
     | undefined;
   /** Change nothing, and return what would change. */
   isDryRun: boolean;
+  /**
+   * A revision from ListGroups. Returns ABORTED if the group was created after it, or if one of these
+   * cursors may have been reset after it. Then get a new revision, and try again. Absent: no condition.
+   */
+  unchangedSince?: bigint | undefined;
 }
 
 export interface ResetGroupResponse {
@@ -284,6 +291,8 @@ export interface ResetCursor {
 
 export interface DeleteGroupRequest {
   group: string;
+  /** As in ResetGroupRequest, for all cursors. */
+  unchangedSince?: bigint | undefined;
 }
 
 export interface DeleteGroupResponse {
@@ -1407,7 +1416,7 @@ export const ListGroupsRequest: MessageFns<ListGroupsRequest> = {
 };
 
 function createBaseListGroupsResponse(): ListGroupsResponse {
-  return { groups: [], next: "" };
+  return { groups: [], next: "", revision: undefined };
 }
 
 export const ListGroupsResponse: MessageFns<ListGroupsResponse> = {
@@ -1417,6 +1426,12 @@ export const ListGroupsResponse: MessageFns<ListGroupsResponse> = {
     }
     if (message.next !== "") {
       writer.uint32(90).string(message.next);
+    }
+    if (message.revision !== undefined) {
+      if (BigInt.asUintN(64, message.revision) !== message.revision) {
+        throw new globalThis.Error("value provided for field message.revision of type uint64 too large");
+      }
+      writer.uint32(96).uint64(message.revision);
     }
     return writer;
   },
@@ -1450,6 +1465,14 @@ export const ListGroupsResponse: MessageFns<ListGroupsResponse> = {
             message.next = reader.string();
             continue;
           }
+          case 12: {
+            if (tag !== 96) {
+              break;
+            }
+
+            message.revision = reader.uint64() as bigint;
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1469,6 +1492,9 @@ export const ListGroupsResponse: MessageFns<ListGroupsResponse> = {
     const message = createBaseListGroupsResponse();
     message.groups = object.groups?.map((e) => GroupSummary.fromPartial(e)) || [];
     message.next = object.next ?? "";
+    message.revision = (object.revision !== undefined && object.revision !== null)
+      ? BigInt(object.revision)
+      : undefined;
     return message;
   },
 };
@@ -2010,7 +2036,7 @@ export const GroupLog: MessageFns<GroupLog> = {
 };
 
 function createBaseResetGroupRequest(): ResetGroupRequest {
-  return { group: "", logs: [], to: undefined, isDryRun: false };
+  return { group: "", logs: [], to: undefined, isDryRun: false, unchangedSince: undefined };
 }
 
 export const ResetGroupRequest: MessageFns<ResetGroupRequest> = {
@@ -2043,6 +2069,12 @@ export const ResetGroupRequest: MessageFns<ResetGroupRequest> = {
     }
     if (message.isDryRun !== false) {
       writer.uint32(136).bool(message.isDryRun);
+    }
+    if (message.unchangedSince !== undefined) {
+      if (BigInt.asUintN(64, message.unchangedSince) !== message.unchangedSince) {
+        throw new globalThis.Error("value provided for field message.unchangedSince of type uint64 too large");
+      }
+      writer.uint32(144).uint64(message.unchangedSince);
     }
     return writer;
   },
@@ -2116,6 +2148,14 @@ export const ResetGroupRequest: MessageFns<ResetGroupRequest> = {
             message.isDryRun = reader.bool();
             continue;
           }
+          case 18: {
+            if (tag !== 144) {
+              break;
+            }
+
+            message.unchangedSince = reader.uint64() as bigint;
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2162,6 +2202,9 @@ export const ResetGroupRequest: MessageFns<ResetGroupRequest> = {
       }
     }
     message.isDryRun = object.isDryRun ?? false;
+    message.unchangedSince = (object.unchangedSince !== undefined && object.unchangedSince !== null)
+      ? BigInt(object.unchangedSince)
+      : undefined;
     return message;
   },
 };
@@ -2321,13 +2364,19 @@ export const ResetCursor: MessageFns<ResetCursor> = {
 };
 
 function createBaseDeleteGroupRequest(): DeleteGroupRequest {
-  return { group: "" };
+  return { group: "", unchangedSince: undefined };
 }
 
 export const DeleteGroupRequest: MessageFns<DeleteGroupRequest> = {
   encode(message: DeleteGroupRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.group !== "") {
       writer.uint32(82).string(message.group);
+    }
+    if (message.unchangedSince !== undefined) {
+      if (BigInt.asUintN(64, message.unchangedSince) !== message.unchangedSince) {
+        throw new globalThis.Error("value provided for field message.unchangedSince of type uint64 too large");
+      }
+      writer.uint32(88).uint64(message.unchangedSince);
     }
     return writer;
   },
@@ -2353,6 +2402,14 @@ export const DeleteGroupRequest: MessageFns<DeleteGroupRequest> = {
             message.group = reader.string();
             continue;
           }
+          case 11: {
+            if (tag !== 88) {
+              break;
+            }
+
+            message.unchangedSince = reader.uint64() as bigint;
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2371,6 +2428,9 @@ export const DeleteGroupRequest: MessageFns<DeleteGroupRequest> = {
   fromPartial<I extends Exact<DeepPartial<DeleteGroupRequest>, I>>(object: I): DeleteGroupRequest {
     const message = createBaseDeleteGroupRequest();
     message.group = object.group ?? "";
+    message.unchangedSince = (object.unchangedSince !== undefined && object.unchangedSince !== null)
+      ? BigInt(object.unchangedSince)
+      : undefined;
     return message;
   },
 };

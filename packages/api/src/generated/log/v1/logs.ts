@@ -140,6 +140,8 @@ export interface DescribeLogResponse {
     | undefined;
   /** Empty until the first append. */
   replicas: LogReplica[];
+  /** Counts the changes to all logs and consumer groups, for `unchanged_since`. Absent for `default`. */
+  revision?: bigint | undefined;
 }
 
 export interface ChangeLogRequest {
@@ -149,7 +151,14 @@ export interface ChangeLogRequest {
     | number
     | undefined;
   /** Replaces both limits. Absent: unchanged. */
-  retention: Retention | undefined;
+  retention:
+    | Retention
+    | undefined;
+  /**
+   * A revision from DescribeLog. Returns ABORTED if the log was created or changed after it, also by
+   * the cluster itself. Then get a new revision, and try again. Absent: no condition.
+   */
+  unchangedSince?: bigint | undefined;
 }
 
 export interface ChangeLogResponse {
@@ -158,6 +167,8 @@ export interface ChangeLogResponse {
 
 export interface DeleteLogRequest {
   log: string;
+  /** As in ChangeLogRequest. */
+  unchangedSince?: bigint | undefined;
 }
 
 export interface DeleteLogResponse {
@@ -185,6 +196,8 @@ export interface TrimLogRequest {
   log: string;
   /** The new start, from 0 to the end of the log. A value below the current start changes nothing. */
   beforeOffset: bigint;
+  /** Returns LOG_NOT_FOUND if the log with this name has another id. Absent: any id. */
+  logId?: string | undefined;
 }
 
 export interface TrimLogResponse {
@@ -1082,7 +1095,7 @@ export const DescribeLogRequest: MessageFns<DescribeLogRequest> = {
 };
 
 function createBaseDescribeLogResponse(): DescribeLogResponse {
-  return { log: undefined, replicas: [] };
+  return { log: undefined, replicas: [], revision: undefined };
 }
 
 export const DescribeLogResponse: MessageFns<DescribeLogResponse> = {
@@ -1092,6 +1105,12 @@ export const DescribeLogResponse: MessageFns<DescribeLogResponse> = {
     }
     for (const v of message.replicas) {
       LogReplica.encode(v!, writer.uint32(90).fork()).join();
+    }
+    if (message.revision !== undefined) {
+      if (BigInt.asUintN(64, message.revision) !== message.revision) {
+        throw new globalThis.Error("value provided for field message.revision of type uint64 too large");
+      }
+      writer.uint32(96).uint64(message.revision);
     }
     return writer;
   },
@@ -1125,6 +1144,14 @@ export const DescribeLogResponse: MessageFns<DescribeLogResponse> = {
             message.replicas.push(LogReplica.decode(reader, reader.uint32()));
             continue;
           }
+          case 12: {
+            if (tag !== 96) {
+              break;
+            }
+
+            message.revision = reader.uint64() as bigint;
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1146,12 +1173,15 @@ export const DescribeLogResponse: MessageFns<DescribeLogResponse> = {
       ? LogDescription.fromPartial(object.log)
       : undefined;
     message.replicas = object.replicas?.map((e) => LogReplica.fromPartial(e)) || [];
+    message.revision = (object.revision !== undefined && object.revision !== null)
+      ? BigInt(object.revision)
+      : undefined;
     return message;
   },
 };
 
 function createBaseChangeLogRequest(): ChangeLogRequest {
-  return { log: "", replicas: undefined, retention: undefined };
+  return { log: "", replicas: undefined, retention: undefined, unchangedSince: undefined };
 }
 
 export const ChangeLogRequest: MessageFns<ChangeLogRequest> = {
@@ -1164,6 +1194,12 @@ export const ChangeLogRequest: MessageFns<ChangeLogRequest> = {
     }
     if (message.retention !== undefined) {
       Retention.encode(message.retention, writer.uint32(98).fork()).join();
+    }
+    if (message.unchangedSince !== undefined) {
+      if (BigInt.asUintN(64, message.unchangedSince) !== message.unchangedSince) {
+        throw new globalThis.Error("value provided for field message.unchangedSince of type uint64 too large");
+      }
+      writer.uint32(104).uint64(message.unchangedSince);
     }
     return writer;
   },
@@ -1205,6 +1241,14 @@ export const ChangeLogRequest: MessageFns<ChangeLogRequest> = {
             message.retention = Retention.decode(reader, reader.uint32());
             continue;
           }
+          case 13: {
+            if (tag !== 104) {
+              break;
+            }
+
+            message.unchangedSince = reader.uint64() as bigint;
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1226,6 +1270,9 @@ export const ChangeLogRequest: MessageFns<ChangeLogRequest> = {
     message.replicas = object.replicas ?? undefined;
     message.retention = (object.retention !== undefined && object.retention !== null)
       ? Retention.fromPartial(object.retention)
+      : undefined;
+    message.unchangedSince = (object.unchangedSince !== undefined && object.unchangedSince !== null)
+      ? BigInt(object.unchangedSince)
       : undefined;
     return message;
   },
@@ -1289,13 +1336,19 @@ export const ChangeLogResponse: MessageFns<ChangeLogResponse> = {
 };
 
 function createBaseDeleteLogRequest(): DeleteLogRequest {
-  return { log: "" };
+  return { log: "", unchangedSince: undefined };
 }
 
 export const DeleteLogRequest: MessageFns<DeleteLogRequest> = {
   encode(message: DeleteLogRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.log !== "") {
       writer.uint32(82).string(message.log);
+    }
+    if (message.unchangedSince !== undefined) {
+      if (BigInt.asUintN(64, message.unchangedSince) !== message.unchangedSince) {
+        throw new globalThis.Error("value provided for field message.unchangedSince of type uint64 too large");
+      }
+      writer.uint32(88).uint64(message.unchangedSince);
     }
     return writer;
   },
@@ -1321,6 +1374,14 @@ export const DeleteLogRequest: MessageFns<DeleteLogRequest> = {
             message.log = reader.string();
             continue;
           }
+          case 11: {
+            if (tag !== 88) {
+              break;
+            }
+
+            message.unchangedSince = reader.uint64() as bigint;
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1339,6 +1400,9 @@ export const DeleteLogRequest: MessageFns<DeleteLogRequest> = {
   fromPartial<I extends Exact<DeepPartial<DeleteLogRequest>, I>>(object: I): DeleteLogRequest {
     const message = createBaseDeleteLogRequest();
     message.log = object.log ?? "";
+    message.unchangedSince = (object.unchangedSince !== undefined && object.unchangedSince !== null)
+      ? BigInt(object.unchangedSince)
+      : undefined;
     return message;
   },
 };
@@ -1525,7 +1589,7 @@ export const UndeleteLogResponse: MessageFns<UndeleteLogResponse> = {
 };
 
 function createBaseTrimLogRequest(): TrimLogRequest {
-  return { log: "", beforeOffset: 0n };
+  return { log: "", beforeOffset: 0n, logId: undefined };
 }
 
 export const TrimLogRequest: MessageFns<TrimLogRequest> = {
@@ -1538,6 +1602,9 @@ export const TrimLogRequest: MessageFns<TrimLogRequest> = {
         throw new globalThis.Error("value provided for field message.beforeOffset of type uint64 too large");
       }
       writer.uint32(88).uint64(message.beforeOffset);
+    }
+    if (message.logId !== undefined) {
+      writer.uint32(98).string(message.logId);
     }
     return writer;
   },
@@ -1571,6 +1638,14 @@ export const TrimLogRequest: MessageFns<TrimLogRequest> = {
             message.beforeOffset = reader.uint64() as bigint;
             continue;
           }
+          case 12: {
+            if (tag !== 98) {
+              break;
+            }
+
+            message.logId = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1592,6 +1667,7 @@ export const TrimLogRequest: MessageFns<TrimLogRequest> = {
     message.beforeOffset = (object.beforeOffset !== undefined && object.beforeOffset !== null)
       ? BigInt(object.beforeOffset)
       : 0n;
+    message.logId = object.logId ?? undefined;
     return message;
   },
 };

@@ -258,6 +258,8 @@ export interface TrimLogRequest {
   log: string;
   /** The new start, from 0 to the end of the log. A value below the current start changes nothing. */
   beforeOffset: bigint;
+  /** Returns LOG_NOT_FOUND if the log with this name has another id. Ignored for `default`. */
+  logId?: string | undefined;
 }
 
 export interface TrimLogResponse {
@@ -2147,7 +2149,7 @@ export const GetLogInfoResponse: MessageFns<GetLogInfoResponse> = {
 };
 
 function createBaseTrimLogRequest(): TrimLogRequest {
-  return { log: "", beforeOffset: 0n };
+  return { log: "", beforeOffset: 0n, logId: undefined };
 }
 
 export const TrimLogRequest: MessageFns<TrimLogRequest> = {
@@ -2160,6 +2162,9 @@ export const TrimLogRequest: MessageFns<TrimLogRequest> = {
         throw new globalThis.Error("value provided for field message.beforeOffset of type uint64 too large");
       }
       writer.uint32(16).uint64(message.beforeOffset);
+    }
+    if (message.logId !== undefined) {
+      writer.uint32(26).string(message.logId);
     }
     return writer;
   },
@@ -2193,6 +2198,14 @@ export const TrimLogRequest: MessageFns<TrimLogRequest> = {
             message.beforeOffset = reader.uint64() as bigint;
             continue;
           }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.logId = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2214,6 +2227,7 @@ export const TrimLogRequest: MessageFns<TrimLogRequest> = {
     message.beforeOffset = (object.beforeOffset !== undefined && object.beforeOffset !== null)
       ? BigInt(object.beforeOffset)
       : 0n;
+    message.logId = object.logId ?? undefined;
     return message;
   },
 };

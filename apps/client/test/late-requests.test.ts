@@ -1,0 +1,178 @@
+import { createTestCluster, type TestCluster } from '@commitlog/agent';
+import {
+  ApiChannel,
+  ApiError,
+  ApiServer,
+  ChannelCredentials,
+  groupsV1,
+  logsV1,
+  ServerCredentials,
+} from '@commitlog/api';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { timeLimit } from '../../../scripts/time-limit.js';
+import { type Commitlog, connect, text } from '../src/index.js';
+
+type Call = (request: unknown) => Promise<unknown>;
+
+const deadlineMs = timeLimit(60_000);
+let cluster: TestCluster;
+let client: Commitlog<string>;
+let channel: ApiChannel;
+
+beforeAll(async () => {
+  cluster = await createTestCluster({ nodes: 1 });
+  client = await connect({ servers: cluster.addresses, insecure: true, codec: text(), deadlineMs });
+  const credentials = ChannelCredentials.createInsecure();
+  channel = new ApiChannel({ target: cluster.addresses[0]!, deadlineMs }, { credentials });
+});
+afterAll(async () => {
+  channel.close();
+  await client.close();
+  await cluster.stop();
+});
+
+/** A client whose calls go through a relay. `intercept` gets the first call of one method. */
+async function relayed(method: string, intercept: (send: () => Promise<unknown>) => Promise<unknown>) {
+  const relay = new ApiServer(
+    { address: '127.0.0.1:0' },
+    { credentials: ServerCredentials.createInsecure(), security: 'insecure', onDefect: console.error },
+  );
+  let count = 0;
+  for (const definition of [logsV1.LogsDefinition, groupsV1.GroupsDefinition]) {
+    const target = channel.client(definition) as unknown as Record<string, Call>;
+    const handlerOf = (name: string) => (request: unknown) => {
+      const send = () => target[name]!(request);
+      return name === method && count++ === 0 ? intercept(send) : send();
+    };
+    const handlers = Object.keys(definition.methods).map((name) => [name, handlerOf(name)]);
+    relay.serve(definition, Object.fromEntries(handlers));
+  }
+  await relay.start();
+  onTestFinished(() => relay.stop(0));
+  const admin = await connect({ servers: `127.0.0.1:${relay.port}`, insecure: true, lazy: true, deadlineMs });
+  onTestFinished(() => admin.close());
+  return admin;
+}
+
+/** The first call of a method fails, and reaches the cluster with `arrive`, as after a pause. */
+async function delayed(method: string) {
+  let held: (() => Promise<unknown>) | undefined;
+  const admin = await relayed(method, (send) => {
+    held = send;
+    return Promise.reject(new ApiError('UNAVAILABLE', 'the connection was lost'));
+  });
+  const refusal = { code: method === 'trimLog' ? 'LOG_NOT_FOUND' : 'ABORTED' };
+  return { admin, arrive: () => expect(held!()).rejects.toMatchObject(refusal) };
+}
+
+async function createWithRecord(name: string): Promise<void> {
+  await client.logs.create(name);
+  await client.log(name).append('tea');
+}
+
+async function cursorsOf(group: string): Promise<number[]> {
+  return (await client.groups.describe(group)).logs.map(({ cursor }) => cursor);
+}
+
+test('a late change does not bring back a retention limit', async () => {
+  const { admin, arrive } = await delayed('changeLog');
+  await admin.logs.create('changed');
+  await admin.logs.change('changed', { retention: { maxAge: '1s' } });
+  await admin.logs.change('changed', { retention: {} });
+
+  await arrive();
+
+  expect((await client.logs.describe('changed')).retention).toEqual({});
+});
+
+test.each(['create', 'undelete'] as const)('a late deletion leaves the log after %s', async (name) => {
+  const { admin, arrive } = await delayed('deleteLog');
+  await admin.logs.create(name);
+  await expect(admin.logs.delete(name)).rejects.toMatchObject({ code: 'UNAVAILABLE' });
+  await admin.logs.delete(name);
+  const { id } = await admin.logs[name](name);
+
+  await arrive();
+
+  expect(await client.logs.describe(name)).toMatchObject({ id });
+});
+
+test('a late trim leaves the records of a new log with the same name', async () => {
+  const { admin, arrive } = await delayed('trimLog');
+  await createWithRecord('trimmed');
+  await admin.logs.trim('trimmed', { before: 1 });
+  await admin.logs.delete('trimmed');
+  await createWithRecord('trimmed');
+
+  await arrive();
+
+  expect(await client.log('trimmed').get(0)).toMatchObject({ value: 'tea' });
+});
+
+test('a repeated trim leaves the records of a new log with the same name', async () => {
+  await createWithRecord('replaced');
+  const admin = await relayed('trimLog', async (send) => {
+    await send();
+    await client.logs.delete('replaced');
+    await createWithRecord('replaced');
+    throw new ApiError('UNAVAILABLE', 'the connection was lost');
+  });
+
+  await expect(admin.logs.trim('replaced', { before: 1 })).rejects.toMatchObject({ code: 'LOG_NOT_FOUND' });
+
+  expect(await client.log('replaced').get(0)).toMatchObject({ value: 'tea' });
+});
+
+test.each(['new', 'known', 'reloaded'])('a late reset of a %s group skips no records', async (name) => {
+  const { admin, arrive } = await delayed('resetGroup');
+  await createWithRecord(name);
+  if (name !== 'new') await client.groups.reset(name, { to: 'start', logs: [name] });
+  await admin.groups.reset(name, { to: 'end', logs: [name] });
+  await client.log(name).append('milk');
+  if (name === 'reloaded') {
+    await cluster.stopNode('n1');
+    await cluster.startNode('n1');
+    await admin.groups.describe(name);
+  }
+
+  await arrive();
+
+  expect(await cursorsOf(name)).toEqual([1]);
+});
+
+test('a late deletion leaves a new group with the same name', async () => {
+  const { admin, arrive } = await delayed('deleteGroup');
+  await createWithRecord('billing');
+  await admin.groups.reset('billing', { to: 'start', logs: ['billing'] });
+  await expect(admin.groups.delete('billing')).rejects.toMatchObject({ code: 'UNAVAILABLE' });
+  await admin.groups.delete('billing');
+  await admin.groups.reset('billing', { to: 'end', logs: ['billing'] });
+
+  await arrive();
+
+  expect(await cursorsOf('billing')).toEqual([1]);
+});
+
+test('a deletion succeeds although the log changes while it is sent', async () => {
+  await client.logs.create('busy');
+  const admin = await relayed('deleteLog', async (send) => {
+    await client.logs.change('busy', { retention: { maxAge: '1d' } });
+    return await send();
+  });
+
+  expect(await admin.logs.delete('busy')).toMatchObject({ state: 'deleted' });
+});
+
+test('resets of different logs in one group do not refuse each other', async () => {
+  await Promise.all(['left', 'right'].map(createWithRecord));
+  await client.groups.reset('both', { to: 'start', logs: ['left', 'right'] });
+  const groups = channel.client(groupsV1.GroupsDefinition);
+  const { revision } = await groups.listGroups({ prefix: 'both', after: '', limit: 1 });
+
+  for (const log of ['left', 'right']) {
+    const to = { $case: 'end', value: true } as const;
+    await groups.resetGroup({ group: 'both', logs: [log], to, isDryRun: false, unchangedSince: revision });
+  }
+
+  expect(await cursorsOf('both')).toEqual([1, 1]);
+});
