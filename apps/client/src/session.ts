@@ -95,6 +95,8 @@ export class Session {
   #appends: Sender | undefined;
   /** What must end before the connections are closed. */
   readonly #closings: (() => Promise<void>)[] = [];
+  /** The client's last request to open a producer. Only in the first session. */
+  #lastAttempt: logV1.OpenAttempt | undefined;
   #isClosed = false;
   #closing: Promise<void> | undefined;
   #refreshTimer: Timer | undefined;
@@ -282,10 +284,10 @@ export class Session {
     const { log, deadlineMs, pendingBytesMax, compression } = this.init;
     const producer = name ?? this.#drawName();
     const { client, directory } = this;
-    const instanceId = Buffer.from(random.bytes(8)).readBigUInt64LE();
-    const init = { log, name: producer, instanceId, deadlineMs, owner, compression };
+    const init = { log, name: producer, deadlineMs, owner, compression };
     const findsLeader = this.#first !== undefined;
-    const wire = new ProducerWire(init, { client, directory, clock, backgroundClock, findsLeader });
+    const nextAttempt = () => this.first.#nextAttempt();
+    const wire = new ProducerWire(init, { client, directory, clock, backgroundClock, nextAttempt, findsLeader });
     const observer = senderObserver?.(log);
     const sender = new Sender(
       { deadlineMs, pendingBytesMax, ...how },
@@ -346,5 +348,12 @@ export class Session {
    */
   #drawName(): string {
     return Buffer.from(this.components.random.bytes(16)).toString('hex');
+  }
+
+  #nextAttempt(): logV1.OpenAttempt {
+    const last = this.#lastAttempt;
+    const clientId = last?.clientId ?? Buffer.from(this.components.random.bytes(8)).readBigUInt64LE();
+    this.#lastAttempt = { clientId, number: (last?.number ?? 0n) + 1n };
+    return this.#lastAttempt;
   }
 }

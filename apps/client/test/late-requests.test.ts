@@ -6,6 +6,7 @@ import {
   ChannelCredentials,
   groupsV1,
   logsV1,
+  logV1,
   ServerCredentials,
 } from '@commitlog/api';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
@@ -31,16 +32,18 @@ afterAll(async () => {
   await cluster.stop();
 });
 
-/** A client whose calls go through a relay. `intercept` gets the first call of one method. */
+/** A client whose unary calls go through a relay. `intercept` gets the first call of one method. */
 async function relayed(method: string, intercept: (send: () => Promise<unknown>) => Promise<unknown>) {
   const relay = new ApiServer(
     { address: '127.0.0.1:0' },
     { credentials: ServerCredentials.createInsecure(), security: 'insecure', onDefect: console.error },
   );
   let count = 0;
-  for (const definition of [logsV1.LogsDefinition, groupsV1.GroupsDefinition]) {
+  for (const definition of [logsV1.LogsDefinition, groupsV1.GroupsDefinition, logV1.LogDefinition]) {
     const target = channel.client(definition) as unknown as Record<string, Call>;
     const handlerOf = (name: string) => (request: unknown) => {
+      const self = { id: 'n1', rpcAddr: `127.0.0.1:${relay.port}`, isLeader: true };
+      if (name === 'getServers') return logV1.GetServersResponse.fromPartial({ term: 1n, servers: [self] });
       const send = () => target[name]!(request);
       return name === method && count++ === 0 ? intercept(send) : send();
     };
@@ -54,15 +57,17 @@ async function relayed(method: string, intercept: (send: () => Promise<unknown>)
   return admin;
 }
 
-/** The first call of a method fails, and reaches the cluster with `arrive`, as after a pause. */
-async function delayed(method: string) {
+/**
+ * The first call of a method fails. `arrive` then passes it to the cluster, as a node does after a
+ * pause, and expects a refusal with `code`.
+ */
+async function delayed(method: string, code = 'ABORTED') {
   let held: (() => Promise<unknown>) | undefined;
   const admin = await relayed(method, (send) => {
     held = send;
     return Promise.reject(new ApiError('UNAVAILABLE', 'the connection was lost'));
   });
-  const refusal = { code: method === 'trimLog' ? 'LOG_NOT_FOUND' : 'ABORTED' };
-  return { admin, arrive: () => expect(held!()).rejects.toMatchObject(refusal) };
+  return { admin, arrive: () => expect(held!()).rejects.toMatchObject({ code }) };
 }
 
 async function createWithRecord(name: string): Promise<void> {
@@ -98,7 +103,7 @@ test.each(['create', 'undelete'] as const)('a late deletion leaves the log after
 });
 
 test('a late trim leaves the records of a new log with the same name', async () => {
-  const { admin, arrive } = await delayed('trimLog');
+  const { admin, arrive } = await delayed('trimLog', 'LOG_NOT_FOUND');
   await createWithRecord('trimmed');
   await admin.logs.trim('trimmed', { before: 1 });
   await admin.logs.delete('trimmed');
@@ -175,4 +180,27 @@ test('resets of different logs in one group do not refuse each other', async () 
   }
 
   expect(await cursorsOf('both')).toEqual([1, 1]);
+});
+
+test('a late request to open a producer does not fence it', async () => {
+  const { admin, arrive } = await delayed('openProducer', 'PRODUCER_FENCED');
+
+  await admin.producer({ name: 'till' }).open();
+
+  await arrive();
+});
+
+test('a producer that was closed while it opened does not fence its successor', async () => {
+  let held: (() => Promise<unknown>) | undefined;
+  const admin = await relayed('openProducer', async (send) => {
+    held = send;
+    await first.close();
+    throw new ApiError('UNAVAILABLE', 'the connection was lost');
+  });
+  const first = admin.producer({ name: 'shop' });
+  await expect(first.open()).rejects.toMatchObject({ code: 'CLOSED' });
+
+  await admin.producer({ name: 'shop' }).open();
+
+  await expect(held!()).rejects.toMatchObject({ code: 'PRODUCER_FENCED' });
 });

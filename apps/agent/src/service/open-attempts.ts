@@ -1,27 +1,31 @@
 import { ApiError, type logV1 } from '@commitlog/api';
 
-/** Number of producers whose retries a node remembers. */
+/** Number of producers whose latest attempt a node remembers. */
 const countMax = 10_000;
+/** Limits the size of a key. Longer names are refused later. */
+const nameLengthMax = 256;
 
 /**
  * The latest attempts of clients to open their producers. A node that was paused or cut off passes
- * a request on long after the client has repeated it. Opening the producer once more would fence
- * that client.
+ * a request on long after the client has repeated it, or has replaced the producer. Opening the
+ * producer once more would fence that client.
  */
 export class OpenAttempts {
-  /** The highest number for each subject and instance. The least recently used comes first. */
-  readonly #latest: Map<string, number> = new Map();
+  /** The highest number for each client and producer. The least recently used comes first. */
+  readonly #latest: Map<string, bigint> = new Map();
 
-  /** @throws ApiError `FAILED_PRECONDITION` if a later attempt was admitted before */
-  admit(subject: string, { instanceId, number }: logV1.OpenAttempt): void {
-    const key = `${instanceId} ${subject}`;
-    const latest = this.#latest.get(key) ?? 0;
-    if (number < latest) {
-      const message = `attempt ${number} to open the producer arrived after attempt ${latest}, and changed nothing: use the response to the later attempt`;
-      throw new ApiError('FAILED_PRECONDITION', message);
+  /** @throws ApiError `PRODUCER_FENCED` if a later attempt was admitted before */
+  admit(subject: string, { attempt, log, name, group, groupEpoch }: logV1.OpenProducerRequest): void {
+    // Each request without a name opens another producer.
+    if (attempt === undefined || name === '') return;
+    const { clientId, number } = attempt;
+    const names = [name, group].map((text) => text?.slice(0, nameLengthMax));
+    // Among the epochs of a group, the log decides.
+    const key = JSON.stringify([subject, `${clientId} ${groupEpoch}`, log, names]);
+    if (number < (this.#latest.get(key) ?? 0n)) {
+      const message = 'this client has opened the producer again with a later request: use that producer';
+      throw new ApiError('PRODUCER_FENCED', message);
     }
-    // No request is older than the first one.
-    if (number === 0) return;
     this.#latest.delete(key);
     this.#latest.set(key, number);
     if (this.#latest.size > countMax) this.#latest.delete(this.#latest.keys().next().value!);

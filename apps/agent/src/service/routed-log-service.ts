@@ -247,7 +247,7 @@ export class RoutedLogService implements Handlers<Definition> {
     if (refusal !== undefined) throw refusal;
     const openHere = (service: LogService): Promise<logV1.OpenProducerResponse> => {
       // Without an `await` in between, the log gets the attempts in the order of their admission.
-      if (request.attempt !== undefined) this.#attempts.admit(subjectOf(context.principal), request.attempt);
+      this.#attempts.admit(subjectOf(context.principal), request);
       return service.openProducer(request, context);
     };
     if (isDefault(request.log)) return await openHere(this.#with.main);

@@ -176,14 +176,13 @@ describe('a log on three of four nodes', () => {
     const leader = fronts[cluster.nodes.indexOf(await cluster.leader())]!;
     // Requests to `default` are not passed on.
     const delayed = log === 'default' ? leader : fronts[3]!;
-    const instanceId = log === 'default' ? 1n : 2n;
     const request = { log, name: `till of ${log}` };
-    const { epoch } = await leader.log.openProducer({ ...request, attempt: { instanceId, number: 1 } });
+    const { epoch } = await leader.log.openProducer({ ...request, attempt: { clientId: 1n, number: 1n } });
 
-    const late = delayed.log.openProducer({ ...request, attempt: { instanceId, number: 0 } });
+    const late = delayed.log.openProducer({ ...request, attempt: { clientId: 1n, number: 0n } });
 
-    await expect(late).rejects.toMatchObject({ code: 'FAILED_PRECONDITION' });
-    const replacement = { ...request, attempt: { instanceId: 3n, number: 0 } };
+    await expect(late).rejects.toMatchObject({ code: 'PRODUCER_FENCED' });
+    const replacement = { ...request, attempt: { clientId: 2n, number: 0n } };
     expect(await delayed.log.openProducer(replacement)).toMatchObject({ epoch: epoch + 1 });
   });
 

@@ -1,27 +1,30 @@
 import { expect, it } from 'vitest';
 import { OpenAttempts } from '../../src/service/open-attempts.js';
 
+const requestOf = (number: bigint, clientId = 1n) => ({ log: 'orders', name: 'till', attempt: { clientId, number } });
+
 it.each([
-  ['the same attempt again', 'ann', 1n, 2],
-  ['a later attempt', 'ann', 1n, 3],
-  ['another instance', 'ann', 2n, 0],
-  ['another subject', 'bob', 1n, 0],
-])('admits %s, and still refuses an earlier attempt', (_what, subject, instanceId, number) => {
+  ['the same attempt again', 'ann', requestOf(2n)],
+  ['a later attempt', 'ann', requestOf(3n)],
+  ['another client', 'ann', requestOf(0n, 2n)],
+  ['another subject', 'bob', requestOf(0n)],
+  ['another log', 'ann', { ...requestOf(0n), log: 'refunds' }],
+  ['another name', 'ann', { ...requestOf(0n), name: 'shop' }],
+  ['another group', 'ann', { ...requestOf(0n), group: 'billing' }],
+  ['another epoch', 'ann', { ...requestOf(0n), groupEpoch: 5n }],
+])('admits %s, and still refuses an earlier attempt', (_what, subject, request) => {
   const attempts = new OpenAttempts();
-  attempts.admit('ann', { instanceId: 1n, number: 2 });
+  attempts.admit('ann', requestOf(2n));
 
-  attempts.admit(subject, { instanceId, number });
+  attempts.admit(subject, request);
 
-  expect(() => attempts.admit('ann', { instanceId: 1n, number: 1 })).toThrow('attempt 1 to open the producer');
+  expect(() => attempts.admit('ann', requestOf(1n))).toThrow('with a later request');
 });
 
-it('remembers the last 10,000 producers that needed a retry', () => {
+it('remembers the last 10,000 producers', () => {
   const attempts = new OpenAttempts();
-  for (let instanceId = 0n; instanceId <= 10_000n; instanceId += 1n) {
-    attempts.admit('ann', { instanceId, number: 1 });
-    attempts.admit('bob', { instanceId, number: 0 });
-  }
+  for (let clientId = 0n; clientId <= 10_000n; clientId += 1n) attempts.admit('ann', requestOf(1n, clientId));
 
-  expect(() => attempts.admit('ann', { instanceId: 0n, number: 0 })).not.toThrow();
-  expect(() => attempts.admit('ann', { instanceId: 1n, number: 0 })).toThrow('arrived after attempt 1');
+  expect(() => attempts.admit('ann', requestOf(0n, 1n))).toThrow('with a later request');
+  expect(() => attempts.admit('ann', requestOf(0n, 0n))).not.toThrow();
 });

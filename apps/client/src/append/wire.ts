@@ -11,8 +11,6 @@ export interface ProducerWireInit {
   readonly log: string;
   /** The producer's name. */
   readonly name: string;
-  /** 64 random bits, by which a server recognizes repeated requests to open this producer. */
-  readonly instanceId: bigint;
   readonly deadlineMs: number;
   /** Default: `none`. */
   readonly compression?: Compression | undefined;
@@ -29,6 +27,8 @@ export interface ProducerWireComponents {
   readonly clock: Clock;
   /** A clock whose timers do not keep the process alive. */
   readonly backgroundClock: Clock;
+  /** Numbers the client's requests to open producers, so that a server can refuse a late one. */
+  readonly nextAttempt: () => logV1.OpenAttempt;
   /** Whether a call that opens a producer looks for the leader itself. Default: false. */
   readonly findsLeader?: boolean;
 }
@@ -55,8 +55,6 @@ export class ProducerWire implements Wire {
   #sender: Sender | undefined;
   /** The current attempt. Results of earlier ones are ignored. */
   #attempt: { readonly abort: AbortController; readonly stream?: AppendStream } | undefined;
-  /** Number of requests to open the producer so far. */
-  #opens = 0;
   #unanswered = 0;
   #stallTimer: Timer | undefined;
   #idleTimer: Timer | undefined;
@@ -93,10 +91,9 @@ export class ProducerWire implements Wire {
   }
 
   open(): void {
-    const { log, name, instanceId, deadlineMs, owner } = this.#init;
+    const { log, name, deadlineMs, owner } = this.#init;
     const ofGroup = owner && { group: owner.group, groupEpoch: BigInt(owner.epoch) };
-    const request = { log, name, attempt: { instanceId, number: this.#opens }, ...ofGroup };
-    this.#opens += 1;
+    const request = { log, name, attempt: this.#with.nextAttempt(), ...ofGroup };
     const attempt = { abort: new AbortController() };
     this.#attempt = attempt;
     this.#unanswered = 1;

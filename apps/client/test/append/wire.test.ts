@@ -28,6 +28,7 @@ function streamWith(error: ApiError | undefined) {
 }
 
 const watch = () => () => {};
+const nextAttempt = () => ({ clientId: 7n, number: 1n });
 const ask = async () => true;
 const knownLeader = {
   ...{ term: 1, batchBytesMax: 1_048_576, leader: 'n1' },
@@ -36,8 +37,14 @@ const knownLeader = {
 
 function senderOf(client: object, clock: VirtualClock, { directory = knownLeader, isNamed = true } = {}) {
   const wire = new ProducerWire(
-    { log: 'default', name: 'till', instanceId: 7n, deadlineMs: 1000 },
-    { client: client as ServiceClient<typeof logV1.LogDefinition>, directory, clock, backgroundClock: clock },
+    { log: 'default', name: 'till', deadlineMs: 1000 },
+    {
+      client: client as ServiceClient<typeof logV1.LogDefinition>,
+      directory,
+      clock,
+      backgroundClock: clock,
+      nextAttempt,
+    },
   );
   const sender = new Sender(
     { deadlineMs: 1000, settleMs: 0, pendingBytesMax: 1_048_576, mode: isNamed ? 'stream' : 'independent', isNamed },
@@ -95,19 +102,4 @@ test('a lazy client opens a named producer as soon as it knows the leader', asyn
   expect(sender.identity).toMatchObject({ producerId: 1 });
   // A server would hold a question for the next leader, which keeps a short program alive.
   expect(asked).toEqual([undefined]);
-});
-
-test('numbers the attempts to open a producer, so that a server can refuse a late one', async () => {
-  const clock = new VirtualClock();
-  const attempts: unknown[] = [];
-  const openProducer = async ({ attempt }: logV1.OpenProducerRequest) => {
-    if (attempts.push(attempt) < 3) throw new ApiError('UNAVAILABLE', 'the connection was lost');
-    return { producerId: 1n, epoch: 0, inFlightMax: 5 };
-  };
-
-  const opened = senderOf({ openProducer }, clock).sender.open();
-  await clock.pass(1000);
-  await opened;
-
-  expect(attempts).toEqual([0, 1, 2].map((number) => ({ instanceId: 7n, number })));
 });

@@ -233,19 +233,19 @@ export interface OpenProducerRequest {
   groupEpoch?:
     | bigint
     | undefined;
-  /** Keeps a delayed request from fencing the producer that its retry has opened. */
+  /** Keeps a delayed request from fencing the producer that a later request has opened. */
   attempt?: OpenAttempt | undefined;
 }
 
 /**
- * A server refuses an attempt with FAILED_PRECONDITION if it remembers a higher number with the same
- * `instance_id`.
+ * A server refuses an attempt with PRODUCER_FENCED if it remembers a higher number of the same
+ * client for this producer.
  */
 export interface OpenAttempt {
-  /** Random. Choose a new one for each producer in each process, and keep it for all attempts. */
-  instanceId: bigint;
-  /** 0 for the first request, and one more for each further request. */
-  number: number;
+  /** Random. Choose a new one when the client starts. */
+  clientId: bigint;
+  /** Grows with each request of the client to open a producer. */
+  number: bigint;
 }
 
 export interface OpenProducerResponse {
@@ -1595,19 +1595,22 @@ export const OpenProducerRequest: MessageFns<OpenProducerRequest> = {
 };
 
 function createBaseOpenAttempt(): OpenAttempt {
-  return { instanceId: 0n, number: 0 };
+  return { clientId: 0n, number: 0n };
 }
 
 export const OpenAttempt: MessageFns<OpenAttempt> = {
   encode(message: OpenAttempt, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
-    if (message.instanceId !== 0n) {
-      if (BigInt.asUintN(64, message.instanceId) !== message.instanceId) {
-        throw new globalThis.Error("value provided for field message.instanceId of type uint64 too large");
+    if (message.clientId !== 0n) {
+      if (BigInt.asUintN(64, message.clientId) !== message.clientId) {
+        throw new globalThis.Error("value provided for field message.clientId of type uint64 too large");
       }
-      writer.uint32(80).uint64(message.instanceId);
+      writer.uint32(80).uint64(message.clientId);
     }
-    if (message.number !== 0) {
-      writer.uint32(88).uint32(message.number);
+    if (message.number !== 0n) {
+      if (BigInt.asUintN(64, message.number) !== message.number) {
+        throw new globalThis.Error("value provided for field message.number of type uint64 too large");
+      }
+      writer.uint32(88).uint64(message.number);
     }
     return writer;
   },
@@ -1630,7 +1633,7 @@ export const OpenAttempt: MessageFns<OpenAttempt> = {
               break;
             }
 
-            message.instanceId = reader.uint64() as bigint;
+            message.clientId = reader.uint64() as bigint;
             continue;
           }
           case 11: {
@@ -1638,7 +1641,7 @@ export const OpenAttempt: MessageFns<OpenAttempt> = {
               break;
             }
 
-            message.number = reader.uint32();
+            message.number = reader.uint64() as bigint;
             continue;
           }
         }
@@ -1658,10 +1661,8 @@ export const OpenAttempt: MessageFns<OpenAttempt> = {
   },
   fromPartial<I extends Exact<DeepPartial<OpenAttempt>, I>>(object: I): OpenAttempt {
     const message = createBaseOpenAttempt();
-    message.instanceId = (object.instanceId !== undefined && object.instanceId !== null)
-      ? BigInt(object.instanceId)
-      : 0n;
-    message.number = object.number ?? 0;
+    message.clientId = (object.clientId !== undefined && object.clientId !== null) ? BigInt(object.clientId) : 0n;
+    message.number = (object.number !== undefined && object.number !== null) ? BigInt(object.number) : 0n;
     return message;
   },
 };

@@ -140,7 +140,10 @@ export interface DescribeLogResponse {
     | undefined;
   /** Empty until the first append. */
   replicas: LogReplica[];
-  /** Counts the changes to all logs and consumer groups, for `unchanged_since`. Absent for `default`. */
+  /**
+   * Counts the changes to all logs and consumer groups, for `unchanged_since`. Absent for
+   * `default`.
+   */
   revision?: bigint | undefined;
 }
 
@@ -155,8 +158,8 @@ export interface ChangeLogRequest {
     | Retention
     | undefined;
   /**
-   * A revision from DescribeLog. Returns ABORTED if the log was created or changed after it, also by
-   * the cluster itself. Then get a new revision, and try again. Absent: no condition.
+   * A revision from DescribeLog. Returns ABORTED if the log was created or changed after it, also
+   * by the cluster itself. Then get a new revision, and try again. Absent: no condition.
    */
   unchangedSince?: bigint | undefined;
 }
