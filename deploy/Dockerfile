@@ -9,7 +9,7 @@ ARG BUILD_IMAGE=docker.io/library/node:26-trixie-slim
 FROM --platform=$BUILDPLATFORM $BUILD_IMAGE AS program
 WORKDIR /source
 COPY . .
-# The setup builds `dist`: the program of the npm package, with all libraries except this one.
+# The setup builds `dist`: the program of the npm package, which needs only @opentelemetry/api.
 RUN npm run -s setup \
  && mkdir /program \
  && cp -RL --parents LICENSE dist node_modules/@opentelemetry/api /program \

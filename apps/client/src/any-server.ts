@@ -21,8 +21,8 @@ export interface AnyServerOptions {
   /** What servers of an earlier release cannot do, such as `manage logs`. */
   readonly feature: string;
   /**
-   * Called before each attempt. With a condition, an attempt that a paused node runs much later is
-   * refused, and cannot undo what the caller has done since.
+   * Called before the first attempt, and again after a conflict. With a condition, an attempt that
+   * a paused node runs much later is refused, and cannot undo what the caller has done since.
    */
   readonly readCondition?: (how: CallTimeout) => Promise<Condition>;
 }
@@ -41,23 +41,29 @@ export async function askAnyServer<T>(
   const endMs = clock.monotonicMs() + session.init.deadlineMs;
   const backoff = new Backoff(random);
   const timeLeft = (): CallTimeout => ({ timeoutMs: Math.max(endMs - clock.monotonicMs(), 1) });
+  let condition: Condition | undefined = readCondition === undefined ? {} : undefined;
+  const attempt = async (): Promise<T> => {
+    condition ??= await readCondition!(timeLeft());
+    return await call(timeLeft(), condition);
+  };
   for (;;) {
     if (session.isClosed) throw closed('the client');
-    let mayRepeat = true;
     try {
-      const condition = readCondition === undefined ? {} : await readCondition(timeLeft());
-      mayRepeat = isRepeatable;
-      return await call(timeLeft(), condition);
+      return await (condition === undefined ? session.keepOpenFor(attempt()) : attempt());
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       const delayMs = backoff.nextMs();
       const isOver = clock.monotonicMs() + delayMs >= endMs;
-      const hadNoEffect = error.retry === 'yes' || error.code === 'ABORTED';
-      if (isOver || !(hadNoEffect || (mayRepeat && isPassing(error)))) throw explained(error, feature);
+      if (isOver || !mayRepeat(error, isRepeatable || condition === undefined)) throw explained(error, feature);
+      if (error.code === 'ABORTED' && readCondition !== undefined) condition = undefined;
       session.requireFittingTls();
       await sleep(delayMs, clock);
     }
   }
+}
+
+function mayRepeat(error: ApiError, isRepeatable: boolean): boolean {
+  return error.code === 'ABORTED' || (isRepeatable ? isPassing(error) : error.retry === 'yes');
 }
 
 function explained(error: ApiError, feature: string): CommitlogError {
@@ -66,7 +72,7 @@ function explained(error: ApiError, feature: string): CommitlogError {
     return new CommitlogError('DEADLINE_EXCEEDED', message, { retryable: isPassing(error), cause: error });
   }
   if (error.code === 'ABORTED') {
-    const message = 'other calls have changed the same log or group until the deadline: try again';
+    const message = 'other changes to this log or group prevented the call until its deadline: try again';
     return new CommitlogError('UNAVAILABLE', message, { retryable: true, cause: error });
   }
   if (!isOfEarlierRelease(error)) return toCommitlogError(error, { retryable: isPassing(error) });

@@ -93,12 +93,9 @@ export class LogsClient implements Logs {
       throw invalid(`before: expected a whole number from 0 to 2^53 − 1, got ${String(before)}`);
     }
     const request = { log: named(name), beforeOffset: BigInt(before) };
-    let logId: string | undefined;
-    // Only once: the offset does not apply to a later log with this name.
-    const readCondition = async (how: CallTimeout): Promise<Condition> => {
-      logId ??= (await this.#session.logs.describeLog({ log: name }, how)).log?.id;
-      return { logId };
-    };
+    const readCondition = async (how: CallTimeout): Promise<Condition> => ({
+      logId: (await this.#session.logs.describeLog({ log: name }, how)).log?.id,
+    });
     const { startOffset } = await this.#call(
       (client, how, condition) => client.trimLog({ ...request, ...condition }, how),
       { feature: 'trim logs', readCondition },

@@ -95,6 +95,8 @@ export class Session {
   #appends: Sender | undefined;
   /** What must end before the connections are closed. */
   readonly #closings: (() => Promise<void>)[] = [];
+  /** See {@link keepOpenFor}. */
+  readonly #unfinished = new Set<Promise<unknown>>();
   /** The client's last request to open a producer. Only in the first session. */
   #lastAttempt: logV1.OpenAttempt | undefined;
   #isClosed = false;
@@ -203,6 +205,12 @@ export class Session {
   /** Runs `work` when the session is closed, while its connections are still open. */
   onClosing(work: () => Promise<void>): void {
     this.#closings.push(work);
+  }
+
+  /** Delays `close` for work that has begun, and makes another call within `deadlineMs`. */
+  keepOpenFor<T>(work: Promise<T>): Promise<T> {
+    this.#unfinished.add(work);
+    return work.finally(() => this.#unfinished.delete(work));
   }
 
   /** Finds servers that have joined, even if no call fails. */
@@ -333,6 +341,7 @@ export class Session {
       while (sender.pending > 0) await new Promise<void>((resolve) => sender.onProgress(resolve));
       sender.abandon(closed('the log'));
     }
+    if (this.#unfinished.size > 0) await Promise.allSettled(this.#unfinished);
     // Only now: pending appends may need a new leader.
     this.directory.stopSeeking();
     if (this.#first === undefined) {

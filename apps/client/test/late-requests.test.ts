@@ -204,3 +204,41 @@ test('a producer that was closed while it opened does not fence its successor', 
 
   await expect(held!()).rejects.toMatchObject({ code: 'PRODUCER_FENCED' });
 });
+
+test('a late reset skips no records of a new log with the same name', async () => {
+  const { admin, arrive } = await delayed('resetGroup');
+  await createWithRecord('renewed');
+  await client.groups.reset('renewed', { to: 'start', logs: ['renewed'] });
+  await admin.groups.reset('renewed', { to: 'end', logs: ['renewed'] });
+  await admin.logs.delete('renewed');
+  await createWithRecord('renewed');
+
+  await arrive();
+
+  expect(await cursorsOf('renewed')).toEqual([]);
+});
+
+test('calls with the same result do not refuse each other', async () => {
+  await createWithRecord('same');
+  const [logs, groups] = [channel.client(logsV1.LogsDefinition), channel.client(groupsV1.GroupsDefinition)];
+  const { revision: unchangedSince } = await logs.describeLog({ log: 'same' });
+
+  for (let count = 0; count < 2; count += 1) {
+    await logs.changeLog({ log: 'same', retention: { maxAgeMs: 86_400_000n }, unchangedSince });
+    const to = { $case: 'end', value: true } as const;
+    await groups.resetGroup({ group: 'same', logs: ['same'], to, isDryRun: false, unchangedSince });
+  }
+
+  expect((await client.logs.describe('same')).retention).toEqual({ maxAgeMs: 86_400_000 });
+  expect(await cursorsOf('same')).toEqual([1]);
+});
+
+test('close lets a change finish that is reading its condition', async () => {
+  await client.logs.create('last');
+  const admin = await relayed('describeLog', (send) => {
+    void admin.close();
+    return send();
+  });
+
+  expect(await admin.logs.delete('last')).toMatchObject({ state: 'deleted' });
+});

@@ -34,14 +34,18 @@ test.each<[string, unknown, string]>([
 });
 
 /** A client of a server that answers each request to create or delete a log with `answer`. */
-async function connectTo(answer: () => { log: logsV1.LogDescription }) {
+async function connectTo(answer: () => { log: logsV1.LogDescription }, onDescribe = () => {}) {
   const none = () => Promise.reject(new Error('not here'));
+  const describeLog = () => {
+    onDescribe();
+    return { log: undefined, replicas: [] };
+  };
   const server = new ApiServer(
     { address: '127.0.0.1:0' },
     { credentials: ServerCredentials.createInsecure(), security: 'insecure', onDefect: console.error },
   );
   server.serve(logsV1.LogsDefinition, {
-    ...{ listLogs: none, describeLog: () => ({ log: undefined, replicas: [] }), changeLog: none, undeleteLog: none },
+    ...{ listLogs: none, describeLog, changeLog: none, undeleteLog: none },
     ...{ createLog: answer, deleteLog: answer },
     ...{ createToken: none, trimLog: none, openPartitions: none },
   });
@@ -65,6 +69,19 @@ test('asks again while the servers have no leader', async () => {
   });
   expect(await log.logs.delete('orders')).toMatchObject({ name: 'orders', state: 'deleted' });
   expect(asked).toBe(3);
+});
+
+test('deletes a log although every second call reaches a server without a leader', async () => {
+  let calls = 0;
+  const takeTurn = (): void => {
+    calls += 1;
+    if (calls % 2 === 0) throw new ApiError(calls < 10 ? 'NO_LEADER' : 'INVALID_REQUEST', 'cut off');
+  };
+  const log = await connectTo(() => {
+    takeTurn();
+    return { log: logsV1.LogDescription.fromPartial({ log: 'orders' }) };
+  }, takeTurn);
+  expect(await log.logs.delete('orders')).toMatchObject({ name: 'orders' });
 });
 
 test('reports a limit of the cluster with its own code', async () => {

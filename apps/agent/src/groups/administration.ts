@@ -6,6 +6,7 @@ import { TaskLimit } from '../logs/task-limit.js';
 import { pagesOf } from '../system/pages.js';
 import { revisionOf } from '../system/revision.js';
 import type { SystemStore } from '../system/system-store.js';
+import { isResetNeeded, requireUnchanged } from './conditions.js';
 import { type Group, leaseMs } from './group.js';
 import type { GroupAccess } from './group-access.js';
 import { decodeGroup, groupKeys, parseGroupKey, type StoredCursor } from './group-records.js';
@@ -52,7 +53,7 @@ export class GroupAdministration {
     principal: Principal,
   ): Promise<groupsV1.ListGroupsResponse> {
     const wanted = pageOf(limit);
-    const revision = BigInt(await revisionOf(this.#with.store, ownCopy));
+    const revision = BigInt(await revisionOf(this.#with.store));
     const groups: groupsV1.GroupSummary[] = [];
     for await (const entry of this.#records(prefix, after)) {
       const { group } = parseGroupKey(entry.key);
@@ -140,13 +141,12 @@ export class GroupAdministration {
     );
     if (!request.isDryRun && moves.length > 0) {
       const nextRevision = (await revisionOf(store)) + 1;
-      const logs = moves.map(({ log }) => log.id);
       signal?.throwIfAborted();
       await rounds.run({
         ...{ groups: [name], isCreating: named.length > 0 },
         change: (find) => {
           const group = requireGroup(find, name);
-          requireUnchanged(group, request.unchangedSince, { logs, isNew });
+          if (!isResetNeeded(group, request.unchangedSince, { moves, isNew })) return () => undefined;
           for (const { log, offset } of moves) group.reset(log.id, offset, nextRevision);
           return () => undefined;
         },
@@ -176,7 +176,7 @@ export class GroupAdministration {
       change: (find, nowMs) => {
         signal?.throwIfAborted();
         const found = requireUnused(find, group, nowMs);
-        requireUnchanged(found, unchangedSince, { logs: [...found.cursors.keys()], isNew: false });
+        requireUnchanged(found, unchangedSince);
         found.delete();
         return () => ({});
       },
@@ -291,23 +291,6 @@ function requireUnused(find: FindGroup, name: string, nowMs: number): Group {
   if (length === 0) return group;
   const message = `group "${name}" has ${length} ${length === 1 ? 'member' : 'members'}: stop them first`;
   throw new ApiError('GROUP_IN_USE', message, { metadata: { group: name } });
-}
-
-/**
- * Keeps a delayed request from undoing later ones.
- *
- * @param options.isNew whether this request creates the group
- * @throws ApiError `ABORTED`
- */
-function requireUnchanged(
-  group: Group,
-  since: bigint | undefined,
-  { logs, isNew }: { readonly logs: readonly string[]; readonly isNew: boolean },
-): void {
-  if (since === undefined) return;
-  if ((isNew || group.createRevision <= since) && !logs.some((log) => group.isResetSince(log, since))) return;
-  const message = `group "${group.name}" has changed since revision ${since}, so the call had no effect: try again with the current revision`;
-  throw new ApiError('ABORTED', message);
 }
 
 function describedMember({ id, report, logs }: ReturnType<Group['members']>[number]): groupsV1.GroupMemberDescription {

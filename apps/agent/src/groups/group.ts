@@ -120,9 +120,9 @@ export class Group {
   readonly #moved: Set<string> = new Set();
   /** Logs whose present position is stored only among the latest cursors. */
   readonly #together: Set<string> = new Set();
-  /** For each log, the revision of its last reset since the group was loaded. */
-  readonly #resetRevisions: Map<string, number> = new Map();
-  /** Stands for all earlier resets, whose revisions are not stored. */
+  /** For each log, its last reset since the group was loaded. */
+  readonly #resets: Map<string, { readonly revision: number; readonly cursor: number }> = new Map();
+  /** Upper bound for the revisions of the resets before that, which are not stored. */
   readonly #loadedRevision: number;
   #endingMs = Number.POSITIVE_INFINITY;
   #isDeleted = false;
@@ -257,16 +257,22 @@ export class Group {
 
   /** Whether the cursor in a log may have been reset after a revision. */
   isResetSince(log: string, revision: bigint): boolean {
-    return Math.max(this.#resetRevisions.get(log) ?? 0, this.#loadedRevision) > revision;
+    return Math.max(this.#resets.get(log)?.revision ?? 0, this.#loadedRevision) > revision;
+  }
+
+  /** The target of a log's last reset, if that was certainly after a revision. */
+  resetTargetSince(log: string, revision: bigint): number | undefined {
+    const reset = this.#resets.get(log);
+    return reset !== undefined && reset.revision > revision ? reset.cursor : undefined;
   }
 
   /**
    * Moves a cursor, also backwards. The owner gives up the log, and gets it again.
    *
-   * @param revision later than the request, and not later than the write of this reset
+   * @param revision above the request's `unchanged_since`, and at most the revision of this write
    */
   reset(log: string, cursor: number, revision: number): void {
-    this.#resetRevisions.set(log, Math.max(this.#resetRevisions.get(log) ?? 0, revision));
+    this.#resets.set(log, { revision: Math.max(this.#resets.get(log)?.revision ?? 0, revision), cursor });
     const stored = this.#cursors.get(log) ?? firstCursor(this);
     const epoch = stored.epoch + 1;
     const skippedBefore = stored.skippedBefore + stored.skipped;
@@ -277,7 +283,7 @@ export class Group {
   /** Forgets a log whose data was deleted. */
   forget(log: string): void {
     if (!this.#cursors.delete(log)) return;
-    this.#resetRevisions.delete(log);
+    this.#resets.delete(log);
     this.#moved.delete(log);
     for (const { logs } of this.#members.values()) logs.delete(log);
     this.#changed.add(log);

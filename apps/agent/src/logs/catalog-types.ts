@@ -107,7 +107,7 @@ export interface CatalogEntry {
 }
 
 export interface Cancellation {
-  /** Nothing is written if it is aborted before the write begins. */
+  /** Nothing is written if it is aborted before the change is passed to the store. */
   readonly signal?: AbortSignal;
 }
 

@@ -174,7 +174,14 @@ export class SystemCatalog implements Catalog {
     requireSettings(settings);
     refuseDefault(name, 'change it with the settings of the nodes');
     return await this.#transact(options, async () => {
-      const { log, revision } = await this.#require(name, options);
+      const stored = await this.#require(name);
+      const { log, revision } = stored;
+      if (isChanged(stored, options)) {
+        // Many workers may ask for the same settings at once.
+        if (hasSettings(log.settings, settings)) return { result: log };
+        throw conflict(name, options);
+      }
+      // Equal settings are written too: the new revision refuses late copies of this request.
       const changed = { ...log, settings: { ...log.settings, ...settings } };
       return {
         result: changed,
@@ -189,7 +196,8 @@ export class SystemCatalog implements Catalog {
   async delete(name: string, options: ChangeOptions = {}): Promise<CatalogLog> {
     refuseDefault(name, 'it cannot be deleted. Trim it to remove its records');
     return await this.#transact(options, async () => {
-      const stored = await this.#require(name, options);
+      const stored = await this.#require(name);
+      if (isChanged(stored, options)) throw conflict(name, options);
       const { log, conditions, operations } = await deletion(this.#store, stored, this.#with.clock.wallMs());
       return { result: log, transaction: { if: conditions, do: operations } };
     });
@@ -345,13 +353,20 @@ export class SystemCatalog implements Catalog {
     return transact(this.#store, plan, options);
   }
 
-  async #require(name: string, { unchangedSince }: ChangeOptions): Promise<StoredEntry> {
+  async #require(name: string): Promise<StoredEntry> {
     const found = await findStored(this.#store, name, { isCurrent: true });
     if (found === undefined || isForksOnly(found.log)) throw notFound(`"${name.slice(0, 512)}"`);
-    if (unchangedSince === undefined || found.revision <= unchangedSince) return found;
-    const message = `the log "${name}" has changed since revision ${unchangedSince}, so the call had no effect: try again with the current revision`;
-    throw new CatalogError('changed', message);
+    return found;
   }
+}
+
+function isChanged({ revision }: StoredEntry, { unchangedSince }: ChangeOptions): boolean {
+  return unchangedSince !== undefined && revision > unchangedSince;
+}
+
+function conflict(name: string, { unchangedSince }: ChangeOptions): CatalogError {
+  const message = `the log "${name}" has changed since revision ${unchangedSince}, so the call had no effect: try again with the current revision`;
+  return new CatalogError('changed', message);
 }
 
 /** Writes new logs, unless one of the names is taken. */

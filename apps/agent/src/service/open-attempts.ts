@@ -20,7 +20,7 @@ export class OpenAttempts {
     if (attempt === undefined || name === '') return;
     const { clientId, number } = attempt;
     const names = [name, group].map((text) => text?.slice(0, nameLengthMax));
-    // Among the epochs of a group, the log decides.
+    // Each epoch of a group has its own entry, because the log refuses older epochs itself.
     const key = JSON.stringify([subject, `${clientId} ${groupEpoch}`, log, names]);
     if (number < (this.#latest.get(key) ?? 0n)) {
       const message = 'this client has opened the producer again with a later request: use that producer';

@@ -270,9 +270,9 @@ export interface ResetGroupRequest {
   /** Change nothing, and return what would change. */
   isDryRun: boolean;
   /**
-   * A revision from ListGroups. Returns ABORTED if the group was created after it, or if one of
-   * these cursors may have been reset after it. Then get a new revision, and try again. Absent: no
-   * condition.
+   * A revision from ListGroups. Returns ABORTED if the group or all of these logs are newer, or if
+   * one of these cursors may have been reset to another offset since. Then get a new revision, and
+   * try again. Absent: no condition.
    */
   unchangedSince?: bigint | undefined;
 }

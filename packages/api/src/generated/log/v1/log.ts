@@ -242,7 +242,7 @@ export interface OpenProducerRequest {
  * client for this producer.
  */
 export interface OpenAttempt {
-  /** Random. Choose a new one when the client starts. */
+  /** 64 random bits. Choose new ones when the client starts. */
   clientId: bigint;
   /** Grows with each request of the client to open a producer. */
   number: bigint;

@@ -159,7 +159,8 @@ export interface ChangeLogRequest {
     | undefined;
   /**
    * A revision from DescribeLog. Returns ABORTED if the log was created or changed after it, also
-   * by the cluster itself. Then get a new revision, and try again. Absent: no condition.
+   * by the cluster itself, unless it has these settings already. Then get a new revision, and try
+   * again. Absent: no condition.
    */
   unchangedSince?: bigint | undefined;
 }

@@ -1,0 +1,39 @@
+import { ApiError } from '@commitlog/api';
+import type { Group } from './group.js';
+import type { IndexedLog } from './log-index.js';
+
+/* The condition `unchanged_since`, which keeps a late request from undoing later ones. */
+
+export interface Reset {
+  /** At least one. */
+  readonly moves: readonly { readonly log: IndexedLog; readonly offset: number }[];
+  /** Whether the group did not exist when the request arrived. */
+  readonly isNew: boolean;
+}
+
+/**
+ * @returns false if other requests have made the same reset after the revision
+ * @throws ApiError `ABORTED` if the reset could undo a change after the revision
+ */
+export function isResetNeeded(group: Group, since: bigint | undefined, { moves, isNew }: Reset): boolean {
+  if (since === undefined) return true;
+  if (moves.every(({ log, offset }) => group.resetTargetSince(log.id, since) === offset)) return false;
+  const isOtherGroup = !isNew && group.createRevision > since;
+  // A pattern may match new logs all the time. One older log is enough to show an earlier reset.
+  const areOtherLogs = moves.every(({ log }) => log.createRevision > since);
+  const wasReset = moves.some(({ log }) => group.isResetSince(log.id, since));
+  if (isOtherGroup || areOtherLogs || wasReset) throw conflict(group, since);
+  return true;
+}
+
+/** @throws ApiError `ABORTED` if the group may have been created or reset after the revision */
+export function requireUnchanged(group: Group, since: bigint | undefined): void {
+  if (since === undefined) return;
+  const wasReset = [...group.cursors.keys()].some((log) => group.isResetSince(log, since));
+  if (group.createRevision > since || wasReset) throw conflict(group, since);
+}
+
+function conflict({ name }: Group, since: bigint): ApiError {
+  const message = `group "${name}" has changed since revision ${since}, so the call had no effect: try again with the current revision`;
+  return new ApiError('ABORTED', message);
+}
