@@ -52,6 +52,7 @@ export async function askAnyServer<T>(
       return await (condition === undefined ? session.keepOpenFor(attempt()) : attempt());
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
+      if (session.isClosed && error.code === 'CANCELLED') throw closed('the client');
       const delayMs = backoff.nextMs();
       const isOver = clock.monotonicMs() + delayMs >= endMs;
       if (isOver || !mayRepeat(error, isRepeatable || condition === undefined)) throw explained(error, feature);

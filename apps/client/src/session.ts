@@ -72,6 +72,8 @@ const silentMsMax = 2000;
 const reconnectMsMax = 500;
 /** Delay before the next attempt when no server has responded, or none knows a leader, in ms. */
 const lookAgainMs = 50;
+/** How long `close` waits for a change to a log or group that has begun, in ms. */
+const keepOpenMsMax = 1000;
 
 /**
  * The senders and reads of a log, and the connections that they use. The sessions of a client's
@@ -207,7 +209,7 @@ export class Session {
     this.#closings.push(work);
   }
 
-  /** Delays `close` for work that has begun, and makes another call within `deadlineMs`. */
+  /** Delays `close` for work that has begun and needs another call, by a second at most. */
   keepOpenFor<T>(work: Promise<T>): Promise<T> {
     this.#unfinished.add(work);
     return work.finally(() => this.#unfinished.delete(work));
@@ -341,7 +343,7 @@ export class Session {
       while (sender.pending > 0) await new Promise<void>((resolve) => sender.onProgress(resolve));
       sender.abandon(closed('the log'));
     }
-    if (this.#unfinished.size > 0) await Promise.allSettled(this.#unfinished);
+    if (this.#unfinished.size > 0) await this.#waitForUnfinished();
     // Only now: pending appends may need a new leader.
     this.directory.stopSeeking();
     if (this.#first === undefined) {
@@ -349,6 +351,15 @@ export class Session {
       this.#target.forget();
     }
     this.components.onClosed?.();
+  }
+
+  async #waitForUnfinished(): Promise<void> {
+    let timer: Timer | undefined;
+    const late = new Promise<void>((resolve) => {
+      timer = this.components.clock.after(keepOpenMsMax, resolve);
+    });
+    await Promise.race([late, Promise.allSettled(this.#unfinished)]);
+    timer?.cancel();
   }
 
   /**

@@ -218,6 +218,19 @@ test('a late reset skips no records of a new log with the same name', async () =
   expect(await cursorsOf('renewed')).toEqual([]);
 });
 
+test('a late reset skips no records of an older log that has got the name', async () => {
+  const { admin, arrive } = await delayed('resetGroup');
+  await Promise.all(['older', 'renamed'].map(createWithRecord));
+  await client.groups.reset('renamed', { to: 'start', logs: ['renamed'] });
+  await admin.groups.reset('renamed', { to: 'end', logs: ['renamed'] });
+  for (const name of ['older', 'renamed']) await admin.logs.delete(name);
+  await admin.logs.undelete('older', { as: 'renamed' });
+
+  await arrive();
+
+  expect(await cursorsOf('renamed')).toEqual([]);
+});
+
 test('calls with the same result do not refuse each other', async () => {
   await createWithRecord('same');
   const [logs, groups] = [channel.client(logsV1.LogsDefinition), channel.client(groupsV1.GroupsDefinition)];
@@ -233,12 +246,14 @@ test('calls with the same result do not refuse each other', async () => {
   expect(await cursorsOf('same')).toEqual([1]);
 });
 
-test('close lets a change finish that is reading its condition', async () => {
-  await client.logs.create('last');
-  const admin = await relayed('describeLog', (send) => {
-    void admin.close();
-    return send();
+test('close does not wait until the deadline for a server that hangs', async () => {
+  await client.logs.create('kept');
+  const admin = await relayed('describeLog', async (send) => {
+    await admin.close();
+    return await send();
   });
 
-  expect(await admin.logs.delete('last')).toMatchObject({ state: 'deleted' });
+  await expect(admin.logs.delete('kept')).rejects.toMatchObject({ code: 'CLOSED' });
+
+  expect(await client.logs.describe('kept')).toMatchObject({ state: 'created' });
 });

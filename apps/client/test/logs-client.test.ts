@@ -1,6 +1,6 @@
 import { ApiError, ApiServer, logsV1, logV1, ServerCredentials } from '@commitlog/api';
 import { freePorts } from '@commitlog/runtime/node';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { connect, type LogSettings } from '../src/index.js';
 import { FakeServer } from './fake-server.js';
 
@@ -33,8 +33,8 @@ test.each<[string, unknown, string]>([
   await log.close();
 });
 
-/** A client of a server that answers each request to create or delete a log with `answer`. */
-async function connectTo(answer: () => { log: logsV1.LogDescription }, onDescribe = () => {}) {
+/** The address of a server that answers each request to create or delete a log with `answer`. */
+async function serve(answer: () => { log: logsV1.LogDescription }, onDescribe = () => {}) {
   const none = () => Promise.reject(new Error('not here'));
   const describeLog = () => {
     onDescribe();
@@ -55,7 +55,11 @@ async function connectTo(answer: () => { log: logsV1.LogDescription }, onDescrib
   });
   await server.start();
   onTestFinished(() => server.stop(0));
-  const log = await connect({ servers: `127.0.0.1:${server.port}`, insecure: true, lazy: true, deadlineMs: 60_000 });
+  return `127.0.0.1:${server.port}`;
+}
+
+async function connectTo(...how: Parameters<typeof serve>) {
+  const log = await connect({ servers: await serve(...how), insecure: true, lazy: true, deadlineMs: 60_000 });
   onTestFinished(() => log.close());
   return log;
 }
@@ -71,16 +75,30 @@ test('asks again while the servers have no leader', async () => {
   expect(asked).toBe(3);
 });
 
-test('deletes a log although every second call reaches a server without a leader', async () => {
-  let calls = 0;
-  const takeTurn = (): void => {
-    calls += 1;
-    if (calls % 2 === 0) throw new ApiError(calls < 10 ? 'NO_LEADER' : 'INVALID_REQUEST', 'cut off');
-  };
-  const log = await connectTo(() => {
-    takeTurn();
-    return { log: logsV1.LogDescription.fromPartial({ log: 'orders' }) };
-  }, takeTurn);
+test('sends deletions to two servers in turn, although it reads before each', async () => {
+  const answerOf = (id: string) => () => ({ log: logsV1.LogDescription.fromPartial({ id }) });
+  const reached = new Set<string>();
+  const both = await Promise.all(['a', 'b'].map((id) => serve(answerOf(id))));
+  const log = await connect({ servers: both, insecure: true, lazy: true, deadlineMs: 60_000 });
+  onTestFinished(() => log.close());
+  while (reached.size < 2) reached.add((await log.logs.create('orders')).id);
+
+  const [first, second] = [await log.logs.delete('orders'), await log.logs.delete('orders')];
+
+  expect(first.id).not.toBe(second.id);
+});
+
+test('close lets a deletion finish that is reading its condition', async () => {
+  onTestFinished(() => void vi.useRealTimers());
+  const log = await connectTo(
+    () => ({ log: logsV1.LogDescription.fromPartial({ log: 'orders' }) }),
+    () => {
+      // The time limit of `close` must not depend on the load of this machine.
+      vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+      void log.close();
+    },
+  );
+
   expect(await log.logs.delete('orders')).toMatchObject({ name: 'orders' });
 });
 

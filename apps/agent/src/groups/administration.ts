@@ -146,7 +146,7 @@ export class GroupAdministration {
         ...{ groups: [name], isCreating: named.length > 0 },
         change: (find) => {
           const group = requireGroup(find, name);
-          if (!isResetNeeded(group, request.unchangedSince, { moves, isNew })) return () => undefined;
+          if (!isResetNeeded(group, request.unchangedSince, { moves, isNew }, index)) return () => undefined;
           for (const { log, offset } of moves) group.reset(log.id, offset, nextRevision);
           return () => undefined;
         },

@@ -1,6 +1,6 @@
 import { ApiError } from '@commitlog/api';
 import type { Group } from './group.js';
-import type { IndexedLog } from './log-index.js';
+import type { IndexedLog, LogIndex } from './log-index.js';
 
 /* The condition `unchanged_since`, which keeps a late request from undoing later ones. */
 
@@ -15,14 +15,19 @@ export interface Reset {
  * @returns false if other requests have made the same reset after the revision
  * @throws ApiError `ABORTED` if the reset could undo a change after the revision
  */
-export function isResetNeeded(group: Group, since: bigint | undefined, { moves, isNew }: Reset): boolean {
+export function isResetNeeded(
+  group: Group,
+  since: bigint | undefined,
+  { moves, isNew }: Reset,
+  index: Pick<LogIndex, 'get'>,
+): boolean {
   if (since === undefined) return true;
   if (moves.every(({ log, offset }) => group.resetTargetSince(log.id, since) === offset)) return false;
   const isOtherGroup = !isNew && group.createRevision > since;
-  // A pattern may match new logs all the time. One older log is enough to show an earlier reset.
-  const areOtherLogs = moves.every(({ log }) => log.createRevision > since);
-  const wasReset = moves.some(({ log }) => group.isResetSince(log.id, since));
-  if (isOtherGroup || areOtherLogs || wasReset) throw conflict(group, since);
+  // The repetition of this request may have reset logs that were deleted afterwards.
+  const deleted = [...group.cursors.keys()].filter((log) => index.get(log) === undefined);
+  const wasReset = [...moves.map(({ log }) => log.id), ...deleted].some((log) => group.isResetSince(log, since));
+  if (isOtherGroup || wasReset) throw conflict(group, since);
   return true;
 }
 

@@ -122,8 +122,8 @@ export class Group {
   readonly #together: Set<string> = new Set();
   /** For each log, its last reset since the group was loaded. */
   readonly #resets: Map<string, { readonly revision: number; readonly cursor: number }> = new Map();
-  /** Upper bound for the revisions of the resets before that, which are not stored. */
-  readonly #loadedRevision: number;
+  /** Upper bound for the revisions of earlier resets, and of those in forgotten logs. */
+  #otherResetsRevision: number;
   #endingMs = Number.POSITIVE_INFINITY;
   #isDeleted = false;
 
@@ -136,7 +136,7 @@ export class Group {
     this.name = name;
     this.createdMs = createdMs;
     this.createRevision = createRevision;
-    this.#loadedRevision = revision;
+    this.#otherResetsRevision = revision;
     this.#cursors = new Map(cursors);
     for (const [log, stored] of cursors) {
       const { owner } = stored;
@@ -257,7 +257,7 @@ export class Group {
 
   /** Whether the cursor in a log may have been reset after a revision. */
   isResetSince(log: string, revision: bigint): boolean {
-    return Math.max(this.#resets.get(log)?.revision ?? 0, this.#loadedRevision) > revision;
+    return Math.max(this.#resets.get(log)?.revision ?? 0, this.#otherResetsRevision) > revision;
   }
 
   /** The target of a log's last reset, if that was certainly after a revision. */
@@ -283,6 +283,7 @@ export class Group {
   /** Forgets a log whose data was deleted. */
   forget(log: string): void {
     if (!this.#cursors.delete(log)) return;
+    this.#otherResetsRevision = Math.max(this.#otherResetsRevision, this.#resets.get(log)?.revision ?? 0);
     this.#resets.delete(log);
     this.#moved.delete(log);
     for (const { logs } of this.#members.values()) logs.delete(log);

@@ -1,8 +1,12 @@
 import { Buffer } from 'node:buffer';
 import { ApiError, connectivityState, experimental, Metadata, rpc, toStatus } from '@commitlog/api/client';
 
-/** Target of a call: the leader, a server for reads, the coordinator of groups, or any server. */
-export type CallRole = 'leader' | 'reader' | 'coordinator' | 'any';
+/**
+ * Target of a call: the leader, a server for reads, the coordinator of groups, or any server. A
+ * `lookup` goes to any server too, but has turns of its own. It precedes a change, and with two
+ * servers every change would otherwise reach the same one.
+ */
+export type CallRole = 'leader' | 'reader' | 'coordinator' | 'lookup' | 'any';
 
 /**
  * Metadata key for the role of a call. The config selector sets it, because a picker does not see

@@ -32,6 +32,8 @@ const roles: Readonly<Record<string, CallRole>> = {
   '/log.v1.Log/Read': 'reader',
   '/log.v1.Groups/Sync': 'coordinator',
   '/log.v1.Groups/SyncStream': 'coordinator',
+  '/log.v1.Logs/DescribeLog': 'lookup',
+  '/log.v1.Groups/ListGroups': 'lookup',
 };
 
 const selector: experimental.ConfigSelector = {

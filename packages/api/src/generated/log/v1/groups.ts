@@ -270,9 +270,9 @@ export interface ResetGroupRequest {
   /** Change nothing, and return what would change. */
   isDryRun: boolean;
   /**
-   * A revision from ListGroups. Returns ABORTED if the group or all of these logs are newer, or if
-   * one of these cursors may have been reset to another offset since. Then get a new revision, and
-   * try again. Absent: no condition.
+   * A revision from ListGroups. Returns ABORTED if the group is newer, or if a call that began
+   * after the revision may have reset one of these cursors to another offset. Then get a new
+   * revision, and try again. Absent: no condition.
    */
   unchangedSince?: bigint | undefined;
 }
