@@ -122,11 +122,15 @@ export class GroupAdministration {
     access.requireOnGroup(principal, ['admin'], name);
     await index.loaded();
     const named = this.#named(wish.patterns.filter((pattern) => !isPrefix(pattern)));
-    const { known, isNew } = await rounds.run({
+    const { known, deleted, isNew } = await rounds.run({
       ...{ groups: [name], isCreating: false },
       change: (find) => {
         const group = named.length > 0 ? find(name) : requireGroup(find, name);
-        return () => ({ known: group === undefined ? [] : this.#cursorsOf(group), isNew: group === undefined });
+        return () => ({
+          known: group === undefined ? [] : this.#cursorsOf(group),
+          deleted: [...(group?.cursors.keys() ?? [])].filter((log) => index.get(log) === undefined),
+          isNew: group === undefined,
+        });
       },
     });
     const isWanted = wish.patterns.length === 0 ? () => true : matcherOf(wish);
@@ -146,7 +150,7 @@ export class GroupAdministration {
         ...{ groups: [name], isCreating: named.length > 0 },
         change: (find) => {
           const group = requireGroup(find, name);
-          if (!isResetNeeded(group, request.unchangedSince, { moves, isNew }, index)) return () => undefined;
+          if (!isResetNeeded(group, request.unchangedSince, { moves, deleted, isNew })) return () => undefined;
           for (const { log, offset } of moves) group.reset(log.id, offset, nextRevision);
           return () => undefined;
         },

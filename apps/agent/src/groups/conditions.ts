@@ -1,12 +1,14 @@
 import { ApiError } from '@commitlog/api';
 import type { Group } from './group.js';
-import type { IndexedLog, LogIndex } from './log-index.js';
+import type { IndexedLog } from './log-index.js';
 
 /* The condition `unchanged_since`, which keeps a late request from undoing later ones. */
 
 export interface Reset {
   /** At least one. */
   readonly moves: readonly { readonly log: IndexedLog; readonly offset: number }[];
+  /** The deleted logs with a cursor. A repetition of this request may have reset them. */
+  readonly deleted: readonly string[];
   /** Whether the group did not exist when the request arrived. */
   readonly isNew: boolean;
 }
@@ -15,17 +17,10 @@ export interface Reset {
  * @returns false if other requests have made the same reset after the revision
  * @throws ApiError `ABORTED` if the reset could undo a change after the revision
  */
-export function isResetNeeded(
-  group: Group,
-  since: bigint | undefined,
-  { moves, isNew }: Reset,
-  index: Pick<LogIndex, 'get'>,
-): boolean {
+export function isResetNeeded(group: Group, since: bigint | undefined, { moves, deleted, isNew }: Reset): boolean {
   if (since === undefined) return true;
   if (moves.every(({ log, offset }) => group.resetTargetSince(log.id, since) === offset)) return false;
   const isOtherGroup = !isNew && group.createRevision > since;
-  // The repetition of this request may have reset logs that were deleted afterwards.
-  const deleted = [...group.cursors.keys()].filter((log) => index.get(log) === undefined);
   const wasReset = [...moves.map(({ log }) => log.id), ...deleted].some((log) => group.isResetSince(log, since));
   if (isOtherGroup || wasReset) throw conflict(group, since);
   return true;

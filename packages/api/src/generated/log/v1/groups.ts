@@ -270,9 +270,9 @@ export interface ResetGroupRequest {
   /** Change nothing, and return what would change. */
   isDryRun: boolean;
   /**
-   * A revision from ListGroups. Returns ABORTED if the group is newer, or if a call that began
-   * after the revision may have reset one of these cursors to another offset. Then get a new
-   * revision, and try again. Absent: no condition.
+   * A revision from ListGroups. Returns ABORTED if the group is newer, or if a later call may have
+   * reset one of these cursors, or that of a deleted log. Then get a new revision, and try again.
+   * Succeeds if that call has made the same reset. Absent: no condition.
    */
   unchangedSince?: bigint | undefined;
 }
@@ -292,7 +292,10 @@ export interface ResetCursor {
 
 export interface DeleteGroupRequest {
   group: string;
-  /** As in ResetGroupRequest, for all cursors. */
+  /**
+   * A revision from ListGroups. Returns ABORTED if a later call may have created or reset the
+   * group.
+   */
   unchangedSince?: bigint | undefined;
 }
 
