@@ -130,8 +130,9 @@ describe('a signal during a request that the server never answers', () => {
   });
 
   it('lets log delete report a deletion that the server has confirmed', async () => {
+    const describeLog = logsV1.DescribeLogResponse.fromPartial({ log: { log: 'orders' } });
     const deleteLog = logsV1.DeleteLogResponse.fromPartial({ log: { log: 'orders' } });
-    expect(await interrupted('log delete orders --yes', { deleteLog })).toMatchObject({
+    expect(await interrupted('log delete orders --yes', { describeLog, deleteLog })).toMatchObject({
       status: 0,
       out: expect.stringContaining('deleted the log "orders"'),
     });

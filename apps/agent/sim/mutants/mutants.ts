@@ -259,8 +259,8 @@ export const mutants: readonly Mutant[] = [
     patches: [
       {
         file: 'apps/agent/src/logs/log-router.ts',
-        find: 'const found = await this.locate(name, context, { isCurrent: true });',
-        replace: 'const found = await this.locate(name, context);',
+        find: 'const found = await this.locate(name, context, { logId, isCurrent: true });',
+        replace: 'const found = await this.locate(name, context, { logId });',
       },
     ],
   },
