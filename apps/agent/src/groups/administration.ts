@@ -144,6 +144,7 @@ export class GroupAdministration {
       }),
     );
     if (!request.isDryRun && moves.length > 0) {
+      // The revision of the write is not known yet. This is the lowest that it can be.
       const nextRevision = (await revisionOf(store)) + 1;
       signal?.throwIfAborted();
       await rounds.run({

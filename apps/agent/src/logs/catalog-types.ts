@@ -113,7 +113,10 @@ export interface Cancellation {
 
 /** Keeps a delayed request from undoing later ones. */
 export interface ChangeOptions extends Cancellation {
-  /** Fails with `changed` if the log was created or changed after this revision. */
+  /**
+   * Fails with `changed` if the log was created or changed after this revision. `change` still
+   * succeeds if the log has the requested settings.
+   */
   readonly unchangedSince?: bigint | undefined;
 }
 

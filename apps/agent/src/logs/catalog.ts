@@ -181,7 +181,7 @@ export class SystemCatalog implements Catalog {
         if (hasSettings(log.settings, settings)) return { result: log };
         throw conflict(name, options);
       }
-      // Equal settings are written too: the new revision refuses late copies of this request.
+      // Write even if the settings are equal, so that late copies of this request find a conflict.
       const changed = { ...log, settings: { ...log.settings, ...settings } };
       return {
         result: changed,
