@@ -102,13 +102,15 @@ export class BatchBuilder {
   /**
    * Returns the unstamped batch, which belongs to the caller, and starts the next one.
    *
-   * @throws BatchError `count` when nothing was added, `number` for a field out of range; the
-   *   records are kept then
+   * @param memory becomes the batch; its length must be `byteLength`. Default: a new buffer
+   * @throws BatchError `count` when nothing was added, `number` for a field or a length out of
+   *   range; the records are kept then
    */
-  build(producer: ProducerFields = {}): Buffer {
+  build(producer: ProducerFields = {}, memory?: Buffer): Buffer {
     if (this.records === 0) throw noRecords();
     requireProducerFields(producer);
-    const batch = Buffer.allocUnsafe(this.bytes);
+    const batch = memory ?? Buffer.allocUnsafe(this.bytes);
+    requireInteger('memory.length', batch.length, this.bytes, this.bytes);
     this.scratch.copy(batch, headerBytes, headerBytes, this.bytes);
     sealBatch(batch, batchTypes.data, this.records, producer);
     this.clear();

@@ -23,6 +23,17 @@ describe('BatchBuilder', () => {
     );
   });
 
+  it('builds in used memory of the right length, and refuses other lengths', () => {
+    const builder = new BatchBuilder();
+    builder.add({ value });
+    for (const length of [batchBytes - 1, batchBytes + 1]) {
+      expect(() => builder.build({}, Buffer.alloc(length))).toThrow('memory.length');
+    }
+    const memory = Buffer.alloc(batchBytes, 0xff);
+    expect(builder.build({}, memory)).toBe(memory);
+    expect(memory).toEqual(encodeBatch([{ value }]));
+  });
+
   it('copies records when they are added', () => {
     const builder = new BatchBuilder();
     const changing = Buffer.from('before');

@@ -6,6 +6,7 @@
  * @packageDocumentation
  */
 export { bufferOf } from './buffer-of.js';
+export { BufferPool } from './buffer-pool.js';
 export { type Clock, sleep, type Timer } from './clock.js';
 export { createFile, type FileReplacement, replaceFile, type StagedFile, stageFile } from './file-replacement.js';
 export {

@@ -9,6 +9,7 @@ import {
   type RecordInput,
   records,
 } from '@commitlog/record';
+import { BufferPool } from '@commitlog/runtime';
 import type { CommitlogError } from '../errors.js';
 import type { Appended, AppendedBatch } from '../record.js';
 
@@ -55,6 +56,8 @@ export function pendingAppend(count: number, wantsFirstOffset: boolean, sinceMs:
 /** Builders for reuse. Each keeps a buffer of up to 1 MiB. */
 const builders: BatchBuilder[] = [];
 const buildersMax = 16;
+/** Memory for sealed batches: as much as one producer has in flight. */
+const sealedBuffers = new BufferPool(8 * batchBytesMaxDefault);
 
 /**
  * Records are collected up to 1 MiB: larger batches are no faster, and all batches in flight are in
@@ -127,11 +130,11 @@ export class PendingBatch {
   seal(producer: { readonly producerId: number; readonly producerEpoch: number; readonly baseSequence: number }): void {
     if (this.entries.some(({ isOver }) => isOver)) this.#withoutThoseOver(this.#builder!.build());
     this.baseSequence = producer.baseSequence;
-    this.#bytes = this.#builder!.build(producer);
+    this.#bytes = this.#builder!.build(producer, sealedBuffers.allocate(this.byteLength));
     this.#release();
   }
 
-  /** The bytes of a sealed batch. They never change. */
+  /** The bytes of a sealed batch. They do not change before {@link recycle}. */
   get bytes(): Buffer {
     return this.#bytes!;
   }
@@ -153,6 +156,12 @@ export class PendingBatch {
   drop(): void {
     this.#builder?.clear();
     this.#release();
+  }
+
+  /** Lets other batches overwrite the bytes. Do not use this batch afterwards. */
+  recycle(): void {
+    sealedBuffers.release(this.bytes);
+    this.#bytes = undefined;
   }
 
   #withoutThoseOver(bytes: Buffer): void {

@@ -373,6 +373,7 @@ export class Sender {
     this.#unsent.release(batch);
     this.#callers.resolve(batch.entries, position);
     this.#with.observer?.settled?.(batch, undefined);
+    batch.recycle();
   }
 
   /** @param batch removed from the stream, but still in flight */

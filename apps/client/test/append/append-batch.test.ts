@@ -41,6 +41,17 @@ test('reports the first and last offset, and stores the key and headers of each 
   expect([`${(await log.get(1)).key}`, `${(await log.get(2)).header('unit')}`]).toEqual(['a', 'EUR']);
 });
 
+test('stores the right values while two clients reuse the memory of large batches', async () => {
+  await Promise.all([newLog('reuse-0'), newLog('reuse-1')]);
+  const appendAndRead = async (connection: Commitlog<string>, number: number): Promise<void> => {
+    const log = connection.log(`reuse-${number}`);
+    const values = Array.from({ length: 20 }, (_, at) => ''.padEnd(600_000 - at, `${number}-${at} `));
+    await Promise.all(values.map((value) => log.append(value)));
+    expect((await valuesOf(log)).map((value) => values.indexOf(value))).toEqual([...values.keys()]);
+  };
+  await Promise.all([client, other].map(appendAndRead));
+});
+
 test('keeps 3 MB of records together while another client appends', async () => {
   const log = await newLog('together');
   const values = Array.from({ length: 30 }, (_, at) => `${at}`.padEnd(100_000));

@@ -44,6 +44,23 @@ test('sends a refused batch again without its cancelled record', async () => {
   expect(others).toEqual([{ offset: 4 }, { offset: 5 }]);
 });
 
+test('repeats the same batches after the memory of an earlier one was reused', async () => {
+  const { sender, wire, clock, opened } = openSender();
+  const append = async (name: string): Promise<void> => {
+    outcomeOf(sender.append({ value: big(name) }));
+    await clock.pass(0);
+  };
+  await append('a');
+  opened();
+  await append('b');
+  sender.answered(place(0));
+  await append('c');
+  await append('d');
+  sender.broke(lost());
+  await clock.pass(100);
+  expect(wire.sent.map(({ values, sequence }) => `${values[0]![0]}${sequence}`).join(' ')).toBe('a0 b1 c2 d3 b1 c2 d3');
+});
+
 describe('a conditional append of which one copy was lost', () => {
   async function given() {
     const { sender, wire, clock, opened } = openSender();

@@ -1,3 +1,4 @@
+import { BufferPool } from '@commitlog/runtime';
 import {
   type CallOptions,
   type Client,
@@ -122,6 +123,9 @@ function serverStream(
   return responsesOf(call, observation, settings);
 }
 
+/** Memory for the requests of all streams. grpc-js copies a request before its write ends. */
+const requestBuffers = new BufferPool(8 * 1024 * 1024);
+
 function duplex(
   caller: Caller,
   path: string,
@@ -132,7 +136,7 @@ function duplex(
   const call = observation.run(() =>
     caller.grpc.makeBidiStreamRequest<Buffer, unknown>(path, same, decoder(method, observation), metadata, options),
   );
-  const requests = new Outgoing<unknown>(call, method.requestType);
+  const requests = new Outgoing<unknown>(call, method.requestType, requestBuffers);
   const responses = responsesOf(call, observation, settings, (reason) => requests.close(reason));
   return {
     ...responses,

@@ -1,5 +1,5 @@
 import { BinaryReader, BinaryWriter } from '@bufbuild/protobuf/wire';
-import { bufferOf } from '@commitlog/runtime';
+import { type BufferPool, bufferOf } from '@commitlog/runtime';
 import type { Codec } from '../service.js';
 
 /**
@@ -23,14 +23,28 @@ let kept: NumberWriter | undefined;
 /**
  * Encodes a message. The caller owns the bytes.
  *
+ * @param pool allocates the bytes
  * @throws errors of the generated code for an invalid message
  */
-export function encode<T>(codec: Codec<T>, message: T): Buffer {
+export function encode<T>(codec: Codec<T>, message: T, pool?: BufferPool): Buffer {
   const writer = kept ?? new NumberWriter();
   // After an error the writer contains part of a message.
   kept = undefined;
-  const bytes = bufferOf(codec.encode(message, writer).finish());
+  codec.encode(message, writer);
+  const bytes = pool === undefined ? bufferOf(writer.finish()) : finishInto(pool, writer);
   if (bytes.length <= writerBytesMax) kept = writer;
+  return bytes;
+}
+
+/**
+ * Like `writer.finish()`, which always allocates. Uses private members of `@bufbuild/protobuf`
+ * 2.17.0. outgoing.test.ts fails when they change.
+ */
+function finishInto(pool: BufferPool, writer: BinaryWriter): Buffer {
+  const written = writer as unknown as { readonly buffer: Uint8Array; pos: number };
+  const bytes = pool.allocate(written.pos);
+  bytes.set(written.buffer.subarray(0, written.pos));
+  written.pos = 0;
   return bytes;
 }
 

@@ -1,4 +1,5 @@
 import type { Writable } from 'node:stream';
+import type { BufferPool } from '@commitlog/runtime';
 import { ApiError } from '../errors.js';
 import type { Codec } from '../service.js';
 import { encode } from './codec.js';
@@ -15,15 +16,20 @@ const unsentBytesMax = 1_048_576;
 export class Outgoing<T> {
   readonly #stream: Writable;
   readonly #codec: Codec<T>;
+  readonly #pool: BufferPool | undefined;
   #unsentBytes = 0;
   #waiting: Array<{ readonly resolve: () => void; readonly reject: (error: Error) => void }> = [];
   #over: Error | undefined;
   #hasEnded = false;
 
-  /** @param stream takes encoded messages */
-  constructor(stream: Writable, codec: Codec<T>) {
+  /**
+   * @param stream takes encoded messages
+   * @param pool memory for them. The stream must not use a message after its write has ended
+   */
+  constructor(stream: Writable, codec: Codec<T>, pool?: BufferPool) {
     this.#stream = stream;
     this.#codec = codec;
+    this.#pool = pool;
   }
 
   /** Number of written bytes that have not been passed to the network. */
@@ -50,9 +56,12 @@ export class Outgoing<T> {
   async #write(message: T): Promise<void> {
     if (this.#over !== undefined) throw this.#over;
     if (this.#hasEnded) throw new TypeError('nothing more can be written: the stream was ended');
-    const bytes = encode(this.#codec, message);
+    const bytes = encode(this.#codec, message, this.#pool);
     this.#unsentBytes += bytes.length;
-    const hasRoom = this.#stream.write(bytes, () => this.#sent(bytes.length));
+    const hasRoom = this.#stream.write(bytes, (error) => {
+      if (!error) this.#pool?.release(bytes);
+      this.#sent(bytes.length);
+    });
     if (!hasRoom || this.#unsentBytes > unsentBytesMax) {
       await new Promise<void>((resolve, reject) => this.#waiting.push({ resolve, reject }));
     }
