@@ -78,11 +78,19 @@ export class LogsClient implements Logs {
     return { ...described(log), servers };
   }
 
-  async change(name: string, settings: LogSettings): Promise<LogDescription> {
-    requireSettings(settings, "{ retention: { maxAge: '30d' } }");
-    const request = { log: named(name), ...wireSettings(settings) };
+  async change(name: string, settings: Parameters<Logs['change']>[1]): Promise<LogDescription> {
+    const requestOf = (wanted: LogSettings): logsV1.ChangeLogRequest => {
+      requireSettings(wanted, "{ retention: { maxAge: '30d' } }");
+      return { log: named(name), ...wireSettings(wanted) };
+    };
+    let request = requestOf(typeof settings === 'function' ? {} : settings);
+    const readCondition = async (how: CallTimeout): Promise<Condition> => {
+      const { log, revision } = await this.#session.logs.describeLog({ log: name }, how);
+      if (typeof settings === 'function') request = requestOf(returnedSettings(settings(described(log))));
+      return { unchangedSince: revision };
+    };
     const { log } = await this.#call((client, how, condition) => client.changeLog({ ...request, ...condition }, how), {
-      readCondition: (how) => this.#unchanged(name, how),
+      readCondition,
     });
     return described(log);
   }
@@ -107,7 +115,7 @@ export class LogsClient implements Logs {
     const request = { log: named(name) };
     const { log } = await this.#call((client, how, condition) => client.deleteLog({ ...request, ...condition }, how), {
       isRepeatable: false,
-      readCondition: (how) => this.#unchanged(name, how),
+      readCondition: async (how) => ({ unchangedSince: (await this.#session.logs.describeLog(request, how)).revision }),
     });
     return described(log);
   }
@@ -130,10 +138,6 @@ export class LogsClient implements Logs {
     return { token, expireTimeMs: Number(expireTimeMs) };
   }
 
-  async #unchanged(log: string, how: CallTimeout): Promise<Condition> {
-    return { unchangedSince: (await this.#session.logs.describeLog({ log }, how)).revision };
-  }
-
   #call<T>(call: Call<T>, options: Partial<AnyServerOptions> = {}): Promise<T> {
     const session = this.#session;
     return askAnyServer(session, (how, condition) => call(session.logs, how, condition), {
@@ -147,6 +151,14 @@ export class LogsClient implements Logs {
 function named(name: string): string {
   if (typeof name === 'string' && isLogName(name)) return name;
   throw invalid(logNameProblem(String(name)));
+}
+
+/** Checks the result of a function. Its `maxAge` replaces a `maxAgeMs` copied from the log. */
+function returnedSettings(settings: LogSettings): LogSettings {
+  if (settings instanceof Promise) throw invalid('expected settings, got a promise: use a function that is not async');
+  if (settings?.retention?.maxAge === undefined) return settings;
+  const { maxAgeMs: _, ...retention } = settings.retention;
+  return { ...settings, retention };
 }
 
 function wireSettings(settings: LogSettings): Pick<logsV1.CreateLogRequest, 'replicas' | 'retention'> {

@@ -101,8 +101,12 @@ export interface Logs {
   /** The logs that this client may append to, read or manage, ordered by name. */
   list(options?: ListOptions): AsyncIterable<LogDescription>;
   describe(name: string): Promise<LogDetails>;
-  /** Changes the given settings. `retention` is replaced as a whole. */
-  change(name: string, settings: LogSettings): Promise<LogDescription>;
+  /**
+   * Changes the given settings. `retention` is replaced as a whole. To keep one of its limits, pass
+   * a function: `({ retention }) => ({ retention: { ...retention, maxBytes } })`. It is called
+   * again if the log changes meanwhile, so no concurrent change is lost.
+   */
+  change(name: string, settings: LogSettings | ((log: LogDescription) => LogSettings)): Promise<LogDescription>;
   /**
    * Removes the oldest records of a log, on all of its servers.
    *

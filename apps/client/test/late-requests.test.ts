@@ -168,6 +168,21 @@ test('a deletion succeeds although the log changes while it is sent', async () =
   expect(await admin.logs.delete('busy')).toMatchObject({ state: 'deleted' });
 });
 
+test('a change by a function keeps a limit that is raised while it is sent', async () => {
+  await client.logs.create('raised', { retention: { maxAgeMs: 1000 } });
+  const admin = await relayed('changeLog', async (send) => {
+    await client.logs.change('raised', { retention: { maxAgeMs: 9000 } });
+    return await send();
+  });
+
+  await admin.logs.change('raised', ({ retention }) => ({ retention: { ...retention, maxBytes: 1e9 } }));
+
+  expect((await client.logs.describe('raised')).retention).toEqual({ maxAgeMs: 9000, maxBytes: 1e9 });
+  const longer = await admin.logs.change('raised', ({ retention }) => ({ retention: { ...retention, maxAge: '1h' } }));
+  expect(longer.retention).toEqual({ maxAgeMs: 3_600_000, maxBytes: 1e9 });
+  await expect(admin.logs.change('raised', (async () => ({})) as never)).rejects.toThrow('got a promise');
+});
+
 test('resets of different logs in one group do not refuse each other', async () => {
   await Promise.all(['left', 'right'].map(createWithRecord));
   await client.groups.reset('both', { to: 'start', logs: ['left', 'right'] });

@@ -89,6 +89,10 @@ it('the console shows and changes the logs of a running server', async () => {
     groups: [],
     settings: shown,
   });
+  // Neither of two concurrent changes brings back the other limit.
+  await act('change-log?log=orders&max-bytes=1GiB');
+  await Promise.all(['retention=60d', 'max-bytes=2GiB'].map((limit) => act(`change-log?log=orders&${limit}`)));
+  expect(await get('log?log=orders')).toMatchObject({ settings: { retention: '60d', maxBytes: '2GiB' } });
   expect(await act('change-log?log=orders&retention=soon')).toMatch('400 retention: expected 30d or 12h');
   expect(await act('reset-group?group=mailer&log=chat/42&to=1')).toEqual({ logs: [{ log: 'chat/42', to: 1 }] });
   expect(await get('groups')).toEqual({ groups: [{ name: 'mailer', members: 0, logs: 1, lag: 1 }], next: '' });

@@ -104,13 +104,11 @@ Examples:
     .addHelpText('after', '\nExample:\n  commitlog log change orders --retention 7d --max-bytes unlimited')
     .action((name: string, options: SettingsOptions) =>
       withChange(options, invocation, async ({ logs }) => {
-        const before = await logs.describe(name);
-        const settings = settingsOf(options, before.retention);
-        if (Object.keys(settings).length === 0) {
+        if (Object.keys(settingsOf(options, {})).length === 0) {
           const text = 'nothing was changed: give --replicas, --retention or --max-bytes\n';
-          return print({ json: shown(before), text });
+          return print({ json: shown(await logs.describe(name)), text });
         }
-        const log = await logs.change(name, settings);
+        const log = await logs.change(name, ({ retention }) => settingsOf(options, retention));
         print({
           json: shown(log),
           text: `changed the log "${name}": ${some(log.replicas, 'replica')}, ${kept(log)}\n`,

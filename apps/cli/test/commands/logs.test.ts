@@ -59,6 +59,12 @@ it('a change keeps the settings that it does not name', async () => {
   expect(await run(['log', 'create', 'audit', '--replicas', '3'])).toMatchObject({ status: 4 });
 });
 
+it('concurrent changes of different limits both take effect', async () => {
+  await run(['log', 'create', 'raised', '--replicas', '1', '--retention', '7d', '--max-bytes', '1GB']);
+  await Promise.all(['--retention=30d', '--max-bytes=2GB'].map((limit) => run(['log', 'change', 'raised', limit])));
+  expect((await run(['log', 'describe', 'raised'])).out).toContain('kept for 30 d, up to 2.0 GB');
+});
+
 it('a change without settings says that nothing was changed', async () => {
   await run(['log', 'create', 'same', '--replicas', '1']);
   expect(await run(['log', 'change', 'same'])).toMatchObject({

@@ -23,10 +23,18 @@ export const actions: Actions = {
   'change-log': async (request) => {
     const { parameters, context, services } = request;
     const log = adminOf(request);
-    const { log: described } = await services.logsService.describeLog({ log }, context);
-    const retention = retentionOf(parameters, described?.retention);
-    await services.logsService.changeLog({ log, replicas: replicasOf(parameters), retention }, context);
-    return {};
+    // Without the condition, this could undo a concurrent change of the other limit.
+    for (;;) {
+      context.signal.throwIfAborted();
+      const { log: before, revision: unchangedSince } = await services.logsService.describeLog({ log }, context);
+      const settings = { replicas: replicasOf(parameters), retention: retentionOf(parameters, before?.retention) };
+      try {
+        await services.logsService.changeLog({ log, unchangedSince, ...settings }, context);
+        return {};
+      } catch (error) {
+        if (!(error instanceof ApiError && error.code === 'ABORTED')) throw error;
+      }
+    }
   },
   'trim-log': async (request) => {
     const beforeOffset = BigInt(wholeNumber(request.parameters, 'before'));
