@@ -199,11 +199,12 @@ export class AdminService implements Handlers<Definition> {
     const name = requireLogName(request.log);
     if (name === logName) return await this.#infoOf(name, log);
     return await router.read(name, context, {
-      here: (replica) => this.#infoOf(name, replica),
+      here: async (replica, { id }) => ({ logId: id, ...(await this.#infoOf(name, replica)) }),
       there: (node, settings) => node.client(adminV1.AdminServiceDefinition).getLogInfo(request, settings),
       empty: (found) => {
         const offset = BigInt(startOf(found));
-        return adminV1.GetLogInfoResponse.fromPartial({ log: name, startOffset: offset, endOffset: offset });
+        const info = { log: name, logId: found.id, startOffset: offset, endOffset: offset };
+        return adminV1.GetLogInfoResponse.fromPartial(info);
       },
     });
   }

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { ApiError } from '@commitlog/api';
 import { SimulatedClock } from '@commitlog/simulation';
-import type { RecordsAnswer } from '@commitlog/timeline';
+import type { LogAnswer, RecordsAnswer } from '@commitlog/timeline';
 import { expect, it, onTestFinished } from 'vitest';
 import { logOf } from '../../src/http/console/logs.js';
 import type { ConsoleRequest } from '../../src/http/console/request.js';
@@ -75,6 +75,7 @@ it('the console shows and changes the logs of a running server', async () => {
   expect(await act('create-log?log=orders&replicas=1&retention=30d&max-bytes=1GiB')).toEqual({});
   expect(await act('change-log?log=orders&max-bytes=unlimited')).toEqual({});
   const shown = {
+    logId: expect.any(String),
     isFixed: false,
     replicas: 1,
     nodes: [],
@@ -113,6 +114,9 @@ it('the console shows and changes the logs of a running server', async () => {
   for (const body of ['a\tb\r\n', '\u001b[1mé', '\0\0\0\u0007'])
     await fetch(stream, { method: 'POST', body: new Blob([body], { type: 'application/octet-stream' }) });
   expect((await fetch(following)).status).toBe(400);
+  expect(await act(`trim-log?log=chat/42&before=1&log-id=${logId}`)).toMatch('it was created again');
+  const { settings: ofDefault } = (await get('log?log=default')) as LogAnswer;
+  expect(await act(`trim-log?log=default&before=0&log-id=${ofDefault!.logId}`)).toEqual({ start: 0 });
   // A small integer is valid UTF-8, but would be invisible.
   expect(await get('records?log=chat/42&offset=start')).toMatchObject({
     records: [{ value: { text: 'a\tb\r\n' } }, { value: { text: '\u001b[1mé' } }, { value: { hex: '00000007' } }],

@@ -65,7 +65,7 @@ async function trim(
   { log, before, dryRun = false }: TrimOptions & { readonly log: string },
   { print }: Invocation,
 ): Promise<void> {
-  const { startOffset, endOffset } = await admin.leader((client, timeoutMs) =>
+  const { logId, startOffset, endOffset } = await admin.leader((client, timeoutMs) =>
     client.getLogInfo({ log }, { timeoutMs }),
   );
   const startBefore = Number(startOffset);
@@ -79,7 +79,8 @@ async function trim(
         : `up to ${some(gone, 'record')} would be deleted, offsets ${range(startBefore, before - 1)}; batches are only deleted whole\n`;
     return print({ json: { log, isDryRun: true, startBefore, start: startBefore, wouldRemove: gone }, text });
   }
-  const request = { log, beforeOffset: BigInt(before) };
+  // With the id, a late request cannot trim a new log with the same name.
+  const request = { log, logId, beforeOffset: BigInt(before) };
   const answer = await admin.leader((client, timeoutMs) => client.trimLog(request, { timeoutMs }));
   const start = Number(answer.startOffset);
   const removed = Math.max(start - startBefore, 0);

@@ -94,7 +94,7 @@ class ManyLogs {
     }
     if (path === '/console/log') {
       const limits = { replicas: 3, nodes: ['n1', 'n2', 'n3'], retention: '30d' };
-      const settings = { ...limits, isFixed: false, contentType: 'application/json' };
+      const settings = { ...limits, logId: 'a1', isFixed: false, contentType: 'application/json' };
       const groups = [{ name: 'mailer', lag: 7 }];
       const state = this.isReached && { start: 0, end, bytes: end * 256 };
       return { name: 'chat/42', ...state, groups, settings, ...this.#risk } satisfies LogAnswer;
@@ -424,6 +424,9 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
     await page.getByRole('button', { name: 'Delete old records' }).click();
     await page.keyboard.type('5\n');
     expect(await warning.textContent()).toBe('All records before offset 5 will be deleted for good.');
+    await page.getByRole('button', { name: 'Delete', exact: true }).click();
+    await page.getByText('now starts at offset 1.').waitFor();
+    expect(log.actions.splice(0)).toEqual(['trim-log?log=chat/42&before=5&log-id=a1']);
     await page.close();
   });
 

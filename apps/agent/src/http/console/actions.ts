@@ -38,8 +38,8 @@ export const actions: Actions = {
   },
   'trim-log': async (request) => {
     const beforeOffset = BigInt(wholeNumber(request.parameters, 'before'));
-    const log = adminOf(request);
-    const { startOffset } = await request.services.logsService.trimLog({ log, beforeOffset }, request.context);
+    const wanted = { log: adminOf(request), logId: request.parameters['log-id'], beforeOffset };
+    const { startOffset } = await request.services.logsService.trimLog(wanted, request.context);
     return { start: Number(startOffset) };
   },
   'delete-log': async (request) => {

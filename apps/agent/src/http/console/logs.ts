@@ -107,6 +107,7 @@ function lagOf({ cursor }: GroupCursor, { start, end }: Omit<ShownLog, 'name'>):
 function settingsOf(log: logsV1.LogDescription, replicas: readonly logsV1.LogReplica[]): ShownSettings {
   const { maxAgeMs, maxBytes } = log.retention ?? {};
   return {
+    logId: log.id,
     isFixed: log.log === 'default',
     replicas: log.replicas,
     nodes: replicas.map(({ nodeId }) => nodeId),

@@ -62,7 +62,7 @@ function lossesOf({ retention = 'unlimited', 'max-bytes': maxBytes = 'unlimited'
   return losses;
 }
 
-export function trimLog(log: string): Action {
+export function trimLog(log: string, { logId }: ShownSettings): Action {
   return {
     name: 'trim-log',
     title: `Delete the oldest records of ${log}`,
@@ -77,7 +77,7 @@ export function trimLog(log: string): Action {
       return `Up to ${recordsText(count)} will be deleted for good.`;
     },
     run: async ({ parameters, server, signal }) => {
-      const { start } = await server.act('trim-log', parameters, signal);
+      const { start } = await server.act('trim-log', { ...parameters, ...(logId && { 'log-id': logId }) }, signal);
       return `The log ${log} now starts at offset ${countText(start)}.`;
     },
   };

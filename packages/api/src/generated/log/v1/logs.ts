@@ -171,7 +171,10 @@ export interface ChangeLogResponse {
 
 export interface DeleteLogRequest {
   log: string;
-  /** As in ChangeLogRequest. */
+  /**
+   * A revision from DescribeLog. Returns ABORTED if the log was created or changed after it.
+   * Absent: no condition.
+   */
   unchangedSince?: bigint | undefined;
 }
 

@@ -250,7 +250,11 @@ export interface GetLogInfoResponse {
    * while that batch is damaged on this server and being repaired.
    */
   firstAppendTimeMs?: bigint | undefined;
-  lastAppendTimeMs?: bigint | undefined;
+  lastAppendTimeMs?:
+    | bigint
+    | undefined;
+  /** The id of the log, for TrimLog. Absent for `default`, and from servers of earlier releases. */
+  logId?: string | undefined;
 }
 
 export interface TrimLogRequest {
@@ -1940,6 +1944,7 @@ function createBaseGetLogInfoResponse(): GetLogInfoResponse {
     producers: 0,
     firstAppendTimeMs: undefined,
     lastAppendTimeMs: undefined,
+    logId: undefined,
   };
 }
 
@@ -2001,6 +2006,9 @@ export const GetLogInfoResponse: MessageFns<GetLogInfoResponse> = {
         throw new globalThis.Error("value provided for field message.lastAppendTimeMs of type int64 too large");
       }
       writer.uint32(88).int64(message.lastAppendTimeMs);
+    }
+    if (message.logId !== undefined) {
+      writer.uint32(98).string(message.logId);
     }
     return writer;
   },
@@ -2106,6 +2114,14 @@ export const GetLogInfoResponse: MessageFns<GetLogInfoResponse> = {
             message.lastAppendTimeMs = reader.int64() as bigint;
             continue;
           }
+          case 12: {
+            if (tag !== 98) {
+              break;
+            }
+
+            message.logId = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2144,6 +2160,7 @@ export const GetLogInfoResponse: MessageFns<GetLogInfoResponse> = {
     message.lastAppendTimeMs = (object.lastAppendTimeMs !== undefined && object.lastAppendTimeMs !== null)
       ? BigInt(object.lastAppendTimeMs)
       : undefined;
+    message.logId = object.logId ?? undefined;
     return message;
   },
 };
