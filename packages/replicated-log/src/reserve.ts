@@ -230,7 +230,7 @@ export class Reserve {
         if (isAmple && (await this.#allocate(file, this.#bytes))) return true;
         if (await this.#allocate(file, needed)) return true;
         // It grows as far as it can, and so gets back what it has released.
-        if (needed > bytesMin) await this.#allocatePart(file, needed);
+        await this.#allocatePart(file, needed);
         return false;
       });
     } catch (error) {

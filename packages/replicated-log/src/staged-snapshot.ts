@@ -48,6 +48,8 @@ export class StagedSnapshot {
       }, leftBytes);
     } catch (error) {
       await this.clear().catch(() => {});
+      // Before another program takes the space.
+      await this.#reserve.fill().catch(() => {});
       throw error;
     }
     this.#parts.push(part);

@@ -2,7 +2,7 @@ import { SimulatedClock, SimulatedDisk } from '@commitlog/simulation';
 import { expect, test, vi } from 'vitest';
 import { LogStorage } from '../src/log-storage.js';
 import { Reserve } from '../src/reserve.js';
-import { writeNew } from '../src/side-file.js';
+import { removeIfThere, writeNew } from '../src/side-file.js';
 
 test('has blocks of its own after a restart, because a copy may share the earlier ones', async () => {
   const disk = new SimulatedDisk();
@@ -130,4 +130,20 @@ test('takes back as much as fits, with few syncs, and then still has space for s
   expect(syncs).toBeLessThan(12);
   disk.capacityBytes = disk.usedBytes;
   await reserve.spend(write('/entry', 100), reserve.urgentBytes);
+});
+
+test('keeps released space from a protected write, even if it cannot become whole', async () => {
+  const disk = new SimulatedDisk();
+  const reserve = new Reserve('/', disk.files);
+  await reserve.fill();
+  disk.capacityBytes = disk.usedBytes;
+  const write = async (path: string, bytes: number): Promise<void> => {
+    await removeIfThere(disk.files, path);
+    await writeNew(disk.files, path, [Buffer.alloc(bytes)]);
+  };
+  await reserve.spend(() => write('/a', 150_000));
+  await reserve.spend(() => write('/b', 10_000));
+  await disk.files.remove('/a');
+
+  await expect(reserve.protectFrom(() => write('/c', 100_000))).rejects.toMatchObject({ code: 'ENOSPC' });
 });
