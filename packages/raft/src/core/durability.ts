@@ -41,6 +41,7 @@ export function writeFailed(raft: Raft, from: WriteNumber, isFatal: boolean): vo
     raft.isHalted = true;
     return;
   }
+  if (raft.staging !== null && raft.staging.write >= from) raft.fetching.snapshotFailed(raft.nowMs);
   // Parts of a snapshot may be lost too. They are requested again from the start.
   raft.staging = null;
   if (lostHardState) raft.outbox.isHardStateDirty = true;

@@ -6,10 +6,12 @@ import type { CoreSettings } from './settings.js';
  * the transfer again.
  */
 const unansweredMax = 3;
+/** The longest pause after a snapshot that did not fit, in election timeouts. */
+const pauseMax = 5;
 
 /**
  * When a member asks again for entries that its disk cannot read: late enough for a slow link, and
- * soon enough if the asked member is gone.
+ * soon enough if the asked member is gone. Also when it accepts a snapshot again that did not fit.
  */
 export class Fetching {
   /** Selects the next member to ask. */
@@ -18,11 +20,16 @@ export class Fetching {
   /** Number of useful answers. Another request with the same number is a repetition. */
   #answers = 0;
   #unanswered = 0;
+  readonly #electionTimeoutMs: number;
+  /** Length of the next pause, in election timeouts. */
+  #pause = 0;
+  #pausedUntilMs: number = Number.NEGATIVE_INFINITY;
 
   constructor(settings: Pick<CoreSettings, 'heartbeatMs' | 'electionTimeoutMs'>) {
     // Without a leader the whole group may wait for this answer, so requests are at most an
     // election timeout apart.
     this.#pace = new ResendPace(2 * settings.heartbeatMs, settings.electionTimeoutMs);
+    this.#electionTimeoutMs = settings.electionTimeoutMs;
   }
 
   isDue(nowMs: number): boolean {
@@ -45,5 +52,20 @@ export class Fetching {
     this.#pace.answered(nowMs);
     this.#answers += 1;
     this.#unanswered = 0;
+  }
+
+  /** Whether this member asks for nothing, and ignores its leader's snapshot. */
+  isPaused(nowMs: number): boolean {
+    return nowMs < this.#pausedUntilMs;
+  }
+
+  /** A snapshot found no space. Without growing pauses, it would keep the network busy. */
+  snapshotFailed(nowMs: number): void {
+    this.#pausedUntilMs = nowMs + this.#pause * this.#electionTimeoutMs;
+    this.#pause = Math.min(this.#pause + 1, pauseMax);
+  }
+
+  snapshotStored(): void {
+    this.#pause = 0;
   }
 }

@@ -14,6 +14,8 @@ export interface MemberStatus {
   readonly steadyMs: number;
   /** Set if its node has probably ended or has left this group, until it responds again. */
   readonly isLost?: true;
+  /** Set if it has recently shown that its disk is full. It may still be caught up. */
+  readonly isFull?: true;
   /** Set if it has transferred its leadership to this leader. Not set together with `isLost`. */
   readonly isPredecessor?: true;
 }
@@ -25,7 +27,9 @@ export function memberStatuses(raft: Raft): MemberStatus[] {
   for (const [member, progress] of raft.progress) {
     const { state, match, isLost } = progress;
     const steadyMs = progress.steadyMs(raft.nowMs);
-    const status = { member, state, match, isCaughtUp: isCaughtUp(raft, member), steadyMs };
+    // Time stands still in a sleeping group, and a member with a full disk keeps its group awake.
+    const isFull = raft.nowMs < progress.fullUntilMs && !raft.sleep.isAsleep;
+    const status = { member, state, match, isCaughtUp: isCaughtUp(raft, member), steadyMs, ...(isFull && { isFull }) };
     if (isLost) members.push({ isLost, ...status });
     else members.push(member === predecessor ? { isPredecessor: true, ...status } : status);
   }
@@ -35,4 +39,10 @@ export function memberStatuses(raft: Raft): MemberStatus[] {
 /** A node has probably ended. */
 export function noteLost(raft: Raft, node: string): void {
   for (const [member, progress] of raft.progress) if (nodeOf(member) === node) progress.isLost = true;
+}
+
+/** A follower has shown that its disk is full. It repeats that within two election timeouts. */
+export function markFull(raft: Raft, member: MemberId): void {
+  const progress = raft.progress.get(member);
+  if (progress !== undefined) progress.fullUntilMs = raft.nowMs + 3 * raft.settings.electionTimeoutMs;
 }

@@ -51,6 +51,8 @@ export class Progress {
   isProbeLost = false;
   /** Number of consecutive probes that failed. */
   refusals = 0;
+  /** Until when its disk counts as full: see `MemberStatus.isFull`. */
+  fullUntilMs: number = Number.NEGATIVE_INFINITY;
   /** When a heartbeat response last allowed an append. */
   probedAtMs: number = Number.NEGATIVE_INFINITY;
   readonly inflight: Inflight;

@@ -1,6 +1,7 @@
 import { membersOf } from './configuration.js';
 import type { Entry, Index } from './entry.js';
 import type { MemberId } from './member.js';
+import { markFull } from './member-status.js';
 import type { Fetch, Fetched } from './message.js';
 import type { Raft } from './raft.js';
 import { becomeFollower } from './roles.js';
@@ -38,6 +39,7 @@ export function markUnreadable(raft: Raft, indexes: readonly Index[]): void {
 export function fetchNext(raft: Raft): void {
   // The received entries are not on disk yet.
   if (!isFetchNeeded(raft) || raft.writes.isRepairing || isSnapshotComing(raft)) return;
+  if (raft.fetching.isPaused(raft.nowMs)) return;
   const source = knownSource(raft);
   const target = source ?? nextInTurn(raft);
   if (target === null) return;
@@ -93,6 +95,8 @@ function nextInTurn({ fetching, leader, self, configuration }: Raft): MemberId |
  */
 export function handleFetch(raft: Raft, message: Fetch): void {
   if (!membersOf(raft.configuration).has(message.from)) return;
+  // Only a member with a full disk asks for an empty range.
+  if (message.last < message.first) markFull(raft, message.from);
   if (message.first <= raft.terms.start.index || raft.holes.has(message.first)) {
     serveSnapshot(raft, message);
     return;

@@ -137,7 +137,7 @@ function isHeard(raft: Raft, member: MemberId): boolean {
 }
 
 export function isFollowerIdle(raft: Raft): boolean {
-  const isSettled = raft.commitIndex === raft.lastIndex && raft.writes.count === 0 && raft.staging === null;
+  const isSettled = raft.commitIndex === raft.lastIndex && raft.writes.count === 0;
   const isAsked = raft.waitingReads.length > 0 || raft.askedReads.length > 0 || raft.reads.size > 0;
   return isSettled && !isAsked && raft.holes.size === 0 && !raft.isStorageRefusing;
 }

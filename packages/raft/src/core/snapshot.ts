@@ -43,6 +43,7 @@ export function handleSnapshotChunk(raft: Raft, message: SnapshotChunk): void {
     accept(raft, message.from, raft.commitIndex);
     return;
   }
+  if (raft.fetching.isPaused(raft.nowMs)) return;
   // A snapshot of the leader replaces any other, because the leader sends it until this member
   // confirms it.
   if (raft.staging === null || raft.staging.snapshot.id !== snapshot.id) {
@@ -110,6 +111,7 @@ export function staged(raft: Raft, persisted: WriteNumber): boolean {
 function maybeInstall(raft: Raft, { snapshot, isFetched }: Staging): void {
   if (raft.isLeader || raft.writes.isSpaceNeeded) return;
   raft.staging = null;
+  raft.fetching.snapshotStored();
   if (!isFetched) {
     if (isNeeded(raft, snapshot)) install(raft, snapshot);
     if (raft.leader !== null) accept(raft, raft.leader, snapshot.index);

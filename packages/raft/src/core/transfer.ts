@@ -60,7 +60,7 @@ export function furthestOther(raft: Raft): MemberId | null {
   let bestMatch = -1;
   for (const [member, progress] of raft.progress) {
     if (member === raft.self || !raft.configuration.voters.includes(member)) continue;
-    if (raft.isRecentlyHeard(progress) && progress.match > bestMatch) {
+    if (!progress.isLost && raft.isRecentlyHeard(progress) && progress.match > bestMatch) {
       best = member;
       bestMatch = progress.match;
     }
