@@ -237,7 +237,7 @@ export class NodeService implements Service {
     if (!isLeader || status.configuration.configuration.voters.length === 1) return;
     const signal = abortedAfter(this.#clock, handOverMsMax);
     // Otherwise, the other nodes elect a leader.
-    await handOver({ group, wakeup: this.#parts.wakeup, signal }).catch(() => {});
+    await handOver({ group, wakeup: this.#parts.wakeup, clock: this.#clock, signal }).catch(() => {});
   }
 }
 

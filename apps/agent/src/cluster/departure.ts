@@ -116,11 +116,11 @@ export class Departure {
   }
 
   async #handOver(group: Group, signal: AbortSignal, preferredNode?: string): Promise<void> {
-    const { wakeup, logger } = this.#with;
+    const { wakeup, clock, logger } = this.#with;
     const { id } = group.member;
     if (!leadsOthers(group)) return;
     try {
-      const leader = await handOver({ group, preferredNode, wakeup, signal });
+      const leader = await handOver({ group, preferredNode, wakeup, clock, signal });
       logger.info({ group: id, leader }, 'transferred leadership');
     } catch (error) {
       logger.info({ group: id, error }, 'could not transfer leadership: the other nodes will elect a leader');

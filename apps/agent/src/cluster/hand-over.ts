@@ -14,11 +14,14 @@ export interface HandOverComponents {
   readonly preferredNode?: string | undefined;
   /** Rung when the leader changes. */
   readonly wakeup: Wakeup;
+  readonly clock: Clock;
   readonly signal: AbortSignal;
 }
 
 /** Maximum duration of a transfer, with all its attempts. */
 export const handOverMsMax = 5000;
+/** Maximum wait for the result of the election. The other nodes may be stopping, too. */
+const electionMsMax = 2000;
 /** Time for clients to learn the new leader from a node that stops, before it closes. */
 export const lingerMs = 200;
 /** Interval between checks whether another node leads. */
@@ -31,21 +34,26 @@ const settledMs = 5000;
  * machine can exceed, so there may be several.
  *
  * @returns the new leader
- * @throws the signal's reason; ApiError if there is no other voter
+ * @throws the signal's reason; ApiError if no other voter is running, or none is elected
  */
-export async function handOver({ group, preferredNode, wakeup, signal }: HandOverComponents): Promise<MemberId> {
+export async function handOver({ group, preferredNode, wakeup, clock, signal }: HandOverComponents): Promise<MemberId> {
   const { member } = group;
   const tried: MemberId[] = [];
   while (member.isLeader) {
     signal.throwIfAborted();
     const successor = successorOf(group, '', { preferredNode, tried });
+    if (member.status.members.some((each) => each.member === successor && each.isLost)) {
+      throw new ApiError('FAILED_PRECONDITION', 'all other voters have stopped');
+    }
     tried.push(successor);
     const isDone = await untilAborted(member.transfer(successor), signal);
     if (!isDone) await wakeup.next(everyMs, signal);
   }
   // Clients that still ask this node learn the new leader from it.
-  await wakeup.until(() => member.leader !== null, { everyMs, signal });
-  return member.leader!;
+  const endMs = clock.monotonicMs() + electionMsMax;
+  await wakeup.until(() => member.leader !== null || clock.monotonicMs() >= endMs, { everyMs, signal });
+  if (member.leader === null) throw new ApiError('NO_LEADER', `no leader was elected within ${electionMsMax} ms`);
+  return member.leader;
 }
 
 /** Whether this node leads a group in which another voter could take over. */
@@ -86,14 +94,14 @@ export function successorOf({ member }: Group, node: string, preferences: Prefer
 
 /** Compares voters by a list of ranks. At the first difference, the higher rank wins. */
 function bySuitability({ preferredNode, tried = [] }: Preferences): (a: MemberStatus, b: MemberStatus) => number {
-  const ranksOf = ({ member, match, isCaughtUp, isLost, isPredecessor, steadyMs }: MemberStatus): number[] => {
+  const ranksOf = ({ member, match, isCaughtUp, isFull, isLost, isPredecessor, steadyMs }: MemberStatus): number[] => {
     // Voters that were not tried come first, and then the one whose attempt is the oldest.
     const turn = -tried.lastIndexOf(member);
     if (isLost || !isCaughtUp) return [0, Number(!isLost), turn, match];
     // A node that has just started is slow, and clients may have no connection to it yet. One that
     // has just given up its leadership may be stopping: with 1 ms, it wins only over a silent node.
     const steadiness = Math.min(steadyMs, isPredecessor && steadyMs < settledMs ? 1 : settledMs);
-    return [1, turn, steadiness, Number(nodeOf(member) === preferredNode), match];
+    return [1, turn, Number(!isFull), steadiness, Number(nodeOf(member) === preferredNode), match];
   };
   return (a, b) => {
     const ofA = ranksOf(a);

@@ -77,7 +77,7 @@ export class LeaderReturn {
     const successor = this.#successor;
     if (successor === undefined) return;
     const member = memberOf(successor);
-    const isReady = log.member.status.members.some((each) => each.member === member && each.isCaughtUp);
+    const isReady = log.member.status.members.some((each) => each.member === member && each.isCaughtUp && !each.isFull);
     if (!isReady) return;
     try {
       await log.member.transfer(member);

@@ -177,7 +177,7 @@ export class Replicas {
     const shared = [...this.#logs.values()].flatMap(({ log }) => (log !== undefined && leadsOthers(log) ? [log] : []));
     setMaxListeners(0, signal);
     const wakeup = new Wakeup({ clock });
-    const transfers = await Promise.allSettled(shared.map((group) => handOver({ group, wakeup, signal })));
+    const transfers = await Promise.allSettled(shared.map((group) => handOver({ group, wakeup, clock, signal })));
     for (const transfer of transfers) if (transfer.status === 'rejected') throw transfer.reason;
   }
 

@@ -1,4 +1,5 @@
 import { nodeClock } from '@commitlog/runtime/node';
+import { SimulatedClock } from '@commitlog/simulation';
 import { expect, it, vi } from 'vitest';
 import { type Group, handOver, successorOf } from '../../src/cluster/hand-over.js';
 import { Wakeup } from '../../src/cluster/wakeup.js';
@@ -20,7 +21,7 @@ function leading(failures: number) {
       return true;
     },
   };
-  return { asked, members, group: { member } as never, wakeup: new Wakeup({ clock: nodeClock }) };
+  return { asked, members, group: { member } as never, clock: nodeClock, wakeup: new Wakeup({ clock: nodeClock }) };
 }
 
 it('tries the voters in turn if attempts fail, and waits for the new leader', async () => {
@@ -44,12 +45,26 @@ it('tries a lagging voter again rather than a lost one', () => {
 });
 
 it('does not wait for a running attempt after the deadline', async () => {
-  const { group, wakeup } = leading(0);
+  const { group, wakeup, clock } = leading(0);
   const abort = new AbortController();
   vi.spyOn((group as Group).member, 'transfer').mockReturnValue(new Promise(() => {}));
-  const ended = handOver({ group, wakeup, signal: abort.signal });
+  const ended = handOver({ group, wakeup, clock, signal: abort.signal });
   abort.abort(new Error('too late'));
   await expect(ended).rejects.toThrow('too late');
+});
+
+it('gives up at once if all other voters have stopped', async () => {
+  const { members, ...components } = leading(0);
+  for (const member of members.slice(1)) Object.assign(member, { isLost: true });
+  await expect(handOver({ ...components, signal: new AbortController().signal })).rejects.toThrow('have stopped');
+});
+
+it('gives up if the election has no result', async () => {
+  const clock = new SimulatedClock();
+  const group = { member: { isLeader: false, leader: null } } as never;
+  const ended = handOver({ group, clock, wakeup: new Wakeup({ clock }), signal: new AbortController().signal });
+  clock.advance(2000);
+  await expect(ended).rejects.toMatchObject({ code: 'NO_LEADER' });
 });
 
 it('gives up at the deadline', async () => {
@@ -79,6 +94,7 @@ it.each([
   ['n3@d', { steadyMs: 100 }],
   ['n3@d', { isCaughtUp: false }],
   ['n3@d', { isLost: true }],
+  ['n3@d', { isFull: true }],
 ])('chooses %s if n2 is preferred and has %o', (successor, n2) => {
   const { group, members } = leading(0);
   Object.assign(members[1]!, { steadyMs: 5000 }, n2);

@@ -14,13 +14,13 @@ const entry: CatalogEntry = {
   ],
 };
 
-it('gives the leadership back after a while, once the other node has the log', async () => {
+it('gives the leadership back after a while, once the other node has the log and disk space', async () => {
   const clock = new SimulatedClock();
   const transfers: string[] = [];
   const member = {
     isLeader: true,
     self: 'b@2',
-    status: { members: [{ member: 'a@1', isCaughtUp: false }] },
+    status: { members: [{ member: 'a@1', isCaughtUp: false, isFull: false }] },
     transfer: async (to: string) => {
       transfers.push(to);
       member.isLeader = false;
@@ -38,7 +38,10 @@ it('gives the leadership back after a while, once the other node has the log', a
   leaderReturn.check();
   await pass(130);
   expect(transfers).toEqual([]);
-  member.status.members[0]!.isCaughtUp = true;
+  Object.assign(member.status.members[0]!, { isCaughtUp: true, isFull: true });
+  await pass(130);
+  expect(transfers).toEqual([]);
+  member.status.members[0]!.isFull = false;
   await pass(130);
   expect(transfers).toEqual(['a@1']);
   await pass(130);
