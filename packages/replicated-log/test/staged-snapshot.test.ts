@@ -40,6 +40,18 @@ test.each([0, 400_000])('a snapshot that does not fit in %i bytes is sent rarely
   expect(follower.firstOffset).toBe(3);
 });
 
+test('a follower counts as full during the pauses between its attempts', async () => {
+  const { logs, follower } = await missTrim(0);
+  await logs.pass(15_000);
+  const { member: leader } = await logs.leading();
+  for (let second = 0; second < 60; second += 1) {
+    await logs.pass(1000);
+    expect(leader.status.members).toContainEqual(
+      expect.objectContaining({ member: follower.member.self, isFull: true }),
+    );
+  }
+});
+
 test('a snapshot that does not fit gives its space back to the reserve at once', async () => {
   const disk = new SimulatedDisk();
   const reserve = new Reserve('/', disk.files, { bytes: 2 ** 21 });

@@ -7,7 +7,7 @@ import type { CoreSettings } from './settings.js';
  */
 const unansweredMax = 3;
 /** The longest pause after a snapshot that did not fit, in election timeouts. */
-const pauseMax = 5;
+export const pauseMax = 5;
 
 /**
  * When a member asks again for entries that its disk cannot read: late enough for a slow link, and

@@ -1,4 +1,5 @@
 import type { Index } from './entry.js';
+import { pauseMax } from './fetching.js';
 import { type MemberId, nodeOf } from './member.js';
 import { isCaughtUp } from './membership.js';
 import type { ProgressState } from './progress.js';
@@ -41,8 +42,12 @@ export function noteLost(raft: Raft, node: string): void {
   for (const [member, progress] of raft.progress) if (nodeOf(member) === node) progress.isLost = true;
 }
 
-/** A follower has shown that its disk is full. It repeats that within two election timeouts. */
+/**
+ * A follower's request has shown that its disk is full. Only every other request goes to the
+ * leader, and each may follow a pause.
+ */
 export function markFull(raft: Raft, member: MemberId): void {
   const progress = raft.progress.get(member);
-  if (progress !== undefined) progress.fullUntilMs = raft.nowMs + 3 * raft.settings.electionTimeoutMs;
+  const validMs = (2 * pauseMax + 3) * raft.settings.electionTimeoutMs;
+  if (progress !== undefined) progress.fullUntilMs = raft.nowMs + validMs;
 }
