@@ -105,6 +105,7 @@ export class InFlight {
 
   #write(batch: PendingBatch): void {
     this.#onStream.push(batch);
+    batch.sendCount += 1;
     this.#with.wire.send(batch.bytes, batch.expectedOffset);
     this.#with.observer?.sent?.(batch);
   }

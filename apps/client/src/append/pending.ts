@@ -81,6 +81,8 @@ export class PendingBatch {
   baseSequence = 0;
   /** A copy was sent without a response, so the batch may be in the log or arrive there later. */
   isMaybe = false;
+  /** How often it was passed to the wire. */
+  sendCount = 0;
   /** Why the batch will not be sent again. */
   refusal: ApiError | undefined;
   #builder: BatchBuilder | undefined;
@@ -158,9 +160,10 @@ export class PendingBatch {
     this.#release();
   }
 
-  /** Lets other batches overwrite the bytes. Do not use this batch afterwards. */
+  /** Lets others overwrite the bytes of an acknowledged batch. Do not use it afterwards. */
   recycle(): void {
-    sealedBuffers.release(this.bytes);
+    // An earlier copy could still wait in the queue of another stream.
+    if (this.sendCount === 1) sealedBuffers.release(this.bytes);
     this.#bytes = undefined;
   }
 

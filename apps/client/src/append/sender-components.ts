@@ -37,7 +37,7 @@ export interface Wire {
    * Sends a batch to the leader, after the batches sent before. Then calls `Sender.answered` for
    * each batch in order, or `Sender.broke`.
    *
-   * @param bytes valid only during the call: the wire copies them
+   * @param bytes may be overwritten once the log has acknowledged this copy
    */
   send(bytes: Buffer, expectedOffset: number | undefined): void;
   /**
