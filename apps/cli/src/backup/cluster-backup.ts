@@ -44,7 +44,8 @@ interface Options {
 const silentMax = 3;
 
 /**
- * Adds the new records of all logs to the backup of a cluster. The first run creates it.
+ * Adds the new records of all logs to the backup of a cluster. The first run creates it. Lock the
+ * directory before: an older run would remove new logs from the list when it ends.
  *
  * @throws CommitlogError if the cluster does not answer; BrokenOff if `default` has other records,
  *   because the backup then belongs to another cluster; CommandError `wrong-file` if two logs

@@ -2,6 +2,7 @@ import type { Command } from 'commander';
 import { BackupLog } from '../backup/backup-log.js';
 import { updateBackup } from '../backup/cluster-backup.js';
 import { type ConnectionOptions, withConnection } from '../connection.js';
+import { whileLocked } from '../directory-lock.js';
 import { CommandError, statusOf } from '../errors.js';
 import type { Invocation } from '../invocation.js';
 import { nonEmpty } from '../kinds.js';
@@ -60,7 +61,8 @@ async function backUpCluster(dir: string, options: ConnectionOptions, invocation
   const onProgress = (log: string, left: number): void =>
     progress.show(() => `backing up ${log}: ${some(left, 'record')} left`);
   await withClient(options, invocation, async (client, signal) => {
-    const updated = await updateBackup(dir, client, { world, signal, onProgress }).finally(() => progress.end());
+    const update = () => updateBackup(dir, client, { world, signal, onProgress });
+    const updated = await whileLocked({ dir, waitMs: 0 }, world, update).finally(() => progress.end());
     const { logs, groups, failures, groupFailures, partialForks } = updated;
     const added = logs.reduce((sum, log) => sum + log.added, 0);
     const records = logs.reduce((sum, { firstOffset, nextOffset }) => sum + nextOffset - firstOffset, 0);

@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { type ConnectionOptions, connectionOf, withConnection } from '../connection.js';
 import type { Context } from '../contexts/context.js';
-import { readContexts, requireContext, writeContexts } from '../contexts/context-file.js';
+import { changeContexts, readContexts, requireContext } from '../contexts/context-file.js';
 import type { Invocation } from '../invocation.js';
 import { nonEmpty } from '../kinds.js';
 import { table } from '../presentation/table.js';
@@ -23,8 +23,7 @@ export function contextCommands(parent: Command, invocation: Invocation): void {
       // The current context has no influence on a new one.
       if (options.context === undefined) delete invocation.context;
       const added = contextOf(options, invocation);
-      const { contexts } = await readContexts(world);
-      await writeContexts({ current: name, contexts: { ...contexts, [name]: added } }, world);
+      await changeContexts(({ contexts }) => ({ current: name, contexts: { ...contexts, [name]: added } }), world);
       print({ json: { name, ...added }, text: `saved ${name}, which commands use from now on\n` });
     });
   context
@@ -32,9 +31,10 @@ export function contextCommands(parent: Command, invocation: Invocation): void {
     .description('choose the context that commands use')
     .argument('<name>', 'a context that `commitlog context list` shows')
     .action(async (name: string) => {
-      const { contexts } = await readContexts(world);
-      requireContext(name, contexts);
-      await writeContexts({ current: name, contexts }, world);
+      await changeContexts(({ contexts }) => {
+        requireContext(name, contexts);
+        return { current: name, contexts };
+      }, world);
       print({ json: { current: name }, text: `commands use ${name} from now on\n` });
     });
   context
@@ -59,10 +59,11 @@ export function contextCommands(parent: Command, invocation: Invocation): void {
     .description('remove a context; certificates and servers are not touched')
     .argument('<name>', 'a context that `commitlog context list` shows')
     .action(async (name: string) => {
-      const { current, contexts } = await readContexts(world);
-      requireContext(name, contexts);
-      const { [name]: _, ...others } = contexts;
-      await writeContexts({ ...(current !== undefined && current !== name && { current }), contexts: others }, world);
+      await changeContexts(({ current, contexts }) => {
+        requireContext(name, contexts);
+        const { [name]: _, ...others } = contexts;
+        return { ...(current !== undefined && current !== name && { current }), contexts: others };
+      }, world);
       print({ json: { removed: name }, text: `removed ${name}\n` });
     });
 }

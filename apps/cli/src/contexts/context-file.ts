@@ -1,6 +1,7 @@
 import { dirname, join } from 'node:path';
 import { hasErrorCode, replaceFile } from '@commitlog/runtime';
-import { CommandError } from '../errors.js';
+import { whileLocked } from '../directory-lock.js';
+import { CommandError, isExpected } from '../errors.js';
 import { readText, unwritable } from '../small-file.js';
 import type { World } from '../world.js';
 import type { Context } from './context.js';
@@ -13,9 +14,10 @@ export interface Contexts {
 }
 
 const fileBytesMax = 1024 * 1024;
+const lockWaitMs = 5000;
 const none: Contexts = { contexts: {} };
 
-type Components = Pick<World, 'environment' | 'files'>;
+type Components = Pick<World, 'environment' | 'files' | 'clock'>;
 
 /** The file with the contexts, as the XDG Base Directory Specification places it. */
 function pathOf({ environment }: Components): string | undefined {
@@ -45,25 +47,33 @@ export async function readContexts(components: Components): Promise<Contexts> {
   }
 }
 
-/** @throws CommandError `unwritable-file` */
-export async function writeContexts(contexts: Contexts, components: Components): Promise<void> {
+/**
+ * Changes the contexts without losing the change of a concurrent command.
+ *
+ * @returns the new contexts
+ * @throws CommandError `unwritable-file`, and as {@link readContexts}; LogError `locked`
+ */
+export async function changeContexts(
+  change: (before: Contexts) => Contexts,
+  components: Components,
+): Promise<Contexts> {
   const path = pathOf(components);
   if (path === undefined) {
     throw new CommandError('unwritable-file', 'contexts need a home directory: set HOME or XDG_CONFIG_HOME');
   }
+  const save = async (): Promise<Contexts> => {
+    const contexts = change(await readContexts(components));
+    const text = `${JSON.stringify(contexts, undefined, 2)}\n`;
+    await replaceFile(components.files, { path, text, permissions: 0o600 }).catch((error: unknown) => {
+      throw unwritable(error, path);
+    });
+    return contexts;
+  };
   try {
-    await components.files.makeDirectory(dirname(path));
-    await replaceFile(components.files, {
-      path,
-      text: `${JSON.stringify(contexts, undefined, 2)}\n`,
-      permissions: 0o600,
-    });
-  } catch (error) {
-    const why = unwritable(error, path);
-    throw new CommandError('unwritable-file', `the context cannot be saved: ${why.message}`, {
-      path,
-      cause: error,
-    });
+    return await whileLocked({ dir: dirname(path), waitMs: lockWaitMs }, components, save);
+  } catch (cause) {
+    if (!(cause instanceof CommandError && cause.code === 'unwritable-file')) throw cause;
+    throw new CommandError('unwritable-file', `the context cannot be saved: ${cause.message}`, { path, cause });
   }
 }
 
@@ -97,12 +107,14 @@ export async function offerContext(
   context: Context,
   components: Components,
 ): Promise<boolean | undefined> {
+  const add = ({ current = name, contexts }: Contexts): Contexts => ({
+    current,
+    contexts: { ...contexts, [name]: { ...contexts[name], ...context } },
+  });
   try {
-    const { current = name, contexts } = await readContexts(components);
-    await writeContexts({ current, contexts: { ...contexts, [name]: { ...contexts[name], ...context } } }, components);
-    return current === name;
+    return (await changeContexts(add, components)).current === name;
   } catch (error) {
-    if (error instanceof CommandError) return undefined;
+    if (isExpected(error)) return undefined;
     throw error;
   }
 }

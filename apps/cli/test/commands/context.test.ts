@@ -18,6 +18,13 @@ async function user() {
 }
 
 describe('contexts', () => {
+  it('concurrent commands save all their contexts', async () => {
+    const { run, names } = await user();
+    await Promise.all(['a', 'b', 'c'].map((name) => run(`context add ${name} --servers ${name}:1 --insecure`)));
+    await run('context use a');
+    expect(await names()).toEqual(expect.arrayContaining(['a*', 'b', 'c']));
+  });
+
   it('commands need no connection flags after `context add`', async () => {
     const { run, names } = await user();
     const address = node.environment.COMMITLOG_SERVERS;
