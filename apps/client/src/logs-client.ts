@@ -83,9 +83,10 @@ export class LogsClient implements Logs {
       requireSettings(wanted, "{ retention: { maxAge: '30d' } }");
       return { log: named(name), ...wireSettings(wanted) };
     };
+    const describe = this.#describer(name);
     let request = requestOf(typeof settings === 'function' ? {} : settings);
     const readCondition = async (how: CallTimeout): Promise<Condition> => {
-      const { log, revision } = await this.#session.logs.describeLog({ log: name }, how);
+      const { log, revision } = await describe(how);
       if (typeof settings === 'function') request = requestOf(returnedSettings(settings(described(log))));
       return { unchangedSince: revision };
     };
@@ -101,9 +102,8 @@ export class LogsClient implements Logs {
       throw invalid(`before: expected a whole number from 0 to 2^53 − 1, got ${String(before)}`);
     }
     const request = { log: named(name), beforeOffset: BigInt(before) };
-    const readCondition = async (how: CallTimeout): Promise<Condition> => ({
-      logId: (await this.#session.logs.describeLog({ log: name }, how)).log?.id,
-    });
+    const describe = this.#describer(name);
+    const readCondition = async (how: CallTimeout): Promise<Condition> => ({ logId: (await describe(how)).log?.id });
     const { startOffset } = await this.#call(
       (client, how, condition) => client.trimLog({ ...request, ...condition }, how),
       { feature: 'trim logs', readCondition },
@@ -113,9 +113,10 @@ export class LogsClient implements Logs {
 
   async delete(name: string): Promise<LogDescription> {
     const request = { log: named(name) };
+    const describe = this.#describer(name);
     const { log } = await this.#call((client, how, condition) => client.deleteLog({ ...request, ...condition }, how), {
       isRepeatable: false,
-      readCondition: async (how) => ({ unchangedSince: (await this.#session.logs.describeLog(request, how)).revision }),
+      readCondition: async (how) => ({ unchangedSince: (await describe(how)).revision }),
     });
     return described(log);
   }
@@ -136,6 +137,18 @@ export class LogsClient implements Logs {
     const request = { logs: [logs].flat(), actions: [allow].flat(), ttlMs: BigInt(msOf('ttl', ttl)) };
     const { token, expireTimeMs } = await this.#call((client, how) => client.createToken(request, how));
     return { token, expireTimeMs: Number(expireTimeMs) };
+  }
+
+  /** Describes a log for each attempt of a call, and refuses a new log with the same name. */
+  #describer(name: string): (how: CallTimeout) => Promise<logsV1.DescribeLogResponse> {
+    let id: string | undefined;
+    return async (how) => {
+      const response = await this.#session.logs.describeLog({ log: name }, how);
+      id ??= response.log?.id;
+      if (response.log?.id === id) return response;
+      const message = `the log "${name}" was deleted and created again during the call: the new log is unchanged`;
+      throw new CommitlogError('LOG_NOT_FOUND', message);
+    };
   }
 
   #call<T>(call: Call<T>, options: Partial<AnyServerOptions> = {}): Promise<T> {

@@ -104,7 +104,8 @@ export interface Logs {
   /**
    * Changes the given settings. `retention` is replaced as a whole. To keep one of its limits, pass
    * a function: `({ retention }) => ({ retention: { ...retention, maxBytes } })`. It is called
-   * again if the log changes meanwhile, so no concurrent change is lost.
+   * again if the log changes meanwhile, possibly with its own result. So it must not compute
+   * relative values, such as half of a limit.
    */
   change(name: string, settings: LogSettings | ((log: LogDescription) => LogSettings)): Promise<LogDescription>;
   /**

@@ -183,6 +183,22 @@ test('a change by a function keeps a limit that is raised while it is sent', asy
   await expect(admin.logs.change('raised', (async () => ({})) as never)).rejects.toThrow('got a promise');
 });
 
+test.each(['change', 'delete'] as const)('a repeated %s leaves a new log with the same name', async (call) => {
+  const name = `again-${call}`;
+  await client.logs.create(name);
+  const admin = await relayed(`${call}Log`, async (send) => {
+    await client.logs.delete(name);
+    await client.logs.create(name);
+    return await send();
+  });
+
+  await expect(admin.logs[call](name, { retention: { maxAge: '1s' } })).rejects.toMatchObject({
+    code: 'LOG_NOT_FOUND',
+  });
+
+  expect((await client.logs.describe(name)).retention).toEqual({});
+});
+
 test('resets of different logs in one group do not refuse each other', async () => {
   await Promise.all(['left', 'right'].map(createWithRecord));
   await client.groups.reset('both', { to: 'start', logs: ['left', 'right'] });

@@ -114,7 +114,9 @@ it('the console shows and changes the logs of a running server', async () => {
   for (const body of ['a\tb\r\n', '\u001b[1mé', '\0\0\0\u0007'])
     await fetch(stream, { method: 'POST', body: new Blob([body], { type: 'application/octet-stream' }) });
   expect((await fetch(following)).status).toBe(400);
-  expect(await act(`trim-log?log=chat/42&before=1&log-id=${logId}`)).toMatch('it was created again');
+  for (const action of ['trim-log?before=1&', 'change-log?retention=1s&', 'delete-log?']) {
+    expect(await act(`${action}log=chat/42&log-id=${logId}`)).toMatch('it was created again');
+  }
   const { settings: ofDefault } = (await get('log?log=default')) as LogAnswer;
   expect(await act(`trim-log?log=default&before=0&log-id=${ofDefault!.logId}`)).toEqual({ start: 0 });
   // A small integer is valid UTF-8, but would be invisible.

@@ -39,7 +39,7 @@ export interface LogAnswer extends ShownLog {
 
 /** Quantities have the form that the command line takes, such as `30d`. */
 export interface ShownSettings {
-  /** As `log-id` of a trim, it protects a new log with the same name. */
+  /** As `log-id` of an action, it protects a new log with the same name. */
   readonly logId?: string;
   /** Whether they can be changed, and the log deleted: `default` belongs to the cluster. */
   readonly isFixed: boolean;

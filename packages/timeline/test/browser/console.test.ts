@@ -256,7 +256,7 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
     await page.getByRole('button', { name: 'Delete', exact: true }).press('Enter');
     await page.getByText('commitlog log undelete chat/44').waitFor();
     await page.getByRole('heading', { name: 'Logs' }).waitFor();
-    expect(log.actions.splice(0)).toEqual(['delete-log?log=chat/44']);
+    expect(log.actions.splice(0)).toEqual(['delete-log?log=chat/44&log-id=a1']);
     await page.close();
   });
 
@@ -437,7 +437,7 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
     await page.getByLabel('Keep records for').fill('');
     await page.keyboard.press('Enter');
     await page.getByText('Changed the log chat/42.').waitFor();
-    expect(log.actions.splice(0)).toEqual(['change-log?log=chat/42&retention=unlimited']);
+    expect(log.actions.splice(0)).toEqual(['change-log?log=chat/42&retention=unlimited&log-id=a1']);
     await page.getByRole('button', { name: 'Change' }).click();
     await page.getByLabel('Keep records for').fill('30s');
     await page.getByLabel('Maximum size').fill('1GiB');
@@ -446,7 +446,7 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
     expect(log.actions).toEqual([]);
     await page.getByRole('dialog').getByRole('button', { name: 'Change', exact: true }).click();
     await page.getByRole('dialog').waitFor({ state: 'detached' });
-    expect(log.actions.splice(0)).toEqual(['change-log?log=chat/42&retention=30s&max-bytes=1GiB']);
+    expect(log.actions.splice(0)).toEqual(['change-log?log=chat/42&retention=30s&max-bytes=1GiB&log-id=a1']);
     await page.close();
   });
 

@@ -22,19 +22,11 @@ export const actions: Actions = {
   },
   'change-log': async (request) => {
     const { parameters, context, services } = request;
-    const log = adminOf(request);
-    // Without the condition, this could undo a concurrent change of the other limit.
-    for (;;) {
-      context.signal.throwIfAborted();
-      const { log: before, revision: unchangedSince } = await services.logsService.describeLog({ log }, context);
+    await whileUnchanged(request, (condition, before) => {
       const settings = { replicas: replicasOf(parameters), retention: retentionOf(parameters, before?.retention) };
-      try {
-        await services.logsService.changeLog({ log, unchangedSince, ...settings }, context);
-        return {};
-      } catch (error) {
-        if (!(error instanceof ApiError && error.code === 'ABORTED')) throw error;
-      }
-    }
+      return services.logsService.changeLog({ ...condition, ...settings }, context);
+    });
+    return {};
   },
   'trim-log': async (request) => {
     const beforeOffset = BigInt(wholeNumber(request.parameters, 'before'));
@@ -43,8 +35,7 @@ export const actions: Actions = {
     return { start: Number(startOffset) };
   },
   'delete-log': async (request) => {
-    const log = adminOf(request);
-    await request.services.logsService.deleteLog({ log }, request.context);
+    await whileUnchanged(request, (condition) => request.services.logsService.deleteLog(condition, request.context));
     return {};
   },
   'reset-group': async (request) => {
@@ -78,6 +69,33 @@ export const actions: Actions = {
     );
   },
 };
+
+/**
+ * Makes a conditional call, and repeats it after a conflict. So it neither undoes a concurrent
+ * change, nor affects a new log with the same name.
+ */
+async function whileUnchanged(
+  request: ConsoleRequest,
+  call: (condition: logsV1.DeleteLogRequest, before: logsV1.LogDescription | undefined) => unknown,
+): Promise<void> {
+  const { parameters, context, services } = request;
+  const log = adminOf(request);
+  for (let id = parameters['log-id']; ; ) {
+    context.signal.throwIfAborted();
+    const { log: before, revision } = await services.logsService.describeLog({ log }, context);
+    id ??= before?.id;
+    if (before?.id !== id) {
+      const message = `the log "${log}" has another id, because it was created again: reload the page`;
+      throw new ApiError('LOG_NOT_FOUND', message, { metadata: { log } });
+    }
+    try {
+      await call({ log, unchangedSince: revision }, before);
+      return;
+    } catch (error) {
+      if (!(error instanceof ApiError && error.code === 'ABORTED')) throw error;
+    }
+  }
+}
 
 /** The log of a request, which the visitor may administer. @throws ApiError */
 function adminOf(request: ConsoleRequest): string {

@@ -48,10 +48,15 @@ export function changeLog(log: string, settings: ShownSettings): Action {
     needsWarning: (parameters) => lossesOf(parameters).length > 0,
     warning: async ({ parameters }) => lossesOf(parameters).join(' '),
     run: async ({ parameters, server, signal }) => {
-      await server.act('change-log', parameters, signal);
+      await server.act('change-log', withLogId(parameters, settings), signal);
       return `Changed the log ${log}.`;
     },
   };
+}
+
+/** A dialog may stay open while another log gets the name. */
+function withLogId(parameters: Parameters, { logId }: ShownSettings): Parameters {
+  return logId === undefined ? parameters : { ...parameters, 'log-id': logId };
 }
 
 /** Says what each new limit deletes. */
@@ -62,7 +67,7 @@ function lossesOf({ retention = 'unlimited', 'max-bytes': maxBytes = 'unlimited'
   return losses;
 }
 
-export function trimLog(log: string, { logId }: ShownSettings): Action {
+export function trimLog(log: string, settings: ShownSettings): Action {
   return {
     name: 'trim-log',
     title: `Delete the oldest records of ${log}`,
@@ -77,13 +82,13 @@ export function trimLog(log: string, { logId }: ShownSettings): Action {
       return `Up to ${recordsText(count)} will be deleted for good.`;
     },
     run: async ({ parameters, server, signal }) => {
-      const { start } = await server.act('trim-log', { ...parameters, ...(logId && { 'log-id': logId }) }, signal);
+      const { start } = await server.act('trim-log', withLogId(parameters, settings), signal);
       return `The log ${log} now starts at offset ${countText(start)}.`;
     },
   };
 }
 
-export function deleteLog(log: string): Action {
+export function deleteLog(log: string, settings: ShownSettings): Action {
   return {
     name: 'delete-log',
     title: `Delete ${log}`,
@@ -98,7 +103,7 @@ export function deleteLog(log: string): Action {
       return `The log with its ${recordsText(end - start)} (${sizeText(bytes)}) will be deleted.${readers}`;
     },
     run: async ({ parameters, server, signal }) => {
-      await server.act('delete-log', parameters, signal);
+      await server.act('delete-log', withLogId(parameters, settings), signal);
       return `Deleted the log ${log}. Unless it is a fork, this brings it back for 24 hours: commitlog log undelete ${log}`;
     },
     goTo: () => addressOf([]),

@@ -83,7 +83,7 @@ export class LogFacts {
     if (settings === undefined) return;
     const name = this.#name;
     const change = actionButton('Change', () => changeLog(name, this.#answer!.settings!), this.#with);
-    const remove = actionButton('Delete the log', () => deleteLog(name), this.#with);
+    const remove = actionButton('Delete the log', () => deleteLog(name, this.#answer!.settings!), this.#with);
     const trim = actionButton('Delete old records', () => trimLog(name, this.#answer!.settings!), this.#with);
     this.#actions.replaceChildren(...(settings.isFixed ? [trim] : [change, trim, remove]));
   }
