@@ -24,7 +24,8 @@ export async function whileLocked<T>(settings: LockSettings, world: Components, 
   try {
     return await change();
   } finally {
-    await lock.release();
+    // The lock also ends with this process.
+    await lock.release().catch(() => {});
   }
 }
 

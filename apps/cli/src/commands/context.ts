@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { type ConnectionOptions, connectionOf, withConnection } from '../connection.js';
 import type { Context } from '../contexts/context.js';
-import { changeContexts, readContexts, requireContext } from '../contexts/context-file.js';
+import { changeContexts, chosenContext, readContexts, requireContext } from '../contexts/context-file.js';
 import type { Invocation } from '../invocation.js';
 import { nonEmpty } from '../kinds.js';
 import { table } from '../presentation/table.js';
@@ -31,6 +31,8 @@ export function contextCommands(parent: Command, invocation: Invocation): void {
     .description('choose the context that commands use')
     .argument('<name>', 'a context that `commitlog context list` shows')
     .action(async (name: string) => {
+      // A wrong name must not create the directory.
+      await chosenContext(name, world);
       await changeContexts(({ contexts }) => {
         requireContext(name, contexts);
         return { current: name, contexts };
@@ -59,6 +61,8 @@ export function contextCommands(parent: Command, invocation: Invocation): void {
     .description('remove a context; certificates and servers are not touched')
     .argument('<name>', 'a context that `commitlog context list` shows')
     .action(async (name: string) => {
+      // A wrong name must not create the directory.
+      await chosenContext(name, world);
       await changeContexts(({ current, contexts }) => {
         requireContext(name, contexts);
         const { [name]: _, ...others } = contexts;

@@ -89,6 +89,9 @@ async function restore(from: string, to: string, options: RestoreOptions, invoca
         const message = `${dir} is incomplete: the command was interrupted. Remove the directory, then try again`;
         throw new CommandError('interrupted', message, { path: dir, cause });
       }
+      if (hasErrorCode(cause, 'LOCKED', 'not-this-node')) {
+        throw new CommandError('file-exists', (cause as Error).message, { path: dir, cause });
+      }
       if (!isCausedByFullDisk(cause)) throw cause;
       const message = `${dir} is incomplete: the disk, a quota or the file size limit is exhausted. Remove the directory, free some space, then try again`;
       throw new CommandError('unwritable-file', message, { path: dir, cause });
