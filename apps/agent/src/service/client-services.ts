@@ -99,6 +99,7 @@ export function clientServices(
         ...view.servers(),
         batchBytesMax: batchBytesMax(),
         acceptsLz4: protocol() >= protocolNumbers.compression,
+        clusterId: admin.clusterId,
       }),
       legacyClients,
       clock,

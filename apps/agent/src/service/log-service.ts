@@ -44,6 +44,7 @@ export interface LogServiceComponents {
     readonly batchBytesMax?: number;
     /** Whether all nodes store compressed batches. Default: false. */
     readonly acceptsLz4?: boolean;
+    readonly clusterId?: string;
   };
   /** Resolves when this node knows a leader of this term or a later one, or after a second. */
   readonly leaderOf?: (term: number, signal: AbortSignal) => Promise<void>;
@@ -117,12 +118,13 @@ export class LogService implements Handlers<LogDefinition> {
       const term = requireInteger('min_leader_term', request.minLeaderTerm, 0);
       await this.#with.leaderOf?.(term, context.signal);
     }
-    const { servers, term, batchBytesMax = batchBytesMaxDefault, acceptsLz4 } = this.#with.servers();
+    const { servers, term, batchBytesMax = batchBytesMaxDefault, acceptsLz4, clusterId } = this.#with.servers();
     return {
       servers: servers.map(({ id, address, isLeader }) => ({ id, rpcAddr: address, isLeader })),
       term: BigInt(term),
       batchBytesMax,
       acceptsLz4,
+      clusterId,
     };
   }
 

@@ -35,6 +35,8 @@ export interface BackedUpGroup {
 
 /** What the backup of a cluster has, as of its last run. */
 export interface BackupContents {
+  /** Absent if the command or the servers were of an earlier release. */
+  readonly clusterId?: string | undefined;
   readonly logs: readonly BackedUpLog[];
   readonly groups: readonly BackedUpGroup[];
 }
@@ -82,12 +84,12 @@ export async function readContents(dir: string, world: Pick<World, 'files'>): Pr
     throw error;
   }
   try {
-    const { version: found, logs, deletedLogs = [], groups } = JSON.parse(text) as StoredContents;
+    const { version: found, clusterId, logs, deletedLogs = [], groups } = JSON.parse(text) as StoredContents;
     if (found !== version) throw new TypeError(`expected version ${version}, found ${String(found)}`);
     for (const [name, list] of Object.entries({ logs, deletedLogs, groups })) {
       if (!Array.isArray(list)) throw new TypeError(`expected a list "${name}"`);
     }
-    return { logs: [...logs, ...deletedLogs], groups };
+    return { clusterId, logs: [...logs, ...deletedLogs], groups };
   } catch (cause) {
     const message = `${path} cannot be used: ${(cause as Error).message}`;
     throw new CommandError('wrong-file', message, { path, cause });
@@ -101,11 +103,12 @@ export async function readContents(dir: string, world: Pick<World, 'files'>): Pr
  */
 export async function writeContents(
   dir: string,
-  { logs, groups }: BackupContents,
+  { clusterId, logs, groups }: BackupContents,
   { files }: Pick<World, 'files'>,
 ): Promise<void> {
   const stored: StoredContents = {
     version,
+    clusterId,
     logs: logs.filter(({ deleteTimeMs }) => deleteTimeMs === undefined),
     deletedLogs: logs.filter(({ deleteTimeMs }) => deleteTimeMs !== undefined),
     groups,

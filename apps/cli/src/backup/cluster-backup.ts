@@ -7,7 +7,7 @@ import type { World } from '../world.js';
 import { requireDistinct } from './backup-check.js';
 import { type BackedUpGroup, type BackedUpLog, directoryOf, readContents, writeContents } from './backup-contents.js';
 import { BackupLog, BrokenOff } from './backup-log.js';
-import { earlierEntries, entryIds, withCursorIds, withSourceIds } from './log-identity.js';
+import { earlierEntries, entryIds, requireSameCluster, withCursorIds, withSourceIds } from './log-identity.js';
 
 /** A log whose new records were added. */
 export interface UpdatedLog {
@@ -40,6 +40,11 @@ interface Options {
   readonly onProgress: (log: string, recordsLeft: number) => void;
 }
 
+interface Components {
+  readonly world: World;
+  readonly askClusterId: () => Promise<string | undefined>;
+}
+
 /** Number of consecutive logs without an answer after which the cluster counts as unreachable. */
 const silentMax = 3;
 
@@ -47,14 +52,13 @@ const silentMax = 3;
  * Adds the new records of all logs to the backup of a cluster. The first run creates it. Lock the
  * directory before: an older run would remove new logs from the list when it ends.
  *
- * @throws CommitlogError if the cluster does not answer; BrokenOff if `default` has other records,
- *   because the backup then belongs to another cluster; CommandError `wrong-file` if two logs
- *   share a directory
+ * @throws CommitlogError if the cluster does not answer; BrokenOff if the backup belongs to
+ *   another cluster; CommandError `wrong-file` if two logs share a directory
  */
 export async function updateBackup(
   dir: string,
   client: Commitlog,
-  { world, ...options }: Options & { readonly world: World },
+  { world, askClusterId, ...options }: Options & Components,
 ): Promise<UpdatedBackup> {
   const answerTo = <T>(request: Promise<T>): Promise<T> => untilAborted(request, options.signal);
   const found = await readContents(dir, world);
@@ -71,6 +75,8 @@ export async function updateBackup(
   let silent = 0;
   const listed = await answerTo(logsOf(client));
   const entries = earlierEntries(listed, before.logs);
+  const clusterId = (await askClusterId()) ?? before.clusterId;
+  requireSameCluster(dir, before, { clusterId, entries });
   const owned = new Set(before.logs.flatMap(({ directory }) => directory ?? []));
   const ids = new Set(listed.map(({ id }) => id));
   /** The logs that this run does not find, by id, with their entries in the last run. */
@@ -115,7 +121,7 @@ export async function updateBackup(
   const current = groups.map(withIds);
   const saved = failures.length === 0 ? current : withEarlierCursors(current, before.groups.map(withIds));
   const kept = deniedGroups.map(({ earlier }) => withIds(earlier));
-  const after = { logs: withSourceIds(contents, before.logs, idOf), groups: [...saved, ...kept] };
+  const after = { clusterId, logs: withSourceIds(contents, before.logs, idOf), groups: [...saved, ...kept] };
   requireDistinct(dir, after.logs);
   await writeContents(dir, after, world);
   const known = new Set([...ids, ...deniedLogs.map(({ earlier }) => earlier.id)]);

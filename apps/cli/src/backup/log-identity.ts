@@ -1,5 +1,6 @@
 import type { LogDescription } from '@commitlog/client';
-import type { BackedUpGroup, BackedUpLog } from './backup-contents.js';
+import type { BackedUpGroup, BackedUpLog, BackupContents } from './backup-contents.js';
+import { BrokenOff } from './backup-log.js';
 
 /**
  * Finds the entries of the last run for the logs of a cluster. No two logs get the same entry.
@@ -23,6 +24,26 @@ export function earlierEntries(
     if (entry !== undefined) entries.set(id, entry);
   }
   return entries;
+}
+
+/**
+ * Refuses a cluster with another id, unless it was restored: then it has a log of the last run.
+ * Otherwise, all logs of the backup would count as deleted. Every cluster has `default`, so only
+ * its records can tell, and `BackupLog` compares them.
+ *
+ * @throws BrokenOff
+ */
+export function requireSameCluster(
+  dir: string,
+  before: BackupContents,
+  { clusterId, entries }: Pick<BackupContents, 'clusterId'> & { readonly entries: ReadonlyMap<string, BackedUpLog> },
+): void {
+  if (before.clusterId === undefined || before.clusterId === clusterId) return;
+  const isNamed = ({ name }: BackedUpLog): boolean => name !== 'default';
+  const example = before.logs.find(isNamed);
+  if (example === undefined || [...entries.values()].some(isNamed)) return;
+  const message = `${dir} is the backup of the cluster ${before.clusterId}, but this is ${clusterId}, without its logs such as "${example.name}": check the servers, or start another backup in an empty directory`;
+  throw new BrokenOff('other-records', message, dir);
 }
 
 /**

@@ -91,6 +91,13 @@ export class Admin {
     return await this.#anyServer((server, timeoutMs) => ask(this.#client(server), timeoutMs), first);
   }
 
+  /** The id of the cluster; `undefined` from a server of an earlier release. */
+  async clusterId(): Promise<string | undefined> {
+    const ask = (server: string, timeoutMs: number) =>
+      this.#channel(server).client(logV1.LogDefinition).getServers({}, { timeoutMs });
+    return (await this.#anyServer(ask, 0)).clusterId;
+  }
+
   /** @param first index of the server that is asked first */
   async #anyServer<T>(ask: (server: string, timeoutMs: number) => Promise<T>, first: number): Promise<T> {
     const { servers: all, deadlineMs } = this.#connection;

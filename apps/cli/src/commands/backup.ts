@@ -1,3 +1,4 @@
+import { untilAborted } from '@commitlog/runtime';
 import type { Command } from 'commander';
 import { BackupLog } from '../backup/backup-log.js';
 import { updateBackup } from '../backup/cluster-backup.js';
@@ -10,6 +11,7 @@ import { withClient, withLog } from '../log-client.js';
 import { Progress } from '../presentation/progress.js';
 import { count, range, some } from '../presentation/quantity.js';
 import { table } from '../presentation/table.js';
+import { withAdmin } from './cluster.js';
 
 interface BackupOptions extends ConnectionOptions {
   readonly log?: string;
@@ -47,8 +49,9 @@ Example:
         const message = `${dir} is the data directory of a node: name the directory that the backup is written to`;
         throw new CommandError('wrong-file', message, { path: dir });
       }
-      // Backups of earlier releases have one log, and go on as they are.
-      const isOneLog = log !== undefined || names.includes('MANIFEST');
+      // Backups of earlier releases have one log, and go on as they are. Two first runs at once
+      // can leave both files. Then `restore` uses the list.
+      const isOneLog = log !== undefined || (names.includes('MANIFEST') && !names.includes('BACKUP.json'));
       if (!isOneLog) return await backUpCluster(dir, options, invocation);
       const hint = log === undefined ? onlyDefault : '';
       await backUpLog(dir, { ...options, log: log ?? 'default' }, hint, invocation);
@@ -61,7 +64,9 @@ async function backUpCluster(dir: string, options: ConnectionOptions, invocation
   const onProgress = (log: string, left: number): void =>
     progress.show(() => `backing up ${log}: ${some(left, 'record')} left`);
   await withClient(options, invocation, async (client, signal) => {
-    const update = () => updateBackup(dir, client, { world, signal, onProgress });
+    const askClusterId = () =>
+      withAdmin({ ...options, isForLog: true }, invocation, (admin) => untilAborted(admin.clusterId(), signal));
+    const update = () => updateBackup(dir, client, { world, signal, onProgress, askClusterId });
     const updated = await whileLocked({ dir, waitMs: 0 }, world, update).finally(() => progress.end());
     const { logs, groups, failures, groupFailures, partialForks } = updated;
     const added = logs.reduce((sum, log) => sum + log.added, 0);

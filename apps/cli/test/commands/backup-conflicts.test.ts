@@ -4,6 +4,7 @@ import { type Result, scratch, typed } from '../command-line.js';
 import { oneNode } from '../one-node.js';
 
 const node = oneNode();
+const other = oneNode();
 
 it('refuses a second run while the first has yet to write its list of logs', async () => {
   const { dir } = await scratch();
@@ -20,4 +21,40 @@ it('refuses a second run while the first has yet to write its list of logs', asy
 
   expect(second).toMatchObject({ status: 2, err: expect.stringContaining(`process ${process.pid}`) });
   expect(await backUp()).toMatchObject({ status: 0 });
+});
+
+/** Runs commands against a node, in a new directory. */
+async function user() {
+  const { dir: cwd } = await scratch();
+  return (args: string, { environment } = node): Promise<Result> =>
+    typed(args.split(' '), {
+      cwd,
+      environment: { ...environment, COMMITLOG_DEADLINE: '60s' },
+      input: [Buffer.from('tea\n')],
+    });
+}
+
+it('refuses another cluster, also if `default` has no records to compare', async () => {
+  const run = await user();
+  await run('log create orders');
+  await run('produce --log orders');
+  await run('backup cluster');
+  await run('log create orders', other);
+
+  const refused = await run('backup cluster', other);
+
+  expect(refused).toMatchObject({ status: 2, err: expect.stringContaining('without its logs such as "orders"') });
+  expect((await run('restore cluster n1 --node-id n1')).out).toContain('restored 1 record of 2 logs');
+  await run('log delete orders --yes');
+  expect(await run('backup cluster')).toMatchObject({ status: 0 });
+});
+
+it('refuses one of two restores into the same directory', async () => {
+  const run = await user();
+  await run('produce', other);
+  await run('backup cluster', other);
+
+  const results = await Promise.all(['n1', 'n2'].map((id) => run(`restore cluster data --node-id ${id}`)));
+
+  expect(results.map(({ status }) => status)).toEqual(expect.arrayContaining([0, 2]));
 });

@@ -81,7 +81,11 @@ export interface GetServersResponse {
     | number
     | undefined;
   /** All nodes store batches that are compressed with LZ4. Absent: do not compress. */
-  acceptsLz4?: boolean | undefined;
+  acceptsLz4?:
+    | boolean
+    | undefined;
+  /** Random and unique. A restored cluster has a new id. Absent from servers of earlier releases. */
+  clusterId?: string | undefined;
 }
 
 export interface Server {
@@ -686,7 +690,7 @@ export const GetServersRequest: MessageFns<GetServersRequest> = {
 };
 
 function createBaseGetServersResponse(): GetServersResponse {
-  return { servers: [], term: 0n, batchBytesMax: undefined, acceptsLz4: undefined };
+  return { servers: [], term: 0n, batchBytesMax: undefined, acceptsLz4: undefined, clusterId: undefined };
 }
 
 export const GetServersResponse: MessageFns<GetServersResponse> = {
@@ -705,6 +709,9 @@ export const GetServersResponse: MessageFns<GetServersResponse> = {
     }
     if (message.acceptsLz4 !== undefined) {
       writer.uint32(96).bool(message.acceptsLz4);
+    }
+    if (message.clusterId !== undefined) {
+      writer.uint32(106).string(message.clusterId);
     }
     return writer;
   },
@@ -754,6 +761,14 @@ export const GetServersResponse: MessageFns<GetServersResponse> = {
             message.acceptsLz4 = reader.bool();
             continue;
           }
+          case 13: {
+            if (tag !== 106) {
+              break;
+            }
+
+            message.clusterId = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -775,6 +790,7 @@ export const GetServersResponse: MessageFns<GetServersResponse> = {
     message.term = (object.term !== undefined && object.term !== null) ? BigInt(object.term) : 0n;
     message.batchBytesMax = object.batchBytesMax ?? undefined;
     message.acceptsLz4 = object.acceptsLz4 ?? undefined;
+    message.clusterId = object.clusterId ?? undefined;
     return message;
   },
 };
