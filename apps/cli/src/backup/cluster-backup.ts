@@ -7,7 +7,7 @@ import type { World } from '../world.js';
 import { requireDistinct } from './backup-check.js';
 import { type BackedUpGroup, type BackedUpLog, directoryOf, readContents, writeContents } from './backup-contents.js';
 import { BackupLog, BrokenOff } from './backup-log.js';
-import { earlierEntries, entryIds, requireSameCluster, withCursorIds, withSourceIds } from './log-identity.js';
+import { checkCluster, earlierEntries, entryIds, withCursorIds, withSourceIds } from './log-identity.js';
 
 /** A log whose new records were added. */
 export interface UpdatedLog {
@@ -75,8 +75,8 @@ export async function updateBackup(
   let silent = 0;
   const listed = await answerTo(logsOf(client));
   const entries = earlierEntries(listed, before.logs);
-  const clusterId = (await askClusterId()) ?? before.clusterId;
-  requireSameCluster(dir, before, { clusterId, entries });
+  const clusterId = await askClusterId();
+  const mayHaveGap = checkCluster(dir, before, { clusterId, entries }) === 'accepted';
   const owned = new Set(before.logs.flatMap(({ directory }) => directory ?? []));
   const ids = new Set(listed.map(({ id }) => id));
   /** The logs that this run does not find, by id, with their entries in the last run. */
@@ -89,7 +89,7 @@ export async function updateBackup(
   for (const log of listed) {
     const old = entries.get(log.id);
     try {
-      const updated = await updateLog(dir, { log, old, owned }, client, { world, ...options });
+      const updated = await updateLog(dir, { log, old, owned, mayHaveGap }, client, { world, ...options });
       contents.push(updated.contents);
       logs.push(updated.log);
       silent = 0;
@@ -121,7 +121,11 @@ export async function updateBackup(
   const current = groups.map(withIds);
   const saved = failures.length === 0 ? current : withEarlierCursors(current, before.groups.map(withIds));
   const kept = deniedGroups.map(({ earlier }) => withIds(earlier));
-  const after = { clusterId, logs: withSourceIds(contents, before.logs, idOf), groups: [...saved, ...kept] };
+  const after = {
+    clusterId: clusterId ?? before.clusterId,
+    logs: withSourceIds(contents, before.logs, idOf),
+    groups: [...saved, ...kept],
+  };
   requireDistinct(dir, after.logs);
   await writeContents(dir, after, world);
   const known = new Set([...ids, ...deniedLogs.map(({ earlier }) => earlier.id)]);
@@ -238,11 +242,13 @@ interface LogToUpdate {
   readonly old: BackedUpLog | undefined;
   /** The directories of all entries of the last run. */
   readonly owned: ReadonlySet<string>;
+  /** False if a gap could also mean that this is another cluster. */
+  readonly mayHaveGap: boolean;
 }
 
 async function updateLog(
   dir: string,
-  { log, old, owned }: LogToUpdate,
+  { log, old, owned, mayHaveGap }: LogToUpdate,
   client: Commitlog,
   { world, signal, onProgress }: Options & { readonly world: World },
 ): Promise<{ readonly log: UpdatedLog; readonly contents: BackedUpLog }> {
@@ -270,7 +276,7 @@ async function updateLog(
         // Other records are an error only in the log's own directory. Otherwise, and after a gap,
         // the log starts in another directory, and the earlier records stay where they are.
         const isOwn = name === 'default' || (old?.id === id && directory === old.directory);
-        if (!(error instanceof BrokenOff && (error.reason === 'gap' || !isOwn))) throw error;
+        if (!(error instanceof BrokenOff && ((error.reason === 'gap' && mayHaveGap) || !isOwn))) throw error;
       } finally {
         await backup.close();
       }

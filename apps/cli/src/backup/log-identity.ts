@@ -28,21 +28,24 @@ export function earlierEntries(
 
 /**
  * Refuses a cluster with another id, unless it was restored: then it has a log of the last run.
- * Otherwise, all logs of the backup would count as deleted. Every cluster has `default`, so only
- * its records can tell, and `BackupLog` compares them.
+ * Otherwise, all logs of the backup would count as deleted.
  *
+ * @returns `unknown` if the backup has only `default`. Every cluster has that log, so only its
+ *   records can tell
  * @throws BrokenOff
  */
-export function requireSameCluster(
+export function checkCluster(
   dir: string,
   before: BackupContents,
   { clusterId, entries }: Pick<BackupContents, 'clusterId'> & { readonly entries: ReadonlyMap<string, BackedUpLog> },
-): void {
-  if (before.clusterId === undefined || before.clusterId === clusterId) return;
+): 'accepted' | 'unknown' {
+  if (before.clusterId === undefined || before.clusterId === clusterId) return 'accepted';
   const isNamed = ({ name }: BackedUpLog): boolean => name !== 'default';
+  if ([...entries.values()].some(isNamed)) return 'accepted';
   const example = before.logs.find(isNamed);
-  if (example === undefined || [...entries.values()].some(isNamed)) return;
-  const message = `${dir} is the backup of the cluster ${before.clusterId}, but this is ${clusterId}, without its logs such as "${example.name}": check the servers, or start another backup in an empty directory`;
+  if (example === undefined) return 'unknown';
+  const found = clusterId ?? 'a cluster of an earlier release';
+  const message = `${dir} is the backup of the cluster ${before.clusterId}, but this is ${found}, without its logs such as "${example.name}": check the servers, or start another backup in an empty directory`;
   throw new BrokenOff('other-records', message, dir);
 }
 

@@ -95,7 +95,9 @@ export class Admin {
   async clusterId(): Promise<string | undefined> {
     const ask = (server: string, timeoutMs: number) =>
       this.#channel(server).client(logV1.LogDefinition).getServers({}, { timeoutMs });
-    return (await this.#anyServer(ask, 0)).clusterId;
+    // First all at once, so that a silent server causes no delay.
+    const answers = this.#connection.servers.map((server) => ask(server, this.#timeLeftMs() / 2));
+    return (await Promise.any(answers).catch(() => this.#anyServer(ask, 0))).clusterId;
   }
 
   /** @param first index of the server that is asked first */

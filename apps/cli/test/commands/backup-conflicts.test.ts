@@ -1,5 +1,6 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { BackupLog } from '../../src/backup/backup-log.js';
+import { Admin } from '../../src/cluster/admin.js';
 import { type Result, scratch, typed } from '../command-line.js';
 import { oneNode } from '../one-node.js';
 
@@ -44,8 +45,25 @@ it('refuses another cluster, also if `default` has no records to compare', async
   const refused = await run('backup cluster', other);
 
   expect(refused).toMatchObject({ status: 2, err: expect.stringContaining('without its logs such as "orders"') });
+  const ofEarlierRelease = vi.spyOn(Admin.prototype, 'clusterId').mockResolvedValueOnce(undefined);
+  onTestFinished(() => ofEarlierRelease.mockRestore());
+  expect((await run('backup cluster', other)).err).toContain('a cluster of an earlier release');
   expect((await run('restore cluster n1 --node-id n1')).out).toContain('restored 1 record of 2 logs');
   await run('log delete orders --yes');
+  expect(await run('backup cluster')).toMatchObject({ status: 0 });
+});
+
+it('refuses another cluster whose `default` starts after the end of the backup', async () => {
+  const run = await user();
+  await run('produce');
+  await run('backup cluster');
+  for (const args of ['produce', 'produce', 'produce', 'log trim --before 2']) await run(args, other);
+
+  expect(await run('backup cluster', other)).toMatchObject({
+    status: 2,
+    err: expect.stringContaining('start another backup'),
+  });
+
   expect(await run('backup cluster')).toMatchObject({ status: 0 });
 });
 
