@@ -30,8 +30,9 @@ export function encode<T>(codec: Codec<T>, message: T, pool?: BufferPool): Buffe
   const writer = kept ?? new NumberWriter();
   // After an error the writer contains part of a message.
   kept = undefined;
-  codec.encode(message, writer);
-  const bytes = pool === undefined ? bufferOf(writer.finish()) : finishInto(pool, writer);
+  // A codec may return a writer of its own.
+  const written = codec.encode(message, writer);
+  const bytes = pool !== undefined && written === writer ? finishInto(pool, writer) : bufferOf(written.finish());
   if (bytes.length <= writerBytesMax) kept = writer;
   return bytes;
 }
