@@ -50,7 +50,7 @@ const silentMax = 3;
 
 /**
  * Adds the new records of all logs to the backup of a cluster. The first run creates it. Lock the
- * directory before: an older run would remove new logs from the list when it ends.
+ * directory first: of two overlapping runs, the last to end overwrites the list of logs.
  *
  * @throws CommitlogError if the cluster does not answer; BrokenOff if the backup belongs to
  *   another cluster; CommandError `wrong-file` if two logs share a directory

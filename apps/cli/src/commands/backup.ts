@@ -49,8 +49,8 @@ Example:
         const message = `${dir} is the data directory of a node: name the directory that the backup is written to`;
         throw new CommandError('wrong-file', message, { path: dir });
       }
-      // Backups of earlier releases have one log, and go on as they are. Two first runs at once
-      // can leave both files. Then `restore` uses the list.
+      // Backups of earlier releases have one log, and go on as they are. Concurrent runs with and
+      // without `--log` can leave both files. BACKUP.json decides then, as it does for `restore`.
       const isOneLog = log !== undefined || (names.includes('MANIFEST') && !names.includes('BACKUP.json'));
       if (!isOneLog) return await backUpCluster(dir, options, invocation);
       const hint = log === undefined ? onlyDefault : '';

@@ -11,7 +11,7 @@ export const pauseMax = 5;
 
 /**
  * When a member asks again for entries that its disk cannot read: late enough for a slow link, and
- * soon enough if the asked member is gone. Also when it accepts a snapshot again that did not fit.
+ * soon enough if the asked member is gone. It also pauses after a snapshot that did not fit.
  */
 export class Fetching {
   /** Selects the next member to ask. */

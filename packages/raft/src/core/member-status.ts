@@ -28,7 +28,7 @@ export function memberStatuses(raft: Raft): MemberStatus[] {
   for (const [member, progress] of raft.progress) {
     const { state, match, isLost } = progress;
     const steadyMs = progress.steadyMs(raft.nowMs);
-    // Time stands still in a sleeping group, and a member with a full disk keeps its group awake.
+    // `nowMs` may be outdated in a sleeping group. A member with a full disk keeps it awake.
     const isFull = raft.nowMs < progress.fullUntilMs && !raft.sleep.isAsleep;
     const status = { member, state, match, isCaughtUp: isCaughtUp(raft, member), steadyMs, ...(isFull && { isFull }) };
     if (isLost) members.push({ isLost, ...status });
