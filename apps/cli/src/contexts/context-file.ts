@@ -48,7 +48,8 @@ export async function readContexts(components: Components): Promise<Contexts> {
 }
 
 /**
- * Changes the contexts without losing the change of a concurrent command.
+ * Changes the contexts without losing the change of a concurrent command. That protection needs a
+ * file system with hard links.
  *
  * @returns the new contexts
  * @throws CommandError `unwritable-file`, and as {@link readContexts}; LogError `locked`
@@ -70,7 +71,7 @@ export async function changeContexts(
     return contexts;
   };
   try {
-    return await whileLocked({ dir: dirname(path), waitMs: lockWaitMs }, components, save);
+    return await whileLocked({ dir: dirname(path), waitMs: lockWaitMs, isOptional: true }, components, save);
   } catch (cause) {
     if (!(cause instanceof CommandError && cause.code === 'unwritable-file')) throw cause;
     throw new CommandError('unwritable-file', `the context cannot be saved: ${cause.message}`, { path, cause });

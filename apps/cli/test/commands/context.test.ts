@@ -1,5 +1,6 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { nodeFiles } from '@commitlog/runtime/node';
 import { describe, expect, it } from 'vitest';
 import { lastLine, type Result, scratch, typed } from '../command-line.js';
 import { oneNode } from '../one-node.js';
@@ -23,6 +24,18 @@ describe('contexts', () => {
     await Promise.all(['a', 'b', 'c'].map((name) => run(`context add ${name} --servers ${name}:1 --insecure`)));
     await run('context use a');
     expect(await names()).toEqual(expect.arrayContaining(['a*', 'b', 'c']));
+  });
+
+  it.each([
+    ['EPERM', 0, ['here*']],
+    ['ENOTSUP', 0, ['here*']],
+    ['ENOSYS', 0, ['here*']],
+    ['EIO', 2, []],
+  ])('saves without a lock only if hard links are unsupported: %s', async (code, status, saved) => {
+    const { dir, names } = await user();
+    const files = { ...nodeFiles, lock: () => Promise.reject(Object.assign(new Error(code), { code })) };
+    const result = await typed(['context', 'add', 'here', '--insecure'], { environment: { HOME: dir }, files });
+    expect([result.status, await names()]).toEqual([status, saved]);
   });
 
   it('commands need no connection flags after `context add`', async () => {
