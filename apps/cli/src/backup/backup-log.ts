@@ -16,6 +16,8 @@ import type { World } from '../world.js';
 
 /** Maximum size of one write, in bytes. */
 const groupBytesMax = 4 * 1024 * 1024;
+/** The storage id of a backup that has no id of its source. */
+const unknownSource = '0'.repeat(32);
 
 /**
  * A log of the cluster does not continue its backup: retention has deleted the next records
@@ -42,7 +44,12 @@ export interface Update {
 
 interface UpdateOptions {
   /** The id of the log, so that no other log with its name is copied. Default: any. */
-  readonly logId?: string;
+  readonly logId?: string | undefined;
+  /**
+   * Identifies the log among those of all clusters, in 32 hexadecimal digits. It is saved as the
+   * storage id of the directory. Default: unknown.
+   */
+  readonly sourceId?: string | undefined;
   readonly signal: AbortSignal;
   readonly onProgress: (recordsLeft: number) => void;
 }
@@ -89,8 +96,13 @@ export class BackupLog {
    *
    * @throws BrokenOff unless the log continues this backup; CommandError `wrong-file`
    */
-  async update(log: Commitlog, { logId, signal, onProgress }: UpdateOptions): Promise<Update> {
-    await this.#requireContinuedBy(log, logId);
+  async update(
+    log: Commitlog,
+    { logId, sourceId = unknownSource, signal, onProgress }: UpdateOptions,
+  ): Promise<Update> {
+    await this.#requireContinuedBy(log, logId, sourceId);
+    const { hardState } = this.#log;
+    if (hardState.storageId !== sourceId) await this.#log.saveHardState({ ...hardState, storageId: sourceId });
     const before = this.isEmpty ? undefined : this.nextOffset;
     const reading = log.read({ from: before === undefined ? 'start' : { offset: before }, logId, forkSource, signal });
     for await (const batch of reading.batches()) {
@@ -103,13 +115,20 @@ export class BackupLog {
     return { added, end: reading.nextOffset ?? this.nextOffset, isClosed: reading.logClosed };
   }
 
-  /** Checks that a log has the last record of this backup, and that none is missing in between. */
-  async #requireContinuedBy(log: Commitlog, logId: string | undefined): Promise<void> {
+  /**
+   * Checks that a log has the last record of this backup, and that none is missing in between. The
+   * id decides only if that record was trimmed, because a restored log has a new id.
+   */
+  async #requireContinuedBy(log: Commitlog, logId: string | undefined, sourceId: string): Promise<void> {
     if (this.isEmpty) return;
     const offset = this.nextOffset - 1;
     const { bytes } = await this.#log.read({ from: { offset }, maxBytes: 1 });
     const found = await log.get(offset, { logId, forkSource }).catch((error: unknown) => this.#withoutLast(error));
-    if (found === undefined || (found.term === termOf(bytes) && found.timeMs === appendTimeOf(bytes))) return;
+    if (found === undefined) {
+      if ([unknownSource, sourceId].includes(this.#log.hardState.storageId)) return;
+      throw this.#brokenOff('other-records', 'the log that starts there is not the one that was copied');
+    }
+    if (found.term === termOf(bytes) && found.timeMs === appendTimeOf(bytes)) return;
     throw this.#brokenOff('other-records', `the cluster has another record at offset ${offset}`);
   }
 

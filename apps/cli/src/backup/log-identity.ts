@@ -1,6 +1,12 @@
-import type { LogDescription } from '@commitlog/client';
+import type { Commitlog, LogDescription } from '@commitlog/client';
 import type { BackedUpGroup, BackedUpLog, BackupContents } from './backup-contents.js';
 import { BrokenOff } from './backup-log.js';
+
+/** The id of the log with this name. Unlike `describe`, it does not need the permission `admin`. */
+export async function logIdOf(name: string, { logs }: Commitlog): Promise<string | undefined> {
+  for await (const log of logs.list({ prefix: name, forkSources: true })) if (log.name === name) return log.id;
+  return undefined;
+}
 
 /**
  * Finds the entries of the last run for the logs of a cluster. No two logs get the same entry.

@@ -2,6 +2,7 @@ import { untilAborted } from '@commitlog/runtime';
 import type { Command } from 'commander';
 import { BackupLog } from '../backup/backup-log.js';
 import { updateBackup } from '../backup/cluster-backup.js';
+import { logIdOf } from '../backup/log-identity.js';
 import { type ConnectionOptions, withConnection } from '../connection.js';
 import { whileLocked } from '../directory-lock.js';
 import { CommandError, statusOf } from '../errors.js';
@@ -64,8 +65,7 @@ async function backUpCluster(dir: string, options: ConnectionOptions, invocation
   const onProgress = (log: string, left: number): void =>
     progress.show(() => `backing up ${log}: ${some(left, 'record')} left`);
   await withClient(options, invocation, async (client, signal) => {
-    const askClusterId = () =>
-      withAdmin({ ...options, isForLog: true }, invocation, (admin) => untilAborted(admin.clusterId(), signal));
+    const askClusterId = () => clusterIdOf(options, invocation, signal);
     const update = () => updateBackup(dir, client, { world, signal, onProgress, askClusterId });
     const updated = await whileLocked({ dir, waitMs: 0 }, world, update).finally(() => progress.end());
     const { logs, groups, failures, groupFailures, partialForks } = updated;
@@ -123,9 +123,13 @@ async function backUpLog(
   const progress = new Progress(world.err, world.clock);
   const onProgress = (left: number): void => progress.show(() => `backing up: ${some(left, 'record')} left`);
   await withLog(options, invocation, async (log, signal) => {
+    // `default` has the same id in every cluster.
+    const isDefault = options.log === 'default';
+    const logId = isDefault ? undefined : await untilAborted(logIdOf(options.log, log), signal);
+    const sourceId = isDefault ? await clusterIdOf(options, invocation, signal) : logId;
     const backup = await BackupLog.open(dir, world);
     try {
-      const { added } = await backup.update(log, { signal, onProgress });
+      const { added } = await backup.update(log, { logId, sourceId, signal, onProgress });
       const { firstOffset, nextOffset } = backup;
       const whole = `${dir} has ${some(nextOffset - firstOffset, 'record')}, offsets ${range(firstOffset, nextOffset - 1)}`;
       print({
@@ -137,4 +141,12 @@ async function backUpLog(
       await backup.close();
     }
   });
+}
+
+function clusterIdOf(
+  options: ConnectionOptions,
+  invocation: Invocation,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  return withAdmin({ ...options, isForLog: true }, invocation, (admin) => untilAborted(admin.clusterId(), signal));
 }

@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { BackupLog } from '../../src/backup/backup-log.js';
 import { Admin } from '../../src/cluster/admin.js';
-import { type Result, scratch, typed } from '../command-line.js';
+import { lastLine, type Result, scratch, typed } from '../command-line.js';
 import { oneNode } from '../one-node.js';
 
 const node = oneNode();
@@ -75,4 +75,40 @@ it('refuses one of two restores into the same directory', async () => {
   const results = await Promise.all(['n1', 'n2'].map((id) => run(`restore cluster data --node-id ${id}`)));
 
   expect(results.map(({ status }) => status)).toEqual(expect.arrayContaining([0, 2]));
+});
+
+const ofAnotherLog = { status: 2, err: expect.stringContaining('is not the one that was copied') };
+
+it('continues `--log` at the end of the backup only with the same log', async () => {
+  const run = await user();
+  const [produce, backUp] = ['produce --log a', 'backup one --log a'];
+  for (const args of ['log create a', produce, backUp, 'log delete a --yes']) await run(args);
+  for (const args of ['log create a', produce, produce, 'log trim a --before 1']) await run(args);
+
+  expect(await run(backUp)).toMatchObject(ofAnotherLog);
+
+  for (const args of ['backup two --log a', produce, 'log trim a --before 2']) await run(args);
+  expect(lastLine((await run('backup two --log a --json')).out)).toMatchObject({ added: 1, nextOffset: 3 });
+});
+
+it('continues a backup of `default` without an id, then recognizes its cluster', async () => {
+  const run = await user();
+  const clusterId = vi.spyOn(Admin.prototype, 'clusterId');
+  onTestFinished(() => clusterId.mockRestore());
+  const backUp = (id: string | undefined): Promise<Result> => {
+    clusterId.mockResolvedValue(id?.repeat(32));
+    return run('backup one --log default --json');
+  };
+  const trimAfter = ({ out }: Result) => run(`log trim --before ${lastLine(out).nextOffset}`);
+  await run('produce');
+  await trimAfter(await backUp(undefined));
+
+  expect(await backUp('a')).toMatchObject({ status: 0 });
+  expect(await backUp('b')).toMatchObject(ofAnotherLog);
+
+  // A restored cluster has another id, but the same last record.
+  await run('produce');
+  await backUp('a');
+  await trimAfter(await backUp('b'));
+  expect(await backUp('b')).toMatchObject({ status: 0 });
 });
