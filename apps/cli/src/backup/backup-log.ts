@@ -115,6 +115,12 @@ export class BackupLog {
     return { added, end: reading.nextOffset ?? this.nextOffset, isClosed: reading.logClosed };
   }
 
+  /** Stores where the log continues, if the backup has no records that show it. */
+  async saveEnd(nextOffset: number, term: number): Promise<void> {
+    if (this.isEmpty && nextOffset !== this.nextOffset)
+      await this.#log.reset({ index: 1, term, nextOffset, appendTime: 0 });
+  }
+
   /**
    * Checks that a log has the last record of this backup, and that none is missing in between. The
    * id decides only if that record was trimmed, because a restored log has a new id.
@@ -148,7 +154,9 @@ export class BackupLog {
 
   /** Adds the next records of the log. */
   async #add({ records, firstOffset, term, timeMs, isCompressed }: RecordBatch<Uint8Array>): Promise<void> {
-    if (this.isEmpty && this.#group.length === 0 && firstOffset !== this.nextOffset) {
+    const isFirst = this.isEmpty && this.#group.length === 0;
+    // The term of `saveEnd` may be higher than that of the first record.
+    if (isFirst && (firstOffset !== this.nextOffset || term < this.#log.tail.term)) {
       await this.#log.reset({ index: 1, term, nextOffset: firstOffset, appendTime: Math.max(timeMs, 0) });
     }
     const inputs = records.map(({ value, key, headers, producerTimeMs: time }) => ({ value, key, headers, time }));

@@ -46,7 +46,10 @@ export async function sourceIn(dir: string, components: Components): Promise<Res
     const message = `${dir} is neither a backup nor the data directory of a node: expected BACKUP.json, MANIFEST or logs/default/log in it`;
     throw new CommandError('wrong-file', message, { path: dir });
   }
-  const first = { batches: recordsIn({ dir: logDir }, components) };
+  const emptyAt = await endOf({ dir: logDir }, components);
+  // At offset 0, there is nothing to restore. Earlier releases did not store the end of a fully
+  // trimmed log, and a restore at 0 would use its offsets again.
+  const first = { batches: recordsIn({ dir: logDir }, components), ...(emptyAt.nextOffset > 0 && { emptyAt }) };
   return { isNode: false, first, others: [], groups: [], missing: [] };
 }
 

@@ -129,7 +129,8 @@ async function backUpLog(
     const sourceId = isDefault ? await clusterIdOf(options, invocation, signal) : logId;
     const backup = await BackupLog.open(dir, world);
     try {
-      const { added } = await backup.update(log, { logId, sourceId, signal, onProgress });
+      const { added, end } = await backup.update(log, { logId, sourceId, signal, onProgress });
+      await backup.saveEnd(end, Math.max(log.cluster.term, 1));
       const { firstOffset, nextOffset } = backup;
       const whole = `${dir} has ${some(nextOffset - firstOffset, 'record')}, offsets ${range(firstOffset, nextOffset - 1)}`;
       print({

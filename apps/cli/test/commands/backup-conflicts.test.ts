@@ -112,3 +112,23 @@ it('continues a backup of `default` without an id, then recognizes its cluster',
   await trimAfter(await backUp('b'));
   expect(await backUp('b')).toMatchObject({ status: 0 });
 });
+
+it('restores and continues `--log` of a fully trimmed log', async () => {
+  const run = await user();
+  const [produce, backUp] = ['produce --log trimmed', 'backup one --log trimmed'];
+  const restore = async (dir: string) => {
+    const { status, out, err } = await run(`restore one ${dir} --node-id n1 --json`);
+    expect({ status, err }).toEqual({ status: 0, err: '' });
+    return lastLine(out);
+  };
+  await run('log create trimmed');
+  for (const end of [1, 2]) {
+    for (const args of [produce, `log trim trimmed --before ${end}`, backUp]) await run(args);
+  }
+
+  expect(await restore('empty')).toMatchObject({ records: 0, nextOffset: 2 });
+
+  expect(await run('log verify one')).toMatchObject({ status: 0 });
+  for (const args of [produce, backUp]) await run(args);
+  expect(await restore('continued')).toMatchObject({ records: 1, nextOffset: 3 });
+});
