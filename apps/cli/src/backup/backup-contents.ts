@@ -101,8 +101,29 @@ export async function readContents(dir: string, world: Pick<World, 'files'>): Pr
  *
  * @throws CommandError `unwritable-file`
  */
-export async function writeContents(
+export async function writeContents(dir: string, contents: BackupContents, world: Pick<World, 'files'>): Promise<void> {
+  await makeDirectory(dir, world);
+  await writeList(join(dir, fileName), contents, world);
+}
+
+/**
+ * Saves a list under a name with the current time, so that later runs do not replace it.
+ *
+ * @returns the path of the file
+ * @throws CommandError `unwritable-file`
+ */
+export async function keepContents(
   dir: string,
+  contents: BackupContents,
+  world: Pick<World, 'files' | 'clock'>,
+): Promise<string> {
+  const path = join(dir, `BACKUP-${world.clock.wallMs()}.json`);
+  await writeList(path, contents, world);
+  return path;
+}
+
+async function writeList(
+  path: string,
   { clusterId, logs, groups }: BackupContents,
   { files }: Pick<World, 'files'>,
 ): Promise<void> {
@@ -114,8 +135,6 @@ export async function writeContents(
     groups,
   };
   const text = `${JSON.stringify(stored, undefined, 2)}\n`;
-  const path = join(dir, fileName);
-  await makeDirectory(dir, { files });
   await replaceFile(files, { path, text, permissions: 0o666 }).catch((error: unknown) => {
     throw unwritable(error, path);
   });

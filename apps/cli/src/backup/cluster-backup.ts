@@ -5,9 +5,17 @@ import { untilAborted } from '@commitlog/runtime';
 import { type ExpectedError, exitStatus, isExpected, statusOf } from '../errors.js';
 import type { World } from '../world.js';
 import { requireDistinct } from './backup-check.js';
-import { type BackedUpGroup, type BackedUpLog, directoryOf, readContents, writeContents } from './backup-contents.js';
+import {
+  type BackedUpGroup,
+  type BackedUpLog,
+  directoryOf,
+  keepContents,
+  readContents,
+  writeContents,
+} from './backup-contents.js';
 import { BackupLog, BrokenOff } from './backup-log.js';
 import { checkCluster, earlierEntries, entryIds, withCursorIds, withSourceIds } from './log-identity.js';
+import { lossesOf } from './rollback.js';
 
 /** A log whose new records were added. */
 export interface UpdatedLog {
@@ -43,6 +51,8 @@ interface Options {
 interface Components {
   readonly world: World;
   readonly askClusterId: () => Promise<string | undefined>;
+  /** Called before a list with losses replaces the last one, which is kept in a file. */
+  readonly onRollback: (losses: readonly string[], keptPath: string) => void;
 }
 
 /** Number of consecutive logs without an answer after which the cluster counts as unreachable. */
@@ -58,7 +68,7 @@ const silentMax = 3;
 export async function updateBackup(
   dir: string,
   client: Commitlog,
-  { world, askClusterId, ...options }: Options & Components,
+  { world, askClusterId, onRollback, ...options }: Options & Components,
 ): Promise<UpdatedBackup> {
   const answerTo = <T>(request: Promise<T>): Promise<T> => untilAborted(request, options.signal);
   const found = await readContents(dir, world);
@@ -127,6 +137,8 @@ export async function updateBackup(
     groups: [...saved, ...kept],
   };
   requireDistinct(dir, after.logs);
+  const losses = lossesOf(before, after, entries);
+  if (losses.length > 0) onRollback(losses, await keepContents(dir, before, world));
   await writeContents(dir, after, world);
   const known = new Set([...ids, ...deniedLogs.map(({ earlier }) => earlier.id)]);
   const firstOffsets = new Map(logs.map(({ name, firstOffset }) => [name, firstOffset]));

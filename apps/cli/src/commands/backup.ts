@@ -64,9 +64,13 @@ async function backUpCluster(dir: string, options: ConnectionOptions, invocation
   const progress = new Progress(world.err, world.clock);
   const onProgress = (log: string, left: number): void =>
     progress.show(() => `backing up ${log}: ${some(left, 'record')} left`);
+  const onRollback = (losses: readonly string[], keptPath: string): void => {
+    progress.end();
+    world.err.write(rollbackWarning(losses, keptPath));
+  };
   await withClient(options, invocation, async (client, signal) => {
     const askClusterId = () => clusterIdOf(options, invocation, signal);
-    const update = () => updateBackup(dir, client, { world, signal, onProgress, askClusterId });
+    const update = () => updateBackup(dir, client, { world, signal, onProgress, askClusterId, onRollback });
     const updated = await whileLocked({ dir, waitMs: 0 }, world, update).finally(() => progress.end());
     const { logs, groups, failures, groupFailures, partialForks } = updated;
     const added = logs.reduce((sum, log) => sum + log.added, 0);
@@ -111,6 +115,14 @@ async function backUpCluster(dir: string, options: ConnectionOptions, invocation
     if (failure !== undefined) invocation.status = statusOf(failure.error);
     else if (logs.length === 0) world.err.write(noLogs);
   });
+}
+
+function rollbackWarning(losses: readonly string[], keptPath: string): string {
+  const more = losses.length > rowsMax ? [`and ${count(losses.length - rowsMax)} more`] : [];
+  return `commitlog: warning: the backup now follows a cluster that may have been restored from an older state:
+  ${[...losses.slice(0, rowsMax), ...more].join('\n  ')}
+No records were removed. If this is the wrong cluster, copy ${keptPath} over BACKUP.json to return to the earlier logs and cursors.
+`;
 }
 
 async function backUpLog(

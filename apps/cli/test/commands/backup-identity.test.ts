@@ -127,8 +127,8 @@ it.each(['listed', 'dropped'])('avoids the directory that a %s log took over by 
   expect(await restored.valuesOf('b')).toEqual(await cluster.valuesOf('b'));
 });
 
-/** Runs a backup in which one log cannot be read. */
-async function backUpWithout(cluster: Cluster, name: string): Promise<void> {
+/** Runs a backup in which one log cannot be read. @returns its standard error */
+async function backUpWithout(cluster: Cluster, name: string): Promise<string> {
   const refusal = new CommandError('wrong-input', 'cannot read the log');
   const open = BackupLog.open.bind(BackupLog);
   const { id } = await cluster.client.logs.describe(name);
@@ -140,6 +140,7 @@ async function backUpWithout(cluster: Cluster, name: string): Promise<void> {
   });
   const { err } = await cluster.run('backup', 'backup').finally(() => spy.mockRestore());
   expect(err).toContain(`the log "${name}" was not backed up`);
+  return err;
 }
 
 /** The log `a` was backed up and renamed to `b`, and there is a new log `a`. */
@@ -227,11 +228,43 @@ it.each(['source', 'fork'])('keeps forks and cursors if the %s cannot be read af
   await first.edit((logs) => logs.map((log) => (log.name === 'results' ? { ...log, deadLettersOf: source } : log)));
   const second = await restore(first);
   // The second run starts from a list that has ids of both clusters.
-  for (let run = 0; run < 2; run += 1) await backUpWithout(second, unread);
+  for (let run = 0; run < 2; run += 1) expect(await backUpWithout(second, unread)).not.toContain('warning');
   const { agent, client } = await restore(second, 'n3');
   expect(await (await fetch(`${agent.httpUrl}/streams/fork?offset=-1`)).text()).toBe('teamilk');
   expect((await client.groups.describe('billing')).logs).toMatchObject([{ log: 'source', cursor: 1 }]);
   expect((await client.logs.describe('results')).deadLettersOf).toBe((await client.logs.describe('source')).id);
+});
+
+it('warns and keeps the earlier list if a restored cluster is behind the backup', async () => {
+  const first = await started();
+  for (const name of ['grown', 'late', 'same']) await first.append(name, 'tea');
+  for (const name of ['changed', 'unused']) await first.append(name);
+  await first.client.groups.reset('billing', { to: 'start', logs: ['same'] });
+  await backUp(first);
+  const trial = await restore(first);
+  for (const name of ['grown', 'late', 'unused', 'new']) await first.append(name, 'milk');
+  await first.client.logs.change('changed', { retention: { maxAge: '30d' } });
+  for (const group of ['billing', 'audit']) await first.client.groups.reset(group, { to: 'end', logs: ['same'] });
+  await backUp(first);
+
+  const err = await backUpWithout(trial, 'late');
+
+  expect(err.match(/(?<=^ {2}).*/gm)).toEqual([
+    'the log "changed" has other settings',
+    'the log "grown" ends at offset 1 instead of 2',
+    'the log "new" is missing',
+    'the log "unused" ends at offset 0 instead of 1',
+    'the group "audit" is missing',
+    'the cursor of the group "billing" in "same" is 0 instead of 1',
+  ]);
+  // The backup has the id of the restored cluster now, but has yet to compare this log.
+  await trial.append('late', 'water');
+  const second = await trial.run('backup', 'backup');
+  expect(second).toMatchObject({ status: 0, err: expect.stringContaining('"late" starts again in another directory') });
+  await backUp(trial);
+  await rename(/\S+BACKUP-\d+\.json/.exec(err)![0], join(first.dir, 'backup/BACKUP.json'));
+  const { out } = await first.run('restore', 'backup', 'n3', '--node-id', 'n3');
+  expect(out).toContain('restored 7 records of 7 logs, and 2 consumer groups');
 });
 
 /** A backup in which the entry of `b` has the given fields of the entry of `a`. */
