@@ -10,7 +10,7 @@ import { nodeClock, nodeFiles, nodeRandom } from '@commitlog/runtime/node';
 import { temporaryDirectory } from '../../../scripts/temporary.mjs';
 import { type Authority, createAuthority, defaultModelPath, openAuthority, saveIssued } from '../src/index.js';
 import { type Forgery, forgeBy, type Signer } from '../test/forge.js';
-import type { Report, ServerFiles } from './server/report.js';
+import type { Memory, Report, ServerFiles } from './server/report.js';
 
 const components = { files: nodeFiles, clock: nodeClock, random: nodeRandom, crypto };
 const dayMs = 86_400_000;
@@ -85,6 +85,13 @@ export class Ground {
     const report = answerOf<Report>(this.#server);
     this.#server.send('report');
     return report;
+  }
+
+  /** Collects the server's garbage, and starts a new measurement of its peak. */
+  async memory(): Promise<Memory> {
+    const memory = answerOf<Memory>(this.#server);
+    this.#server.send('memory');
+    return memory;
   }
 
   /** Sends SIGHUP. */

@@ -70,7 +70,7 @@ async function runAll(all: readonly Case[]): Promise<void> {
     for (const [at, { name, run }] of cases.entries()) {
       show(`${at + 1} of ${cases.length}: ${name}`);
       await judge(name, async () => {
-        const { rssMb } = await ground.report();
+        const { rssMb } = await ground.memory();
         const reason = await run(ground);
         await requireUnharmed(ground, { heldMb: base.heldMb, rssMb });
         return reason;
@@ -100,13 +100,12 @@ async function judge(name: string, attempt: () => Promise<string | undefined>): 
 /** Returns the server's memory after a few hundred valid requests. */
 async function settle(ground: Ground): Promise<{ heldMb: number }> {
   for (let time = 0; time < 100; time += 1) await ground.callAsAlice();
-  await ground.report();
-  return ground.report();
+  return ground.memory();
 }
 
 async function requireUnharmed(ground: Ground, before: { heldMb: number; rssMb: number }): Promise<void> {
   await ground.callAsAlice();
-  const { heldMb, peakMb } = await ground.report();
+  const { heldMb, peakMb } = await ground.memory();
   if (heldMb > before.heldMb + heldMbMax) {
     throw new Error(`the server uses ${heldMb.toFixed(0)} MB, and used ${before.heldMb.toFixed(0)} MB at the start`);
   }

@@ -13,7 +13,7 @@ import {
   openServerTls,
   subjectOf,
 } from '../../src/index.js';
-import type { Report, ServerFiles } from './report.js';
+import type { Memory, Report, ServerFiles } from './report.js';
 import { logHandlers, membershipHandlers, raftHandlers, Stored } from './services.js';
 
 const { model, policy, ...paths } = JSON.parse(process.argv[2]!) as ServerFiles;
@@ -53,16 +53,22 @@ setInterval(() => {
   peakBytes = Math.max(peakBytes, process.memoryUsage.rss());
 }, 10).unref();
 
-process.on('message', () => process.send?.(report()));
+process.on('message', (request) => process.send?.(request === 'memory' ? measureMemory() : report()));
 process.on('disconnect', () => process.exit());
 process.send?.({ port: server.port });
 
-function report(): Report {
+function measureMemory(): Memory {
+  globalThis.gc?.();
+  // V8 frees buffers in the background. The second collection waits for that.
   globalThis.gc?.();
   const { heapUsed, external } = process.memoryUsage();
   const rssBytes = process.memoryUsage.rss();
   const peakMb = Math.max(peakBytes, rssBytes) / 1e6;
   peakBytes = 0;
+  return { heldMb: (heapUsed + external) / 1e6, rssMb: rssBytes / 1e6, peakMb };
+}
+
+function report(): Report {
   return {
     stored: { records: stored.records.length, batches: stored.batches, peers: stored.peers },
     audit: audited,
@@ -70,9 +76,6 @@ function report(): Report {
     tls: tls.status,
     openCalls: server.openCalls,
     defects,
-    heldMb: (heapUsed + external) / 1e6,
-    rssMb: rssBytes / 1e6,
-    peakMb,
   };
 }
 

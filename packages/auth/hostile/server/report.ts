@@ -11,11 +11,15 @@ export interface Report {
   readonly openCalls: number;
   /** The last internal errors that were logged with an id, at most 20. */
   readonly defects: readonly { readonly id: string | undefined; readonly error: string }[];
+}
+
+/** Memory of the server process. */
+export interface Memory {
   /** Memory in use after garbage collection. */
   readonly heldMb: number;
   /** Present memory of the process. */
   readonly rssMb: number;
-  /** Maximum memory since the last report, sampled every 10 ms. */
+  /** Maximum memory since the last measurement, sampled every 10 ms. */
   readonly peakMb: number;
 }
 
