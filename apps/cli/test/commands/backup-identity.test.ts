@@ -1,8 +1,8 @@
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type Agent, createAgent } from '@commitlog/agent';
+import { type Agent, createAgent, createTestCluster, type TestCluster } from '@commitlog/agent';
 import { type Commitlog, connect, text } from '@commitlog/client';
-import { expect, it, onTestFinished, vi } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import type { BackedUpLog } from '../../src/backup/backup-contents.js';
 import { BackupLog } from '../../src/backup/backup-log.js';
 import { CommandError } from '../../src/errors.js';
@@ -10,7 +10,7 @@ import { scratch, typed } from '../command-line.js';
 
 const silent = { debug() {}, info() {}, warn() {}, error() {} };
 
-/** A cluster of one node in `dir`, and its backup in `dir/backup`. */
+/** A cluster of one node, and its backup in `dir/backup`. */
 class Cluster {
   readonly dir: string;
   readonly agent: Agent;
@@ -22,12 +22,17 @@ class Cluster {
     this.client = client;
   }
 
-  static async start(dir: string, node = 'n1'): Promise<Cluster> {
+  /** Starts a node that was restored to `dir/node`. */
+  static async start(dir: string, node: string): Promise<Cluster> {
     const addresses = { listen: '127.0.0.1:0', 'admin-addr': '127.0.0.1:0', 'http.addr': '127.0.0.1:0' };
     const settings = { 'node-id': node, 'data-dir': join(dir, node), insecure: true, ...addresses };
-    const agent = createAgent({ ...settings, ...(node === 'n1' && { bootstrap: true }) }, { logger: silent });
+    const agent = createAgent(settings, { logger: silent });
     onTestFinished(() => agent.stop());
     await agent.start();
+    return await Cluster.connect(dir, agent);
+  }
+
+  static async connect(dir: string, agent: Agent): Promise<Cluster> {
     const client = await connect({ servers: [agent.address], insecure: true, codec: text() });
     onTestFinished(() => client.close());
     return new Cluster(dir, agent, client);
@@ -66,7 +71,21 @@ class Cluster {
   }
 }
 
-const started = async (): Promise<Cluster> => await Cluster.start((await scratch()).dir);
+let shared: TestCluster;
+beforeAll(async () => {
+  shared = await createTestCluster({ nodes: 1, settings: { 'http.addr': '127.0.0.1:0' } });
+});
+afterAll(() => shared.stop());
+
+/** The shared cluster without the logs and groups of earlier tests, and a new directory. */
+async function started(): Promise<Cluster> {
+  vi.restoreAllMocks();
+  const cluster = await Cluster.connect((await scratch()).dir, shared.agents.get('n1')!);
+  const { logs, groups } = cluster.client;
+  for await (const { name } of groups.list()) await groups.delete(name);
+  for await (const { name } of logs.list()) if (name !== 'default') await logs.delete(name);
+  return cluster;
+}
 
 async function backUp(cluster: Cluster): Promise<void> {
   expect(await cluster.run('backup', 'backup')).toMatchObject({ status: 0, err: '' });
