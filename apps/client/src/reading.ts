@@ -84,6 +84,12 @@ export interface Reading<T> extends AsyncIterable<LogRecord<T>> {
   /** Whether the server has reported that the log is closed: nothing is appended to it any more. */
   readonly logClosed: boolean;
 
+  /**
+   * Id of the log, for {@link ReadOptions.logId} of a later read. Known after the first response,
+   * except for `default` and from servers of earlier releases.
+   */
+  readonly logId?: string | undefined;
+
   /** Ends the read. A pending `next()` resolves as done. */
   close(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;

@@ -275,3 +275,12 @@ function storedBatchOf(baseOffset: number, bytes: number): Buffer {
   stampBatch(batch, { index: baseOffset + 1, term: 1, baseOffset, appendTime: 1 });
   return batch;
 }
+
+test('a read without records has the id of its log', async () => {
+  const { log } = await given(async (_request, _signal, responses) => {
+    await responses.write({ ...response(Buffer.alloc(0), 7), logId: 'a1' });
+  });
+  const reading = log.read({ from: 'end' });
+  await reading[Symbol.asyncIterator]().next();
+  expect(reading.logId).toBe('a1');
+});

@@ -71,6 +71,10 @@ export class CursorReading<T> implements Reading<T> {
     return this.#reading?.caughtUp ?? false;
   }
 
+  get logId(): string | undefined {
+    return this.#reading?.logId;
+  }
+
   get logClosed(): boolean {
     return this.#reading?.logClosed ?? false;
   }

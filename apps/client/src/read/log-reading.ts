@@ -52,6 +52,10 @@ export class LogReading<T> implements Reading<T> {
     return this.lag === 0;
   }
 
+  get logId(): string | undefined {
+    return this.#stream.logId;
+  }
+
   get logClosed(): boolean {
     return this.#stream.isLogClosed;
   }

@@ -74,11 +74,11 @@ export class BatchStream {
   skippedOffset: number | undefined;
   /** Whether a server has reported that the log is closed. */
   isLogClosed = false;
+  /** Once a server has named the log, the read continues in no other one with its name. */
+  logId: string | undefined;
   readonly #init: BatchStreamInit;
   readonly #with: ReadComponents;
   readonly #backoff: Backoff;
-  /** Once a server has named the log, the read continues in no other one with its name. */
-  #logId: string | undefined;
   /** Time of the first attempt since the last response. */
   #silentSinceMs: number | undefined;
   #untilOffset = Number.POSITIVE_INFINITY;
@@ -92,7 +92,7 @@ export class BatchStream {
   constructor(init: BatchStreamInit, components: ReadComponents) {
     this.#init = init;
     this.#with = components;
-    this.#logId = init.logId;
+    this.logId = init.logId;
     this.#backoff = new Backoff(components.random);
     const { from, follow, isLinearizable, confirmsEnd } = init;
     if (typeof from === 'object' && 'offset' in from) this.nextOffset = from.offset;
@@ -152,7 +152,7 @@ export class BatchStream {
     const isResumed = !isFirst && !follow && !confirmsEnd && this.nextOffset !== undefined;
     return {
       log,
-      logId: this.#logId,
+      logId: this.logId,
       ...(isForkSource && { forkSource: true }),
       from: this.nextOffset === undefined ? wireFrom(from) : wireFrom({ offset: this.nextOffset }),
       consistency: this.#asksLeader || isResumed ? logV1.Consistency.LINEARIZABLE : logV1.Consistency.UNSPECIFIED,
@@ -177,7 +177,7 @@ export class BatchStream {
     const { batches: bytes } = response;
     const endOffset = requireOffset(response.endOffset);
     this.endOffset = Math.max(this.endOffset ?? 0, endOffset);
-    this.#logId ??= response.logId;
+    this.logId ??= response.logId;
     if (response.isClosed) this.isLogClosed = true;
     const { from, limit } = this.#init;
     const notBefore = typeof from === 'object' && 'time' in from ? from.time : Number.NEGATIVE_INFINITY;
