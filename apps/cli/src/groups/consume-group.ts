@@ -3,6 +3,7 @@ import { untilAborted } from '@commitlog/runtime';
 import type { Invocation } from '../invocation.js';
 import { requireGoing } from '../pause.js';
 import { Progress } from '../presentation/progress.js';
+import { some } from '../presentation/quantity.js';
 import { type PrintingOptions, printerOf } from '../records/record-printer.js';
 import { ConfirmedEnd } from './confirmed-end.js';
 import { untilEnd } from './until-end.js';
@@ -40,6 +41,11 @@ export async function consumeGroup(
     deadLetterLog: false,
     on: {
       error: ({ message }) => waiting.show(() => `waiting for the cluster: ${message}`),
+      skipped: (log, count) => {
+        waiting.end();
+        const warning = `skipped ${some(count, 'record')} of log "${log}": removed by retention or a trim`;
+        world.err.write(`commitlog: warning: ${warning}\n`);
+      },
       progress: (own) => {
         hasHadLogs ||= own.length > 0;
         if (own.length > 0) waiting.end();
@@ -51,9 +57,7 @@ export async function consumeGroup(
   const signal = AbortSignal.any([interruption, out.closed]);
   signal.addEventListener('abort', end);
   let left = limit;
-  if (signal.aborted || left === 0) end();
-  out.write(printed.head);
-  await consumer.run(async (record, { log }) => {
+  const print: Parameters<typeof consumer.run>[0] = async (record, { log }) => {
     if (left === 0 || signal.aborted) throw new Error('this record is for the next member');
     left -= 1;
     if (left === 0) end();
@@ -61,10 +65,16 @@ export async function consumeGroup(
     out.write(printed.records([record], log));
     await out.drained();
     if (out.isClosed) throw new Error('the reader of the output has gone');
-  });
-  waiting.end();
-  if (!hasHadLogs && !signal.aborted && limit > 0) world.err.write(`commitlog: nothing was read: ${reason}\n`);
-  out.write(printed.tail(undefined));
+  };
+  out.write(printed.head);
+  try {
+    if (!signal.aborted && limit > 0) await consumer.run(print);
+  } finally {
+    waiting.end();
+    // Complete the JSON, also after an error.
+    out.write(printed.tail(undefined));
+  }
   requireGoing(interruption);
   if (confirmed.failure !== undefined) throw confirmed.failure;
+  if (!hasHadLogs && !signal.aborted && limit > 0) world.err.write(`commitlog: nothing was read: ${reason}\n`);
 }

@@ -204,3 +204,20 @@ it.each([
     expect(await replay(name)).toBe(0);
   }
 });
+
+it('prints no record with --limit 0', async () => {
+  const result = await run('consume', '--group', 'none', '--limit', '0', '--json');
+  expect(result).toEqual({ status: 0, out: '{"records":[],"nextOffset":null}\n', err: '' });
+});
+
+it('reports records that were trimmed before the group read them', async () => {
+  await run('log', 'create', 'trimmed', '--replicas', '1');
+  for (const value of ['a', 'b', 'c']) await produce('trimmed', value);
+  await run('group', 'reset', 'late', '--to', 'start', '--log', 'trimmed');
+  await run('log', 'trim', 'trimmed', '--before', '2');
+  expect(await run('consume', '--group', 'late', '--log', 'trimmed', '--limit', '1')).toEqual({
+    status: 0,
+    out: 'c\n',
+    err: 'commitlog: warning: skipped 2 records of log "trimmed": removed by retention or a trim\n',
+  });
+});
