@@ -47,7 +47,7 @@ interface UpdateOptions {
   readonly logId?: string | undefined;
   /**
    * Identifies the log among those of all clusters, in 32 hexadecimal digits. It is saved as the
-   * storage id of the directory. Default: unknown.
+   * storage id of the directory. Default: unknown, which matches and keeps any saved id.
    */
   readonly sourceId?: string | undefined;
   readonly signal: AbortSignal;
@@ -96,13 +96,11 @@ export class BackupLog {
    *
    * @throws BrokenOff unless the log continues this backup; CommandError `wrong-file`
    */
-  async update(
-    log: Commitlog,
-    { logId, sourceId = unknownSource, signal, onProgress }: UpdateOptions,
-  ): Promise<Update> {
+  async update(log: Commitlog, { logId, sourceId, signal, onProgress }: UpdateOptions): Promise<Update> {
     await this.#requireContinuedBy(log, logId, sourceId);
     const { hardState } = this.#log;
-    if (hardState.storageId !== sourceId) await this.#log.saveHardState({ ...hardState, storageId: sourceId });
+    if (sourceId !== undefined && sourceId !== hardState.storageId)
+      await this.#log.saveHardState({ ...hardState, storageId: sourceId });
     const before = this.isEmpty ? undefined : this.nextOffset;
     const reading = log.read({ from: before === undefined ? 'start' : { offset: before }, logId, forkSource, signal });
     for await (const batch of reading.batches()) {
@@ -125,13 +123,13 @@ export class BackupLog {
    * Checks that a log has the last record of this backup, and that none is missing in between. The
    * id decides only if that record was trimmed, because a restored log has a new id.
    */
-  async #requireContinuedBy(log: Commitlog, logId: string | undefined, sourceId: string): Promise<void> {
+  async #requireContinuedBy(log: Commitlog, logId: string | undefined, sourceId: string | undefined): Promise<void> {
     if (this.isEmpty) return;
     const offset = this.nextOffset - 1;
     const { bytes } = await this.#log.read({ from: { offset }, maxBytes: 1 });
     const found = await log.get(offset, { logId, forkSource }).catch((error: unknown) => this.#withoutLast(error));
     if (found === undefined) {
-      if ([unknownSource, sourceId].includes(this.#log.hardState.storageId)) return;
+      if (sourceId === undefined || [unknownSource, sourceId].includes(this.#log.hardState.storageId)) return;
       throw this.#brokenOff('other-records', 'the log that starts there is not the one that was copied');
     }
     if (found.term === termOf(bytes) && found.timeMs === appendTimeOf(bytes)) return;
