@@ -54,6 +54,8 @@ interface StoredContents extends BackupContents {
 const fileName = 'BACKUP.json';
 const version = 1;
 const fileBytesMax = 256 * 1024 * 1024;
+/** Maximum number of earlier lists in a backup. */
+const keptMax = 10;
 
 /** The directory of a log's records in the backup of a cluster. */
 export function directoryOf(backup: string, directory: string): string {
@@ -107,7 +109,8 @@ export async function writeContents(dir: string, contents: BackupContents, world
 }
 
 /**
- * Saves a list under a name with the current time, so that later runs do not replace it.
+ * Saves a list under a name with the current time, so that later runs do not replace it. Beyond
+ * {@link keptMax} such files, it removes older ones. The oldest stays: it precedes all rollbacks.
  *
  * @returns the path of the file
  * @throws CommandError `unwritable-file`
@@ -117,8 +120,17 @@ export async function keepContents(
   contents: BackupContents,
   world: Pick<World, 'files' | 'clock'>,
 ): Promise<string> {
-  const path = join(dir, `BACKUP-${world.clock.wallMs()}.json`);
+  const pathAt = (timeMs: number | string): string => join(dir, `BACKUP-${timeMs}.json`);
+  // List first, so that the new file stays even if the clock was set back.
+  const times = (await world.files.list(dir)).flatMap((name) => /^BACKUP-(\d+)\.json$/.exec(name)?.[1] ?? []);
+  const [_oldest, ...later] = times.sort((one, other) => Number(one) - Number(other)).map(pathAt);
+  const path = pathAt(world.clock.wallMs());
   await writeList(path, contents, world);
+  for (const surplus of later.slice(0, -(keptMax - 2))) {
+    await world.files.remove(surplus).catch((error: unknown) => {
+      throw unwritable(error, surplus);
+    });
+  }
   return path;
 }
 

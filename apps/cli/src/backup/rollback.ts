@@ -20,15 +20,18 @@ export function lossesOf(
   after: BackupContents,
   entries: ReadonlyMap<string, BackedUpLog>,
 ): string[] {
-  // The ids of logs show a restore also if the first run after it could not read all of them.
-  const hasNewIds = [...entries].some(([id, old]) => id !== old.id);
-  if (before.clusterId === after.clusterId && !hasNewIds) return [];
   const byOldId = new Map(after.logs.map((log) => [entries.get(log.id)?.id ?? log.id, log]));
-  const logs = new Map(before.logs.map((old) => [old.id, { old, now: byOldId.get(old.id) }]));
+  const pairs = before.logs.map((old) => ({ old, now: byOldId.get(old.id) }));
+  // A restored log gets its new id in the first run that can read it, which may be a later one.
+  const restored = pairs.filter(({ old, now }) => now !== undefined && now.id !== old.id);
+  // Servers of earlier releases send no cluster id.
+  const isNewCluster = after.clusterId === undefined ? restored.length > 0 : after.clusterId !== before.clusterId;
+  const logs = new Map((isNewCluster ? pairs : restored).map((pair) => [pair.old.id, pair]));
   const groups = new Map(after.groups.map((group) => [group.name, group]));
+  const oldGroups = before.groups.filter(({ name }) => isNewCluster || groups.has(name));
   return [
     ...[...logs.values()].flatMap((pair) => lossOfLog(pair) ?? []),
-    ...before.groups.flatMap((group) => lossesOfGroup(group, groups.get(group.name), logs)),
+    ...oldGroups.flatMap((group) => lossesOfGroup(group, groups.get(group.name), logs)),
   ];
 }
 

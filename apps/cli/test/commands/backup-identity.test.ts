@@ -254,6 +254,8 @@ it.each(['source', 'fork'])('keeps forks and cursors if the %s cannot be read af
   expect((await client.logs.describe('results')).deadLettersOf).toBe((await client.logs.describe('source')).id);
 });
 
+const lossesIn = (warning: string) => warning.match(/(?<=^ {2}).*/gm);
+
 it('warns and keeps the earlier list if a restored cluster is behind the backup', async () => {
   const first = await started();
   for (const name of ['grown', 'late', 'same']) await first.append(name, 'tea');
@@ -268,7 +270,7 @@ it('warns and keeps the earlier list if a restored cluster is behind the backup'
 
   const err = await backUpWithout(trial, 'late');
 
-  expect(err.match(/(?<=^ {2}).*/gm)).toEqual([
+  expect(lossesIn(err)).toEqual([
     'the log "changed" has other settings',
     'the log "grown" ends at offset 1 instead of 2',
     'the log "new" is missing',
@@ -276,10 +278,15 @@ it('warns and keeps the earlier list if a restored cluster is behind the backup'
     'the group "audit" is missing',
     'the cursor of the group "billing" in "same" is 0 instead of 1',
   ]);
+  await trial.client.logs.delete('unused');
+  expect(await backUpWithout(trial, 'late')).not.toContain('warning');
+  await trial.client.logs.delete('changed');
+  await trial.client.groups.delete('billing');
   // The backup has the id of the restored cluster now, but has yet to compare this log.
   await trial.append('late', 'water');
   const second = await trial.run('backup', 'backup');
-  expect(second).toMatchObject({ status: 0, err: expect.stringContaining('"late" starts again in another directory') });
+  expect(second.status).toBe(0);
+  expect(lossesIn(second.err)).toEqual(['the log "late" starts again in another directory']);
   await backUp(trial);
   await rename(/\S+BACKUP-\d+\.json/.exec(err)![0], join(first.dir, 'backup/BACKUP.json'));
   const { out } = await first.run('restore', 'backup', 'n3', '--node-id', 'n3');
