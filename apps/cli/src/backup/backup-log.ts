@@ -124,7 +124,7 @@ export class BackupLog {
    * id decides only if that record was trimmed, because a restored log has a new id.
    */
   async #requireContinuedBy(log: Commitlog, logId: string | undefined, sourceId: string | undefined): Promise<void> {
-    if (this.isEmpty) return;
+    if (this.isEmpty) return await this.#requireEndReachedBy(log, logId);
     const offset = this.nextOffset - 1;
     const { bytes } = await this.#log.read({ from: { offset }, maxBytes: 1 });
     const found = await log.get(offset, { logId, forkSource }).catch((error: unknown) => this.#withoutLast(error));
@@ -134,6 +134,17 @@ export class BackupLog {
     }
     if (found.term === termOf(bytes) && found.timeMs === appendTimeOf(bytes)) return;
     throw this.#brokenOff('other-records', `the cluster has another record at offset ${offset}`);
+  }
+
+  /** Refuses a log that would lower the stored end, because a restore would then reuse offsets. */
+  async #requireEndReachedBy(log: Commitlog, logId: string | undefined): Promise<void> {
+    if (this.nextOffset === 0) return;
+    await log.get(this.nextOffset - 1, { logId, forkSource }).catch((error: CommitlogError) => {
+      const { code, start = 0, end = 0 } = error;
+      if (code !== 'OFFSET_OUT_OF_RANGE') throw error;
+      if (start >= this.nextOffset) return;
+      throw this.#brokenOff('other-records', `the log of the cluster ends at offset ${end}`);
+    });
   }
 
   /** @throws BrokenOff unless the log begins exactly after the backup */

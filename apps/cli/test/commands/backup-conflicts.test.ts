@@ -115,7 +115,7 @@ it('continues a backup of `default` without an id, then recognizes its cluster',
   expect(await backUp('b')).toMatchObject({ status: 0 });
 });
 
-it('restores and continues `--log` of a fully trimmed log', async () => {
+it('restores and continues `--log` of a fully trimmed log, and keeps its end', async () => {
   const run = await user();
   const [produce, backUp] = ['produce --log trimmed', 'backup one --log trimmed'];
   const restore = async (dir: string) => {
@@ -126,6 +126,12 @@ it('restores and continues `--log` of a fully trimmed log', async () => {
   await run('log create trimmed');
   for (const end of [1, 2]) {
     for (const args of [produce, `log trim trimmed --before ${end}`, backUp]) await run(args);
+  }
+
+  for (const [end, args] of ['log create short', 'produce --log short'].entries()) {
+    await run(args);
+    const err = expect.stringContaining(`the log of the cluster ends at offset ${end}`);
+    expect(await run('backup one --log short')).toMatchObject({ status: 2, err });
   }
 
   expect(await restore('empty')).toMatchObject({ records: 0, nextOffset: 2 });
