@@ -1,14 +1,14 @@
 import type { Commitlog, ConsumeFrom } from '@commitlog/client';
 import { untilAborted } from '@commitlog/runtime';
+import { type ConnectionOptions, connectionOf } from '../connection.js';
 import type { Invocation } from '../invocation.js';
-import { requireGoing } from '../pause.js';
+import { requireGoing, unlessAborted } from '../pause.js';
 import { Progress } from '../presentation/progress.js';
 import { some } from '../presentation/quantity.js';
 import { type PrintingOptions, printerOf } from '../records/record-printer.js';
 import { ConfirmedEnd } from './confirmed-end.js';
-import { untilEnd } from './until-end.js';
 
-export interface MemberOptions extends PrintingOptions {
+export interface MemberOptions extends PrintingOptions, ConnectionOptions {
   readonly group: string;
   /** Names and patterns. */
   readonly logs: readonly string[];
@@ -23,15 +23,13 @@ export async function consumeGroup(
   client: Commitlog,
   { group, logs, from, follow, limit, ...options }: MemberOptions,
   interruption: AbortSignal,
-  { world, format }: Invocation,
+  invocation: Invocation,
 ): Promise<void> {
+  const { world, format } = invocation;
   const { out, clock } = world;
   const printed = await printerOf(format, options);
-  // Ends the command if no server answers in time. Later, the consumer waits for the cluster.
+  // Ends the command if no server answers in time. The consumer itself has no deadline.
   await untilAborted(client.groups.list({ prefix: group })[Symbol.asyncIterator]().next(), interruption);
-  const end = (): void => void consumer.close();
-  const confirmed = new ConfirmedEnd(group, client.groups, end);
-  const endIfDone = follow ? () => {} : untilEnd(clock, (own) => void confirmed.check(own));
   const waiting = new Progress(world.err, clock);
   const reason = `other members have all logs of the group, or none matches ${logs.join(', ')}`;
   let hasHadLogs = false;
@@ -40,7 +38,11 @@ export async function consumeGroup(
     // The command prints each record, or ends.
     deadLetterLog: false,
     on: {
-      error: ({ message }) => waiting.show(() => `waiting for the cluster: ${message}`),
+      error: (error) => {
+        confirmed.lastError = error;
+        waiting.show(() => `waiting for the cluster: ${error.message}`);
+      },
+      revoked: (log) => confirmed.revoked(log),
       skipped: (log, count) => {
         waiting.end();
         const warning = `skipped ${some(count, 'record')} of log "${log}": removed by retention or a trim`;
@@ -50,10 +52,20 @@ export async function consumeGroup(
         hasHadLogs ||= own.length > 0;
         if (own.length > 0) waiting.end();
         else waiting.show(() => `waiting for a log: ${reason}`);
-        endIfDone(own);
+        confirmed.synced();
       },
     },
   });
+  const printing = new Set<string>();
+  const confirmed: ConfirmedEnd = new ConfirmedEnd(
+    { group, logs, deadlineMs: connectionOf(options, invocation).deadlineMs },
+    { client, consumer, clock, isPrinting: (log) => printing.has(log) },
+  );
+  const ended = new AbortController();
+  const end = (): void => {
+    ended.abort();
+    void consumer.close();
+  };
   const signal = AbortSignal.any([interruption, out.closed]);
   signal.addEventListener('abort', end);
   let left = limit;
@@ -63,18 +75,26 @@ export async function consumeGroup(
     if (left === 0) end();
     waiting.end();
     out.write(printed.records([record], log));
-    await out.drained();
+    printing.add(log);
+    await out.drained().finally(() => printing.delete(log));
     if (out.isClosed) throw new Error('the reader of the output has gone');
   };
   out.write(printed.head);
   try {
-    if (!signal.aborted && limit > 0) await consumer.run(print);
+    if (!signal.aborted && limit > 0) {
+      const running = consumer.run(print);
+      if (!follow)
+        await Promise.race([running, unlessAborted(confirmed.reached(ended.signal), ended.signal).then(end)]);
+      await running;
+    }
   } finally {
+    ended.abort();
+    // Waits for the records that are being written, and saves the cursors.
+    await consumer.close();
     waiting.end();
     // Complete the JSON, also after an error.
     out.write(printed.tail(undefined));
   }
   requireGoing(interruption);
-  if (confirmed.failure !== undefined) throw confirmed.failure;
   if (!hasHadLogs && !signal.aborted && limit > 0) world.err.write(`commitlog: nothing was read: ${reason}\n`);
 }

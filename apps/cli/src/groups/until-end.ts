@@ -2,7 +2,7 @@ import type { ConsumedLog } from '@commitlog/client';
 import type { Clock } from '@commitlog/runtime';
 
 /** A member gets its first logs within this time, also after another member has died. */
-const firstLogsMs = 5000;
+export const firstLogsMs = 5000;
 /** The others follow within this time, because some logs answer later. */
 const otherLogsMs = 500;
 

@@ -1,6 +1,8 @@
 import { writeFile } from 'node:fs/promises';
-import { expect, it } from 'vitest';
-import { lastLine } from '../command-line.js';
+import { createTestCluster } from '@commitlog/agent';
+import { connect, text } from '@commitlog/client';
+import { expect, it, onTestFinished } from 'vitest';
+import { lastLine, typed } from '../command-line.js';
 import { secured } from '../secured-node.js';
 
 it('ignores logs that it may not consume, and completes the JSON when refused', async () => {
@@ -19,4 +21,28 @@ it('ignores logs that it may not consume, and completes the JSON when refused', 
   const { status, out } = await consume('forbidden');
   expect(status).toBe(4);
   expect(out.trim().split('\n').map(lastLine)).toMatchObject([{ records: [] }, { error: {} }]);
+});
+
+it('exits with 3 and saves its cursors when a log is down, assigned or not', async () => {
+  const cluster = await createTestCluster({ nodes: 3 });
+  onTestFinished(() => cluster.stop());
+  await using client = await connect({ servers: cluster.addresses, insecure: true, codec: text(), deadlineMs: 60_000 });
+  await client.logs.create('o/down', { replicas: 1 });
+  for (const log of ['default', 'o/down']) await client.log(log).append(log);
+  // The coordinator assigns a log at once if it knows where the group starts.
+  await client.groups.reset('old', { to: 'start', logs: ['o/down'] });
+  await cluster.stopNode((await client.logs.describe('o/down')).servers[0]!);
+  const environment = { COMMITLOG_INSECURE: 'true', COMMITLOG_SERVERS: cluster.addresses.join() };
+  const check = async (group: string): Promise<void> => {
+    // On a busy machine, a short deadline may pass for another reason.
+    for (let seconds = 1; ; seconds *= 2) {
+      const args = ['consume', '--group', group, '--log', '*', '--no-follow', '--deadline', `${seconds}s`];
+      const { status, err } = await typed(args, { environment });
+      expect(status).toBe(3);
+      if (!err.includes('1 log ("o/down")')) continue;
+      const [moved] = await client.groups.reset(group, { to: 'start', logs: ['default'], dryRun: true });
+      if (moved?.oldCursor === 1) return;
+    }
+  };
+  await Promise.all([check('new'), check('old')]);
 });

@@ -1,0 +1,43 @@
+import { defaultLog } from '@commitlog/api';
+import type { Commitlog, CommitlogError } from '@commitlog/client';
+
+/** Number of logs whose permission is checked at the same time. */
+const checksMax = 64;
+
+/** The existing logs that match names and patterns, by the rules of the group coordinator. */
+export async function matchingLogs(client: Commitlog, patterns: readonly string[]): Promise<string[]> {
+  const found = new Set<string>();
+  for (const pattern of patterns) {
+    const isPrefix = pattern.endsWith('*');
+    const prefix = isPrefix ? pattern.slice(0, -1) : pattern;
+    // This log always exists, but is not in the catalog.
+    if (isPrefix ? defaultLog.startsWith(prefix) : pattern === defaultLog) found.add(defaultLog);
+    for await (const { name, deadLettersOf } of client.logs.list({ prefix })) {
+      if (isPrefix ? deadLettersOf === undefined : name === pattern) found.add(name);
+      // The log with exactly this name comes first.
+      if (!isPrefix) break;
+    }
+  }
+  return [...found];
+}
+
+/**
+ * Finds the logs that the client may not consume. The cluster lists a log for any permission, so
+ * only a read can tell.
+ *
+ * @param signal ends the search, because a read of an unavailable log waits
+ */
+export async function deniedLogs(client: Commitlog, logs: readonly string[], signal: AbortSignal): Promise<string[]> {
+  const denied: string[] = [];
+  const check = async (log: string): Promise<void> => {
+    try {
+      await client.log(log).get(0, { signal });
+    } catch (error) {
+      if ((error as CommitlogError).code === 'PERMISSION_DENIED') denied.push(log);
+    }
+  };
+  for (let at = 0; at < logs.length && !signal.aborted; at += checksMax) {
+    await Promise.all(logs.slice(at, at + checksMax).map(check));
+  }
+  return denied;
+}
