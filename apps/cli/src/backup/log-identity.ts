@@ -2,10 +2,15 @@ import type { Commitlog, LogDescription } from '@commitlog/client';
 import type { BackedUpGroup, BackedUpLog, BackupContents } from './backup-contents.js';
 import { BrokenOff } from './backup-log.js';
 
-/** The id of the log with this name. Unlike `describe`, it does not need the permission `admin`. */
-export async function logIdOf(name: string, { logs }: Commitlog): Promise<string | undefined> {
-  for await (const log of logs.list({ prefix: name, forkSources: true })) if (log.name === name) return log.id;
-  return undefined;
+/**
+ * Gets the id of a log from a read. Listing or describing it would need a majority of the catalog.
+ *
+ * @returns `undefined` for `default`, and from a server of an earlier release
+ */
+export async function logIdOf(log: Commitlog, signal: AbortSignal): Promise<string | undefined> {
+  const reading = log.read({ from: 'end', forkSource: true, signal });
+  for await (const _ of reading.batches()) break;
+  return reading.logId;
 }
 
 /**

@@ -137,7 +137,7 @@ async function backUpLog(
   await withLog(options, invocation, async (log, signal) => {
     // `default` has the same id in every cluster.
     const isDefault = options.log === 'default';
-    const logId = isDefault ? undefined : await untilAborted(logIdOf(options.log, log), signal);
+    const logId = isDefault ? undefined : await logIdOf(log, signal);
     const sourceId = isDefault ? await clusterIdOf(options, invocation, signal) : logId;
     const backup = await BackupLog.open(dir, world);
     try {

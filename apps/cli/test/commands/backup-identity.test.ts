@@ -201,6 +201,14 @@ it('lists a log once that is renamed between two pages of the list', async () =>
   expect(await (await restore(cluster)).valuesOf('z')).toEqual([]);
 });
 
+it('backs up `--log` while the catalog cannot list the logs', async () => {
+  const cluster = await started();
+  await cluster.append('a', 'tea');
+  const list = vi.spyOn(cluster.agent.node.logs.catalog, 'list').mockRejectedValue(new Error('no majority'));
+  expect(await cluster.run('backup', 'backup', '--log', 'a')).toMatchObject({ status: 0, err: '' });
+  expect(list).not.toHaveBeenCalled();
+});
+
 /** A backup of the log `m`. The next run calls `change` when it has listed the logs. */
 async function withChangeAfterListing(change: (cluster: Cluster) => Promise<unknown>, isListed = true) {
   const cluster = await started();
