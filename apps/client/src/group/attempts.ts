@@ -56,35 +56,36 @@ export class Attempts {
   }
 
   /**
-   * Calls a handler until it succeeds, after a first failure.
+   * Calls a handler until it succeeds, after a first failure or interruption.
    *
-   * @param records the records that the handler gets
+   * @param first the offset of the handler's first record, its error, and the signal that it had
    * @returns its result; `stopped` if no handler may start any more; otherwise the last failure
    */
   async again<R>(
     worker: LogWorker,
-    records: { readonly offset: number; readonly error: unknown },
+    first: { readonly offset: number; readonly error: unknown; readonly signal: AbortSignal },
     call: (context: HandlerContext) => R | Promise<R>,
   ): Promise<{ readonly value: R } | FailedRecord | 'stopped'> {
     const { maxAttempts, retryMs } = this.#init;
     const backoff = new Backoff(this.#with.world.random, retryMs);
     const { log } = worker.assigned;
-    let { error } = records;
+    let { error } = first;
     // An attempt that was interrupted says nothing about the record.
-    let attempts = worker.context.signal.aborted ? 0 : 1;
+    let attempts = first.signal.aborted ? 0 : 1;
     for (;;) {
-      if (attempts >= maxAttempts) return { log, offset: records.offset, error, attempts };
+      if (attempts >= maxAttempts) return { log, offset: first.offset, error, attempts };
       if (attempts > 0) {
         const delayMs = backoff.nextMs();
-        this.#with.onRetry({ log, offset: records.offset, error, attempts }, delayMs);
+        this.#with.onRetry({ log, offset: first.offset, error, attempts }, delayMs);
         await worker.pause(delayMs);
       }
       if (!(await worker.opened())) return 'stopped';
-      const context = { ...worker.context, attempt: attempts + 1 };
+      const { signal } = worker;
       try {
-        return { value: await call(context) };
+        const value = await call(worker.contextOf(attempts + 1));
+        if (!worker.hasInterrupted(signal)) return { value };
       } catch (failure) {
-        if (context.signal.aborted) continue;
+        if (signal.aborted) continue;
         error = failure;
         attempts += 1;
       }

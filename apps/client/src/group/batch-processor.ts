@@ -50,10 +50,12 @@ export class BatchProcessor<T> implements Processor {
     const nextOffset = records.at(-1)!.offset + 1;
     const given = { records, firstOffset: first.offset, nextOffset, term: batch.term, timeMs: batch.timeMs };
     const { handler } = this.#init;
+    const { signal } = this.#worker;
     try {
       await handler(given, this.#worker.context);
+      if (this.#worker.hasInterrupted(signal)) signal.throwIfAborted();
     } catch (error) {
-      const failure = { offset: first.offset, error };
+      const failure = { offset: first.offset, error, signal };
       const outcome = await this.#attempts.again(this.#worker, failure, (context) => handler(given, context));
       if (outcome === 'stopped') return false;
       if (!('value' in outcome)) {

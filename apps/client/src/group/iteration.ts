@@ -30,7 +30,10 @@ export class ConsumedRecord<T> extends LogRecord<T> {
     this.#owner = owner;
   }
 
-  /** Aborted when another process may have taken over the log. */
+  /**
+   * Aborted when another process may have taken over the log. To give up the record, leave the
+   * loop: the `ack()` of a later record would include this one.
+   */
   get signal(): AbortSignal {
     return this.#owner.signal;
   }
@@ -224,7 +227,7 @@ function ownerOf(worker: LogWorker, offsetsAfterDead: WeakMap<LogRecord<unknown>
   return {
     log: worker.assigned.log,
     get signal() {
-      return worker.context.signal;
+      return worker.signal;
     },
     acknowledged: (record) => {
       worker.processed(offsetsAfterDead.get(record) ?? record.offset + 1);

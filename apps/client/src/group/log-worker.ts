@@ -14,7 +14,7 @@ export interface HandlerContext {
   readonly logId: string;
   /**
    * Aborted when another process may have taken over the log: the lease has ended, or the group was
-   * reset. The cursor no longer moves over the record.
+   * reset. The handler may then return or throw: its record is processed again.
    */
   readonly signal: AbortSignal;
   /** 1 for the first attempt. Attempts of other processes do not count. */
@@ -60,6 +60,8 @@ export class LogWorker implements LogWork {
   readonly #running: Promise<void>;
   #abort = new AbortController();
   #context: HandlerContext | undefined;
+  /** Whether a handler has read the signal of its context. */
+  #isSignalUsed = false;
   #cursor: number;
   #skipped: number;
   /**
@@ -110,9 +112,39 @@ export class LogWorker implements LogWork {
 
   /** For the first attempt of a handler. */
   get context(): HandlerContext {
-    const { log, logId } = this.assigned;
-    this.#context ??= { log, logId, signal: this.#abort.signal, attempt: 1 };
+    this.#context ??= this.contextOf(1);
     return this.#context;
+  }
+
+  /** The signal for handlers that start now. */
+  get signal(): AbortSignal {
+    return this.#abort.signal;
+  }
+
+  contextOf(attempt: number): HandlerContext {
+    const { log, logId } = this.assigned;
+    const { signal } = this;
+    const useSignal = (): AbortSignal => {
+      this.#isSignalUsed = true;
+      return signal;
+    };
+    return {
+      log,
+      logId,
+      attempt,
+      get signal() {
+        return useSignal();
+      },
+    };
+  }
+
+  /**
+   * Whether a handler that got this signal may have returned without doing its work. One that
+   * ignores signals has done it. If it blocks the process beyond the lease, repeating it would
+   * never end.
+   */
+  hasInterrupted(signal: AbortSignal): boolean {
+    return this.#isSignalUsed && signal.aborted;
   }
 
   get isPaused(): boolean {

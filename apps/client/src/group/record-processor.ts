@@ -106,17 +106,18 @@ export class RecordProcessor<R> implements Processor {
     const { decode, handler } = this.#init;
     const worker = this.#worker;
     if (!worker.isOpen) return this.#handleOnceOpen(view, batch);
+    const { signal } = worker;
     let record: R | undefined;
     try {
       record = decode(view, batch);
       const result = handler(record, worker.context);
       if (!isThenable(result)) return true;
       return Promise.resolve(result).then(
-        () => true,
-        (error) => this.#failed(view, batch, error),
+        () => !worker.hasInterrupted(signal) || this.#failed(view, batch, signal.reason, signal),
+        (error) => this.#failed(view, batch, error, signal),
       );
     } catch (error) {
-      return record === undefined ? this.#undecodable(view, error) : this.#failed(view, batch, error);
+      return record === undefined ? this.#undecodable(view, error) : this.#failed(view, batch, error, signal);
     }
   }
 
@@ -124,9 +125,9 @@ export class RecordProcessor<R> implements Processor {
     return (await this.#worker.opened()) && (await this.#handle(view, batch));
   }
 
-  async #failed(view: RecordView, batch: StoredBatch, error: unknown): Promise<boolean> {
+  async #failed(view: RecordView, batch: StoredBatch, error: unknown, signal: AbortSignal): Promise<boolean> {
     const { decode, handler } = this.#init;
-    const failure = { offset: view.offset, error };
+    const failure = { offset: view.offset, error, signal };
     const outcome = await this.#attempts.again(this.#worker, failure, (context) =>
       handler(decode(view, batch), context),
     );

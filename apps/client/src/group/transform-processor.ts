@@ -98,14 +98,17 @@ export class TransformProcessor<T, U> implements Processor {
       record = decode(view, batch, this.#init.codec);
       return this.#encoded(await this.#init.handler(record, context));
     };
+    const { signal } = worker;
     try {
-      return await call(worker.context);
+      const results = await call(worker.context);
+      if (worker.hasInterrupted(signal)) signal.throwIfAborted();
+      return results;
     } catch (error) {
       const { offset } = view;
       const isUndecodable = record === undefined;
       const outcome = isUndecodable
         ? { log: worker.assigned.log, offset, error, attempts: 1 }
-        : await attempts.again(worker, { offset, error }, call);
+        : await attempts.again(worker, { offset, error, signal }, call);
       if (outcome === 'stopped') return undefined;
       if ('value' in outcome) return outcome.value;
       return (await attempts.giveUp(worker, view, outcome)) ? [] : undefined;

@@ -116,7 +116,9 @@ test('starts no handler after the lease, aborts the signal, and continues when i
   expect(handlers.started).toEqual(['a:0']);
   world.trouble = undefined;
   await world.pass(2000);
-  expect(handlers.started).toEqual(['a:0', 'a:1']);
+  handlers.end('a:0');
+  await world.pass(2000);
+  expect(handlers.started).toEqual(['a:0', 'a:0', 'a:1']);
   expect([signal!.aborted, world.cursors.get('orders')]).toEqual([false, 1]);
 });
 
