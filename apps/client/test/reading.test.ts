@@ -284,3 +284,15 @@ test('a read without records has the id of its log', async () => {
   await reading[Symbol.asyncIterator]().next();
   expect(reading.logId).toBe('a1');
 });
+
+test('calls of next() that overlap get each record once, in order', async () => {
+  const { log } = await given(async (_request, _signal, responses) => {
+    for (const offset of [0, 3]) await responses.write(response(storedBatch(offset, 3), offset + 3, 6));
+  });
+  const iterator = log.read()[Symbol.asyncIterator]();
+  const calls = Array.from({ length: 4 }, () => iterator.next());
+  await calls[0];
+  calls.push(iterator.next(), iterator.next(), iterator.next());
+  const offsets = (await Promise.all(calls)).map(({ value }) => value?.offset);
+  expect(offsets).toEqual([0, 1, 2, 3, 4, 5, undefined]);
+});

@@ -186,6 +186,8 @@ class RecordIterator<T> implements AsyncIterator<LogRecord<T>, undefined> {
   readonly #with: RecordIteratorComponents<T>;
   #batch: StoredBatch | undefined;
   #views: Iterator<RecordView> | undefined;
+  /** Resolves after the last pending call of `next`. */
+  #waiting: Promise<void> | undefined;
 
   constructor(batches: AsyncGenerator<StoredBatch, void, undefined>, components: RecordIteratorComponents<T>) {
     this.#batches = batches;
@@ -193,11 +195,12 @@ class RecordIterator<T> implements AsyncIterator<LogRecord<T>, undefined> {
   }
 
   next(): Promise<IteratorResult<LogRecord<T>, undefined>> {
+    if (this.#waiting !== undefined) return this.#queue(this.#waiting.then(() => this.#nextRecord()));
     try {
       const record = this.#record();
-      return record === undefined ? handled(this.#fromNextBatch()) : Promise.resolve({ done: false, value: record });
+      return record === undefined ? this.#queue(this.#nextRecord()) : Promise.resolve({ done: false, value: record });
     } catch (error) {
-      return handled(this.#failed(error));
+      return this.#queue(this.#failed(error));
     }
   }
 
@@ -208,18 +211,28 @@ class RecordIterator<T> implements AsyncIterator<LogRecord<T>, undefined> {
     return done;
   }
 
-  async #fromNextBatch(): Promise<IteratorResult<LogRecord<T>, undefined>> {
+  /** Makes later calls wait for this one. Otherwise, each would fetch a batch of its own. */
+  #queue<R>(call: Promise<R>): Promise<R> {
+    const settled = (): void => {
+      if (this.#waiting === waiting) this.#waiting = undefined;
+    };
+    const waiting = call.then(settled, settled);
+    this.#waiting = waiting;
+    return call;
+  }
+
+  async #nextRecord(): Promise<IteratorResult<LogRecord<T>, undefined>> {
     for (;;) {
-      const next = await this.#batches.next();
-      if (next.done) return done;
-      this.#batch = next.value;
-      this.#views = wantedOf(next.value);
       try {
         const record = this.#record();
         if (record !== undefined) return { done: false, value: record };
       } catch (error) {
         return await this.#failed(error);
       }
+      const next = await this.#batches.next();
+      if (next.done) return done;
+      this.#batch = next.value;
+      this.#views = wantedOf(next.value);
     }
   }
 

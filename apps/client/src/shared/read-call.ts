@@ -35,14 +35,17 @@ export class ReadCall {
     const number = this.#last;
     const inbox = new Inbox<logV1.ReadResponse>();
     this.#reads.set(number, inbox);
-    const cancel = (): void => inbox.end(new ApiError('CANCELLED', 'the read was cancelled'));
-    signal.addEventListener('abort', cancel, { once: true });
-    if (signal.aborted) cancel();
     void this.#call.write({ number, action: { $case: 'read', value: request } });
     let ahead = 1;
+    // Does not wait for `finally`, which runs only if the reader asks for another response.
+    const cancel = (): void => {
+      inbox.end();
+      this.#release(number, ahead);
+    };
+    signal.addEventListener('abort', cancel, { once: true });
     let isBehind = false;
     try {
-      for (;;) {
+      while (!signal.aborted) {
         // The log has more records, and the program is faster than the network.
         const isWaiting = isBehind && inbox.isEmpty && ahead < aheadMax;
         if (isWaiting && this.#extra + ahead <= extraMax) {
@@ -51,22 +54,27 @@ export class ReadCall {
           ahead *= 2;
         }
         const response = await inbox.next();
+        if (signal.aborted) break;
         if (response === undefined) return;
         isBehind = response.nextOffset < response.endOffset;
         this.#accept(number, 1);
         yield response;
       }
+      throw new ApiError('CANCELLED', 'the read was cancelled');
     } finally {
       signal.removeEventListener('abort', cancel);
-      // Without an effect if the server has ended the read.
-      void this.#call.write({ number, action: { $case: 'cancel', value: true } });
-      this.#reads.delete(number);
-      this.#extra -= ahead - 1;
-      if (this.#reads.size === 0) {
-        this.#onOver();
-        this.#call.end();
-      }
+      this.#release(number, ahead);
     }
+  }
+
+  #release(number: bigint, ahead: number): void {
+    if (!this.#reads.delete(number)) return;
+    // Without an effect if the server has ended the read.
+    void this.#call.write({ number, action: { $case: 'cancel', value: true } });
+    this.#extra -= ahead - 1;
+    if (this.#reads.size > 0) return;
+    this.#onOver();
+    this.#call.end();
   }
 
   #accept(number: bigint, value: number): void {

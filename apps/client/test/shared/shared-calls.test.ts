@@ -179,3 +179,19 @@ test('a read that has searched for its log leaves no listener on its signal', as
   expect((await first).done).toBe(true);
   expect(any.mock.results.flatMap(({ value }) => getEventListeners(value, 'abort'))).toEqual([]);
 });
+
+test('an aborted read is cancelled on the server, although no next() is pending', async () => {
+  const { client, reads } = given();
+  const abort = new AbortController();
+  const responses = client.read({ log: 'orders' } as logV1.ReadRequest, { signal: abort.signal });
+  const iterator = responses[Symbol.asyncIterator]();
+  const first = iterator.next();
+  const answer = { number: 1n, result: { $case: 'response', value: { nextOffset: 1n, endOffset: 1n } } };
+  await reads.answer(answer);
+  await reads.answer(answer);
+  await first;
+  abort.abort();
+  expect(reads.hasEnded).toBe(true);
+  await expect(iterator.next()).rejects.toMatchObject({ code: 'CANCELLED' });
+  expect(reads.written.map(({ action }) => action?.$case)).toEqual(['read', 'more', 'cancel']);
+});
