@@ -20,7 +20,7 @@ export interface DirectoryTarget {
   /** The target for the channel. */
   readonly target: string;
   /** Lets the channel connect at once to each new leader of a log. */
-  readonly followLeader: (log: Pick<Directory, 'leader' | 'onChange'>) => void;
+  readonly followLeader: (log: Pick<Directory, 'leader' | 'onChange' | 'onLeaderReady'>) => void;
   /** Releases the target. */
   readonly forget: () => void;
 }
@@ -67,6 +67,10 @@ export function serveDirectory(directory: Directory): DirectoryTarget {
       // A new leader is up, even if the last attempt to connect to it has failed.
       if (leader !== undefined && leader !== known) served.connectNow?.(leader);
       known = leader;
+    });
+    // After a restart, the same server may be elected again.
+    log.onLeaderReady(() => {
+      if (log.leader !== undefined) served.connectNow?.(log.leader);
     });
   };
   return { target: `${scheme}:${name}`, followLeader, forget: () => directories.delete(name) };

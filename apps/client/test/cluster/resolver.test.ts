@@ -61,3 +61,27 @@ test.each([
   await expect.poll(() => directory.connected.size === 1 && asked.has(undefined)).toBe(true);
   expect(asked).toEqual(new Set(minLeaderTerms));
 });
+
+test('connects at once to a leader that has restarted and was elected again', async () => {
+  const gone = await FakeServer.start(async () => {});
+  const { address, port } = gone;
+  await gone.stop();
+  const servers = [{ id: 'n1', address, isLeader: true }];
+  const directory = new Directory([], { ask: async () => ({ term: 1, servers }), pause: async () => {} });
+  const { target, followLeader, forget } = serveDirectory(directory);
+  followLeader(directory);
+  directory.believe({ term: 1, servers });
+  const options = { 'grpc.initial_reconnect_backoff_ms': 3_600_000, 'grpc.max_reconnect_backoff_ms': 3_600_000 };
+  const channel = new ApiChannel({ target, options }, { credentials: ChannelCredentials.createInsecure() });
+  onTestFinished(() => {
+    channel.close();
+    forget();
+  });
+  await expect(channel.client(logV1.LogDefinition).getServers({})).rejects.toThrow('cannot reach any server');
+  const restarted = await FakeServer.start(async () => {}, port);
+  onTestFinished(() => restarted.stop());
+
+  directory.believe({ term: 2, servers });
+
+  await expect.poll(() => directory.connected.has(address)).toBe(true);
+});
