@@ -52,7 +52,7 @@ export class GossipExchanges implements Exchanges {
         await responses.write({ content: { $case: 'handshake', value: { ...self, toNodeId: theirs!.nodeId } } });
         continue;
       }
-      if (content?.$case !== 'frame') throw malformed('expected a frame after the handshake');
+      if (content?.$case !== 'frame') throw malformed('a frame after the handshake');
       const answer = this.#answer?.(content.value);
       if (answer === undefined) throw new ApiError('UNAVAILABLE', 'this question has no answer');
       await responses.write({ content: { $case: 'frame', value: answer } });
