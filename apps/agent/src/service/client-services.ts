@@ -19,6 +19,7 @@ import { LogService } from './log-service.js';
 import { LogsService } from './logs-service.js';
 import { ManyLogsService } from './many-logs-service.js';
 import { RoutedLogService, type RoutedLogServiceComponents } from './routed-log-service.js';
+import { StallWatch } from './stall-watch.js';
 
 /** Services for clients. They name the addresses that these clients can reach. */
 export interface ClientServices {
@@ -84,6 +85,7 @@ export function clientServices(
   const { logOf, uses, protocol, batchBytesMax, legacyClients, isStopping, admin } = components;
   const viewOf = (of: ServedLog): ClusterView =>
     new ClusterView({ log: of, roster: { addressOf }, gossip: () => gossip.members() });
+  const stalls = new StallWatch({ clock });
   const newService = (of: ServedLog): LogService => {
     const view = viewOf(of);
     return new LogService({
@@ -103,6 +105,7 @@ export function clientServices(
       }),
       legacyClients,
       clock,
+      stalls,
     });
   };
   const services = new WeakMap<ServedLog, LogService>();

@@ -27,6 +27,7 @@ import { toApiError } from './errors.js';
 import { pipeline } from './pipeline.js';
 import { plainSlices } from './plain-slices.js';
 import { answerProduceStream } from './produce-stream.js';
+import type { StallWatch } from './stall-watch.js';
 
 /** A server of the cluster, as `GetServers` returns it. */
 export interface ClusterServer extends LeaderHint {
@@ -58,6 +59,8 @@ export interface LogServiceComponents {
   readonly legacyClients?: boolean;
   /** Without it, a failed `ProduceStream` waits for the outcomes of all its later records. */
   readonly clock?: Clock;
+  /** Without it, `stall_timeout_ms` of a read is ignored. */
+  readonly stalls?: StallWatch;
 }
 
 type LogDefinition = typeof logV1.LogDefinition;
@@ -143,19 +146,18 @@ export class LogService implements Handlers<LogDefinition> {
     responses: Pick<Outgoing<logV1.ReadResponse>, 'write'>,
   ): Promise<void> {
     const log = this.#log(request.log);
-    const { follow, responseBytesMax } = request;
+    const { follow, responseBytesMax, stallTimeoutMs: timeoutMs } = request;
     const options = {
       from: fromOf(request),
       follow,
-      signal,
       // The client can then resume even if the stream breaks before the first batch.
       tellsBeginning: true,
       tellsClosing: true,
       linearizable: request.consistency === logV1.Consistency.LINEARIZABLE,
       maxBytes: Math.min(responseBytesMax === 0 ? batchBytesMaxDefault : responseBytesMax, batchBytesMaxDefault),
     };
-    await this.#told(async () => {
-      for await (const slice of log.read(options)) {
+    const send = async (signal: AbortSignal): Promise<void> => {
+      for await (const slice of log.read({ signal, ...options })) {
         const parts = request.acceptsLz4 ? [slice] : plainSlices(slice, options.maxBytes);
         for (const { bytes, nextOffset, isClosed } of parts) {
           signal.throwIfAborted();
@@ -168,7 +170,10 @@ export class LogService implements Handlers<LogDefinition> {
           });
         }
       }
-    });
+    };
+    const { stalls } = this.#with;
+    const isWatched = follow && stalls !== undefined && timeoutMs !== undefined;
+    await this.#told(() => (isWatched ? stalls.run(log.member, { timeoutMs, signal }, send) : send(signal)));
   }
 
   async openProducer(

@@ -10,6 +10,7 @@ import {
 } from '@commitlog/record';
 import { bufferOf, type Clock, type Random } from '@commitlog/runtime';
 import { Backoff } from '../backoff.js';
+import { serverKey } from '../cluster/balancer.js';
 import type { Directory } from '../cluster/directory.js';
 import { CommitlogError } from '../errors.js';
 import { isPassing, toCommitlogError } from '../failures.js';
@@ -64,6 +65,12 @@ const responseBytes = 256 * 1024;
 /** A stream that lasts this long resets the retry delay, in ms. */
 const stableMs = 1000;
 
+/**
+ * Time after which a read leaves a replica that gets no new records, in ms. It doubles each time,
+ * because without a quorum all replicas stall.
+ */
+const stallMs = { first: 2000, max: 16_000 };
+
 /** The batches of one read. Opens a new stream where the previous one broke. */
 export class BatchStream {
   /** The end of the log by the servers' responses: one above the newest committed offset. */
@@ -88,6 +95,9 @@ export class BatchStream {
   #asksLeader: boolean;
   /** Why the end could not be confirmed, once the read continues without a confirmation. */
   #unconfirmed: ApiError | undefined;
+  #stallTimeoutMs = stallMs.first;
+  /** Whether the last stream has ended because its replica stalled. */
+  #hasStalled = false;
 
   constructor(init: BatchStreamInit, components: ReadComponents) {
     this.#init = init;
@@ -115,7 +125,7 @@ export class BatchStream {
       const beganMs = this.#with.clock.monotonicMs();
       try {
         const request = this.#request(isFirst);
-        const responses = this.#with.client.read(request, { signal: attempt.signal });
+        const responses = this.#with.client.read(request, { signal: attempt.signal, ...this.#target() });
         for await (const response of responses) {
           timer.cancel();
           for (const batch of this.#batchesOf(response)) {
@@ -157,9 +167,16 @@ export class BatchStream {
       from: this.nextOffset === undefined ? wireFrom(from) : wireFrom({ offset: this.nextOffset }),
       consistency: this.#asksLeader || isResumed ? logV1.Consistency.LINEARIZABLE : logV1.Consistency.UNSPECIFIED,
       follow,
+      ...(follow && { stallTimeoutMs: this.#stallTimeoutMs }),
       acceptsLz4: true,
       responseBytesMax: limit === 1 ? 1 : responseBytes,
     };
+  }
+
+  /** After a stall, the leader: the next follower in turn may be the same one. */
+  #target(): { readonly metadata?: Readonly<Record<string, string>> } {
+    const { leader } = this.#with.directory;
+    return this.#hasStalled && leader !== undefined ? { metadata: { [serverKey]: leader } } : {};
   }
 
   /** Time to wait for a response before another server is tried. Shorter than the deadline. */
@@ -192,6 +209,7 @@ export class BatchStream {
       this.nextOffset = nextOffset;
       this.#silentSinceMs = undefined;
       this.#trouble = undefined;
+      this.#stallTimeoutMs = stallMs.first;
       this.#backoff.reset();
       yield { bytes: batch, firstOffset, nextOffset, term: termOf(batch), timeMs };
     }
@@ -241,6 +259,8 @@ export class BatchStream {
     const { nextOffset } = this;
     if (!isPassing(failure))
       throw toCommitlogError(failure, { ...(nextOffset !== undefined && { offset: nextOffset }) });
+    this.#hasStalled = failure.metadata.replica === 'stalled';
+    if (this.#hasStalled) this.#stallTimeoutMs = Math.min(2 * this.#stallTimeoutMs, stallMs.max);
     // The last attempt may have had little time, so its timeout says less than an earlier error.
     if (failure.code !== 'DEADLINE_EXCEEDED') this.#trouble = failure;
     const trouble = this.#trouble ?? failure;

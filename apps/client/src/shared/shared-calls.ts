@@ -69,8 +69,9 @@ export class SharedCalls {
       openProducer: (request, settings) => this.#openProducer(servers, request, settings),
       read: (request, settings) => {
         const cancelled = new AbortController();
-        const { signal = cancelled.signal } = settings ?? {};
-        const responses = this.#read(servers, request, AbortSignal.any([signal, cancelled.signal]));
+        const { signal = cancelled.signal, metadata } = settings ?? {};
+        const either = AbortSignal.any([signal, cancelled.signal]);
+        const responses = this.#read(servers, request, either, metadata?.[serverKey]);
         return { [Symbol.asyncIterator]: () => responses, cancel: () => cancelled.abort() };
       },
     };
@@ -104,12 +105,13 @@ export class SharedCalls {
     servers: LogServers,
     request: logV1.ReadRequest,
     signal: AbortSignal,
+    target: string | undefined,
   ): AsyncGenerator<logV1.ReadResponse, void, undefined> {
     // Every server passes on a read of a log that it does not store, which takes a call between the
     // servers. So look for the log first, also if it was empty the last time.
     if (servers.term === 0) await untilAborted(servers.refresh(), signal).catch(() => {});
     if (signal.aborted) throw new ApiError('CANCELLED', 'the read was cancelled');
-    let server = this.#readerOf(servers);
+    let server = target ?? this.#readerOf(servers);
     while (!this.#old.has(server)) {
       try {
         for await (const response of this.#readsFrom(server).read(request, signal)) {

@@ -187,7 +187,15 @@ export interface ReadRequest {
     | boolean
     | undefined;
   /** The client reads batches that are compressed with LZ4. Absent: the server decompresses them. */
-  acceptsLz4?: boolean | undefined;
+  acceptsLz4?:
+    | boolean
+    | undefined;
+  /**
+   * With `follow`: end the stream if this server could not get new records for this number of
+   * milliseconds, because it has no leader, or its disk is full or hangs. The error is UNAVAILABLE,
+   * with `replica: stalled` in its metadata. Absent: the stream waits until the server recovers.
+   */
+  stallTimeoutMs?: number | undefined;
 }
 
 export interface ReadResponse {
@@ -1165,6 +1173,7 @@ function createBaseReadRequest(): ReadRequest {
     logId: undefined,
     forkSource: undefined,
     acceptsLz4: undefined,
+    stallTimeoutMs: undefined,
   };
 }
 
@@ -1216,6 +1225,9 @@ export const ReadRequest: MessageFns<ReadRequest> = {
     }
     if (message.acceptsLz4 !== undefined) {
       writer.uint32(168).bool(message.acceptsLz4);
+    }
+    if (message.stallTimeoutMs !== undefined) {
+      writer.uint32(176).uint32(message.stallTimeoutMs);
     }
     return writer;
   },
@@ -1329,6 +1341,14 @@ export const ReadRequest: MessageFns<ReadRequest> = {
             message.acceptsLz4 = reader.bool();
             continue;
           }
+          case 22: {
+            if (tag !== 176) {
+              break;
+            }
+
+            message.stallTimeoutMs = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1385,6 +1405,7 @@ export const ReadRequest: MessageFns<ReadRequest> = {
     message.logId = object.logId ?? undefined;
     message.forkSource = object.forkSource ?? undefined;
     message.acceptsLz4 = object.acceptsLz4 ?? undefined;
+    message.stallTimeoutMs = object.stallTimeoutMs ?? undefined;
     return message;
   },
 };
