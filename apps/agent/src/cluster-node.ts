@@ -317,8 +317,12 @@ export class ClusterNode implements ClientServices {
       const message = `the log in ${directory.path} belongs to "${log.member.self}", and the directory to "${member}": restore the right log, or join again with an empty directory`;
       throw new AgentError('identity-damaged', message);
     }
+    const closeAndThrow = async (error: unknown): Promise<never> => {
+      await log.close();
+      throw error;
+    };
     // If the log is missing from now on, it was lost.
-    if (identity.state !== 'whole') await directory.change({ state: 'whole' });
+    if (identity.state !== 'whole') await directory.change({ state: 'whole' }).catch(closeAndThrow);
     let known: NodeLogs | undefined;
     const system = await SystemGroup.open(
       { identity, raft: raftSettings(configuration), reconciler: reconcilerInit(configuration, identity) },
@@ -328,10 +332,7 @@ export class ClusterNode implements ClientServices {
         zones: () => known?.nodeRecords.zones ?? new Map(),
         peers: new GrpcSystemPeers({ self, addressOf: (node) => roster.addressOf(node), credentials: peers.ofAnyNode }),
       },
-    ).catch(async (error: unknown) => {
-      await log.close();
-      throw error;
-    });
+    ).catch(closeAndThrow);
     const { nodeId: node, storageId: disk } = identity;
     const founding = foundingState(configuration, identity);
     const logs = new NodeLogs(
@@ -475,10 +476,10 @@ export class ClusterNode implements ClientServices {
     this.#forwarding.close();
     await gossip.stop();
     const others = await Promise.allSettled([logs.close(), system.close()]);
-    await log.close();
+    const [main] = await Promise.allSettled([log.close()]);
     await host.stop();
     transport.close();
-    for (const other of others) if (other.status === 'rejected') throw other.reason;
+    for (const closed of [main, ...others]) if (closed.status === 'rejected') throw closed.reason;
   }
 
   async #remove(node: string, signal: AbortSignal): Promise<void> {
