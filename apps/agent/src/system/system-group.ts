@@ -68,7 +68,11 @@ export class SystemGroup {
     this.uses = new LastUses({ clock });
     this.service = systemService({ self, store, uses: this.uses });
     this.#leader = new CurrentSystemLeader({ store, peers, uses: this.uses, clock });
-    this.store = new SystemClient({ store, leader: this.#leader, clock, wakeup });
+    const isFullFollower = (): boolean => {
+      const member = this.#member?.member;
+      return member !== undefined && !member.isLeader && member.status.isStorageRefusing;
+    };
+    this.store = new SystemClient({ store, isFullFollower, leader: this.#leader, clock, wakeup });
   }
 
   /**
