@@ -8,7 +8,7 @@ import { BrokenOff } from './backup-log.js';
  * @returns `undefined` for `default`, and from a server of an earlier release
  */
 export async function logIdOf(log: Commitlog, signal: AbortSignal): Promise<string | undefined> {
-  const reading = log.read({ from: 'end', forkSource: true, signal });
+  const reading = log.read({ from: 'end', consistency: 'committed', forkSource: true, signal });
   for await (const _ of reading.batches()) break;
   return reading.logId;
 }
