@@ -85,10 +85,9 @@ export class Attempts {
         const value = await call(worker.contextOf(attempts + 1));
         if (!worker.hasInterrupted(signal)) return { value };
       } catch (failure) {
-        if (signal.aborted) continue;
-        error = failure;
-        attempts += 1;
+        if (!signal.aborted) [error, attempts] = [failure, attempts + 1];
       }
+      if (signal.aborted && !worker.isStopping) this.#with.onError(interrupted(log, first.offset));
     }
   }
 
@@ -154,6 +153,12 @@ export class Attempts {
       value: encoder.encode(`${value}`),
     }));
   }
+}
+
+/** A handler that causes its own interruption would otherwise be repeated without a message. */
+function interrupted(log: string, offset: number): CommitlogError {
+  const message = `the lease ended while the handler repeated offset ${offset} of ${log}, so it runs again. Check that the handler does not block the process for seconds`;
+  return new CommitlogError('UNAVAILABLE', message, { retryable: true, offset });
 }
 
 const encoder = new TextEncoder();

@@ -123,6 +123,8 @@ export class RecordIteration<T> implements AsyncIterator<ConsumedRecord<T>, unde
     for (const processor of this.#ready) {
       const record = processor.take();
       if (record !== undefined) {
+        // Calls of `next` may overlap.
+        if (this.#current !== processor) this.#finish();
         this.#current = processor;
         return record;
       }

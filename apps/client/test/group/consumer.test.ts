@@ -758,3 +758,16 @@ test('a late ack moves the cursor over dead letters and trimmed records between 
   expect(world.requests.at(-1)!.held).toMatchObject([{ skipped: 1n }]);
   expect(world.cursors.get('orders')).toBe(6);
 });
+
+test('a loop ends although its calls of next() overlapped', async () => {
+  const world = new ModelWorld();
+  for (const log of ['a', 'b']) {
+    world.assign(log);
+    world.put(log, `${log}:0`);
+  }
+  const iterator = world.consumer()[Symbol.asyncIterator]();
+  await Promise.all([iterator.next(), iterator.next(), world.pass(1000)]);
+  void iterator.return!();
+  await world.pass(5000);
+  expect(world.requests.at(-1)!.held.filter(({ isReleased }) => !isReleased)).toEqual([]);
+});

@@ -25,7 +25,8 @@ describe.each(Object.entries(starts))('%s, while the lease ends and is renewed',
     world.put('orders', 'a:0');
     const processed: string[] = [];
     let resume = (): void => {};
-    const consumer = world.consumer({ logs: 'orders', maxAttempts: 1 });
+    const errors: CommitlogError[] = [];
+    const consumer = world.consumer({ logs: 'orders', maxAttempts: 1, on: { error: (error) => errors.push(error) } });
     world.owner = consumer.memberId;
     void start(consumer, async (value, { signal, attempt }) => {
       await new Promise<void>((resolve) => (resume = resolve));
@@ -41,6 +42,7 @@ describe.each(Object.entries(starts))('%s, while the lease ends and is renewed',
     }
     resume();
     await world.pass(2000);
+    expect(errors.filter(({ message }) => message.includes('repeated offset 0 of orders'))).toHaveLength(1);
     expect(processed).toEqual(['a:0 in attempt 1']);
     expect(world.cursors.get('orders')).toBe(1);
   });
