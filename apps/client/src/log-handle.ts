@@ -145,8 +145,7 @@ export class LogHandle<T> implements Commitlog<T> {
     }
     const session = this.#session;
     if (session.isClosed) throw closed('the log');
-    const { client, directory, components, init } = session;
-    const { clock, random, readObserver } = components;
+    const { readComponents, init } = session;
     // An acknowledged record is committed, and a linearizable read includes all committed records.
     const isLinearizable = consistency === 'linearizable' || atLeast !== undefined;
     const confirmsEnd = consistency === undefined && atLeast === undefined;
@@ -165,10 +164,7 @@ export class LogHandle<T> implements Commitlog<T> {
         codec: this.#codec,
         signal,
       },
-      {
-        ...{ client, directory, clock, random, onOver: () => session.removeReading(reading) },
-        ...(readObserver !== undefined && { observer: readObserver }),
-      },
+      { onOver: () => session.removeReading(reading), ...readComponents },
     );
     session.addReading(reading);
     return reading;

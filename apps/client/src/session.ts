@@ -20,7 +20,7 @@ import { type DirectoryTarget, serveDirectory } from './cluster/resolver.js';
 import { CommitlogError } from './errors.js';
 import { closed, isPassing, toCommitlogError } from './failures.js';
 import type { LogReading } from './read/log-reading.js';
-import type { ReadObserver } from './read/stream.js';
+import type { ReadComponents, ReadObserver } from './read/stream.js';
 import type { Compression } from './settings.js';
 import { SharedCalls } from './shared/shared-calls.js';
 
@@ -319,6 +319,13 @@ export class Session {
 
   removeReading<T>(reading: LogReading<T>): void {
     this.#readings.delete(reading as LogReading<unknown>);
+  }
+
+  get readComponents(): ReadComponents {
+    const { client, directory } = this;
+    const { clock, random, readObserver: observer } = this.components;
+    const isConnected = (): boolean => (this.#first ?? this).directory.connected.size > 0;
+    return { client, directory, isConnected, clock, random, ...(observer && { observer }) };
   }
 
   get isClosed(): boolean {

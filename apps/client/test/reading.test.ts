@@ -296,3 +296,19 @@ test('calls of next() that overlap get each record once, in order', async () => 
   const offsets = (await Promise.all(calls)).map(({ value }) => value?.offset);
   expect(offsets).toEqual([0, 1, 2, 3, 4, 5, undefined]);
 });
+
+test('a read that has left a stalled server waits beyond its deadline for a quorum', async () => {
+  const deadlineMs = 2000;
+  let quorumMs = 0;
+  const { log } = await given(async ({ from }, _signal, responses) => {
+    if (from?.$case === 'end') {
+      await responses.write(response(Buffer.alloc(0), 7));
+      quorumMs = performance.now() + 1.5 * deadlineMs;
+      throw new ApiError('UNAVAILABLE', 'it has no leader', { metadata: { replica: 'stalled' } });
+    }
+    if (performance.now() < quorumMs) throw new ApiError('NO_LEADER', 'no leader');
+    await responses.write(response(storedBatch(7, 1), 8));
+  }, deadlineMs);
+  const reading = log.read({ from: 'end', follow: true, consistency: 'linearizable' });
+  expect((await reading[Symbol.asyncIterator]().next()).value?.offset).toBe(7);
+});

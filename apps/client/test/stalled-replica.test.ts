@@ -19,6 +19,11 @@ test('following reads leave a follower whose disk is full', async () => {
   const next = async () => new Set(await Promise.all(reads.map(async (read) => (await read.next()).value?.value)));
   expect(await next()).toEqual(new Set(['first']));
 
+  await client.logs.create('empty');
+  const ofEmpty = [1, 2, 3, 4].map(() => client.log('empty').read({ follow: true }));
+  const firsts = ofEmpty.map(async (read) => (await read[Symbol.asyncIterator]().next()).value?.value);
+  await expect.poll(() => ofEmpty.every(({ caughtUp }) => caughtUp)).toBe(true);
+
   const leaders = logs.map((log) => log.cluster.servers.find(({ isLeader }) => isLeader)?.id);
   const [name, follower] = [...cluster.agents].find(([id]) => !leaders.includes(id))!;
   disks.mockImplementation(async (dir) => (dir.includes(`/${name}/`) ? 0 : 1e12));
@@ -30,4 +35,9 @@ test('following reads leave a follower whose disk is full', async () => {
 
   await append('last');
   expect(await next()).toEqual(new Set(['last']));
+
+  // The catalog on that node does not learn of the first append.
+  await expect.poll(() => follower.node.system.opened!.member.status.isStorageRefusing).toBe(true);
+  await client.log('empty').append('only');
+  expect(new Set(await Promise.all(firsts))).toEqual(new Set(['only']));
 });

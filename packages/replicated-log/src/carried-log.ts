@@ -126,6 +126,10 @@ export class CarriedLog extends ServedLog {
     return this.#move.stage !== 'none' || this.isFrozen;
   }
 
+  override get readMember(): ServedLog['member'] {
+    return this.#successor?.readMember ?? this.member;
+  }
+
   override get firstOffset(): number {
     return this.#successor?.firstOffset ?? super.firstOffset;
   }

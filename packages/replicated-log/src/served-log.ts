@@ -96,6 +96,11 @@ export class ServedLog {
     return this.#with.group;
   }
 
+  /** The member from which reads get new records: another one once the log has moved. */
+  get readMember(): Member {
+    return this.member;
+  }
+
   /** The offset of the first record that is served. */
   get firstOffset(): number {
     return this.#with.state.start.nextOffset;

@@ -242,7 +242,7 @@ test('a closed log stays closed when it is released, also after a restart', asyn
   await logs.stop();
 });
 
-test('a released log has the metadata of its new group', async () => {
+test('a released log has the metadata and the member of its new group', async () => {
   const logs = new Logs('moved metadata');
   // The group's own log stands in for the new group.
   logs.moves = { hasMoved: async () => true, successorOf: () => logs.leading() };
@@ -252,6 +252,9 @@ test('a released log has the metadata of its new group', async () => {
   await logs.settled(tea.freeze());
   await logs.settled(tea.release());
   await logs.settled(tea.confirm());
+  const onFollower = logs.logs.find((log) => log !== group)!.carried('tea');
+  await logs.settled(onFollower.confirm());
+  expect(onFollower.readMember.self).toBe(group.member.self);
   expect(tea.metadata).toBe('green');
   await logs.stop();
 });

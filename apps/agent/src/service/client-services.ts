@@ -123,6 +123,9 @@ export function clientServices(
     logOf,
     uses,
     protocol,
+    stalls,
+    // A log was found in the catalog, so the store is open.
+    catalogReplica: () => admin.system()!.member,
     clock,
   });
   return {

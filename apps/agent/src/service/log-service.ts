@@ -172,8 +172,9 @@ export class LogService implements Handlers<LogDefinition> {
       }
     };
     const { stalls } = this.#with;
-    const isWatched = follow && stalls !== undefined && timeoutMs !== undefined;
-    await this.#told(() => (isWatched ? stalls.run(log.member, { timeoutMs, signal }, send) : send(signal)));
+    await this.#told(() =>
+      follow && stalls ? stalls.run(() => log.readMember, { timeoutMs, signal }, send) : send(signal),
+    );
   }
 
   async openProducer(

@@ -31,6 +31,7 @@ import { OpenAttempts } from './open-attempts.js';
 import { pipeline } from './pipeline.js';
 import { answerProduceStream } from './produce-stream.js';
 import { RoutedAppends, type RoutedAppendsComponents } from './routed-appends.js';
+import type { Replica, StallWatch } from './stall-watch.js';
 
 type Definition = typeof logV1.LogDefinition;
 type Client = ServiceClient<Definition>;
@@ -39,6 +40,9 @@ type ReadResponses = Pick<Outgoing<logV1.ReadResponse>, 'write'>;
 export interface RoutedLogServiceComponents extends RoutedAppendsComponents, Pick<ForkReadsComponents, 'logOf'> {
   /** Answers requests to `default`, which every node stores. */
   readonly main: LogService;
+  readonly stalls: StallWatch;
+  /** This node's replica of the catalog. */
+  readonly catalogReplica: () => Replica;
   readonly clock: Clock;
 }
 
@@ -302,13 +306,15 @@ export class RoutedLogService implements Handlers<Definition> {
     responses: ReadResponses,
     { isRepeated, found }: { readonly isRepeated: boolean; readonly found: CatalogLog },
   ): Promise<void> {
-    const { router } = this.#with;
-    const { from, follow, log } = request;
+    const { router, stalls, catalogReplica } = this.#with;
+    const { from, follow, log, stallTimeoutMs: timeoutMs } = request;
     const [start, logId] = [startOf(found), found.id];
     if (from?.$case === 'offset') requireStart(requireOffset(from.value), start);
     await responses.write({ batches: Buffer.alloc(0), nextOffset: BigInt(start), endOffset: BigInt(start), logId });
     if (!follow) return;
-    await router.names.untilAppended(found, context);
+    await stalls.run(catalogReplica, { timeoutMs, signal: context.signal }, (signal) =>
+      router.names.untilAppended(found, { ...context, signal }),
+    );
     if (isRepeated && (await router.locate(log, context)).replica === undefined) {
       throw new ApiError('UNAVAILABLE', `log "${log}" has its first record, on other nodes: read it there`);
     }

@@ -2,10 +2,10 @@ import { ApiError } from '@commitlog/api';
 import type { ServedLog } from '@commitlog/replicated-log';
 import type { Clock, Timer } from '@commitlog/runtime';
 
-type Replica = Pick<ServedLog['member'], 'appliedIndex' | 'isLeader' | 'status'>;
+export type Replica = Pick<ServedLog['member'], 'appliedIndex' | 'isLeader' | 'status'>;
 
 interface WatchedRead {
-  readonly replica: Replica;
+  readonly replicaOf: () => Replica;
   readonly timeoutMs: number;
   readonly abort: AbortController;
   /** At the last check. */
@@ -30,18 +30,19 @@ export class StallWatch {
 
   /**
    * Runs a read. Its signal is also aborted once the replica has stalled for `timeoutMs`, with
-   * ApiError `UNAVAILABLE` as the reason.
+   * ApiError `UNAVAILABLE` as the reason. Without a timeout, the read is not watched.
    */
   async run(
-    replica: Replica,
-    { timeoutMs, signal }: { readonly timeoutMs: number; readonly signal: AbortSignal },
+    replicaOf: () => Replica,
+    { timeoutMs, signal }: { readonly timeoutMs: number | undefined; readonly signal: AbortSignal },
     read: (signal: AbortSignal) => Promise<void>,
   ): Promise<void> {
+    if (timeoutMs === undefined) return await read(signal);
     signal.throwIfAborted();
     const abort = new AbortController();
     const cancel = (): void => abort.abort(signal.reason);
     signal.addEventListener('abort', cancel, { once: true });
-    const watched = { replica, timeoutMs, abort, appliedIndex: replica.appliedIndex, stalledSinceMs: undefined };
+    const watched = { replicaOf, timeoutMs, abort, appliedIndex: replicaOf().appliedIndex, stalledSinceMs: undefined };
     if (this.#reads.size === 0) this.#checkLater();
     this.#reads.add(watched);
     try {
@@ -63,13 +64,13 @@ export class StallWatch {
 }
 
 function check(read: WatchedRead, nowMs: number): void {
-  const { replica, abort } = read;
+  const replica = read.replicaOf();
   const problem = replica.appliedIndex === read.appliedIndex ? problemOf(replica) : undefined;
   read.appliedIndex = replica.appliedIndex;
   read.stalledSinceMs = problem === undefined ? undefined : (read.stalledSinceMs ?? nowMs);
   if (read.stalledSinceMs === undefined || nowMs - read.stalledSinceMs < read.timeoutMs) return;
   const message = `this node may lack new records, because ${problem}: read from another node`;
-  abort.abort(new ApiError('UNAVAILABLE', message, { metadata: { replica: 'stalled' } }));
+  read.abort.abort(new ApiError('UNAVAILABLE', message, { metadata: { replica: 'stalled' } }));
 }
 
 /** Why a replica that applies nothing may be behind the others. */

@@ -1,8 +1,10 @@
 import type { CallContext, logV1 } from '@commitlog/api';
 import { compressBatch, encodeBatch } from '@commitlog/record';
+import { SimulatedClock } from '@commitlog/simulation';
 import { expect, it } from 'vitest';
 import { LogRouter } from '../../src/logs/log-router.js';
 import { RoutedLogService } from '../../src/service/routed-log-service.js';
+import { StallWatch } from '../../src/service/stall-watch.js';
 
 it.each([
   ['a client without the permission `join`', 4, 'PERMISSION_DENIED', '"ann" may not join the consumer group "billing"'],
@@ -44,7 +46,10 @@ it('a read that follows the empty, deleted source of a fork waits', async () => 
     options.hasForksOnly ? { log, replicas: [] } : undefined;
   const left = new AbortController();
   const logs = () => ({ catalog: { find }, changes: { next: async () => left.abort(new Error('waited')) } });
-  const service = new RoutedLogService({ router: new LogRouter({ logs } as never) } as never);
+  const service = new RoutedLogService({
+    router: new LogRouter({ logs } as never),
+    stalls: new StallWatch({ clock: new SimulatedClock() }),
+  } as never);
   const writes = [async () => {}, () => Promise.reject(new Error('repeated'))];
   const request = { log: 'chat', forkSource: true, follow: true } as logV1.ReadRequest;
   const context = { signal: left.signal, timesForwarded: 0 } as CallContext;

@@ -10,8 +10,10 @@ function reading(status: Partial<CoreStatus>) {
   const replica = { appliedIndex: 5, isLeader: false, status: { leader: 'n1@d', lastIndex: 5, ...status } };
   const caller = new AbortController();
   const ended = new StallWatch({ clock })
-    .run(replica as never, { timeoutMs: 2000, signal: caller.signal }, (signal) =>
-      untilAborted(new Promise(() => {}), signal),
+    .run(
+      () => replica as never,
+      { timeoutMs: 2000, signal: caller.signal },
+      (signal) => untilAborted(new Promise(() => {}), signal),
     )
     .catch((error: unknown) => error);
   const cancel = (): Promise<unknown> => {

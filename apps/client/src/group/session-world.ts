@@ -136,11 +136,10 @@ export class SessionWorld implements GroupWorld {
   }
 
   #read(log: string, how: Pick<BatchStreamInit, 'logId' | 'signal' | 'from' | 'follow' | 'limit'>): BatchStream {
-    const { client, directory, components, init } = this.#session.of(log);
-    const { clock, random, readObserver } = components;
+    const { readComponents, init } = this.#session.of(log);
     return new BatchStream(
       { ...how, log, isLinearizable: false, confirmsEnd: false, deadlineMs: init.deadlineMs },
-      { client, directory, clock, random, ...(readObserver !== undefined && { observer: readObserver }) },
+      readComponents,
     );
   }
 }

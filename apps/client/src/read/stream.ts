@@ -38,6 +38,8 @@ export interface BatchStreamInit {
 export interface ReadComponents {
   readonly client: ServiceClient<typeof logV1.LogDefinition>;
   readonly directory: Directory;
+  /** Whether there is a connection to any server of the cluster. */
+  readonly isConnected: () => boolean;
   readonly clock: Clock;
   readonly random: Random;
   readonly observer?: ReadObserver;
@@ -96,8 +98,8 @@ export class BatchStream {
   /** Why the end could not be confirmed, once the read continues without a confirmation. */
   #unconfirmed: ApiError | undefined;
   #stallTimeoutMs = stallMs.first;
-  /** Whether the last stream has ended because its replica stalled. */
-  #hasStalled = false;
+  /** Number of failed attempts since the read left a stalled replica, until the next response. */
+  #failuresSinceStall: number | undefined;
 
   constructor(init: BatchStreamInit, components: ReadComponents) {
     this.#init = init;
@@ -176,7 +178,21 @@ export class BatchStream {
   /** After a stall, the leader: the next follower in turn may be the same one. */
   #target(): { readonly metadata?: Readonly<Record<string, string>> } {
     const { leader } = this.#with.directory;
-    return this.#hasStalled && leader !== undefined ? { metadata: { [serverKey]: leader } } : {};
+    return this.#failuresSinceStall === 0 && leader !== undefined ? { metadata: { [serverKey]: leader } } : {};
+  }
+
+  /**
+   * A read that has left a stalled replica waits as long as it would have there: while a server is
+   * running. Without a quorum, a new stream may be impossible for longer than the deadline.
+   */
+  #noteStall({ metadata }: ApiError): void {
+    if (metadata.replica === 'stalled') {
+      this.#failuresSinceStall = 0;
+      this.#stallTimeoutMs = Math.min(2 * this.#stallTimeoutMs, stallMs.max);
+    } else if (this.#failuresSinceStall !== undefined) {
+      this.#failuresSinceStall += 1;
+      if (this.#with.isConnected()) this.#silentSinceMs = undefined;
+    }
   }
 
   /** Time to wait for a response before another server is tried. Shorter than the deadline. */
@@ -194,6 +210,7 @@ export class BatchStream {
     const { batches: bytes } = response;
     const endOffset = requireOffset(response.endOffset);
     this.endOffset = Math.max(this.endOffset ?? 0, endOffset);
+    this.#failuresSinceStall = undefined;
     this.logId ??= response.logId;
     if (response.isClosed) this.isLogClosed = true;
     const { from, limit } = this.#init;
@@ -259,8 +276,7 @@ export class BatchStream {
     const { nextOffset } = this;
     if (!isPassing(failure))
       throw toCommitlogError(failure, { ...(nextOffset !== undefined && { offset: nextOffset }) });
-    this.#hasStalled = failure.metadata.replica === 'stalled';
-    if (this.#hasStalled) this.#stallTimeoutMs = Math.min(2 * this.#stallTimeoutMs, stallMs.max);
+    this.#noteStall(failure);
     // The last attempt may have had little time, so its timeout says less than an earlier error.
     if (failure.code !== 'DEADLINE_EXCEEDED') this.#trouble = failure;
     const trouble = this.#trouble ?? failure;

@@ -111,7 +111,7 @@ export class SharedCalls {
     // servers. So look for the log first, also if it was empty the last time.
     if (servers.term === 0) await untilAborted(servers.refresh(), signal).catch(() => {});
     if (signal.aborted) throw new ApiError('CANCELLED', 'the read was cancelled');
-    let server = target ?? this.#readerOf(servers);
+    let server = target === undefined || this.#old.has(target) ? this.#readerOf(servers) : target;
     while (!this.#old.has(server)) {
       try {
         for await (const response of this.#readsFrom(server).read(request, signal)) {
