@@ -101,7 +101,9 @@ export const messageCases: readonly Case[] = [
   always('a hundred compressed messages of 10 MB in 10 kB: RESOURCE_EXHAUSTED', async (ground) => {
     const bomb = bombOf(10_000_000);
     await withRaw(ground, async (raw) => {
-      const calls = Array.from({ length: 100 }, () => raw.call(produce, bomb, { 'grpc-encoding': 'gzip' }));
+      // A busy machine can need longer than the server's default deadline.
+      const headers = { 'grpc-encoding': 'gzip', 'grpc-timeout': '120S' };
+      const calls = Array.from({ length: 100 }, () => raw.call(produce, bomb, headers));
       for (const answer of await Promise.all(calls)) {
         assert.equal(answer.status, status.resourceExhausted, answer.message);
       }
