@@ -18,6 +18,11 @@ export interface CallTimeout {
 export interface AnyServerOptions {
   /** Whether a call that may have taken effect can be repeated. */
   readonly isRepeatable?: boolean;
+  /**
+   * Whether the call is a short read. Its first attempt then gets a third of the deadline, which
+   * leaves time for another server. A node with a full disk may never answer. Default: false.
+   */
+  readonly isShortRead?: boolean;
   /** What servers of an earlier release cannot do, such as `manage logs`. */
   readonly feature: string;
   /**
@@ -35,12 +40,13 @@ export interface AnyServerOptions {
 export async function askAnyServer<T>(
   session: Session,
   call: (how: CallTimeout, condition: Condition) => Promise<T>,
-  { isRepeatable = true, feature, readCondition }: AnyServerOptions,
+  { isRepeatable = true, isShortRead = false, feature, readCondition }: AnyServerOptions,
 ): Promise<T> {
   const { clock, random } = session.components;
   const endMs = clock.monotonicMs() + session.init.deadlineMs;
   const backoff = new Backoff(random);
-  const timeLeft = (): CallTimeout => ({ timeoutMs: Math.max(endMs - clock.monotonicMs(), 1) });
+  let attemptEndMs = isShortRead ? clock.monotonicMs() + session.init.deadlineMs / 3 : endMs;
+  const timeLeft = (): CallTimeout => ({ timeoutMs: Math.max(attemptEndMs - clock.monotonicMs(), 1) });
   let condition: Condition | undefined = readCondition === undefined ? {} : undefined;
   const attempt = async (): Promise<T> => {
     condition ??= await readCondition!(timeLeft());
@@ -58,6 +64,7 @@ export async function askAnyServer<T>(
       if (isOver || !mayRepeat(error, isRepeatable || condition === undefined)) throw explained(error, feature);
       if (error.code === 'ABORTED' && readCondition !== undefined) condition = undefined;
       session.requireFittingTls();
+      attemptEndMs = endMs;
       await sleep(delayMs, clock);
     }
   }

@@ -65,7 +65,7 @@ export class LogsClient implements Logs {
     const { prefix = '', deleted = false, forkSources } = options;
     for (let after = '', isFirst = true; isFirst || after !== ''; isFirst = false) {
       const request = { prefix, deleted, after, limit: 0, forkSources };
-      const { logs, next } = await this.#call((client, how) => client.listLogs(request, how));
+      const { logs, next } = await this.#call((client, how) => client.listLogs(request, how), { isShortRead: true });
       yield* logs.map(described);
       after = next;
     }
