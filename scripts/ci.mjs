@@ -480,7 +480,7 @@ const all = only === undefined ? steps : stepsOf(only);
 // The first step installs the dependencies.
 const first = await runInTurn(all.slice(0, 1));
 const real = runInTurn(all.slice(1).filter(({ isSimulated }) => !isSimulated));
-// After the other steps, two simulations at a time are taken from this iterator.
+// Two runners share this iterator. The second starts when the steps in real time have ended.
 const simulated = all.filter(({ isSimulated }) => isSimulated).values();
 const others = await Promise.all([real, runInTurn(simulated), real.then(() => runInTurn(simulated))]);
 const results = [first, ...others].flat();

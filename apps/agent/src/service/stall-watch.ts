@@ -8,7 +8,7 @@ interface WatchedRead {
   readonly replicaOf: () => Replica;
   readonly timeoutMs: number;
   readonly abort: AbortController;
-  /** At the last check. */
+  /** The replica's applied index at the last check. */
   appliedIndex: number;
   stalledSinceMs: number | undefined;
 }

@@ -85,7 +85,10 @@ export class Attempts {
         const value = await call(worker.contextOf(attempts + 1));
         if (!worker.hasInterrupted(signal)) return { value };
       } catch (failure) {
-        if (!signal.aborted) [error, attempts] = [failure, attempts + 1];
+        if (!signal.aborted) {
+          error = failure;
+          attempts += 1;
+        }
       }
       if (signal.aborted && !worker.isStopping) this.#with.onError(interrupted(log, first.offset));
     }

@@ -139,9 +139,9 @@ export class LogWorker implements LogWork {
   }
 
   /**
-   * Whether a handler that got this signal may have returned without doing its work. One that
-   * ignores signals has done it. If it blocks the process beyond the lease, repeating it would
-   * never end.
+   * Whether a handler may have returned early because this signal was aborted. Handlers that never
+   * read their signal are excluded: they have finished their work, and one that blocks the process
+   * for longer than the lease would be repeated without end.
    */
   hasInterrupted(signal: AbortSignal): boolean {
     return this.#isSignalUsed && signal.aborted;

@@ -175,15 +175,15 @@ export class BatchStream {
     };
   }
 
-  /** After a stall, the leader: the next follower in turn may be the same one. */
+  /** Sends the first attempt after a stall to the leader, to avoid the stalled follower. */
   #target(): { readonly metadata?: Readonly<Record<string, string>> } {
     const { leader } = this.#with.directory;
     return this.#failuresSinceStall === 0 && leader !== undefined ? { metadata: { [serverKey]: leader } } : {};
   }
 
   /**
-   * A read that has left a stalled replica waits as long as it would have there: while a server is
-   * running. Without a quorum, a new stream may be impossible for longer than the deadline.
+   * After a stall, restarts the deadline while any server is connected. A new stream may need a
+   * quorum, and leaving a stalled replica must not make the read fail.
    */
   #noteStall({ metadata }: ApiError): void {
     if (metadata.replica === 'stalled') {
