@@ -18,6 +18,8 @@ export class Quorums {
   readonly #with: QuorumsComponents;
   /** The members that have taken part in each group, and still have their data. */
   readonly #groups: Map<string, Set<MemberId>> = new Map();
+  /** The voters when each group last had a leader. A founder votes before it takes part. */
+  readonly #voters: Map<string, readonly MemberId[]> = new Map();
   readonly #lost: Set<MemberId> = new Set();
   /** Nodes that never return. A group may have a founder there that has never taken part. */
   readonly #ended: Set<string> = new Set();
@@ -53,11 +55,12 @@ export class Quorums {
     for (const [id, members] of this.#groups) {
       const leader = leaders.get(id);
       if (leader === undefined) {
-        if ([...members].some(isLost)) return false;
+        if (members.size > 0 && [...members, ...(this.#voters.get(id) ?? [])].some(isLost)) return false;
         continue;
       }
       const { configuration, commitIndex } = leader.status;
       const { voters, outgoing } = configuration.configuration;
+      this.#voters.set(id, voters);
       if (![...voters, ...outgoing].some(isLost)) continue;
       if (outgoing.length > 0 || configuration.index > commitIndex) return false;
       const left = voters.filter(
