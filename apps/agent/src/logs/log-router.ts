@@ -30,6 +30,8 @@ export interface Logs {
   readonly changes: Pick<LogChanges, 'next'>;
   /** Whether this node's copy of the catalog may lack changes from before its start. */
   readonly isCatchingUp?: boolean;
+  /** Whether that copy gets no changes, because the disk is full. */
+  readonly isFullFollower?: boolean;
 }
 
 export interface LogRouterComponents {
@@ -217,9 +219,8 @@ export class LogRouter {
     const hasForksOnly = wanted.hasForksOnly === true || context.timesForwarded > 0;
     const { log, replica, nodes } = await this.locate(name, context, { ...wanted, hasForksOnly });
     if (log.state === 'created') return await empty(log);
-    if (replica !== undefined) return await here(replica, log);
-    let failure = unstored(name);
-    const inTurn = this.#inTurn(nodes);
+    let failure: ApiError | undefined;
+    const inTurn = replica === undefined ? this.#inTurn(nodes) : this.#betterThan(replica, nodes, context);
     for (const [at, node] of inTurn.entries()) {
       try {
         // A cancelled call is awaited, because only the call knows whether the client has records.
@@ -229,7 +230,18 @@ export class LogRouter {
         failure = error;
       }
     }
-    throw failure;
+    if (replica !== undefined) return await here(replica, log);
+    throw failure ?? unstored(name);
+  }
+
+  /**
+   * The nodes to ask before the replica on this one, with the leader first. With a full disk, this
+   * node learns neither of new records nor of a deletion.
+   */
+  #betterThan({ member }: ServedLog, nodes: readonly string[], { timesForwarded }: CallContext): string[] {
+    if (timesForwarded > 0 || !this.#with.logs()?.isFullFollower || member.isLeader || member.leader === null)
+      return [];
+    return [...new Set([nodeOf(member.leader), ...this.#inTurn(nodes)])];
   }
 
   /**

@@ -34,7 +34,7 @@ export interface NodeLogsInit extends HostedLogInit {
 export interface NodeLogsComponents extends Omit<ReplicasComponents, 'store' | 'catalog' | 'changes' | 'defaultLog'> {
   /** The log `default`, which every node stores. */
   readonly log: ReplicatedLog;
-  readonly system: Pick<SystemGroup, 'store' | 'opened' | 'isLeader' | 'uses'>;
+  readonly system: Pick<SystemGroup, 'store' | 'opened' | 'isLeader' | 'isFullFollower' | 'uses'>;
   /** Whether gossip sees a node alive. */
   readonly isUp: (node: string) => boolean;
 }
@@ -69,6 +69,7 @@ export class NodeLogs {
   readonly #node: string;
   readonly #zone: string | undefined;
   readonly #store: SystemStore;
+  readonly #system: NodeLogsComponents['system'];
   #isCatchingUp = true;
   #isRefreshing = false;
   #checksWithoutLeader = 0;
@@ -87,6 +88,7 @@ export class NodeLogs {
     this.#zone = zone;
     this.#isRemoved = () => removed().has(init.node);
     this.#hasLeader = () => log.member.leader !== null;
+    this.#system = system;
     this.#hasCatalog = () => system.opened !== undefined;
     this.#voting = () => log.member.status.configuration.configuration.voters.map(storageOf);
     const states = new NodeStates(
@@ -129,6 +131,11 @@ export class NodeLogs {
   /** Whether this node's copy of the catalog may lack changes from before its start. */
   get isCatchingUp(): boolean {
     return this.#isCatchingUp;
+  }
+
+  /** Whether that copy gets no changes, because the disk is full. */
+  get isFullFollower(): boolean {
+    return this.#system.isFullFollower;
   }
 
   start(): void {

@@ -19,6 +19,8 @@ import type { SystemStore } from './system-store.js';
 export interface SystemClientComponents {
   /** This node's member; `undefined` until it is open. */
   readonly store: () => Pick<Store, 'get' | 'range' | 'watch'> | undefined;
+  /** Whether that member is a follower whose disk is full. Default: never. */
+  readonly isFullFollower?: () => boolean;
   readonly leader: SystemLeader;
   readonly clock: Clock;
   /** Rung when the leader changes, and when the member has been opened. */
@@ -27,6 +29,8 @@ export interface SystemClientComponents {
 
 /** Time after which a call without an answer fails. An election takes a few seconds. */
 const answerMsMax = 15_000;
+/** The same for a read on a full disk, which may prevent this node from ever catching up. */
+const fullReadMsMax = 1000;
 /** Maximum interval between two attempts. */
 const againMs = 50;
 
@@ -51,11 +55,11 @@ export class SystemClient implements SystemStore {
   }
 
   get(key: string, options: ReadOptions = {}): Promise<KeyValue | undefined> {
-    return this.#repeated(() => requireOpen(this.#with.store()).get(key, options), options.signal);
+    return this.#read(() => requireOpen(this.#with.store()).get(key, options), options.signal);
   }
 
   range(options: RangeOptions = {}): Promise<Page> {
-    return this.#repeated(() => requireOpen(this.#with.store()).range(options), options.signal);
+    return this.#read(() => requireOpen(this.#with.store()).range(options), options.signal);
   }
 
   /** Waits until this node's member is open, however long that takes. */
@@ -86,6 +90,18 @@ export class SystemClient implements SystemStore {
         session.open.delete(sequence);
       }
     }
+  }
+
+  #read<T>(call: () => Promise<T>, signal?: AbortSignal): Promise<T> {
+    const { isFullFollower, clock } = this.#with;
+    if (!isFullFollower?.()) return this.#repeated(call, signal);
+    const late = new AbortController();
+    const message = 'the disk of this node is full, and it may lack changes: use another node';
+    const timer = clock.after(fullReadMsMax, () => late.abort(new KvError('unavailable', message)));
+    return untilAborted(
+      this.#repeated(call, late.signal).finally(() => timer.cancel()),
+      signal,
+    );
   }
 
   async *#watchLater(options: WatchOptions): AsyncGenerator<Change, void, undefined> {

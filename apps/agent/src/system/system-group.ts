@@ -68,7 +68,13 @@ export class SystemGroup {
     this.uses = new LastUses({ clock });
     this.service = systemService({ self, store, uses: this.uses });
     this.#leader = new CurrentSystemLeader({ store, peers, uses: this.uses, clock });
-    this.store = new SystemClient({ store, leader: this.#leader, clock, wakeup });
+    this.store = new SystemClient({
+      store,
+      isFullFollower: () => this.isFullFollower,
+      leader: this.#leader,
+      clock,
+      wakeup,
+    });
   }
 
   /**
@@ -80,6 +86,12 @@ export class SystemGroup {
     const group = new SystemGroup(init, components);
     if (init.identity.hasSystem) await group.#open();
     return group;
+  }
+
+  /** Whether this node's member gets no changes from the leader, because its disk is full. */
+  get isFullFollower(): boolean {
+    const member = this.#member?.member;
+    return member !== undefined && !member.isLeader && member.status.isStorageRefusing;
   }
 
   /** This node's member; `undefined` until it is open. */

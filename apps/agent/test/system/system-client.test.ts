@@ -70,3 +70,15 @@ it('stops waiting when the signal is aborted', async () => {
   abort.abort(new Error('enough'));
   await expect(write).rejects.toThrow('enough');
 });
+
+it('refuses a read soon if a full disk keeps its member behind', async () => {
+  const system = await TestSystem.open('full');
+  const { clock } = system;
+  const store = () => ({ ...system.store, get: () => new Promise<never>(() => {}) });
+  const components = { store, isFullFollower: () => true, clock, wakeup: new Wakeup({ clock }) };
+  const client = new SystemClient({ ...components, leader: {} as SystemLeader });
+  const beganMs = clock.monotonicMs();
+  await expect(system.result(client.get('a'))).rejects.toMatchObject({ code: 'unavailable' });
+  expect(clock.monotonicMs() - beganMs).toBeLessThan(2000);
+  expect(await system.result(client.range())).toHaveProperty('entries');
+});

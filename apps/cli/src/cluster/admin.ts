@@ -114,12 +114,18 @@ export class Admin {
           this.#progress?.end();
           return answer;
         } catch (error) {
-          if (!(error instanceof ApiError) || !isNoAnswer(error)) {
+          // A node that is cut off, or has a full disk, may be the only one without a leader.
+          if (!(error instanceof ApiError) || !(isNoAnswer(error) || error.code === 'NO_LEADER')) {
             this.#progress?.end();
             throw error;
           }
           failures.set(server, error);
         }
+      }
+      const leaderless = [...failures.values()].find(({ code }) => code === 'NO_LEADER');
+      if (leaderless !== undefined) {
+        this.#progress?.end();
+        throw leaderless;
       }
       const refusal = this.#tlsErrorOfAll();
       if (refusal !== undefined) {

@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createTestCluster } from '@commitlog/agent';
+import { ApiChannel, ChannelCredentials, logV1 } from '@commitlog/api';
 import { nodeFiles } from '@commitlog/runtime/node';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { lastLine, typed } from '../command-line.js';
@@ -78,4 +79,35 @@ it('trims a log besides default while all disks are full, also after a restart o
   expect(await run('log', 'trim', 'orders', '--before', '2', '--deadline', '1min')).toMatchObject({ status: 0 });
   // A follower may answer before it has applied the trim.
   await expect.poll(async () => (await run('consume', '--log', 'orders')).out).toBe('c\n');
+});
+
+it('a follower with a full disk neither serves a deleted log nor prevents a drain', async () => {
+  const disks = vi.spyOn(nodeFiles, 'freeBytes');
+  onTestFinished(() => disks.mockRestore());
+  const cluster = await createTestCluster({ nodes: 3 });
+  onTestFinished(() => cluster.stop());
+  const environment = { COMMITLOG_INSECURE: 'true', COMMITLOG_SERVERS: cluster.addresses.join(',') };
+  const run = (args: string[], line = '') =>
+    typed([...args, '--deadline', '2min'], { environment, input: [Buffer.from(line)] });
+  const create = async (line: string): Promise<void> => {
+    expect(await run(['log', 'create', 'orders'])).toMatchObject({ status: 0 });
+    expect(await run(['produce', '--log', 'orders'], line)).toMatchObject({ status: 0 });
+  };
+  await create('old');
+  const [name, full] = [...cluster.agents].find(
+    ([, { node }]) => !node.replicas.some(({ member }) => member.isLeader),
+  )!;
+  await expect.poll(() => full.node.replicas.length).toBe(2);
+  disks.mockImplementation(async (dir) => (dir.includes(`/${name}/`) ? 0 : 1e12));
+  await expect.poll(() => full.node.system.isFullFollower).toBe(true);
+  expect(await run(['log', 'delete', 'orders', '--yes'])).toMatchObject({ status: 0 });
+  await create('new');
+
+  const channel = new ApiChannel({ target: full.address }, { credentials: ChannelCredentials.createInsecure() });
+  onTestFinished(() => channel.close());
+  const first = () => channel.client(logV1.LogDefinition).consume({ log: 'orders', offset: 0n });
+  await expect.poll(async () => `${(await first()).record?.value}`).toBe('new');
+
+  environment.COMMITLOG_SERVERS = [...new Set([full.address, ...cluster.addresses])].join(',');
+  expect(await run(['cluster', 'drain', name, '--cancel'])).toMatchObject({ status: 0 });
 });
