@@ -214,6 +214,8 @@ function lead(raft: Raft): void {
   raft.appendOwn('noop', noData);
   beat(raft);
   broadcastAppend(raft);
+  // The answers to this heartbeat need no disk, so they arrive first although no append was lost.
+  for (const progress of raft.progress.values()) progress.probedAtMs = raft.nowMs;
 }
 
 function otherVoters(raft: Raft): Set<MemberId> {

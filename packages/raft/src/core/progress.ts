@@ -53,7 +53,7 @@ export class Progress {
   refusals = 0;
   /** Until when its disk counts as full: see `MemberStatus.isFull`. */
   fullUntilMs: number = Number.NEGATIVE_INFINITY;
-  /** When a heartbeat response last allowed an append. */
+  /** When the election or a heartbeat response last caused an append. */
   probedAtMs: number = Number.NEGATIVE_INFINITY;
   readonly inflight: Inflight;
   /** When this member last responded during this leadership. */
