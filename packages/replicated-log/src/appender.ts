@@ -163,7 +163,7 @@ export class Appender {
 
   get #isSetReady(): boolean {
     if (this.#waiting.length === 0) return false;
-    // In a new term, appends wait until a quorum has confirmed it, and not for earlier sets.
+    // In a new term, appends wait until it has begun, and not for earlier sets.
     if (this.#leadership === undefined || this.#leadership.setsInFlight < setsInFlightMax) return true;
     // With full disks, the sets in flight may wait for hours. Raft refuses new records at once.
     return this.#waitingBytes >= setBytesMin || this.#with.group.status.isRefusingData;
@@ -182,16 +182,17 @@ export class Appender {
 
   /**
    * Returns the leadership of the current term, once everything that the leader found in its log is
-   * committed and applied; `undefined` if it has ended before. A linearizable read waits for
-   * exactly this, because the leader's first entry follows the entries of earlier leaders (Raft
-   * §8).
+   * committed and applied; `undefined` if it has ended before. If entries are still pending, a
+   * linearizable read waits for them, because the leader's first entry follows the entries of
+   * earlier leaders (Raft §8).
    */
   async #begun(): Promise<Leadership | undefined> {
     if (this.#leadership !== undefined) return this.#leadership;
     const { group } = this.#with;
-    const { term } = group.status;
+    const { term, lastIndex } = group.status;
     try {
-      const confirmed = await this.#confirmedTerm();
+      const hasBegun = group.isLeader && group.appliedIndex === lastIndex;
+      const confirmed = hasBegun ? term : await this.#confirmedTerm();
       if (confirmed === term) this.#leadership = new Leadership(term);
       else if (confirmed === undefined) this.#refuseWaiting(notLeader(group.leader));
     } catch (error) {
