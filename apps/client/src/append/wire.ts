@@ -43,6 +43,8 @@ const stallMs = 1000;
  * logs, one after the other.
  */
 const idleMs = 10_000;
+/** Time that a named successor gets for the waiting appends before the servers are asked, in ms. */
+const afterHintMs = 100;
 
 /**
  * Sends a sender's requests to the leader: one append stream at a time, and calls that open the
@@ -65,6 +67,9 @@ export class ProducerWire implements Wire {
   #hasLeaderChanged = false;
   /** The term of the last answer for which the servers were asked who leads. */
   #askedTerm = 0;
+  /** Whether a server has named a leader since the last acknowledged batch. */
+  #isHinted = false;
+  #askTimer: Timer | undefined;
 
   constructor(init: ProducerWireInit, components: ProducerWireComponents) {
     this.#init = init;
@@ -153,6 +158,7 @@ export class ProducerWire implements Wire {
   close(): void {
     for (const unwatch of this.#unwatch) unwatch();
     this.#idleTimer?.cancel();
+    this.#askTimer?.cancel();
     this.reset();
   }
 
@@ -189,6 +195,7 @@ export class ProducerWire implements Wire {
       const position = positionOf(result.value);
       this.#sender!.answered(position);
       this.#sawTerm(position.term);
+      this.#isHinted = false;
       return;
     }
     const error = result === undefined ? unsaid() : fromStatus(result.value);
@@ -198,9 +205,15 @@ export class ProducerWire implements Wire {
 
   /** A server that does not lead passes appends on. Finds the leader, to append there directly. */
   #sawTerm(term: number): void {
-    if (term <= this.#with.directory.term || term <= this.#askedTerm) return;
+    const { directory, backgroundClock } = this.#with;
+    if (term <= directory.term || term <= this.#askedTerm) return;
     this.#askedTerm = term;
-    void this.#with.directory.refresh();
+    const ask = (): void => {
+      if (term > directory.term) void directory.refresh();
+    };
+    this.#askTimer?.cancel();
+    if (this.#isHinted) this.#askTimer = backgroundClock.after(afterHintMs, ask);
+    else ask();
   }
 
   /** Ends the attempt if it is the current one. Returns whether it was. */
@@ -212,6 +225,7 @@ export class ProducerWire implements Wire {
 
   /** Uses the leader that the server names, or asks all servers. */
   #heard({ leader, grpc }: ApiError): void {
+    this.#isHinted ||= leader !== undefined;
     if (leader !== undefined) this.#with.directory.hinted(leader);
     else if (grpc === 'UNAVAILABLE' || grpc === 'CANCELLED' || grpc === 'UNKNOWN') this.#findLeader();
   }

@@ -1,3 +1,4 @@
+import { notLeader } from '@commitlog/api';
 import { ApiError, type logV1, type ServiceClient } from '@commitlog/api/client';
 import { expect, test } from 'vitest';
 import { Sender } from '../../src/append/sender.js';
@@ -6,7 +7,7 @@ import { Directory } from '../../src/cluster/directory.js';
 import { SeededRandom, VirtualClock } from './network.js';
 
 /** A stream that answers its first append, or ends with an error. */
-function streamWith(error: ApiError | undefined) {
+function streamWith(error: ApiError | undefined, term = 1n) {
   let written = (): void => {};
   const first = new Promise<void>((resolve) => {
     written = resolve;
@@ -14,7 +15,7 @@ function streamWith(error: ApiError | undefined) {
   async function* answers() {
     await first;
     if (error !== undefined) throw error;
-    const value = { baseOffset: 0n, term: 1n, appendTimeMs: 0n, isDuplicate: false };
+    const value = { baseOffset: 0n, term, appendTimeMs: 0n, isDuplicate: false };
     yield { result: { $case: 'appended', value } as const };
     await new Promise(() => {});
   }
@@ -102,4 +103,28 @@ test('a lazy client opens a named producer as soon as it knows the leader', asyn
   expect(sender.identity).toMatchObject({ producerId: 1 });
   // A server would hold a question for the next leader, which keeps a short program alive.
   expect(asked).toEqual([undefined]);
+});
+
+test.each([
+  { what: 'at once if another server has passed the append on', isHinted: false, termAtOnce: 2 },
+  { what: 'later if the former leader has named the new one', isHinted: true, termAtOnce: 1 },
+])('asks about a new term $what', async ({ isHinted, termAtOnce }) => {
+  const clock = new VirtualClock();
+  const next = { id: 'n2', address: 'n2:1', isLeader: true };
+  const ask = async () => ({ term: 2, servers: [next] });
+  const directory = new Directory(['n1:1'], { ask, pause: async () => {} });
+  directory.believe({ term: 1, servers: [{ id: 'n1', address: 'n1:1', isLeader: true }] });
+  const client = {
+    openProducer: async () => ({ producerId: 1n, epoch: 0, inFlightMax: 5 }),
+    append: () => streamWith(isHinted && directory.leader !== next.address ? notLeader(next) : undefined, 2n),
+  };
+  const { sender, wire } = senderOf(client, clock, { directory });
+
+  const appended = sender.append({ value: Buffer.from('tea') });
+  await clock.pass(10);
+  expect(await appended).toMatchObject({ offset: 0 });
+  expect(directory.term).toBe(termAtOnce);
+  await clock.pass(200);
+  expect(directory.term).toBe(2);
+  wire.close();
 });
