@@ -27,6 +27,8 @@ const failedAfterMs = 2500;
 export class Gossip {
   /** The nodes whose links are cut, at least in one direction. */
   readonly cutOff: Set<string> = new Set();
+  /** Whether each node has announced a full disk. */
+  readonly fullDisks: Map<string, boolean> = new Map();
   readonly #world: World;
   readonly #nodes: () => readonly GossipNode[];
   readonly #known: Map<string, Known> = new Map();
@@ -58,6 +60,7 @@ export class Gossip {
         [tagNames.address]: `${node}:7654`,
         [tagNames.storage]: known.storageId,
         [tagNames.protocol]: `${peerProtocol.max}`,
+        [tagNames.full]: this.fullDisks.get(node) ?? false,
       },
       status: isAlive ? 'alive' : 'failed',
       incarnation: 1,

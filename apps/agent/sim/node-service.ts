@@ -8,7 +8,7 @@ import { defaultLogSettings, raftSettings, reconcilerInit, sharedLogSettings } f
 import { abortedAfter, type Group, handOver, handOverMsMax } from '../src/cluster/hand-over.js';
 import { Reconciler } from '../src/cluster/reconciler.js';
 import { Removals } from '../src/cluster/removals.js';
-import { Roster, type RosterComponents } from '../src/cluster/roster.js';
+import { isDiskFull, Roster, type RosterComponents } from '../src/cluster/roster.js';
 import { Wakeup } from '../src/cluster/wakeup.js';
 import { resolveConfiguration } from '../src/configuration/configuration.js';
 import type { Configuration } from '../src/configuration/settings.js';
@@ -40,6 +40,7 @@ export interface NodeServiceComponents extends Pick<RosterComponents, 'gossip' |
   readonly logger: Logger;
   /** Reaches the key-value store of other nodes. */
   readonly peers: SystemPeers;
+  readonly announceDisk: (isFull: boolean) => void;
   /** Called when the node's own groups have failed, so that the process has to end. */
   readonly onFailed: (error: unknown) => void;
 }
@@ -155,6 +156,7 @@ export class NodeService implements Service {
         ...{ ...shared, log, system, onLeader: () => wakeup.ring() },
         metrics: { problem: () => {} },
         isUp: (other) => other === node || gossipOf(other)?.status === 'alive',
+        isFull: (other) => isDiskFull(gossipOf(other)),
       },
     );
     known = logs;

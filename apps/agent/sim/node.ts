@@ -85,6 +85,7 @@ export class SimulatedNode extends SimulatedMember<NodeService, Plan> {
         ...{ ...components, host, logger: this.#logger() },
         gossip: () => gossip.membersFor(node),
         gossipOf: (other) => gossip.memberFor(node, other),
+        announceDisk: (isFull) => gossip.fullDisks.set(node, isFull),
         prove: async (other) => {
           const identity = await calls.call(caller, other, async (called) => called.identity, isKvError);
           if (identity === undefined || identity instanceof KvError) throw new Error(`${other} does not answer`);

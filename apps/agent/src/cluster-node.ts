@@ -40,7 +40,7 @@ import { PeerConnections } from './cluster/peer-connections.js';
 import { ProtocolUpgrade } from './cluster/protocol-upgrade.js';
 import { Reconciler } from './cluster/reconciler.js';
 import { Removals } from './cluster/removals.js';
-import { Roster } from './cluster/roster.js';
+import { isDiskFull, Roster } from './cluster/roster.js';
 import { Wakeup } from './cluster/wakeup.js';
 import type { Configuration } from './configuration/settings.js';
 import { AgentError } from './errors.js';
@@ -351,6 +351,8 @@ export class ClusterNode implements ClientServices {
         ...components,
         ...{ host, log, system, scrubPace, onProblem, onLeader: () => wakeup.ring() },
         isUp: (other) => other === node || gossip.member(other)?.status === 'alive',
+        isFull: (other) => isDiskFull(gossip.member(other)),
+        announceDisk: (isFull) => gossip.announceDisk(isFull),
       },
     );
     known = logs;

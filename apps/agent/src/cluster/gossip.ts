@@ -8,7 +8,7 @@ import type { Logger } from '../observability/logger.js';
 import { GossipExchanges } from '../peers/gossip-exchanges.js';
 import { followsName, type GossipAddressInit, gossipAddress, type HostNames } from './gossip-address.js';
 import { NamedContacts } from './named-contacts.js';
-import { rpcAddressOf, tagNames } from './roster.js';
+import { isDiskFull, rpcAddressOf, tagNames } from './roster.js';
 
 export interface GossipComponents {
   readonly files: Files;
@@ -131,6 +131,13 @@ export class Gossip {
     if (join.length === 0) return;
     // The other nodes may start later: gossip retries while this node is alone.
     membership.join(join).catch((error: unknown) => logger.info({ error }, 'no node answers gossip yet'));
+  }
+
+  /** Tells the other nodes whether this node's disk is full, if that has changed. */
+  announceDisk(isFull: boolean): void {
+    const { membership } = this;
+    if (membership === undefined || isDiskFull(membership.self) === isFull) return;
+    membership.setTags({ ...membership.self.tags, [tagNames.full]: isFull });
   }
 
   /** Announces that this node leaves permanently. */

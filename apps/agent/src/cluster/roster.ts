@@ -11,11 +11,13 @@ export const tagNames: {
   readonly external: string;
   readonly storage: string;
   readonly protocol: string;
+  readonly full: string;
 } = {
   address: 'rpc',
   external: 'ext',
   storage: 'disk',
   protocol: 'protocol',
+  full: 'full',
 };
 
 export interface RosterComponents {
@@ -190,6 +192,11 @@ export function rpcAddressOf({ tags, address: found }: GossipMember): string {
 /** The disk that a node claims to run on; empty if it publishes none. */
 export function storageHintOf({ tags }: GossipMember): string {
   return String(tags[tagNames.storage] ?? '');
+}
+
+/** Whether a node reports a full disk. Older releases never do. */
+export function isDiskFull(member: GossipMember | undefined): boolean {
+  return member?.tags[tagNames.full] === true;
 }
 
 /**

@@ -7,7 +7,7 @@ import type { CatalogEntry, CatalogLog } from './catalog-types.js';
 import { founding } from './founding.js';
 import { defaultSettings } from './log-settings.js';
 import { spareVoters } from './logs-health.js';
-import { chooseFounders, type Nodes, type Zones } from './placement.js';
+import { chooseFounders, isInService, type Nodes, nodesOf, type Zones } from './placement.js';
 import { transact } from './transact.js';
 
 export interface ActivationComponents {
@@ -59,12 +59,14 @@ export class Activation {
   async #usableCarrier(first: string | undefined): Promise<CatalogEntry | undefined> {
     const nodes = this.#with.nodes();
     const names = [...nodes.keys()].filter((node) => nodes.get(node) !== 'removed').sort();
-    const up = [...nodes.keys()].filter((node) => nodes.get(node) === 'up');
-    const copies = chooseFounders(defaultSettings.replicas, nodes).length;
+    const up = [...nodes.keys()].filter((node) => isInService(nodes.get(node)));
+    const founders = chooseFounders(defaultSettings.replicas, nodes);
+    const copiesOn = (some: readonly string[]): number => some.filter((node) => nodes.get(node) !== 'full').length;
     for (const node of up.sort((one, other) => Number(other === first) - Number(one === first))) {
       const carrier = await this.#carrierAt(names.indexOf(node), names, nodes);
       const voters = carrier.replicas.filter(({ state, isJoining }) => state === 'wanted' && !isJoining);
-      if (voters.length >= copies && spareVoters(carrier, nodes) >= 0) return carrier;
+      const hasCopies = voters.length >= founders.length && copiesOn(nodesOf(voters)) >= copiesOn(founders);
+      if (hasCopies && spareVoters(carrier, nodes) >= 0) return carrier;
     }
     return undefined;
   }

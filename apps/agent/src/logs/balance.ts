@@ -4,6 +4,7 @@ import {
   countInZone,
   freeNodes,
   isAtRest,
+  isInService,
   type Nodes,
   nodesOf,
   type PlacementChange,
@@ -36,7 +37,7 @@ class Shares {
 
   /** Counts only nodes that are up. */
   constructor(nodes: Nodes) {
-    const up = [...nodes].filter(([, state]) => state === 'up' || state === 'busy');
+    const up = [...nodes].filter(([, state]) => isInService(state));
     this.#loads = new Map(up.map(([node]) => [node, 0]));
   }
 
@@ -130,7 +131,8 @@ export function leaderChanges(entries: readonly CatalogEntry[], nodes: Nodes): r
     const { log } = entry;
     const wanted = wantedOf(entry);
     if (log.state !== 'active' || wanted.length === 1 || !isSound(entry, nodes)) continue;
-    const to = shares.move(log, preferredLeader(entry)!.node, nodesOf(wanted));
+    const withSpace = nodesOf(wanted).filter((node) => nodes.get(node) !== 'full');
+    const to = shares.move(log, preferredLeader(entry)!.node, withSpace);
     if (to !== undefined) changes.push({ log: log.id, leader: wanted.find(({ node }) => node === to)!.id });
   }
   return changes;
@@ -138,7 +140,7 @@ export function leaderChanges(entries: readonly CatalogEntry[], nodes: Nodes): r
 
 /** Whether all replicas of a log vote, on nodes that are up. Only such logs are moved. */
 function isSound(entry: CatalogEntry, nodes: Nodes): boolean {
-  const isUp = ({ node }: CatalogReplica): boolean => nodes.get(node) === 'up' || nodes.get(node) === 'busy';
+  const isUp = ({ node }: CatalogReplica): boolean => isInService(nodes.get(node));
   const wanted = wantedOf(entry);
   return entry.log.carrier === undefined && wanted.length > 0 && wanted.every(isUp) && isAtRest(entry.replicas);
 }

@@ -1,6 +1,6 @@
 import type { CatalogEntry } from './catalog-types.js';
 import { spareVoters } from './logs-health.js';
-import { isAtRest, type Nodes, nextChange } from './placement.js';
+import { isAtRest, isInService, type Nodes, nextChange } from './placement.js';
 
 /** How far the logs of a drained node have moved. */
 export interface DrainProgress {
@@ -18,7 +18,7 @@ export async function drainProgress(
   nodes: Nodes,
 ): Promise<DrainProgress> {
   // This node may not know yet that the other one is drained.
-  const isUp = nodes.get(node) === 'up' || nodes.get(node) === 'draining';
+  const isUp = isInService(nodes.get(node)) || nodes.get(node) === 'draining';
   const known: Nodes = new Map(nodes).set(node, isUp ? 'draining' : 'gone');
   const [ofLogs, ofCarriers] = [noProgress(), noProgress()];
   for await (const entry of entries) {

@@ -12,7 +12,7 @@ export interface FoundingOptions {
   /** Default: all nodes are in the same zone. */
   readonly zones?: Zones | undefined;
   readonly random: Random;
-  /** The node that should lead at first, if it stores the log. Default: any. */
+  /** The node that should lead at first, if it stores the log and has space. Default: any. */
   readonly first?: string | undefined;
 }
 
@@ -29,7 +29,8 @@ export function founding(
 ): { readonly entry: CatalogEntry; readonly operations: readonly Operation[] } {
   const chosen = chooseFounders(log.settings.replicas, nodes, zones);
   if (chosen.length === 0) throw new CatalogError('unavailable', 'no node can store the log now: try again');
-  const ordered = [...chosen].sort((one, other) => Number(other === first) - Number(one === first));
+  const leads = (node: string): boolean => node === first && nodes.get(node) !== 'full';
+  const ordered = [...chosen].sort((one, other) => Number(leads(other)) - Number(leads(one)));
   const replicas = ordered.map((node): CatalogReplica => ({ log: log.id, id: newId(random), node, state: 'wanted' }));
   const state = log.state === 'deleted' ? 'deleted' : 'active';
   const active: CatalogLog = { ...log, state, founders: replicas.map(memberOf) };

@@ -1,5 +1,5 @@
 import type { CatalogEntry } from './catalog-types.js';
-import type { Nodes } from './placement.js';
+import { isInService, type Nodes } from './placement.js';
 
 /** How many logs accept appends, and how many would stop after one more failure. */
 export interface LogsHealth {
@@ -66,5 +66,5 @@ export function spareVoters({ replicas }: CatalogEntry, nodes: Nodes): number {
 
 function isUp(nodes: Nodes, node: string): boolean {
   const state = nodes.get(node);
-  return state === 'up' || state === 'busy' || state === 'draining';
+  return isInService(state) || state === 'draining';
 }

@@ -37,6 +37,10 @@ export interface NodeLogsComponents extends Omit<ReplicasComponents, 'store' | '
   readonly system: Pick<SystemGroup, 'store' | 'opened' | 'isLeader' | 'isFullFollower' | 'uses'>;
   /** Whether gossip sees a node alive. */
   readonly isUp: (node: string) => boolean;
+  /** Whether a node has announced a full disk. */
+  readonly isFull: (node: string) => boolean;
+  /** Called every second, to tell all nodes whether this node's disk is full. */
+  readonly announceDisk: (isFull: boolean) => void;
 }
 
 /** How often the leader of the catalog checks whether replicas have to be replaced. */
@@ -64,6 +68,7 @@ export class NodeLogs {
   readonly #isRemoved: () => boolean;
   readonly #hasLeader: () => boolean;
   readonly #hasCatalog: () => boolean;
+  readonly #announceDisk: () => void;
   /** The ids of the replicas of `default` that vote. */
   readonly #voting: () => readonly string[];
   readonly #node: string;
@@ -77,7 +82,7 @@ export class NodeLogs {
   readonly #closed = new AbortController();
 
   constructor({ graceMs, defaultRetention, zone, ...init }: NodeLogsInit, components: NodeLogsComponents) {
-    const { log, system, isUp, clock, random, logger } = components;
+    const { log, system, isUp, isFull, clock, random, logger } = components;
     // Applications create many logs at once.
     const store = new JoinedStore(system.store, { clock });
     const removed = (): ReadonlySet<string> => decodeClusterState(log.metadata)?.removed ?? new Set();
@@ -90,11 +95,12 @@ export class NodeLogs {
     this.#hasLeader = () => log.member.leader !== null;
     this.#system = system;
     this.#hasCatalog = () => system.opened !== undefined;
+    this.#announceDisk = () => components.announceDisk(log.member.status.isStorageRefusing);
     this.#voting = () => log.member.status.configuration.configuration.voters.map(storageOf);
     const states = new NodeStates(
       { graceMs },
       {
-        ...{ isUp, clock, random, removed },
+        ...{ isUp, isFull, clock, random, removed },
         draining: () => this.nodeRecords.draining,
         members: () => [...membersOf(log.member.status.configuration.configuration)].map(nodeOf),
       },
@@ -197,6 +203,7 @@ export class NodeLogs {
   /** Updates what this node knows about the others, and checks whether it was removed itself. */
   #checkRegularly(): void {
     this.#timer = this.#clock.after(checkEveryMs, () => {
+      this.#announceDisk();
       this.#refresh();
       // The leader of a log carries out that a replica leaves. A removed node that leads one
       // cannot, because it does not see the catalog any more. So it hands over the leadership.

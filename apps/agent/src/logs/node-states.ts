@@ -13,6 +13,8 @@ export interface NodeStatesComponents {
   /** Nodes whose replicas move to other nodes. */
   readonly draining: () => ReadonlySet<string>;
   readonly isUp: (node: string) => boolean;
+  /** Whether a node's disk is full. Default: false. */
+  readonly isFull?: (node: string) => boolean;
   readonly clock: Clock;
   readonly random: Random;
 }
@@ -35,7 +37,7 @@ export class NodeStates {
 
   /** The nodes in random order, which spreads the replicas. */
   current(): Nodes {
-    const { members, removed, draining, random } = this.#with;
+    const { members, removed, draining, isFull, random } = this.#with;
     const states = new Map<string, NodeState>();
     for (const node of removed()) states.set(node, 'removed');
     const present = new Set([...members()].filter((node) => !states.has(node)));
@@ -44,7 +46,8 @@ export class NodeStates {
       const state = this.#stateOf(node, this.#downSinceMs);
       // No need to wait until a drained node returns.
       const drained = state === 'up' ? 'draining' : 'gone';
-      states.set(node, draining().has(node) ? drained : state);
+      if (draining().has(node)) states.set(node, drained);
+      else states.set(node, state === 'up' && isFull?.(node) ? 'full' : state);
     }
     return states;
   }

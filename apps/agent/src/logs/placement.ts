@@ -1,14 +1,20 @@
 import type { CatalogEntry, CatalogReplica } from './catalog-types.js';
 
 /**
- * `busy`: it is up, but must not receive another replica yet. `draining`: it is up, and gives its
- * replicas to other nodes. `down`: it may return soon. `gone`: it has been down for longer than the
- * grace period. `removed`: an administrator has removed it from the cluster.
+ * `busy`: it is up, but must not receive another replica yet. `full`: it is up and keeps its
+ * replicas, but has no disk space. `draining`: it is up, and gives its replicas to other nodes.
+ * `down`: it may return soon. `gone`: it has been down for longer than the grace period. `removed`:
+ * an administrator has removed it from the cluster.
  */
-export type NodeState = 'up' | 'busy' | 'draining' | 'down' | 'gone' | 'removed';
+export type NodeState = 'up' | 'busy' | 'full' | 'draining' | 'down' | 'gone' | 'removed';
 
 /** The nodes of the cluster. New replicas go to the first suitable ones. */
 export type Nodes = ReadonlyMap<string, NodeState>;
+
+/** Whether a node is up and keeps its replicas. */
+export function isInService(state: NodeState | undefined): boolean {
+  return state === 'up' || state === 'busy' || state === 'full';
+}
 
 /** The zones of the nodes. Those without one share a zone. */
 export type Zones = ReadonlyMap<string, string>;
@@ -29,11 +35,11 @@ const replicasMax = 16;
 
 /**
  * Chooses the nodes that found a log's group: an odd number, up to the requested one. Nodes that
- * are down for a short time count too, and so do those that are drained. Otherwise, a log that is
- * created during a restart would begin with fewer copies than requested.
+ * are down for a short time count too, and so do those that are drained or full. Otherwise, a log
+ * that is created during a restart would begin with fewer copies than requested.
  */
 export function chooseFounders(replicas: number, nodes: Nodes, zones: Zones = noZones): readonly string[] {
-  const usable = (['up', 'down', 'draining'] as const).map((state) => nodesIn(nodes, state));
+  const usable = (['up', 'down', 'draining', 'full'] as const).map((state) => nodesIn(nodes, state));
   const most = Math.min(replicas, usable.flat().length);
   const count = most - (most % 2 === 0 ? 1 : 0);
   const chosen: string[] = [];
@@ -60,7 +66,8 @@ export function nextChange(entry: CatalogEntry, nodes: Nodes, zones: Zones = noZ
     grow(view) ??
     separate(view) ??
     replace(view, ['draining']) ??
-    shrink(log.settings.replicas, wanted, nodes);
+    shrink(log.settings.replicas, wanted, nodes) ??
+    replaceUncreated(view);
   return change !== undefined && replicas.length + change.added.length <= replicasMax ? change : undefined;
 }
 
@@ -106,6 +113,20 @@ function replace(view: View, states: readonly (keyof typeof reasons)[]): Placeme
 }
 
 /**
+ * Replaces a replica that a full node has not created, if another node is free. A log that leaves
+ * its carrier can have one, because its founders must be on the carrier's nodes.
+ */
+function replaceUncreated({ entry, wanted, nodes, zones }: View): PlacementChange | undefined {
+  const leaving = wanted.find(({ node, disk }) => disk === undefined && nodes.get(node) === 'full');
+  // A new replica must learn the log from another one.
+  if (leaving === undefined || entry.replicas.every(({ disk }) => disk === undefined)) return undefined;
+  const staying = nodesOf(wanted.filter((replica) => replica !== leaving));
+  const added = spread(freeNodes(entry.replicas, nodes), 1, staying, zones);
+  if (added.length === 0) return undefined;
+  return { added, leaving: [leaving], why: `node "${leaving.node}" has no space for a new replica` };
+}
+
+/**
  * Adds replicas up to the next odd number: an even number tolerates no more failures than the odd
  * number below it.
  */
@@ -131,7 +152,15 @@ function separate({ entry, wanted, nodes, zones }: View): PlacementChange | unde
 }
 
 /** Which replicas stay when there are too many: those of the nodes with the highest number. */
-const worths: Readonly<Record<NodeState, number>> = { up: 2, busy: 2, draining: 1, down: 0, gone: 0, removed: 0 };
+const worths: Readonly<Record<NodeState, number>> = {
+  up: 2,
+  busy: 2,
+  full: 1,
+  draining: 1,
+  down: 0,
+  gone: 0,
+  removed: 0,
+};
 
 /** Gives up surplus replicas: first those without data, then those whose nodes are not up. */
 function shrink(count: number, wanted: readonly CatalogReplica[], nodes: Nodes): PlacementChange | undefined {

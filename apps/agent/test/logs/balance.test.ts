@@ -77,6 +77,13 @@ it('gives a node with a heavy log fewer others, and does not move that log back 
   expect(balancingMoves(entries, new CopyLimit([], nodes('ab')))).toEqual([]);
 });
 
+it('gives a full node no replicas and no leaders, but still evens out its load', () => {
+  const entries = logs('abc', 'abc', 'abc', 'abc');
+  expect(moved(entries, nodes('abc', { d: 'full' }))).toEqual(entries);
+  expect(leaderChanges(entries, nodes('ab', { c: 'full' })).map(({ leader }) => leader)).toEqual(['b', 'b']);
+  expect(moved(logs('a', 'a'), nodes('b', { a: 'full' })).map(({ replicas }) => replicas[0]!.node)).toEqual(['b', 'a']);
+});
+
 it('spreads the leaders over the nodes', () => {
   const entries = logs('abc', 'abc', 'abc', 'abc', 'abc', 'abc');
   const changes = leaderChanges(entries, nodes('abc'));

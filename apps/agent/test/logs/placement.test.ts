@@ -44,6 +44,29 @@ describe('chooseFounders', () => {
   });
 });
 
+describe('a node with a full disk', () => {
+  it('is a founder only if there are too few other nodes', () => {
+    expect(chooseFounders(3, nodes('ab', { c: 'full', d: 'up' }))).toEqual(['a', 'b', 'd']);
+    expect(chooseFounders(3, nodes('ab', { c: 'full' }))).toEqual(['a', 'b', 'c']);
+  });
+
+  it('gets no replacement, and does not delay the removal of another node', () => {
+    expect(change(log('abc'), nodes('ab', { c: 'gone', d: 'full', e: 'up' }))).toBe('+e -c');
+    expect(change(log('abc'), nodes('ab', { c: 'removed', d: 'full' }))).toBe('+ -c');
+  });
+
+  it('gives up only a replica that it has not created, if another node is free', () => {
+    const entry = log('ab');
+    const uncreated = {
+      ...entry,
+      replicas: [...entry.replicas, { log: 'l', id: 'c', node: 'c', state: 'wanted' } as const],
+    };
+    expect(change(log('abc'), nodes('abd', { c: 'full' }))).toBeUndefined();
+    expect(change(uncreated, nodes('ab', { c: 'full' }))).toBeUndefined();
+    expect(change(uncreated, nodes('abd', { c: 'full' }))).toBe('+d -c');
+  });
+});
+
 describe('zones', () => {
   const zones = new Map(Object.entries({ a: '1', b: '1', c: '1', d: '2', e: '3' }));
 
