@@ -155,8 +155,8 @@ export class ConfirmedEnd {
     const timer = clock.after(this.#settings.deadlineMs / 2, () => timeout.abort());
     const either = AbortSignal.any([signal, timeout.signal]);
     setMaxListeners(0, either);
-    for (const log of await deniedLogs(client, this.#unowned, either)) this.#denied.add(log);
-    timer.cancel();
+    const denied = await deniedLogs(client, this.#unowned, either).finally(() => timer.cancel());
+    for (const log of denied) this.#denied.add(log);
     this.#unowned = this.#unowned.filter((log) => !this.#denied.has(log));
   }
 

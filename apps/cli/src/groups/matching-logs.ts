@@ -26,18 +26,22 @@ export async function matchingLogs(client: Commitlog, patterns: readonly string[
  * only a read can tell.
  *
  * @param signal ends the search, because a read of an unavailable log waits
+ * @throws CommitlogError if a log stays unavailable until the client's deadline
  */
 export async function deniedLogs(client: Commitlog, logs: readonly string[], signal: AbortSignal): Promise<string[]> {
-  const denied: string[] = [];
+  const denied = new Set<string>();
   const check = async (log: string): Promise<void> => {
     try {
       await client.log(log).get(0, { signal });
     } catch (error) {
-      if ((error as CommitlogError).code === 'PERMISSION_DENIED') denied.push(log);
+      const { code, retryable } = error as CommitlogError;
+      if (code === 'PERMISSION_DENIED') denied.add(log);
+      // After an outage, the result must not look complete.
+      else if (retryable && code !== 'OFFSET_OUT_OF_RANGE' && !signal.aborted) throw error;
     }
   };
   for (let at = 0; at < logs.length && !signal.aborted; at += checksMax) {
     await Promise.all(logs.slice(at, at + checksMax).map(check));
   }
-  return denied;
+  return logs.filter((log) => denied.has(log));
 }

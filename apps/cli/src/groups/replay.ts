@@ -1,10 +1,11 @@
 import { isLogName } from '@commitlog/api';
-import type { Commitlog, CommitlogError, ConsumedLog, LogDescription } from '@commitlog/client';
+import type { Commitlog, ConsumedLog, LogDescription } from '@commitlog/client';
 import { isDeadLetterOf, originalHeaders, replayGroupOf } from '@commitlog/record';
 import { untilAborted } from '@commitlog/runtime';
 import { unlessAborted } from '../pause.js';
 import { Progress } from '../presentation/progress.js';
 import type { World } from '../world.js';
+import { deniedLogs } from './matching-logs.js';
 import { untilEnd } from './until-end.js';
 
 /** The dead letters of a log that were appended to it again. */
@@ -12,9 +13,6 @@ export interface ReplayedLog {
   readonly log: string;
   readonly records: number;
 }
-
-/** Number of logs whose permission is checked at the same time. */
-const checksMax = 64;
 
 interface ReplayComponents extends Pick<World, 'clock' | 'err'> {
   readonly signal: AbortSignal;
@@ -48,8 +46,10 @@ export async function* replay(
     const records = await replayLog(client, { group, from: name, to: log }, components);
     if (records > 0) yield { log, records };
   }
+  // The list omits logs that the client may not read.
+  const unseen = [...unlisted].map((log) => `${log}.dead`).filter(isLogName);
   // Only a warning, because the cluster also refuses to read a log that does not exist.
-  for (const name of await deniedOf(client, [...unlisted], signal)) {
+  for (const name of await deniedLogs(client, unseen, signal)) {
     const warning = `cannot look for dead letters in "${name}": that needs the permission consume`;
     err.write(`commitlog: warning: ${warning}\n`);
   }
@@ -59,34 +59,6 @@ async function deadLetterLogs(client: Commitlog): Promise<LogDescription[]> {
   const found: LogDescription[] = [];
   for await (const log of client.logs.list()) if (log.deadLettersOf !== undefined) found.push(log);
   return found;
-}
-
-/**
- * Finds the dead-letter logs of these logs that the client may not read. The cluster omits them
- * from its list, like those that do not exist.
- */
-async function deniedOf(client: Commitlog, logs: readonly string[], signal: AbortSignal): Promise<string[]> {
-  const denied: string[] = [];
-  const check = async (name: string): Promise<string[]> => {
-    if (!isLogName(name)) return [];
-    const log = client.log(name);
-    try {
-      await log.get(0, { signal });
-    } catch (cause) {
-      const error = cause as CommitlogError;
-      if (error.code === 'PERMISSION_DENIED') return [name];
-      // After an outage, the replay must not look complete.
-      if (error.retryable && error.code !== 'OFFSET_OUT_OF_RANGE' && !signal.aborted) throw error;
-    } finally {
-      await log.close();
-    }
-    return [];
-  };
-  for (let at = 0; at < logs.length && !signal.aborted; at += checksMax) {
-    const found = await Promise.all(logs.slice(at, at + checksMax).map((log) => check(`${log}.dead`)));
-    denied.push(...found.flat());
-  }
-  return denied;
 }
 
 /** @returns the number of records that are known to be replayed */
@@ -107,7 +79,8 @@ async function replayLog(
   let open: number[] = [];
   const progress = (logs: readonly ConsumedLog[]): void => {
     open = open.filter((offset) => offset >= (logs[0]?.cursor ?? 0));
-    endIfDone(logs.map((log) => (log.cursor >= endOffset ? { ...log, lag: 0 } : log)));
+    // The consumer's own lag may come from a follower that is behind.
+    endIfDone(logs.map((log) => ({ ...log, lag: Math.max(0, endOffset - log.cursor) })));
   };
   const waiting = new Progress(err, clock);
   /** The letters before this offset are written once the consumer has closed. */

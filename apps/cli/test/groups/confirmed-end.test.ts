@@ -13,7 +13,9 @@ async function outcomeOf(logsAt: (ms: number) => Record<string, Log>, isClusterD
   const logs = () => Object.entries(logsAt(clock.monotonicMs())).map(([log, state]) => ({ log, name: log, ...state }));
   const down = () => Promise.reject(new CommitlogError('UNAVAILABLE', 'no server', { retryable: true }));
   const describe = isClusterDown ? down : async () => ({ logs: logs().filter(({ cursor }) => cursor !== undefined) });
-  const client = { logs: { list: logs }, groups: { describe }, log: () => ({ get: down }) } as unknown as Commitlog;
+  // The check of a permission aborts the read of an unavailable log before its deadline.
+  const get = () => Promise.reject(new CommitlogError('ABORTED', 'aborted'));
+  const client = { logs: { list: logs }, groups: { describe }, log: () => ({ get }) } as unknown as Commitlog;
   const consumer = {
     memberId: 'me',
     get logs() {

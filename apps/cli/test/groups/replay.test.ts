@@ -1,12 +1,11 @@
 import { createTestCluster } from '@commitlog/agent';
-import { connect } from '@commitlog/client';
+import { type ConsumedLog, connect } from '@commitlog/client';
 import { nodeClock } from '@commitlog/runtime/node';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { type ReplayedLog, replay } from '../../src/groups/replay.js';
 import { outputInto } from '../command-line.js';
 
-/** Starts a replay of two dead letters. The cluster stops when the first one is written. */
-async function replayDuringOutage(signal: AbortSignal) {
+async function withTwoDeadLetters() {
   const cluster = await createTestCluster({ nodes: 1 });
   onTestFinished(() => cluster.stop());
   const client = await connect({ servers: cluster.addresses, insecure: true, deadlineMs: 2000 });
@@ -17,7 +16,12 @@ async function replayDuringOutage(signal: AbortSignal) {
   void failing.run(() => Promise.reject(new Error('no money')));
   await expect.poll(() => failing.logs[0]?.cursor).toBe(2);
   await failing.close();
+  return { cluster, client };
+}
 
+/** Starts a replay of two dead letters. The cluster stops when the first one is written. */
+async function replayDuringOutage(signal: AbortSignal) {
+  const { cluster, client } = await withTwoDeadLetters();
   let isStopped = false;
   const open = client.consumer.bind(client);
   vi.spyOn(client, 'consumer').mockImplementation((settings) => {
@@ -54,4 +58,24 @@ it('says why it waits', async () => {
   await expect.poll(() => shown.join('')).toContain('waiting for the cluster: ');
   interruption.abort();
   await replayed;
+});
+
+it('waits for dead letters that a lagging follower does not have yet', async () => {
+  const { client } = await withTwoDeadLetters();
+  const open = client.consumer.bind(client);
+  vi.spyOn(client, 'consumer').mockImplementation((settings) => {
+    // Acts like a consumer on a lagging follower: at first it gets no records, and reports no lag.
+    let staleReports = 3;
+    const progress = (logs: readonly ConsumedLog[]): void => {
+      settings.on?.progress?.(staleReports > 0 ? logs.map((log) => ({ ...log, lag: 0 })) : logs);
+      staleReports -= logs.length;
+      if (staleReports === 0) consumer.resume();
+    };
+    const consumer = open({ ...settings, on: { progress } });
+    consumer.pause();
+    return consumer;
+  });
+  const { signal } = new AbortController();
+  const { value } = await replay(client, 'shop', undefined, { clock: nodeClock, err: outputInto([]), signal }).next();
+  expect(value).toEqual({ log: 'orders', records: 2 });
 });
