@@ -47,6 +47,8 @@ export interface TypedOptions {
   readonly onListening?: () => void;
   /** Receives standard error while the command runs. */
   readonly onErr?: (text: string) => void;
+  /** Resolves when the reader has taken standard output. Default: at once. */
+  readonly drained?: Output['drained'];
   /** Default: the real files. */
   readonly files?: World['files'];
   /** Starts fake agents. */
@@ -67,6 +69,7 @@ export async function typed(args: readonly string[], options: TypedOptions = {})
     interruption,
     onListening = () => {},
     onErr = () => {},
+    drained = () => Promise.resolve(),
     files = nodeFiles,
     startAgent,
   } = options;
@@ -87,7 +90,7 @@ export async function typed(args: readonly string[], options: TypedOptions = {})
       },
     },
     openInput,
-    out: outputInto(out),
+    out: { ...outputInto(out), drained },
     err: {
       ...outputInto(err),
       write: (data) => {

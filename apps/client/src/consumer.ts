@@ -79,7 +79,10 @@ export interface ConsumerCallbacks {
   readonly retry?: (failed: FailedRecord, delayMs: number) => void;
   /** A record was written to the dead-letter log. */
   readonly deadLetter?: (failed: FailedRecord) => void;
-  /** A call to the cluster has failed. The consumer repeats it until it succeeds. */
+  /**
+   * A call to the cluster has failed. The consumer repeats it until it succeeds, except for the
+   * last save of cursors: see {@link Consumer.close}.
+   */
   readonly error?: (error: CommitlogError) => void;
 }
 
@@ -178,6 +181,9 @@ export interface Consumer<T> extends AsyncIterable<ConsumedRecord<T>> {
   /**
    * Waits for running handlers, saves the cursors and leaves the group, so that others continue at
    * once. Do not await it in a handler, or in a loop before `record.ack()`. Never throws.
+   *
+   * If the cursors are not saved before the lease ends (3 s), the last records may be processed
+   * again. Then `on.error` gets `UNAVAILABLE` with `retryable: false` before this call resolves.
    */
   close(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;

@@ -33,12 +33,14 @@ export async function consumeGroup(
   const waiting = new Progress(world.err, clock);
   const reason = `other members have all logs of the group, or none matches ${logs.join(', ')}`;
   let hasHadLogs = false;
+  let failedSave: Error | undefined;
   const consumer = client.consumer({
     ...{ group, logs, from },
     // The command prints each record, or ends.
     deadLetterLog: false,
     on: {
       error: (error) => {
+        if (error.code === 'UNAVAILABLE' && !error.retryable) failedSave = error;
         confirmed.lastError = error;
         waiting.show(() => `waiting for the cluster: ${error.message}`);
       },
@@ -94,6 +96,11 @@ export async function consumeGroup(
     waiting.end();
     // Complete the JSON, also after an error.
     out.write(printed.tail(undefined));
+  }
+  if (failedSave !== undefined) {
+    if (!signal.aborted) throw failedSave;
+    // A signal or a closed output determines the exit status.
+    world.err.write(`commitlog: warning: ${failedSave.message}\n`);
   }
   requireGoing(interruption);
   if (!hasHadLogs && !signal.aborted && limit > 0) world.err.write(`commitlog: nothing was read: ${reason}\n`);

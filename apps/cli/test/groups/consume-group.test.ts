@@ -46,3 +46,17 @@ it('exits with 3 and saves its cursors when a log is down, assigned or not', asy
   };
   await Promise.all([check('new'), check('old')]);
 });
+
+it('exits with 3 when it cannot save its cursors at the end', async () => {
+  const cluster = await createTestCluster({ nodes: 1 });
+  onTestFinished(() => cluster.stop());
+  await using client = await connect({ servers: cluster.addresses, insecure: true, codec: text() });
+  await client.append('tea');
+  const environment = { COMMITLOG_INSECURE: 'true', COMMITLOG_SERVERS: cluster.addresses.join() };
+  const args = ['consume', '--group', 'billing', '--limit', '1'];
+  expect(await typed(args, { environment, drained: () => cluster.stop() })).toMatchObject({
+    status: 3,
+    out: expect.stringContaining('tea'),
+    err: expect.stringContaining('could not save the cursor of group "billing" in log "default"'),
+  });
+});

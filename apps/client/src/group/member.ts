@@ -1,6 +1,6 @@
 import { type ApiError, fromStatus, type groupsV1 } from '@commitlog/api/client';
 import type { Timer } from '@commitlog/runtime';
-import type { CommitlogError } from '../errors.js';
+import { CommitlogError } from '../errors.js';
 import { isPassing, toCommitlogError } from '../failures.js';
 import { Changes } from './changes.js';
 import type { GroupSyncs, SyncedMember } from './syncs.js';
@@ -75,6 +75,8 @@ export class Member implements SyncedMember {
   /** Whether the cluster knows that the member has left. */
   #isGone = false;
   #isOver = false;
+  /** The error of the last call, if it has failed. */
+  #trouble: CommitlogError | undefined;
 
   constructor(init: MemberInit, components: MemberComponents) {
     this.#init = init;
@@ -119,6 +121,7 @@ export class Member implements SyncedMember {
     this.#leaseEndMs = sentMs + leaseMs;
     this.#watchLease();
     this.#isKnown = true;
+    this.#trouble = undefined;
     for (const [id, { isReleaseSent }] of this.#held) if (isReleaseSent) this.#held.delete(id);
     const assigned = new Map(logs.map((log) => [log.logId, log]));
     for (const [id, holding] of this.#held) {
@@ -133,13 +136,14 @@ export class Member implements SyncedMember {
   }
 
   unanswered(error: CommitlogError): void {
+    this.#trouble = error;
     // A cluster that has accepted the member before will do so again.
     this.#with.onError(error, !this.#isKnown && !error.retryable);
   }
 
   /**
    * Gives up all logs, saves their cursors, and leaves the group. Waits for running handlers, and
-   * for the cluster until the lease has ended.
+   * for the cluster until the lease has ended. Reports unsaved cursors to `onError`.
    */
   async leave(): Promise<void> {
     this.#isLeaving = true;
@@ -151,6 +155,18 @@ export class Member implements SyncedMember {
     this.#isOver = true;
     this.#leaseTimer?.cancel();
     this.#with.syncs.remove(this);
+    this.#reportUnsaved();
+  }
+
+  #reportUnsaved(): void {
+    const [first, ...others] = [...this.#held.values()].filter(
+      ({ work, savedCursor, next }) => next === undefined && work.cursor > savedCursor,
+    );
+    if (first === undefined) return;
+    const logs = `log "${first.assigned.log}"${others.length > 0 ? ` and ${others.length} more` : ''}`;
+    const reason = this.#trouble?.message ?? 'the lease has ended';
+    const message = `could not save the cursor of group "${this.#init.group}" in ${logs}, so the last records may be processed again: ${reason}`;
+    this.#with.onError(new CommitlogError('UNAVAILABLE', message, { cause: this.#trouble }), false);
   }
 
   /** Whether no work is left. */
@@ -159,7 +175,8 @@ export class Member implements SyncedMember {
   }
 
   #refused(error: ApiError): void {
-    this.#with.onError(toCommitlogError(error, { retryable: isPassing(error) }), !isPassing(error));
+    this.#trouble = toCommitlogError(error, { retryable: isPassing(error) });
+    this.#with.onError(this.#trouble, !isPassing(error));
   }
 
   /** @param now the log as assigned now; `undefined` if this member must give it up */

@@ -40,6 +40,30 @@ test('processes records in order, saves the cursor, and continues with new ones'
   expect(world.requests.at(-1)).toMatchObject({ isLeaving: true, held: [{ isReleased: true }] });
 });
 
+test.each([
+  ['reports cursors that it could not save', { values: ['a:1'], outageMs: leaseMs, reports: 1 }],
+  ['reports no unsaved cursors if a retry succeeds', { values: ['a:1'], outageMs: 100, reports: 0 }],
+  ['reports no unsaved cursors if none has moved', { values: [], outageMs: leaseMs, reports: 0 }],
+])('close() %s', async (_, { values, outageMs, reports }) => {
+  const world = new ModelWorld();
+  world.assign('orders');
+  world.put('orders', 'a:0');
+  const errors: CommitlogError[] = [];
+  const consumer = world.consumer({ on: { error: (error) => errors.push(error) } });
+  const ended = consumer.run(() => {});
+  await world.pass(1000);
+  const cause = new CommitlogError('UNAVAILABLE', 'no server', { retryable: true });
+  world.trouble = cause;
+  world.put('orders', ...values);
+  await world.pass(0);
+  const closed = consumer.close();
+  await world.pass(outageMs);
+  world.trouble = undefined;
+  await Promise.all([closed, ended, world.pass(leaseMs)]);
+  const report = { code: 'UNAVAILABLE', retryable: false, message: expect.stringContaining('log "orders"'), cause };
+  expect(errors.filter((error) => error !== cause)).toMatchObject(Array(reports).fill(report));
+});
+
 test('releases a log that moves after its running handler, and goes on with the others', async () => {
   const world = new ModelWorld();
   world.assign('a');
