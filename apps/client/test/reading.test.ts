@@ -312,3 +312,18 @@ test('a read that has left a stalled server waits beyond its deadline for a quor
   const reading = log.read({ from: 'end', follow: true, consistency: 'linearizable' });
   expect((await reading[Symbol.asyncIterator]().next()).value?.offset).toBe(7);
 });
+
+test('a read of an empty log waits for a quorum after its server has stopped', async () => {
+  const deadlineMs = 2000;
+  let quorumMs = 0;
+  const { log } = await given(async ({ from }, _signal, responses) => {
+    if (from?.$case === 'start') {
+      await responses.write(response(Buffer.alloc(0), 0));
+      quorumMs = performance.now() + 1.25 * deadlineMs;
+      throw new ApiError('UNAVAILABLE', 'this node is stopping');
+    }
+    if (performance.now() < quorumMs) throw new ApiError('NO_LEADER', 'no leader');
+    await responses.write(response(storedBatch(0, 1), 1));
+  }, deadlineMs);
+  expect((await log.read({ follow: true })[Symbol.asyncIterator]().next()).value?.offset).toBe(0);
+});

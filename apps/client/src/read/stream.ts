@@ -182,16 +182,20 @@ export class BatchStream {
   }
 
   /**
-   * After a stall, restarts the deadline while any server is connected. A new stream may need a
-   * quorum, and leaving a stalled replica must not make the read fail.
+   * Whether the deadline restarts while any server is connected. A new stream may need a quorum,
+   * and always does for an empty log. That must not end a read that has left a stalled replica, or
+   * that already waits for the first record.
    */
+  get #waitsForQuorum(): boolean {
+    return (this.#failuresSinceStall ?? 0) > 0 || (this.#init.follow && this.endOffset === 0);
+  }
+
   #noteStall({ metadata }: ApiError): void {
     if (metadata.replica === 'stalled') {
       this.#failuresSinceStall = 0;
       this.#stallTimeoutMs = Math.min(2 * this.#stallTimeoutMs, stallMs.max);
     } else if (this.#failuresSinceStall !== undefined) {
       this.#failuresSinceStall += 1;
-      if (this.#with.isConnected()) this.#silentSinceMs = undefined;
     }
   }
 
@@ -277,6 +281,7 @@ export class BatchStream {
     if (!isPassing(failure))
       throw toCommitlogError(failure, { ...(nextOffset !== undefined && { offset: nextOffset }) });
     this.#noteStall(failure);
+    if (this.#waitsForQuorum && this.#with.isConnected()) this.#silentSinceMs = undefined;
     // The last attempt may have had little time, so its timeout says less than an earlier error.
     if (failure.code !== 'DEADLINE_EXCEEDED') this.#trouble = failure;
     const trouble = this.#trouble ?? failure;
