@@ -1,115 +1,40 @@
+import { adminV1, type CallContext, type groupsV1, type Handlers, type logsV1, type manyLogsV1 } from '@commitlog/api';
 import {
-  adminV1,
-  type CallContext,
-  type groupsV1,
-  type Handlers,
-  type logsV1,
-  type manyLogsV1,
-  type Security,
-} from '@commitlog/api';
-import {
-  checkHandshake,
   type FramesHandler,
   type membershipV1,
-  type peerV1,
   protocolNumbers,
   type raftV1,
   type requestsV1,
   type systemV1,
 } from '@commitlog/api/peer';
-import type { Tokens } from '@commitlog/auth/server';
-import { memberId, type Problem, RaftHost } from '@commitlog/raft';
-import { ReplicatedLog, ScrubPace, type ScrubProblem } from '@commitlog/replicated-log';
-import type { Clock, Datagrams, Files, Random } from '@commitlog/runtime';
+import type { ReplicatedLog } from '@commitlog/replicated-log';
 import { CatchUp } from './cluster/catch-up.js';
-import { decodeClusterState } from './cluster/cluster-state.js';
 import { Departure } from './cluster/departure.js';
-import { Gossip, type NodeAddresses } from './cluster/gossip.js';
-import type { HostNames } from './cluster/gossip-address.js';
+import type { Gossip, NodeAddresses } from './cluster/gossip.js';
 import { GossipKeys } from './cluster/gossip-keys.js';
-import {
-  batchBytesMaxUnder,
-  defaultLogSettings,
-  defaultRetention,
-  foundingState,
-  raftSettings,
-  reconcilerInit,
-  sharedLogSettings,
-} from './cluster/group-settings.js';
+import { batchBytesMaxUnder, foundingState, reconcilerInit } from './cluster/group-settings.js';
 import { PeerConnections } from './cluster/peer-connections.js';
 import { ProtocolUpgrade } from './cluster/protocol-upgrade.js';
 import { Reconciler } from './cluster/reconciler.js';
 import { Removals } from './cluster/removals.js';
-import { isDiskFull, Roster } from './cluster/roster.js';
-import { Wakeup } from './cluster/wakeup.js';
 import type { Configuration } from './configuration/settings.js';
-import { AgentError } from './errors.js';
 import { GroupCoordinator } from './groups/coordinator.js';
 import { type GroupLag, groupLags } from './groups/group-lag.js';
 import { RoutedPositions } from './groups/log-positions.js';
 import { ClusterStreams } from './http/cluster-streams.js';
 import { StreamUses } from './http/stream-uses.js';
-import type { DataDirectory, Identity } from './identity/data-directory.js';
-import { NodeLogs } from './logs/node-logs.js';
+import type { Identity } from './identity/data-directory.js';
+import type { NodeLogs } from './logs/node-logs.js';
+import { type ClusterNodeComponents, logName, type NodeParts, openParts } from './node-parts.js';
 import type { LogSample } from './observability/log-activity.js';
-import type { Logger } from './observability/logger.js';
-import type { Metrics } from './observability/metrics.js';
 import { Forwarding } from './peers/forwarding.js';
-import { memberHandshake } from './peers/handshake.js';
-import { identify } from './peers/identify.js';
-import type { KeyringFile } from './peers/keyring-file.js';
-import type { PeerCredentials } from './peers/peer-credentials.js';
-import { GrpcTransport } from './peers/raft-transport.js';
 import { type ClientServices, clientServices, routerWith } from './service/client-services.js';
 import { ClusterView } from './service/cluster-view.js';
 import { toApiError } from './service/errors.js';
 import { membershipService } from './service/membership-service.js';
 import { requestService } from './service/request-service.js';
 import type { RoutedLogService } from './service/routed-log-service.js';
-import { GrpcSystemPeers } from './system/grpc-system-peers.js';
-import { SystemGroup } from './system/system-group.js';
-
-export interface ClusterNodeComponents {
-  readonly files: Files;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly datagrams: Datagrams;
-  readonly hosts?: HostNames;
-  readonly logger: Logger;
-  readonly version: string;
-  readonly directory: DataDirectory;
-  readonly peers: PeerCredentials;
-  readonly tokens: Tokens;
-  /** The access control of this node. */
-  readonly security: Security;
-  readonly keyring: KeyringFile | undefined;
-  readonly metrics: Metrics;
-  /** Called when the disk or the protocol has failed permanently. */
-  readonly onFailed: (error: unknown) => void;
-}
-
-/** The components of a node. */
-interface Parts {
-  readonly identity: Identity;
-  /** This node's handshake. */
-  readonly self: peerV1.Handshake;
-  readonly gossip: Gossip;
-  readonly roster: Roster;
-  readonly wakeup: Wakeup;
-  readonly transport: GrpcTransport;
-  readonly host: RaftHost;
-  readonly log: ReplicatedLog;
-  readonly system: SystemGroup;
-  /** The other logs. */
-  readonly logs: NodeLogs;
-}
-
-/** The name of the log that every node stores. */
-const logName = 'default';
-/** Timeout of a handshake with a node. On a busy machine, TLS alone takes more than a second. */
-const proveMs = 5000;
-const entriesLost =
-  'this node lacks records that it has acknowledged: is its data directory an older copy? See "A node was started from an older copy" in docs/operations.md';
+import type { SystemGroup } from './system/system-group.js';
 
 /**
  * This node's part in a cluster: its log, gossip, membership changes, and the services for them.
@@ -130,7 +55,7 @@ export class ClusterNode implements ClientServices {
   readonly requestService: Handlers<typeof requestsV1.RequestServiceDefinition>;
   /** The logs for HTTP clients. */
   readonly streams: ClusterStreams;
-  readonly #parts: Parts;
+  readonly #parts: NodeParts;
   readonly #with: ClusterNodeComponents;
   readonly #removals: Removals;
   readonly #reconciler: Reconciler;
@@ -142,7 +67,7 @@ export class ClusterNode implements ClientServices {
   readonly #groups: GroupCoordinator;
   readonly #uses: StreamUses;
 
-  private constructor(configuration: Configuration, parts: Parts, components: ClusterNodeComponents) {
+  private constructor(configuration: Configuration, parts: NodeParts, components: ClusterNodeComponents) {
     this.#parts = parts;
     this.#with = components;
     const { identity, self, log, system, logs, roster, wakeup, gossip, transport } = parts;
@@ -183,7 +108,7 @@ export class ClusterNode implements ClientServices {
       ...{ log, directory, roster, wakeup, logger },
       nodes: () => view.nodes(),
       gossipOf: (node) => gossip.member(node),
-      prove: (node, address) => proved(node, address, self, peers),
+      prove: parts.prove,
     });
     this.#forwarding = new Forwarding({
       ...{ credentials: peers.ofAnyNode, clock },
@@ -251,112 +176,7 @@ export class ClusterNode implements ClientServices {
     identity: Identity,
     components: ClusterNodeComponents,
   ): Promise<ClusterNode> {
-    const { clock, logger, peers, metrics, directory } = components;
-    let opened: ReplicatedLog | undefined;
-    const agreedProtocol = (): number => decodeClusterState(opened?.metadata ?? '')?.protocol ?? 1;
-    // The log of a new member is empty at first: then its data directory knows the number.
-    const protocol = (): number => Math.max(agreedProtocol(), directory.identity?.protocol ?? 1);
-    const self = memberHandshake(identity, protocol);
-    const member = memberId(identity.nodeId, identity.storageId);
-    const wakeup = new Wakeup({ clock });
-    const onNews = (): void => wakeup.ring();
-    const gossip = new Gossip(configuration, identity, {
-      ...components,
-      keyring: components.keyring?.keyring,
-      credentials: peers.ofAnyNode,
-      self,
-      onNews,
-    });
-    const prove = (node: string, target: string) => proved(node, target, self, peers);
-    const roster = new Roster(
-      { self: member },
-      {
-        ...{ prove, clock, logger },
-        gossip: () => gossip.members(),
-        gossipOf: (node) => gossip.member(node),
-        savedAddressOf: (node) => gossip.savedAddressOf(node),
-      },
-    );
-    const transport = new GrpcTransport(
-      { self },
-      {
-        addressOf: (node) => roster.addressOf(node),
-        credentials: peers.ofAnyNode,
-        isFramed: () => protocol() >= protocolNumbers.frames,
-        allowsShortFrames: () => protocol() >= protocolNumbers.shortFrames,
-        clock,
-        onBroken: (node, lane, error) => logger.debug({ node, lane, error }, 'a stream to a peer has failed'),
-      },
-    );
-    const onProblem = (problem: Problem | ScrubProblem): void => {
-      metrics.problem(problem.kind);
-      const fields = { problem, ...('error' in problem && { error: problem.error }) };
-      if (problem.kind === 'entries-lost') logger.error(fields, entriesLost);
-      else if (problem.kind === 'snapshot-unreadable') logger.error(fields, 'a snapshot on this disk was lost');
-      else logger.warn(fields, 'a problem that the node recovers from');
-    };
-    const isUnderstood = (): boolean => protocol() >= protocolNumbers.sleepingGroups;
-    const host = new RaftHost(
-      { tickMs: configuration['raft.heartbeat'] / 2, electionTimeoutMs: configuration['raft.election-timeout'] },
-      { transport, clock, onProblem, sleep: { random: components.random, isUnderstood } },
-    );
-    const scrubPace = new ScrubPace();
-    const log = await ReplicatedLog.open(defaultLogSettings(configuration, identity, directory.logPath(logName)), {
-      ...components,
-      host,
-      scrubPace,
-      onRole: (role, term, leader, cause) => {
-        logger.info({ role, term, leader }, `raft: ${role} in term ${term}, since ${cause}`);
-        wakeup.ring();
-      },
-      onProblem,
-    });
-    opened = log;
-    if (log.member.self !== member) {
-      await log.close();
-      const message = `the log in ${directory.path} belongs to "${log.member.self}", and the directory to "${member}": restore the right log, or join again with an empty directory`;
-      throw new AgentError('identity-damaged', message);
-    }
-    const closeAndThrow = async (error: unknown): Promise<never> => {
-      await log.close();
-      throw error;
-    };
-    // If the log is missing from now on, it was lost.
-    if (identity.state !== 'whole') await directory.change({ state: 'whole' }).catch(closeAndThrow);
-    let known: NodeLogs | undefined;
-    const system = await SystemGroup.open(
-      { identity, raft: raftSettings(configuration), reconciler: reconcilerInit(configuration, identity) },
-      {
-        ...components,
-        ...{ host, log, roster, wakeup, self, onProblem },
-        zones: () => known?.nodeRecords.zones ?? new Map(),
-        peers: new GrpcSystemPeers({ self, addressOf: (node) => roster.addressOf(node), credentials: peers.ofAnyNode }),
-      },
-    ).catch(closeAndThrow);
-    const { nodeId: node, storageId: disk } = identity;
-    const founding = foundingState(configuration, identity);
-    const logs = new NodeLogs(
-      {
-        ...{ node, disk, dir: directory.logsPath },
-        settings: {
-          ...sharedLogSettings(configuration, identity),
-          appendBytesMax: () => batchBytesMaxUnder(log.metadata, founding),
-        },
-        smallBytesMax: configuration['small-log.max-bytes'],
-        graceMs: configuration['voter.replace-after'],
-        zone: configuration.zone,
-        defaultRetention: defaultRetention(configuration),
-      },
-      {
-        ...components,
-        ...{ host, log, system, scrubPace, onProblem, onLeader: () => wakeup.ring() },
-        isUp: (other) => other === node || gossip.member(other)?.status === 'alive',
-        isFull: (other) => isDiskFull(gossip.member(other)),
-        announceDisk: (isFull) => gossip.announceDisk(isFull),
-      },
-    );
-    known = logs;
-    const parts = { identity, self, gossip, roster, wakeup, transport, host, log, system, logs };
+    const parts = await openParts(configuration, identity, components);
     return new ClusterNode(configuration, parts, components);
   }
 
@@ -490,17 +310,5 @@ export class ClusterNode implements ClientServices {
     } catch (error) {
       throw toApiError(error, (id) => (this.view.leader?.id === id ? this.view.leader : undefined));
     }
-  }
-}
-
-/** Makes a handshake with a node. Rejects if its certificate belongs to another node. */
-async function proved(node: string, target: string, self: peerV1.Handshake, peers: PeerCredentials) {
-  const peer = await peers.ofNode(node);
-  try {
-    const { handshake: theirs } = await identify({ target, self, timeoutMs: proveMs }, peer);
-    checkHandshake(theirs, { self, principal: { kind: 'node', cluster: '', nodeId: node } });
-    return theirs;
-  } finally {
-    peer.close();
   }
 }
