@@ -1,0 +1,318 @@
+/** The checks that `ci.mjs` runs, and what each must report to pass. */
+import { readFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { root } from './workspace.mjs';
+
+/** The first step installs it. npx would add seconds to each step. */
+const pnpm = 'node_modules/.bin/pnpm -s';
+const suiteOf = (/** @type {string} */ name) => `${pnpm} --filter ${name} --fail-if-no-match`;
+
+/**
+ * `judged` says how a step passes. `tests`: by its exit code; the test runners' result files give
+ * the counts. `exit`: by its exit code. A function: by its exit code, and by the function's verdict
+ * on the JSON object on the last line.
+ *
+ * `of` names the package that the step belongs to: `pnpm ci:package` runs it, too.
+ *
+ * `tested` names the packages whose tests a step runs. Default: all, and the rules.
+ *
+ * `isSimulated` marks a step that needs no build, and whose result does not depend on real time.
+ * Such steps run in the background at the lowest priority, while the others wait for their servers.
+ * Each uses one core, because a second one would compile the same code again.
+ *
+ * @typedef {object} Step
+ * @property {string} name
+ * @property {string} what
+ * @property {string} command
+ * @property {'tests' | 'exit' | Verdict} judged
+ * @property {string} [of]
+ * @property {string[]} [tested]
+ * @property {boolean} [isSimulated]
+ * @typedef {(report: any) => boolean} Verdict
+ */
+
+/** @type {Verdict} */
+const nothingFailed = ({ failures }) => failures === 0;
+
+/** @type {Verdict} */
+const everyScenarioPassed = ({ scenarios }) =>
+  scenarios.length > 0 && scenarios.every((/** @type {{ passed: boolean }} */ each) => each.passed);
+
+/**
+ * A run in which nothing happened (`vacuous`) counts as a failure.
+ *
+ * @type {(asked: number) => Verdict}
+ */
+const everyRunHeld =
+  (asked) =>
+  ({ seeds, violations, vacuous }) =>
+    seeds === asked && violations === 0 && vacuous === 0;
+
+/**
+ * The same, and a rare state that no seed reached counts as a failure, too.
+ *
+ * @type {(asked: number) => Verdict}
+ */
+const everySeedHeld = (asked) => (report) =>
+  everyRunHeld(asked)(report) &&
+  Object.keys(report.sometimes).length > 0 &&
+  Object.values(report.sometimes).every((count) => count > 0);
+
+/**
+ * Lifeguard must prevent at least 98 % of the false positives of plain SWIM, of which there must be
+ * enough to compare.
+ *
+ * @type {Verdict}
+ */
+const everyClusterHeld = ({ seeds, violations, vacuous, falsePositives: { lifeguard, plain } }) =>
+  seeds === gossipSeeds && violations === 0 && vacuous === 0 && plain >= 500 && lifeguard * 50 <= plain;
+
+/** @type {Verdict} */
+const everyCasePassed = ({ cases }) =>
+  cases.length >= 25 && cases.every((/** @type {{ passed: boolean }} */ each) => each.passed);
+
+/** @type {Verdict} */
+const everyMutantWasCaught = ({ mutants }) =>
+  mutants.length > 0 && mutants.every((/** @type {{ caught: boolean }} */ each) => each.caught);
+
+/** Enough seeds to reach every rare state. */
+const swarmSeeds = 150;
+const logSeeds = 100;
+const kvSeeds = 50;
+const driverSeeds = 300;
+const groupSeeds = 100;
+
+/** Each takes seconds. So few do not reach every rare state. */
+const clusterSeeds = 2;
+
+const gossipSeeds = 15;
+
+/**
+ * Short scenarios that no test of the agent covers, and that need no disks. They run the bundle. As
+ * root, they cut a network of their own, for which they need `ip`.
+ */
+const faults = ['pause-leader', 'total-power-loss', 'one-way-partition', 'wipe-disk', 'flip-byte'];
+
+const installIproute = '[ $(id -u) != 0 ] || command -v ip >&2 || (apt-get update && apt-get install -y iproute2) >&2;';
+
+/** The oldest and the newest release. */
+const released = JSON.parse(readFileSync(join(root, 'scripts/released.json'), 'utf8'));
+const upgradedFrom = [...new Set([released[0], released.at(-1)])];
+
+/** @type {Verdict} */
+const everyUpgradePassed = ({ upgrades }) =>
+  upgrades.length === upgradedFrom.length && upgrades.every((/** @type {{ passed: boolean }} */ each) => each.passed);
+
+/** Without `npxGit`, which builds the package from git a second time. */
+const installChecks = ['tarballNpm', 'tarballPnpm', 'gitNpm', 'esbuild', 'vite', 'typesStrict', 'commonjs'];
+
+/** @type {Verdict} */
+const everyWayWorked = (report) => installChecks.every((name) => report[name]?.ok === true);
+
+/**
+ * The libraries that use sockets or files of Node.js directly. The tests of the apps take too long
+ * to run twice, so the demo runs the agent, the SDK and the command line on the newest version.
+ */
+const testedOnNewest = ['runtime', 'api', 'auth', 'http'];
+const newestNode = 26;
+
+/** @type {Step[]} */
+export const steps = [
+  { name: 'setup', what: 'installs the dependencies', command: 'npm run -s setup', judged: 'exit' },
+  { name: 'test', what: 'the tests of every package', command: 'npm test', judged: 'tests' },
+  {
+    name: 'newest',
+    what: 'runs the tests that depend most on Node.js on its newest supported version',
+    command: `${pnpm} test:node ${newestNode} ${testedOnNewest.map((name) => `--filter=@commitlog/${name}`).join(' ')}`,
+    tested: testedOnNewest,
+    judged: 'tests',
+  },
+  { name: 'lint', what: 'format, lint, floating promises, purity, language', command: `${pnpm} lint`, judged: 'exit' },
+  { name: 'layers', what: 'imports go down only', command: `${pnpm} layers`, judged: 'exit' },
+  { name: 'typecheck', what: 'types, tests and scripts included', command: `${pnpm} typecheck`, judged: 'exit' },
+  { name: 'build', what: 'JavaScript and declarations', command: `${pnpm} build`, judged: 'exit' },
+  {
+    name: 'packages',
+    what: 'the packages as they would be published',
+    command: `${pnpm} check:packages`,
+    judged: 'exit',
+  },
+  {
+    name: 'release',
+    what: 'publishing all packages, without sending them',
+    command: `${pnpm} release:publish --dry-run`,
+    judged: 'exit',
+  },
+  { name: 'knip', what: 'no unused code, no undeclared dependency', command: `${pnpm} knip`, judged: 'exit' },
+  {
+    name: 'proto',
+    of: 'api',
+    what: '.proto files: format, style and compatibility; generated code is up to date',
+    command: `${suiteOf('@commitlog/api')} proto:check`,
+    judged: 'exit',
+  },
+  {
+    name: 'fuzz',
+    of: 'record',
+    what: 'mutated record batches',
+    command: `${suiteOf('@commitlog/record')} test:fuzz --json`,
+    judged: nothingFailed,
+  },
+  {
+    name: 'crash',
+    of: 'log',
+    what: 'the log recovers from every disk fault at every file operation',
+    command: `${suiteOf('@commitlog/log')} test:crash --variants 1 --no-flips --jobs 1 --json`,
+    judged: nothingFailed,
+    isSimulated: true,
+  },
+  {
+    name: 'scenarios',
+    of: 'raft',
+    what: "named scenarios from Raft's paper and from other implementations",
+    command: `${pnpm} raft:scenarios --json`,
+    judged: everyScenarioPassed,
+    isSimulated: true,
+  },
+  {
+    name: 'swarm',
+    of: 'raft',
+    what: 'simulated Raft clusters',
+    command: `${pnpm} sim raft --seeds ${swarmSeeds} --cores 1 --json`,
+    judged: everySeedHeld(swarmSeeds),
+    isSimulated: true,
+  },
+  {
+    name: 'driver',
+    of: 'raft',
+    what: "Raft's driver on simulated disks, networks and clocks",
+    command: `${pnpm} sim raft-driver --seeds ${driverSeeds} --cores 1 --json`,
+    judged: everySeedHeld(driverSeeds),
+    isSimulated: true,
+  },
+  {
+    name: 'logs',
+    of: 'replicated-log',
+    what: 'simulated clusters of replicated logs, with clients',
+    command: `${pnpm} sim log --seeds ${logSeeds} --cores 1 --json`,
+    judged: everySeedHeld(logSeeds),
+    isSimulated: true,
+  },
+  {
+    name: 'stores',
+    of: 'kv',
+    what: 'simulated clusters of key-value stores, with clients',
+    command: `${pnpm} sim kv --seeds ${kvSeeds} --cores 1 --json`,
+    judged: everySeedHeld(kvSeeds),
+    isSimulated: true,
+  },
+  {
+    name: 'groups',
+    of: 'client',
+    what: 'simulated consumer groups, with members and coordinators that fail',
+    command: `${pnpm} sim groups --seeds ${groupSeeds} --cores 1 --json`,
+    judged: everySeedHeld(groupSeeds),
+    isSimulated: true,
+  },
+  {
+    name: 'clusters',
+    of: 'agent',
+    what: 'simulated clusters with many logs, whose nodes join, leave, are drained and fail',
+    command: `${pnpm} sim cluster --seeds ${clusterSeeds} --cores 1 --json`,
+    judged: everyRunHeld(clusterSeeds),
+    isSimulated: true,
+  },
+  {
+    name: 'mutants',
+    what: 'the simulations catch the planted bugs that take few seeds',
+    command: `${pnpm} sim:mutants membership log --quick --cores 1 --json`,
+    judged: everyMutantWasCaught,
+    isSimulated: true,
+  },
+  {
+    name: 'gossip',
+    of: 'membership',
+    what: 'simulated clusters of membership; Lifeguard compared with plain SWIM',
+    command: `${pnpm} sim membership --seeds ${gossipSeeds} --cores 1 --json`,
+    judged: everyClusterHeld,
+    isSimulated: true,
+  },
+  {
+    name: 'packets',
+    of: 'membership',
+    what: 'mutated gossip packets and exchanges',
+    command: `${suiteOf('@commitlog/membership')} test:fuzz --json`,
+    judged: nothingFailed,
+  },
+  {
+    name: 'hostile',
+    of: 'auth',
+    what: 'bad certificates, handshakes, calls and messages, sent to a real server',
+    command: `${suiteOf('@commitlog/auth')} test:hostile --json`,
+    judged: everyCasePassed,
+  },
+  {
+    name: 'faults',
+    of: 'agent',
+    what: 'three processes under load whose leader, network or disk fails',
+    command: `${installIproute} node --conditions=@commitlog/source --import tsx apps/agent/faults/main.ts ${faults.join(' ')} --cycles 1 --records 1000 --json`,
+    judged: everyScenarioPassed,
+  },
+  {
+    name: 'streams',
+    of: 'agent',
+    what: 'the conformance tests of the HTTP protocol, against three agents',
+    command: `${suiteOf('@commitlog/agent')} test:http --json`,
+    judged: ({ passed, failed }) => passed > 0 && failed === 0,
+  },
+  {
+    name: 'upgrade',
+    what: 'clusters of released commits are upgraded to this source tree, under load',
+    command: `node --conditions=@commitlog/source --import tsx apps/agent/faults/upgrade/main.ts ${upgradedFrom.join(' ')} --json`,
+    judged: everyUpgradePassed,
+  },
+  {
+    name: 'deploy',
+    what: 'the files for systemd and monitoring, and a backup, with running nodes',
+    command: `${installIproute} ${pnpm} test:deploy systemd dashboards backup`,
+    judged: 'exit',
+  },
+  {
+    name: 'install',
+    what: 'the package `commitlog`, installed from a tarball and from git, bundled and compiled against',
+    command: `${pnpm} test:install ${installChecks.join(' ')} --json`,
+    judged: everyWayWorked,
+  },
+  { name: 'demo', of: 'cli', what: 'the demo, from the command line', command: 'npm run demo', judged: 'exit' },
+  {
+    name: `demo ${newestNode}`,
+    what: 'the demo on the newest supported version of Node.js',
+    command: `npx -y --package=node@${newestNode} -- node dist/lib/main.js demo`,
+    judged: 'exit',
+  },
+];
+
+/** @type {(of: import('./workspace.mjs').Package) => Step[]} */
+export function stepsOf({ name, folder, isPrivate }) {
+  /** @type {Step[]} */
+  const published = [
+    {
+      name: 'build',
+      what: 'JavaScript and declarations',
+      command: `${pnpm} turbo run build --filter=${name}`,
+      judged: 'exit',
+    },
+    {
+      name: 'packages',
+      what: 'the package as it would be published',
+      command: `${pnpm} check:packages ${name}`,
+      judged: 'exit',
+    },
+  ];
+  return [
+    { name: 'test', what: 'the tests', command: `${pnpm} turbo run test --filter=${name}`, judged: 'tests' },
+    { name: 'typecheck', what: 'types, tests included', command: `${suiteOf(name)} typecheck`, judged: 'exit' },
+    ...(isPrivate ? [] : published),
+    ...steps.filter(({ of }) => of === basename(folder)),
+  ];
+}
