@@ -56,6 +56,9 @@ interface Holding {
   isReleaseSent: boolean;
 }
 
+/** The cluster accepts a cursor after the lease, too, unless the log has another owner. */
+const lastSaveMs = 1000;
+
 /**
  * One member of a consumer group: which logs it has, and until when. It follows the rules of
  * `log/v1/groups.proto`: no handler starts after the lease, and a log that moves is released when
@@ -143,7 +146,8 @@ export class Member implements SyncedMember {
 
   /**
    * Gives up all logs, saves their cursors, and leaves the group. Waits for running handlers, and
-   * for the cluster until the lease has ended. Reports unsaved cursors to `onError`.
+   * for the cluster until the lease has ended. Unless calls are failing, unsaved cursors get at
+   * least {@link lastSaveMs}. Those that are left are reported to `onError`.
    */
   async leave(): Promise<void> {
     this.#isLeaving = true;
@@ -151,17 +155,27 @@ export class Member implements SyncedMember {
     const { clock } = this.#with.world;
     while (!this.#isIdle) await this.#changes.next();
     this.#with.syncs.soon();
-    while (!this.#isGone && clock.monotonicMs() < this.#leaseEndMs) await this.#changes.next();
+    let isSaving = this.#unsaved.length > 0 && this.#trouble === undefined;
+    const timer = clock.after(lastSaveMs, () => {
+      isSaving = false;
+      this.#changes.notify();
+    });
+    while (!this.#isGone && (isSaving || clock.monotonicMs() < this.#leaseEndMs)) await this.#changes.next();
+    timer.cancel();
     this.#isOver = true;
     this.#leaseTimer?.cancel();
     this.#with.syncs.remove(this);
     this.#reportUnsaved();
   }
 
-  #reportUnsaved(): void {
-    const [first, ...others] = [...this.#held.values()].filter(
+  get #unsaved(): Holding[] {
+    return [...this.#held.values()].filter(
       ({ work, savedCursor, next }) => next === undefined && work.cursor > savedCursor,
     );
+  }
+
+  #reportUnsaved(): void {
+    const [first, ...others] = this.#unsaved;
     if (first === undefined) return;
     const logs = `log "${first.assigned.log}"${others.length > 0 ? ` and ${others.length} more` : ''}`;
     const reason = this.#trouble?.message ?? 'the lease has ended';

@@ -64,6 +64,22 @@ test.each([
   expect(errors.filter((error) => error !== cause)).toMatchObject(Array(reports).fill(report));
 });
 
+test('close() saves the cursors after the process was blocked for longer than the lease', async () => {
+  const world = new ModelWorld();
+  world.assign('orders');
+  const errors: CommitlogError[] = [];
+  const consumer = world.consumer({ on: { error: (error) => errors.push(error) } });
+  const ended = consumer.run(() => {});
+  await world.pass(1000);
+  world.put('orders', 'a:0');
+  await world.pass(0);
+  const nowMs = world.clock.monotonicMs.bind(world.clock);
+  vi.spyOn(world.clock, 'monotonicMs').mockImplementation(() => nowMs() + 2 * leaseMs);
+  await Promise.all([consumer.close(), ended, world.pass(leaseMs)]);
+  expect(world.requests.at(-1)).toMatchObject({ isLeaving: true, held: [{ cursor: 1n }] });
+  expect(errors.filter(({ retryable }) => !retryable)).toEqual([]);
+});
+
 test('releases a log that moves after its running handler, and goes on with the others', async () => {
   const world = new ModelWorld();
   world.assign('a');
