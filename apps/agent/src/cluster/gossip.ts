@@ -113,6 +113,8 @@ export class Gossip {
           ...(externalAddress !== undefined && { [tagNames.external]: externalAddress }),
           [tagNames.storage]: storageId,
           [tagNames.protocol]: `${peerProtocol.max}`,
+          // Present from the start, so that a change cannot exceed the size limit of the tags.
+          [tagNames.full]: false,
         },
       },
       {

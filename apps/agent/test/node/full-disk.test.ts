@@ -33,7 +33,7 @@ async function votersOf(name: string): Promise<readonly string[]> {
 }
 
 beforeAll(async () => {
-  const { open } = nodeFiles;
+  const open = nodeFiles.open.bind(nodeFiles);
   const hasSpace = (path: string): boolean => !(isFull && path.includes('/n2/'));
   const noSpace = Object.assign(new Error('no space left on device'), { code: 'ENOSPC' });
   vi.spyOn(nodeFiles, 'freeBytes').mockImplementation(async (path) => (hasSpace(path) ? 2 ** 32 : 0));

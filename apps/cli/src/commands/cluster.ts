@@ -219,7 +219,7 @@ async function drain(nodeId: string, { cancel = false, ...options }: DrainOption
       progress.end();
       if (isStuck && !cancel) invocation.status = exitStatus.negative;
       const done = `no log besides "default" needs ${nodeId}. To remove it: commitlog cluster remove ${nodeId}\n`;
-      const stuck = `${nodeId} keeps ${some(logsLeft, 'log')}, because no other node is free, or most of their nodes are down: start those, or another node with --join\n`;
+      const stuck = `${nodeId} keeps ${some(logsLeft, 'log')}, because no other node is free and has disk space, or most of their nodes are down: start those, or another node with --join\n`;
       const text = cancel ? `${nodeId} can store new logs again\n` : isStuck ? stuck : done;
       return invocation.print({ json: { nodeId, logsLeft, logsStuck }, text });
     }
