@@ -68,7 +68,7 @@ export type ConsumeFrom = 'start' | 'end' | { readonly time: number } | { readon
 /** Callbacks of a consumer. */
 export interface ConsumerCallbacks {
   /** The consumer has a log, and begins to read it. */
-  readonly assigned?: (log: string) => void;
+  readonly assigned?: (log: string, logId: string) => void;
   /** The consumer has given up a log. No handler is running for it. */
   readonly revoked?: (log: string) => void;
   /** Retention has removed records before the group has processed them. */
@@ -182,7 +182,7 @@ export interface Consumer<T> extends AsyncIterable<ConsumedRecord<T>> {
    * Waits for running handlers, saves the cursors and leaves the group, so that others continue at
    * once. Do not await it in a handler, or in a loop before `record.ack()`. Never throws.
    *
-   * If the cursors are not saved before the lease ends (3 s), the last records may be processed
+   * If the cursors cannot be saved within three seconds, the last records may be processed
    * again. Then `on.error` gets `UNAVAILABLE` with `retryable: false` before this call resolves.
    */
   close(): Promise<void>;

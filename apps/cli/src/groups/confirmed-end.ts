@@ -4,7 +4,6 @@ import type { Clock } from '@commitlog/runtime';
 import { pause } from '../pause.js';
 import { age, some } from '../presentation/quantity.js';
 import { deniedLogs, matchingLogs } from './matching-logs.js';
-import { firstLogsMs } from './until-end.js';
 
 export interface ConfirmedEndSettings {
   readonly group: string;
@@ -22,6 +21,8 @@ export interface ConfirmedEndComponents {
   readonly isPrinting: (log: string) => boolean;
 }
 
+/** A member gets its first logs within this time, also after another member has died. */
+const firstLogsMs = 5000;
 const checkEveryMs = 500;
 /** Maximum number of logs that an error names. */
 const namesMax = 10;

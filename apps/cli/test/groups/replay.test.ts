@@ -79,3 +79,39 @@ it('waits for dead letters that a lagging follower does not have yet', async () 
   const { value } = await replay(client, 'shop', undefined, { clock: nodeClock, err: outputInto([]), signal }).next();
   expect(value).toEqual({ log: 'orders', records: 2 });
 });
+
+/** Starts a replay while another one has the log, and makes no progress. */
+async function secondReplay() {
+  const { client } = await withTwoDeadLetters();
+  const first = client.consumer({ group: 'shop.replay', logs: 'orders.dead' });
+  first.pause();
+  void first.run(() => {});
+  await expect.poll(() => first.logs.length).toBe(1);
+  const shown: Buffer[] = [];
+  const { signal } = new AbortController();
+  const replayed = replay(client, 'shop', undefined, { clock: nodeClock, err: outputInto(shown), signal }).next();
+  await Promise.race([replayed, vi.waitUntil(() => shown.length > 0, { timeout: 60_000 })]);
+  expect(shown.join('')).toContain('waiting for "orders.dead"');
+  return { client, first, replayed };
+}
+
+it('waits for another replay, and continues where that one has stopped', async () => {
+  const { first, replayed } = await secondReplay();
+  await first.close();
+  expect((await replayed).value).toEqual({ log: 'orders', records: 2 });
+});
+
+it('ends if the dead letters are deleted', async () => {
+  const { client, replayed } = await secondReplay();
+  await client.logs.delete('orders.dead');
+  expect((await replayed).done).toBe(true);
+});
+
+it('replays nothing from another log that gets the name of the dead letters', async () => {
+  const { client, first, replayed } = await secondReplay();
+  await client.logs.delete('orders.dead');
+  await client.logs.create('orders.dead');
+  await client.log('orders.dead').append(Buffer.from('sugar'));
+  await first.close();
+  expect((await replayed).done).toBe(true);
+});

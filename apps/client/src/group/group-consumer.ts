@@ -228,7 +228,7 @@ export class GroupConsumer<T> implements Consumer<T> {
       onDefect: (cause) => this.#fail(new CommitlogError('INTERNAL', `the consumer has failed: ${cause}`, { cause })),
     });
     this.#workers.add(worker);
-    this.#tell('assigned', log);
+    this.#tell('assigned', log, assigned.logId);
     if (assigned.skipped > 0n) this.#tell('skipped', log, Number(assigned.skipped));
     return worker;
   }
