@@ -152,6 +152,8 @@ export class Member implements SyncedMember {
   async leave(): Promise<void> {
     this.#isLeaving = true;
     for (const holding of this.#held.values()) this.#end(holding);
+    // If the lease has ended already, work that waits for its renewal must end now.
+    this.#watchLease();
     const { clock } = this.#with.world;
     while (!this.#isIdle) await this.#changes.next();
     this.#with.syncs.soon();

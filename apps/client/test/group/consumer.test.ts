@@ -80,6 +80,23 @@ test('close() saves the cursors after the process was blocked for longer than th
   expect(errors.filter(({ retryable }) => !retryable)).toEqual([]);
 });
 
+test('close() ends a transform whose results wait for a lease that has ended', async () => {
+  const world = new ModelWorld();
+  world.assign('orders');
+  world.put('orders', 'a:0');
+  const outage = new CommitlogError('UNAVAILABLE', 'no server', { retryable: true });
+  vi.spyOn(world, 'openProducer').mockRejectedValue(outage);
+  const consumer = world.consumer({ logs: 'orders' });
+  const ended = vi.fn();
+  void consumer.transform({ to: 'bills', codec: text() }, () => undefined).then(ended);
+  await world.pass(100);
+  world.trouble = outage;
+  await world.pass(3 * leaseMs);
+  void consumer.close();
+  await world.pass(100);
+  expect(ended).toHaveBeenCalled();
+});
+
 test('releases a log that moves after its running handler, and goes on with the others', async () => {
   const world = new ModelWorld();
   world.assign('a');
