@@ -69,8 +69,8 @@ export type ConsumeFrom = 'start' | 'end' | { readonly time: number } | { readon
 export interface ConsumerCallbacks {
   /** The consumer has a log, and begins to read it. */
   readonly assigned?: (log: string, logId: string) => void;
-  /** The consumer has given up a log. No handler is running for it. */
-  readonly revoked?: (log: string) => void;
+  /** The consumer has given up a log, which it has processed up to `cursor`. No handler runs. */
+  readonly revoked?: (log: string, cursor: number) => void;
   /** Retention has removed records before the group has processed them. */
   readonly skipped?: (log: string, count: number) => void;
   /** All logs of this consumer, about once a second. */
@@ -100,6 +100,11 @@ export interface ConsumedLog {
 export interface TransformTarget<U> {
   /** Name of the output log. It needs the permission `produce`. */
   readonly to: string;
+  /**
+   * Id of the output log. If another log has its name, `transform` fails with `LOG_NOT_FOUND`.
+   * Default: the results go to any log with this name.
+   */
+  readonly toId?: string | undefined;
   readonly codec: Codec<U>;
 }
 

@@ -95,7 +95,7 @@ export class GroupConsumer<T> implements Consumer<T> {
     };
     return this.#start('transform', check, (worker, attempts) => {
       const init = { codec, handler, outputCodec: target.codec };
-      const output = new GroupOutput({ group, log: target.to }, worker, {
+      const output = new GroupOutput({ group, log: target.to, logId: target.toId }, worker, {
         ...{ world, fail: this.#fail, onError: (error) => this.#tell('error', error) },
       });
       return new TransformProcessor(init, worker, { attempts, output, clock: world.clock, fail: this.#fail });
@@ -223,7 +223,7 @@ export class GroupConsumer<T> implements Consumer<T> {
       onSkipped: (count) => this.#tell('skipped', log, count),
       onEnded: () => {
         this.#workers.delete(worker);
-        this.#tell('revoked', log);
+        this.#tell('revoked', log, worker.cursor);
       },
       onDefect: (cause) => this.#fail(new CommitlogError('INTERNAL', `the consumer has failed: ${cause}`, { cause })),
     });

@@ -10,6 +10,8 @@ export interface GroupOutputInit {
   readonly group: string;
   /** Name of the output log. */
   readonly log: string;
+  /** Its id. Default: any. */
+  readonly logId?: string | undefined;
 }
 
 export interface GroupOutputComponents {
@@ -102,10 +104,10 @@ export class GroupOutput {
 
   /** @returns `undefined` if the log was lost */
   async #open(): Promise<GroupProducer | undefined> {
-    const { group, log } = this.#init;
+    const { group, log, logId } = this.#init;
     const worker = this.#worker;
     const { logId: inputId, epoch } = worker.assigned;
-    const producer = await this.#with.world.openProducer(log, { group, inputId, epoch });
+    const producer = await this.#with.world.openProducer(log, { group, inputId, epoch }, logId);
     this.#producer = producer;
     // If the lease has ended meanwhile, this call may have fenced the next owner.
     if (!(await worker.owned())) return undefined;

@@ -60,7 +60,7 @@ export class SessionWorld implements GroupWorld {
     await this.#session.of(log).appends.append(record);
   }
 
-  async openProducer(log: string, { group, epoch, inputId }: ProducerOwner): Promise<GroupProducer> {
+  async openProducer(log: string, { group, epoch, inputId }: ProducerOwner, logId?: string): Promise<GroupProducer> {
     const how = { mode: 'stream', isNamed: true, settleMs: 0, owner: { group, epoch } } as const;
     const { sender, release } = this.#session.of(log).openSender(inputId, how);
     const close = (): void => {
@@ -69,6 +69,10 @@ export class SessionWorld implements GroupWorld {
     };
     try {
       await sender.open();
+      // A log that gets the name after this check does not know the producer.
+      if (logId !== undefined && logId !== (await this.#idOf(log))) {
+        throw new CommitlogError('LOG_NOT_FOUND', `the log with the id ${logId} does not have this name any more`);
+      }
     } catch (error) {
       close();
       throw error;

@@ -90,8 +90,9 @@ export function requireHandler(handler: unknown): void {
 
 /** @throws CommitlogError `INVALID_ARGUMENT` */
 export function requireTarget(target: TransformTarget<unknown>, reads: Reads): void {
-  const { to, codec } = target ?? {};
+  const { to, toId, codec } = target ?? {};
   if (typeof to !== 'string' || !isLogName(to)) throw invalid(`to: ${logNameProblem(String(to))}`);
+  if (toId !== undefined && typeof toId !== 'string') throw invalid(`toId: expected a log's id, got ${inspect(toId)}`);
   requireUnread('to', to, reads);
   requireCodec(codec, 'encode');
 }

@@ -34,9 +34,9 @@ export interface GroupWorld {
 
   /**
    * Opens the producer that a group has in `log` for one input log. Its former instances are
-   * refused from then on.
+   * refused from then on. Fails with `LOG_NOT_FOUND` if the log has another id than `logId`.
    */
-  openProducer(log: string, owner: ProducerOwner): Promise<GroupProducer>;
+  openProducer(log: string, owner: ProducerOwner, logId?: string): Promise<GroupProducer>;
 
   /** Reads one record. */
   get(log: string, offset: number): Promise<Pick<RecordView, 'headers'>>;
