@@ -39,7 +39,7 @@ async function replayDuringOutage(signal: AbortSignal) {
     return consumer;
   });
   const shown: Buffer[] = [];
-  const err = outputInto(shown, { isTerminal: true });
+  const err = outputInto(shown);
   const replayed = replay(client, 'shop', undefined, { clock: nodeClock, err, signal }).next();
   await expect.poll(() => isStopped).toBe(true);
   return { replayed: replayed.then(({ value }) => value as ReplayedLog), shown };
@@ -52,7 +52,7 @@ it('counts only the letters that were written when it is interrupted during an o
   expect(await replayed).toEqual({ log: 'orders', records: 1 });
 });
 
-it('says why it waits', async () => {
+it('says why it waits, also without a terminal', async () => {
   const interruption = new AbortController();
   const { replayed, shown } = await replayDuringOutage(interruption.signal);
   await expect.poll(() => shown.join('')).toContain('waiting for the cluster: ');
@@ -92,7 +92,7 @@ async function secondReplay() {
   const replayed = replay(client, 'shop', undefined, { clock: nodeClock, err: outputInto(shown), signal }).next();
   await Promise.race([replayed, vi.waitUntil(() => shown.length > 0, { timeout: 60_000 })]);
   expect(shown.join('')).toContain('waiting for "orders.dead"');
-  return { client, first, replayed };
+  return { client, first, replayed, shown };
 }
 
 it('waits for another replay, and continues where that one has stopped', async () => {
@@ -101,17 +101,32 @@ it('waits for another replay, and continues where that one has stopped', async (
   expect((await replayed).value).toEqual({ log: 'orders', records: 2 });
 });
 
-it('ends if the dead letters are deleted', async () => {
+it('fails if the dead letters get another name', async () => {
   const { client, replayed } = await secondReplay();
   await client.logs.delete('orders.dead');
-  expect((await replayed).done).toBe(true);
+  await client.logs.undelete('orders.dead', { as: 'orders.dead.old' });
+  await expect(replayed).rejects.toMatchObject({ code: 'LOG_NOT_FOUND' });
 });
 
-it('replays nothing from another log that gets the name of the dead letters', async () => {
+it.each([
+  ['orders.dead', ['tea', 'milk']],
+  ['orders', ['sugar']],
+])('replays nothing if another log gets the name "%s"', async (name, expected) => {
   const { client, first, replayed } = await secondReplay();
-  await client.logs.delete('orders.dead');
-  await client.logs.create('orders.dead');
-  await client.log('orders.dead').append(Buffer.from('sugar'));
+  await client.logs.delete(name);
+  await client.logs.create(name);
+  await client.log(name).producer().append(Buffer.from('sugar'));
   await first.close();
-  expect((await replayed).done).toBe(true);
+  await expect(replayed).rejects.toMatchObject({ code: 'LOG_NOT_FOUND' });
+  const values: string[] = [];
+  for await (const { value } of client.log('orders').read({ from: 'start' })) values.push(`${value}`);
+  expect(values).toEqual(expected);
+});
+
+it('warns about dead letters that were trimmed since the last replay', async () => {
+  const { client, first, replayed, shown } = await secondReplay();
+  await client.logs.trim('orders.dead', { before: 2 });
+  await first.close();
+  await replayed;
+  expect(shown.join('')).toContain('cannot replay 2 trimmed records of "orders.dead"');
 });
