@@ -373,7 +373,7 @@ export class Agent {
       routes: consoleRoutes({
         ...{ access, services: node, clock, random },
         hasLeader: () => node.view.leader !== undefined,
-        findLog: (name) => node.logs.catalog.find(name),
+        findLog: (name, options) => node.logs.catalog.find(name, options),
         riskOf: (log) => node.logs.riskOf(log),
         searchNames: (search) => searchNames(search, { store: node.system.store, clock }),
         cursorsIn: (logs) => cursorsIn(logs, { store: node.system.store, clock }),

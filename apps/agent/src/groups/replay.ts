@@ -14,14 +14,14 @@ import {
 } from '@commitlog/record';
 import { type Clock, type Random, sleep } from '@commitlog/runtime';
 import { newId } from '../identity/data-directory.js';
-import type { CatalogEntry } from '../logs/catalog-types.js';
+import type { Catalog } from '../logs/catalog-types.js';
 import { readSome, type SomeRecords } from '../service/read-some.js';
 import type { RoutedLogService } from '../service/routed-log-service.js';
 import { deadLetterLogOf } from './dead-letters.js';
 
 export interface ReplayRequest {
   readonly group: string;
-  /** Begins with the logs after this name. */
+  /** Begins with the logs after this name, or continues at the `next` of the previous call. */
   readonly after: string;
   /** Throws if the caller may not read the dead letters, or append them. */
   readonly onLogs: (from: string, to: string) => void;
@@ -30,8 +30,8 @@ export interface ReplayRequest {
 export interface ReplayComponents {
   readonly groupsService: Pick<Handlers<typeof groupsV1.GroupsDefinition>, 'sync' | 'describeGroup'>;
   readonly logService: Pick<RoutedLogService, 'read' | 'openProducer' | 'appendBatch'>;
-  /** Finds a log in this node's copy of the catalog. */
-  readonly findLog: (name: string) => Promise<CatalogEntry | undefined>;
+  /** Finds a log in this node's copy of the catalog. With `isCurrent`, it catches up first. */
+  readonly findLog: Catalog['find'];
   readonly clock: Clock;
   readonly random: Random;
 }
@@ -59,29 +59,56 @@ const pageLimits = { recordsMax: 1000, bytesMax: 256 * 1024 };
  * @throws ApiError
  */
 export async function replayDeadLetters(
-  { group, after, onLogs }: ReplayRequest,
+  { group, after: continuation, onLogs }: ReplayRequest,
   context: CallContext,
   components: ReplayComponents,
 ): Promise<Replayed> {
   const { groupsService, findLog } = components;
+  const { after, unfinished } = parseContinuation(continuation);
   const { logs, next } = await groupsService.describeGroup({ group, after, limit: pageLogs }, context);
   for (const [at, { log: to, logId }] of logs.entries()) {
     const from = deadLetterLogOf(to);
-    if ((await findLog(from))?.log.deadLettersOf !== logId) continue;
+    // After the first lookup, this node's copy is current enough for the others.
+    const found = (await findLog(from, { isCurrent: at === 0 }))?.log;
+    if (found?.deadLettersOf !== logId) continue;
     onLogs(from, to);
-    const { replayed, isDone } = await new Replay({ group, from, to, toId: logId }, context, components).run();
+    const replay = new Replay({ group, from, fromId: found.id, to, toId: logId }, context, components);
+    const { replayed, isDone, endOffset } = await replay.run(
+      unfinished?.logId === found.id ? unfinished.endOffset : undefined,
+    );
     const before = logs[at - 1]?.log ?? after;
+    if (!isDone) return { replayed, next: `${before} ${found.id} ${endOffset}` };
     const rest = at === logs.length - 1 ? next : to;
-    const place = isDone ? rest : before;
-    return { replayed, ...((!isDone || rest !== '') && { next: place }) };
+    return { replayed, ...(rest !== '' && { next: rest }) };
   }
   return { replayed: 0, ...(next !== '' && { next }) };
+}
+
+/**
+ * Parses `<name>` or `<name> <id> <offset>`. The latter has the id of an unfinished dead-letter
+ * log, and the offset at which its replay ends. The name may be empty.
+ *
+ * @throws ApiError `INVALID_REQUEST`
+ */
+function parseContinuation(text: string) {
+  const [, after, logId, end] = /^(\S*)(?: (\w+) (\d{1,15}))?$/.exec(text) ?? [];
+  if (after === undefined) {
+    const message = `after: expected a log name or the "next" of the previous answer, got "${text.slice(0, 100)}"`;
+    throw new ApiError('INVALID_REQUEST', message, { metadata: { field: 'after' } });
+  }
+  return { after, unfinished: logId === undefined ? undefined : { logId, endOffset: Number(end) } };
+}
+
+function replacedError(log: string): ApiError {
+  const message = `the log "${log}" was deleted or created again during the replay: reload the page`;
+  return new ApiError('LOG_NOT_FOUND', message, { metadata: { log } });
 }
 
 interface ReplayInit {
   readonly group: string;
   /** The log with the dead letters. */
   readonly from: string;
+  readonly fromId: string;
   readonly to: string;
   /** The id of `to`. A node may still know an earlier log with this name. */
   readonly toId: string;
@@ -103,21 +130,25 @@ class Replay {
     this.#group = replayGroupOf(init.group);
   }
 
-  async run(): Promise<{ readonly replayed: number; readonly isDone: boolean }> {
+  /** @param knownEndOffset the `endOffset` of the previous call, if this one continues it */
+  async run(
+    knownEndOffset?: number,
+  ): Promise<{ readonly replayed: number; readonly isDone: boolean; readonly endOffset: number }> {
     const { clock } = this.#with;
     const assigned = await this.#assigned();
     let cursor = Number(assigned.cursor);
     try {
+      if (assigned.logId !== this.#init.fromId) throw replacedError(this.#init.from);
       const producer = await this.#open(assigned);
       cursor = Math.max(cursor, producer.inputOffset);
       const endMs = clock.monotonicMs() + appendMsMax;
       let replayed = 0;
       // Records that fail again become new dead letters. They are left for the next replay.
-      let endOffset: number | undefined;
-      while (clock.monotonicMs() < endMs) {
+      let endOffset = knownEndOffset;
+      do {
         const page = await this.#pageFrom(cursor, assigned.logId);
         endOffset ??= page.end;
-        if (page.next === cursor || cursor >= endOffset) return { replayed, isDone: true };
+        if (page.next === cursor || cursor >= endOffset) return { replayed, isDone: true, endOffset };
         const { letters, next } = this.#batchOf(page, endOffset);
         if (letters.length > 0) {
           const source = sourceHeaderOf(assigned.logId, next, assigned.epoch);
@@ -127,9 +158,9 @@ class Replay {
         cursor = next;
         // Keeps the log. After a reset, or if another member has it, the next call continues.
         const now = await this.#sync([heldOf(assigned, cursor)]);
-        if (now?.epoch !== assigned.epoch) return { replayed, isDone: false };
-      }
-      return { replayed, isDone: false };
+        if (now?.epoch !== assigned.epoch) return { replayed, isDone: false, endOffset };
+      } while (clock.monotonicMs() < endMs);
+      return { replayed, isDone: false, endOffset };
     } finally {
       await this.#sync([{ ...heldOf(assigned, cursor), isReleased: true }], true).catch(() => {});
     }
@@ -165,10 +196,12 @@ class Replay {
    * then on. The last record of the producer says which dead letters were replayed.
    */
   async #open({ logId, epoch, resetEpoch }: groupsV1.AssignedLog) {
-    const { logService } = this.#with;
+    const { logService, findLog } = this.#with;
     const { to: log, toId } = this.#init;
     const request = { log, name: logId, group: this.#group, groupEpoch: BigInt(epoch) };
     const producer = await logService.openProducer(request, this.#context);
+    // A producer is opened by log name, but is valid in one log only. So one check is enough.
+    if ((await findLog(log, { isCurrent: true }))?.log.id !== toId) throw replacedError(log);
     const { producerId, epoch: producerEpoch, lastOffset } = producer;
     const opened = { producerId: Number(producerId), producerEpoch, inputOffset: 0 };
     if (lastOffset === undefined) return opened;

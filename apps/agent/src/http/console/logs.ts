@@ -20,7 +20,7 @@ export async function logsOf(request: ConsoleRequest): Promise<LogsAnswer> {
   const names = await withCatalog(() => searchNames({ text, after, limit: pageLogs + 1, isWanted }));
   const shownNames = names.slice(0, pageLogs);
   // A log may have been deleted since, and keep its name for its forks.
-  const entries = (await Promise.all(shownNames.map(findLog))).filter((entry) => entry !== undefined);
+  const entries = (await Promise.all(shownNames.map((name) => findLog(name)))).filter((entry) => entry !== undefined);
   const cursors = await cursorsOf(
     entries.map(({ log }) => log),
     request,

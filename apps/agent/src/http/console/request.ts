@@ -2,7 +2,7 @@ import { ApiError, type adminV1, type CallContext } from '@commitlog/api';
 import type { StreamAction } from '@commitlog/http';
 import type { Address, Clock, Random } from '@commitlog/runtime';
 import type { GroupCursor } from '../../groups/group-cursors.js';
-import type { CatalogEntry } from '../../logs/catalog-types.js';
+import type { Catalog, CatalogEntry } from '../../logs/catalog-types.js';
 import type { LogRisk } from '../../logs/logs-health.js';
 import type { NameSearch } from '../../logs/name-search.js';
 import type { ClientServices } from '../../service/client-services.js';
@@ -16,8 +16,8 @@ export interface ConsoleRequest {
   /** The name and port that the visitor has requested. */
   readonly host: string;
   readonly services: ClientServices;
-  /** Finds a log in this node's copy of the catalog. */
-  readonly findLog: (name: string) => Promise<CatalogEntry | undefined>;
+  /** Finds a log in this node's copy of the catalog. With `isCurrent`, it catches up first. */
+  readonly findLog: Catalog['find'];
   /** Whether a log lacks nodes; `undefined` if it can bear a failure. */
   readonly riskOf: (log: CatalogEntry) => LogRisk | undefined;
   /** Finds logs by a part of their names, in this node's copy of the catalog. */
