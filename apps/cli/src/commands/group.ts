@@ -90,7 +90,14 @@ Example:
       withClient(options, invocation, async (client, signal) => {
         const { clock, err } = invocation.world;
         const found: ReplayedLog[] = [];
-        for await (const log of replay(client, name, logs, { clock, err, signal })) found.push(log);
+        try {
+          for await (const log of replay(client, name, logs, { clock, err, signal })) found.push(log);
+        } catch (error) {
+          // The next run does not report these logs again.
+          for (const { log, records } of found)
+            err.write(`commitlog: replayed ${some(records, 'record')} to "${log}"\n`);
+          throw error;
+        }
         printReplayed(name, found, invocation);
         requireGoing(signal);
       }),

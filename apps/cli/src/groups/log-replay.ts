@@ -50,12 +50,10 @@ export class LogReplay {
       on: {
         // After a lost lease or a reset, there may be earlier dead letters to replay again.
         assigned: (_, logId) => (logId === from.id ? this.#consumer.resume() : this.#end('deleted')),
-        revoked: (_, cursor) => {
-          this.#countUpTo(cursor);
-          this.#unwritten.clear();
-        },
+        revoked: (_, cursor) => this.#countUpTo(cursor),
         progress: ([log]) => this.#synced(log),
-        skipped: (log, count) => this.#print(`warning: cannot replay ${some(count, 'trimmed record')} of "${log}"`),
+        skipped: (log, count) =>
+          this.#print(`warning: skipped ${some(count, 'trimmed record')} of "${log}", of this or other groups`),
         error: (error) => this.#reportError(error),
       },
     });
@@ -114,9 +112,10 @@ export class LogReplay {
 
   #countUpTo(cursor: number): void {
     for (const offset of this.#unwritten) {
-      if (offset >= cursor) return;
+      if (offset >= cursor) continue;
       this.#unwritten.delete(offset);
       this.#replayed += 1;
+      this.#hasReportedError = false;
     }
   }
 

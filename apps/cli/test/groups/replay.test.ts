@@ -3,7 +3,7 @@ import { type ConsumedLog, connect } from '@commitlog/client';
 import { nodeClock } from '@commitlog/runtime/node';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { type ReplayedLog, replay } from '../../src/groups/replay.js';
-import { outputInto } from '../command-line.js';
+import { outputInto, typed } from '../command-line.js';
 
 async function withTwoDeadLetters() {
   const cluster = await createTestCluster({ nodes: 1 });
@@ -128,5 +128,24 @@ it('warns about dead letters that were trimmed since the last replay', async () 
   await client.logs.trim('orders.dead', { before: 2 });
   await first.close();
   await replayed;
-  expect(shown.join('')).toContain('cannot replay 2 trimmed records of "orders.dead"');
+  expect(shown.join('')).toContain('skipped 2 trimmed records of "orders.dead"');
+});
+
+it('reports the finished logs if a later one fails', async () => {
+  const { cluster, client } = await withTwoDeadLetters();
+  await client.logs.create('returns');
+  await client.log('returns').append(Buffer.from('cup'));
+  const failing = client.consumer({ group: 'shop', logs: 'returns', maxAttempts: 1 });
+  void failing.run(() => Promise.reject(new Error('broken')));
+  await expect.poll(() => failing.logs[0]?.cursor).toBe(1);
+  const other = client.consumer({ group: 'shop.replay', logs: 'returns.dead' });
+  other.pause();
+  void other.run(() => {});
+  await expect.poll(() => other.logs.length).toBe(1);
+
+  const environment = { COMMITLOG_INSECURE: 'true', COMMITLOG_SERVERS: cluster.addresses.join() };
+  const result = typed(['group', 'replay', 'shop'], { environment });
+  await expect.poll(() => client.log('orders').get(3)).toBeDefined();
+  await client.logs.delete('returns.dead');
+  expect(await result).toMatchObject({ status: 4, err: expect.stringContaining('replayed 2 records to "orders"') });
 });
