@@ -87,7 +87,7 @@ test('close() ends a transform whose results wait for a lease that has ended', a
   const outage = new CommitlogError('UNAVAILABLE', 'no server', { retryable: true });
   vi.spyOn(world, 'openProducer').mockRejectedValue(outage);
   const consumer = world.consumer({ logs: 'orders' });
-  const ended = vi.fn();
+  const ended = vi.fn<() => void>();
   void consumer.transform({ to: 'bills', codec: text() }, () => undefined).then(ended);
   await world.pass(100);
   world.trouble = outage;
