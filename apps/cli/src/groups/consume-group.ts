@@ -40,6 +40,7 @@ export async function consumeGroup(
     deadLetterLog: false,
     on: {
       error: (error) => {
+        // This is how `consumer.close()` reports unsaved cursors.
         if (error.code === 'UNAVAILABLE' && !error.retryable) failedSave = error;
         confirmed.lastError = error;
         waiting.show(() => `waiting for the cluster: ${error.message}`);

@@ -48,7 +48,7 @@ export class LogReplay {
     this.#consumer = components.client.consumer({
       ...{ group: replayGroupOf(group), logs: from.name, deadLetterLog: false },
       on: {
-        // After a lost lease or a reset, there may be earlier dead letters to replay again.
+        // The consumer pauses at the end. A lost lease or a reset may move it back, so resume it.
         assigned: (_, logId) => (logId === from.id ? this.#consumer.resume() : this.#end('deleted')),
         revoked: (_, cursor) => this.#countUpTo(cursor),
         progress: ([log]) => this.#synced(log),

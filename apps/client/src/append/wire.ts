@@ -43,7 +43,10 @@ const stallMs = 1000;
  * logs, one after the other.
  */
 const idleMs = 10_000;
-/** Time that a named successor gets for the waiting appends before the servers are asked, in ms. */
+/**
+ * Delay of the directory's refresh after a redirect to a new leader, in ms. Its calls would compete
+ * with the appends that have waited for that leader.
+ */
 const afterHintMs = 100;
 
 /**

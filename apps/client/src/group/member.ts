@@ -56,7 +56,10 @@ interface Holding {
   isReleaseSent: boolean;
 }
 
-/** The cluster accepts a cursor after the lease, too, unless the log has another owner. */
+/**
+ * Minimum timeout of the last save of cursors, in ms. The cluster accepts a cursor after the lease,
+ * too, unless the log has another owner.
+ */
 const lastSaveMs = 1000;
 
 /**

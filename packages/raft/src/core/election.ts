@@ -214,7 +214,8 @@ function lead(raft: Raft): void {
   raft.appendOwn('noop', noData);
   beat(raft);
   broadcastAppend(raft);
-  // The answers to this heartbeat need no disk, so they arrive first although no append was lost.
+  // Followers answer the heartbeat before they have synced the append. Do not take that as a sign
+  // that the append was lost: see `maybeProbeAgain` in `heartbeat.ts`.
   for (const progress of raft.progress.values()) progress.probedAtMs = raft.nowMs;
 }
 
