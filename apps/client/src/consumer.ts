@@ -82,6 +82,9 @@ export interface ConsumerCallbacks {
   /**
    * A call to the cluster has failed. The consumer repeats it until it succeeds, except for the
    * last save of cursors: see {@link Consumer.close}.
+   *
+   * Also gets a retryable `UNAVAILABLE` if the consumer loses a log after its lease has ended, or
+   * if the end of the lease interrupts a repeated handler.
    */
   readonly error?: (error: CommitlogError) => void;
 }

@@ -39,7 +39,7 @@ export interface MemberComponents {
   readonly begin: (assigned: groupsV1.AssignedLog) => LogWork;
   /** Called after each answer of the cluster. */
   readonly onSynced: () => void;
-  /** The member was refused, or the cluster cannot be reached at the moment. */
+  /** The member was refused, cannot reach the cluster, or has lost a log after its lease. */
   readonly onError: (error: CommitlogError, isFinal: boolean) => void;
 }
 
@@ -207,12 +207,20 @@ export class Member implements SyncedMember {
       if (holding.phase !== 'released') holding.work.renewed();
       return;
     }
+    const wasWorking = holding.phase === 'working';
     holding.next = now;
     // A log that is asked back stays this member's until it is released, unless the lease had ended
     // or a reset has moved the cursor.
     if (now !== undefined || hasLapsed) holding.work.lost();
     if (holding.phase === 'released') this.#ended(holding);
     else this.#end(holding);
+    if (hasLapsed && wasWorking) this.#reportLost(log);
+  }
+
+  /** Members whose handlers block their processes would otherwise pass a log around silently. */
+  #reportLost(log: string): void {
+    const message = `the consumer lost the log "${log}" after its lease ended, so the last records may be processed again. If this repeats, check that no handler blocks the process for seconds`;
+    this.#with.onError(new CommitlogError('UNAVAILABLE', message, { retryable: true }), false);
   }
 
   #begin(assigned: groupsV1.AssignedLog): void {

@@ -60,3 +60,22 @@ test('does not repeat a handler that ignores its signal', async () => {
   await world.pass(2000);
   expect([ends.length, world.cursors.get('orders')]).toEqual([1, 1]);
 });
+
+test.each([
+  ['reports a log that it has lost while a handler blocked the process', leaseMs, 1],
+  ['reports no error for a log that moves within the lease', 0, 0],
+])('%s', async (_name, blockedMs, reports) => {
+  const world = new ModelWorld();
+  world.assign('orders');
+  world.put('orders', 'a:0');
+  const errors: CommitlogError[] = [];
+  void world.consumer({ on: { error: (error) => errors.push(error) } }).run(() => {
+    world.owner = 'another member';
+    world.clock.advanceTo(world.clock.monotonicMs() + blockedMs);
+    // The handler still runs during the next calls to the cluster.
+    return new Promise(() => {});
+  });
+  await world.pass(3 * leaseMs);
+  const report = { code: 'UNAVAILABLE', retryable: true, message: expect.stringContaining('lost the log "orders"') };
+  expect(errors).toMatchObject(Array.from({ length: reports }, () => report));
+});
