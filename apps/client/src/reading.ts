@@ -1,3 +1,4 @@
+import type { CommitlogError } from './errors.js';
 import type { LogRecord, Position, RecordBatch } from './record.js';
 
 /**
@@ -19,7 +20,8 @@ export interface ReadOptions {
    * Name of a cursor that the cluster stores, such as `nightly-export`: 1 to 128 letters, digits,
    * `-`, `_` and `.`. The read continues after the last record that an earlier read with this
    * cursor was done with: its loop had asked for the next one. So if a loop is left, its last
-   * record comes again. The cursor is saved once a second, and when the read ends.
+   * record comes again. The cursor is saved once a second, and when the read ends: see
+   * {@link Reading.saveError}.
    *
    * A cursor is a consumer group with one member, and needs the permission `join`. One read has it
    * at a time: another one fails with `UNAVAILABLE` after `deadlineMs`. In a fork, it begins at
@@ -89,6 +91,13 @@ export interface Reading<T> extends AsyncIterable<LogRecord<T>> {
    * except for `default` and from servers of earlier releases.
    */
   readonly logId?: string | undefined;
+
+  /**
+   * `UNAVAILABLE` if a read with a cursor has ended and could not save it: the next read may repeat
+   * the last records. Check it after the loop or {@link close}, which do not throw this error. It
+   * stays `undefined` if the cursor was reset or another reader has taken it over.
+   */
+  readonly saveError?: CommitlogError | undefined;
 
   /** Ends the read. A pending `next()` resolves as done. */
   close(): Promise<void>;

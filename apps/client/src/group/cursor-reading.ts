@@ -38,6 +38,7 @@ interface Place {
 
 /** A read whose position the cluster stores. */
 export class CursorReading<T> implements Reading<T> {
+  saveError: CommitlogError | undefined;
   readonly #init: CursorReadingInit<T>;
   readonly #with: CursorReadingComponents;
   readonly #changes = new Changes();
@@ -97,7 +98,7 @@ export class CursorReading<T> implements Reading<T> {
   /** Ends the read, and saves the cursor. */
   async close(): Promise<void> {
     this.#stop(undefined);
-    await this.#member?.leave();
+    this.saveError = await this.#member?.leave();
     this.#with.onOver();
   }
 

@@ -156,7 +156,8 @@ export class GroupConsumer<T> implements Consumer<T> {
   }
 
   async #close(): Promise<void> {
-    await this.#member?.leave();
+    const saveError = await this.#member?.leave();
+    if (saveError !== undefined) this.#tell('error', saveError);
     this.#isClosed = true;
     this.#changes.notify();
     this.#onClosed();

@@ -150,9 +150,11 @@ export class Member implements SyncedMember {
   /**
    * Gives up all logs, saves their cursors, and leaves the group. Waits for running handlers, and
    * for the cluster until the lease has ended. Unless calls are failing, unsaved cursors get at
-   * least {@link lastSaveMs}. Those that are left are reported to `onError`.
+   * least {@link lastSaveMs}.
+   *
+   * @returns an error if cursors are left unsaved
    */
-  async leave(): Promise<void> {
+  async leave(): Promise<CommitlogError | undefined> {
     this.#isLeaving = true;
     for (const holding of this.#held.values()) this.#end(holding);
     // If the lease has ended already, work that waits for its renewal must end now.
@@ -170,7 +172,7 @@ export class Member implements SyncedMember {
     this.#isOver = true;
     this.#leaseTimer?.cancel();
     this.#with.syncs.remove(this);
-    this.#reportUnsaved();
+    return this.#saveError();
   }
 
   get #unsaved(): Holding[] {
@@ -179,13 +181,13 @@ export class Member implements SyncedMember {
     );
   }
 
-  #reportUnsaved(): void {
+  #saveError(): CommitlogError | undefined {
     const [first, ...others] = this.#unsaved;
-    if (first === undefined) return;
+    if (first === undefined) return undefined;
     const logs = `log "${first.assigned.log}"${others.length > 0 ? ` and ${others.length} more` : ''}`;
     const reason = this.#trouble?.message ?? 'the lease has ended';
     const message = `could not save the cursor of group "${this.#init.group}" in ${logs}, so the last records may be processed again: ${reason}`;
-    this.#with.onError(new CommitlogError('UNAVAILABLE', message, { cause: this.#trouble }), false);
+    return new CommitlogError('UNAVAILABLE', message, { cause: this.#trouble });
   }
 
   /** Whether no work is left. */

@@ -457,6 +457,30 @@ test('a read with a cursor does not undo a reset', async () => {
   expect(world.requests.at(-1)!.held).toMatchObject([{ epoch: 2, isReleased: true, cursor: undefined }]);
 });
 
+test.each([
+  ['its end', 2],
+  ['break', 1],
+])('a read with a cursor has a saveError if the save after %s fails', async (how, cursor) => {
+  const world = new ModelWorld();
+  world.assign('orders');
+  const read = () => Object.assign([{ offset: 0 }, { offset: 1 }], { close() {} }) as unknown as Reading<string>;
+  const init = { cursor: 'export', log: 'orders', from: undefined, deadlineMs: 1000, signal: undefined, read };
+  const saveErrorAfter = async (trouble: CommitlogError | undefined): Promise<unknown> => {
+    world.trouble = undefined;
+    const reading = new CursorReading(init, { world, syncs: new GroupSyncs(world), onOver: () => {} });
+    for await (const { offset } of reading) {
+      world.trouble = trouble;
+      if (how === 'break' && offset === 1) break;
+    }
+    return reading.saveError;
+  };
+  const cause = new CommitlogError('UNAVAILABLE', 'no server responds', { retryable: true });
+  const [failed] = await Promise.all([saveErrorAfter(cause), world.pass(leaseMs)]);
+  expect(failed).toMatchObject({ code: 'UNAVAILABLE', retryable: false, cause });
+  const [saved] = await Promise.all([saveErrorAfter(undefined), world.pass(leaseMs)]);
+  expect([saved, world.cursors.get('orders')]).toEqual([undefined, cursor]);
+});
+
 test('a read with a cursor keeps its limit when it skips trimmed records', async () => {
   const world = new ModelWorld();
   world.assign('orders');
