@@ -1,5 +1,5 @@
-import { ChannelCredentials, ClientTls, type Principal, pemFiles } from '@commitlog/api';
-import type { Authentication, PresentedCertificate, PresentedChain } from '@commitlog/auth/server';
+import { ChannelCredentials, ClientTls, type Principal } from '@commitlog/api';
+import type { Authentication, PresentedCertificate, PresentedChain, ServerTls } from '@commitlog/auth/server';
 
 /** Credentials for connections to other nodes. */
 export interface PeerCredentials {
@@ -7,8 +7,6 @@ export interface PeerCredentials {
   readonly ofAnyNode: ChannelCredentials;
   /** Accepts only the certificate of this node. The caller closes the credentials. */
   ofNode(node: string): Promise<{ readonly credentials: ChannelCredentials; close(): void }>;
-  /** Reads the files again. */
-  reload(): Promise<void>;
   close(): void;
 }
 
@@ -18,41 +16,40 @@ export function insecurePeers(): PeerCredentials {
   return {
     ofAnyNode: credentials,
     ofNode: () => Promise.resolve({ credentials, close: () => {} }),
-    reload: () => Promise.resolve(),
     close: () => {},
   };
 }
 
 export interface PeerTlsComponents {
   readonly authenticate: (certificate: PresentedCertificate) => Authentication;
-  /** Why a certificate is refused although TLS accepts it, such as its revocation. */
-  readonly problemOf: (certificate: PresentedChain) => Error | undefined;
-  /** Called when files cannot be used. The previous ones stay in use. */
+  readonly tls: Pick<ServerTls, 'current' | 'onChange' | 'problemOfServer'>;
+  /** Called when certificates cannot be used. The previous ones stay in use. */
   readonly onRefused: (error: Error) => void;
 }
 
 /**
- * Mutual TLS with the files of a node.
+ * Mutual TLS with the certificates that the node's server uses, so refused files have no effect.
  *
- * @throws Error if the files cannot be read or used
+ * @throws Error if the certificates cannot be used
  */
-export async function openPeerTls(
-  paths: { readonly ca: string; readonly cert: string; readonly key: string },
-  { authenticate, problemOf, onRefused }: PeerTlsComponents,
-): Promise<PeerCredentials> {
-  const load = pemFiles(paths);
+export async function openPeerTls({ authenticate, tls, onRefused }: PeerTlsComponents): Promise<PeerCredentials> {
+  const load = async () => {
+    const { authoritiesPem: ca, certificatePem: cert, keyPem: key } = tls.current;
+    return { ca, cert, key };
+  };
   const checked = (isMeant: (principal: Principal) => boolean, expected: string) => ({
     checkServerIdentity: (_host: string, certificate: PresentedCertificate & PresentedChain): Error | undefined => {
       const answer = authenticate(certificate);
       if ('refused' in answer) return new Error(`expected ${expected}: ${answer.refused}`);
       if (!isMeant(answer.principal)) return new Error(`expected ${expected}, found the certificate of another holder`);
-      return problemOf(certificate);
+      return tls.problemOfServer(certificate);
     },
   });
   const ofAnyNode = await ClientTls.open(load, {
     ...checked(({ kind }) => kind === 'node', 'a node of this cluster'),
     onRefused,
   });
+  const unwatch = tls.onChange(() => void ofAnyNode.reload().catch(onRefused));
   return {
     ofAnyNode,
     ofNode: async (node) => {
@@ -60,7 +57,9 @@ export async function openPeerTls(
       const credentials = await ClientTls.open(load, { ...checked(isMeant, `node "${node}"`), reloadMs: 0 });
       return { credentials, close: () => credentials.close() };
     },
-    reload: () => ofAnyNode.reload(),
-    close: () => ofAnyNode.close(),
+    close: () => {
+      unwatch();
+      ofAnyNode.close();
+    },
   };
 }

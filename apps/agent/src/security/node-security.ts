@@ -89,22 +89,21 @@ async function secure(
 ): Promise<NodeSecurity> {
   const { files, clock, logger } = components;
   const { 'tls.ca': ca, 'tls.cert': cert, 'tls.key': key, 'tls.crl': crl, 'acl.policy': policy } = configuration;
-  const paths = { ca: ca!, cert: cert!, key: key! };
   const audit = new AuditTrail(
     {},
     { clock, write: (record) => logger.info({ audit: record }, `audit: ${record.kind}`) },
   );
   const authenticator = new Authenticator({ cluster: configuration['cluster-name'] });
   const tls = await openServerTls(
-    { certificate: paths.cert, key: paths.key, authorities: paths.ca, ...(crl !== undefined && { revocations: crl }) },
+    { certificate: cert!, key: key!, authorities: ca!, ...(crl !== undefined && { revocations: crl }) },
     { files, clock, audit },
   );
   const nodeId = await nodeOfCertificate(configuration, authenticator, files);
   const model = configuration['acl.model'] ?? defaultModelPath;
   const acl = await openAccessControl({ model, policy: policy! }, { files, clock, audit });
-  const peers = await openPeerTls(paths, {
+  const peers = await openPeerTls({
     authenticate: (certificate) => authenticator.authenticate(certificate),
-    problemOf: tls.problemOfServer,
+    tls,
     onRefused: (error) =>
       logger.error(
         { error },
@@ -134,7 +133,7 @@ async function secure(
     tls,
     audit,
     reload: async () => {
-      await Promise.all([tls.reload(), acl.reload(), peers.reload(), keys?.reload()]);
+      await Promise.all([tls.reload(), acl.reload(), keys?.reload()]);
     },
     stop: async () => {
       peers.close();

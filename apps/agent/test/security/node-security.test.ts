@@ -1,11 +1,11 @@
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { copyFile, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ApiServer } from '@commitlog/api';
 import { membershipV1 } from '@commitlog/api/peer';
 import { type Authority, createAuthority, saveIssued } from '@commitlog/auth';
 import { nodeClock, nodeFiles, nodeRandom } from '@commitlog/runtime/node';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { resolveConfiguration } from '../../src/configuration/configuration.js';
 import { identify } from '../../src/peers/identify.js';
 import { type NodeSecurity, openSecurity } from '../../src/security/node-security.js';
@@ -68,6 +68,25 @@ async function serve(nodeId: string, { serverCredentials, security }: NodeSecuri
   return `127.0.0.1:${server.port}`;
 }
 
+/** Copies a certificate and its key over those of n1. */
+async function install(name: string): Promise<void> {
+  for (const kind of ['crt', 'key']) await copyFile(join(dir, `${name}.${kind}`), join(dir, `n1.${kind}`));
+}
+
+async function installClientCertificate(): Promise<void> {
+  const issued = await authority.issue({ kind: 'client', subject: 'root' });
+  await saveIssued(issued, { certificate: join(dir, 'root.crt'), key: join(dir, 'root.key') }, world);
+  await install('root');
+}
+
+/** Rejects unless the server has the certificate of this node, and accepts the caller as a node. */
+async function reach({ nodeId, peers }: NodeSecurity, node: string, target: string): Promise<void> {
+  const peer = await peers.ofNode(node);
+  closing.push(async () => peer.close());
+  for (const credentials of [peers.ofAnyNode, peer.credentials])
+    await identify({ target, self: handshakeOf(nodeId), timeoutMs: 60_000 }, { credentials });
+}
+
 describe('a node that connects to others', () => {
   it('refuses a node with a revoked certificate until it has a new one', async () => {
     const stolen = await certify('n2');
@@ -90,5 +109,33 @@ describe('a node that connects to others', () => {
     await n2.reload();
     for (const by of [n1.peers.ofAnyNode, toN2.credentials])
       await expect(ask(by)).resolves.toMatchObject({ handshake: { nodeId: 'n2' } });
+  });
+});
+
+describe('a node whose files change', () => {
+  beforeEach(async () => {
+    await certify('n2');
+  });
+
+  it.each([
+    ['an incomplete certificate', () => writeFile(join(dir, 'n1.crt'), '-----BEGIN CERTIFICATE-----\nMIIB')],
+    ['a missing key', () => rm(join(dir, 'n1.key'))],
+    ['the certificate of a client', installClientCertificate],
+  ])('connects in both directions after refusing %s', async (_, change) => {
+    await certify('n1');
+    const [n1, n2] = [await secure('n1'), await secure('n2')];
+    await change();
+    await n1.reload();
+    await reach(n1, 'n2', await serve('n2', n2));
+    await reach(n2, 'n1', await serve('n1', n1));
+    expect(n1.tls!.status).toMatchObject({ changes: 0, refusals: 1 });
+  });
+
+  it('connects with a new certificate as soon as it serves with it', async () => {
+    await authority.revoke(await certify('n1'));
+    const [n1, n2] = [await secure('n1'), await secure('n2', { 'tls.crl': authority.revocationsPath })];
+    await certify('n1');
+    await vi.waitFor(() => expect(n1.tls!.status.changes).toBe(1), 20_000);
+    await expect(reach(n1, 'n2', await serve('n2', n2))).resolves.toBeUndefined();
   });
 });

@@ -8,6 +8,7 @@ import { type GiveWay, givingWay } from '../give-way.js';
 import { type Connection, LiveCredentials, tryOut } from '../grpc/live-credentials.js';
 import { WatchedFiles } from '../watched-files.js';
 import { type CredentialPaths, type Credentials, readCredentials } from './credential-files.js';
+import type { KeyPair } from './key-pair.js';
 import { KnownServers } from './known-servers.js';
 import { Peer, type PresentedChain } from './peer.js';
 
@@ -82,6 +83,7 @@ export class ServerTls {
   readonly #watched: WatchedFiles;
   readonly #peers: Map<Connection, Peer> = new Map();
   readonly #servers: KnownServers = new KnownServers();
+  readonly #listeners: Set<() => void> = new Set();
   #credentials: Credentials | undefined;
   /** The file of revocation lists that is in use, including ignored lists. */
   #lists: Buffer | undefined;
@@ -128,6 +130,22 @@ export class ServerTls {
   /** Credentials for `bindAsync` of one or more gRPC servers. */
   get credentials(): ServerCredentials {
     return this.#live!;
+  }
+
+  /** The certificate, private key and CA certificates in use, for other connections of a server. */
+  get current(): KeyPair & { readonly authoritiesPem: string } {
+    const { certificatePem, keyPem, authoritiesPem } = this.#credentials!;
+    return { certificatePem, keyPem, authoritiesPem };
+  }
+
+  /**
+   * Calls `listener` each time {@link current} was replaced. It must not throw.
+   *
+   * @returns a function that removes the listener
+   */
+  onChange(listener: () => void): () => void {
+    this.#listeners.add(listener);
+    return () => void this.#listeners.delete(listener);
   }
 
   get status(): ServerTlsStatus {
@@ -226,6 +244,7 @@ export class ServerTls {
     });
     this.#warn(warnings);
     this.#endUntrusted();
+    for (const listener of [...this.#listeners]) listener();
   }
 
   /**
