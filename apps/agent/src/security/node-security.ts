@@ -10,7 +10,7 @@ import {
   subjectOf,
   type Tokens,
 } from '@commitlog/auth/server';
-import { type Clock, decodeText, type Files, type Random } from '@commitlog/runtime';
+import type { Clock, Files, Random } from '@commitlog/runtime';
 import type { Configuration } from '../configuration/settings.js';
 import { AgentError } from '../errors.js';
 import type { Logger } from '../observability/logger.js';
@@ -40,8 +40,6 @@ export interface NodeSecurityComponents {
   readonly random: Random;
   readonly logger: Logger;
 }
-
-const certificateBytesMax = 1024 * 1024;
 
 /**
  * @throws AgentError `settings` when the certificate belongs to another node than configured
@@ -94,11 +92,15 @@ async function secure(
     { clock, write: (record) => logger.info({ audit: record }, `audit: ${record.kind}`) },
   );
   const authenticator = new Authenticator({ cluster: configuration['cluster-name'] });
+  let nodeId = configuration['node-id'];
+  // Without a configured id, the first certificate sets it. Later ones must have the same id.
+  const checkCertificate = (pem: string): void => {
+    nodeId = nodeOfCertificate(pem, { ...configuration, 'node-id': nodeId }, authenticator);
+  };
   const tls = await openServerTls(
     { certificate: cert!, key: key!, authorities: ca!, ...(crl !== undefined && { revocations: crl }) },
-    { files, clock, audit },
+    { files, clock, audit, checkCertificate },
   );
-  const nodeId = await nodeOfCertificate(configuration, authenticator, files);
   const model = configuration['acl.model'] ?? defaultModelPath;
   const acl = await openAccessControl({ model, policy: policy! }, { files, clock, audit });
   const peers = await openPeerTls({
@@ -114,7 +116,7 @@ async function secure(
   acl.start();
   keys?.start();
   return {
-    nodeId,
+    nodeId: nodeId!,
     serverCredentials: tls.credentials,
     security: {
       authenticator,
@@ -143,24 +145,17 @@ async function secure(
 }
 
 /** Returns the node id in the certificate, which must match a configured one. */
-async function nodeOfCertificate(
+function nodeOfCertificate(
+  pem: string,
   { 'tls.cert': path, 'node-id': expected, 'cluster-name': cluster }: Configuration,
   authenticator: Authenticator,
-  files: Files,
-): Promise<string> {
-  const file = await files.open(path!, 'read');
-  try {
-    const pem = Buffer.alloc(certificateBytesMax);
-    const certificate = new X509Certificate(decodeText(pem.subarray(0, await file.read(pem, 0))));
-    const answer = authenticator.authenticate(certificate);
-    if ('refused' in answer || answer.principal.kind !== 'node') {
-      const why = 'refused' in answer ? answer.refused : 'it belongs to a client';
-      throw new AgentError('settings', `${path} has no certificate of a node of cluster "${cluster}": ${why}`);
-    }
-    const { nodeId } = answer.principal;
-    if (expected === undefined || expected === nodeId) return nodeId;
-    throw new AgentError('settings', `node-id is "${expected}", and ${path} is the certificate of "${nodeId}"`);
-  } finally {
-    await file.close();
+): string {
+  const answer = authenticator.authenticate(new X509Certificate(pem));
+  if ('refused' in answer || answer.principal.kind !== 'node') {
+    const why = 'refused' in answer ? answer.refused : 'it belongs to a client';
+    throw new AgentError('settings', `${path} has no certificate of a node of cluster "${cluster}": ${why}`);
   }
+  const { nodeId } = answer.principal;
+  if (expected === undefined || expected === nodeId) return nodeId;
+  throw new AgentError('settings', `node-id is "${expected}", and ${path} is the certificate of "${nodeId}"`);
 }

@@ -121,6 +121,7 @@ describe('a node whose files change', () => {
     ['an incomplete certificate', () => writeFile(join(dir, 'n1.crt'), '-----BEGIN CERTIFICATE-----\nMIIB')],
     ['a missing key', () => rm(join(dir, 'n1.key'))],
     ['the certificate of a client', installClientCertificate],
+    ['the certificate of another node', () => install('n2')],
   ])('connects in both directions after refusing %s', async (_, change) => {
     await certify('n1');
     const [n1, n2] = [await secure('n1'), await secure('n2')];

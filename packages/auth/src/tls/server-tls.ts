@@ -32,6 +32,11 @@ export interface ServerTlsComponents {
   readonly files: Files;
   readonly clock: Clock;
   readonly audit: Audit;
+  /**
+   * Checks the server's own certificate before it is used, for example its identity. If this
+   * throws, the files are refused.
+   */
+  readonly checkCertificate?: (certificatePem: string) => void;
 }
 
 /** State of the credentials, for metrics. Days have fractions, and are negative after the date. */
@@ -57,7 +62,8 @@ const dayMs = 24 * 60 * 60 * 1000;
  * Reads a server's credentials, and refuses those that no handshake could use. Revocation lists are
  * accepted at any age, because nothing is known of earlier ones.
  *
- * @throws AuthError `settings`, `file`, `key-exposed` or `certificates`
+ * @throws AuthError `settings`, `file`, `key-exposed` or `certificates`; errors of
+ *   `checkCertificate`
  */
 export async function openServerTls(settings: ServerTlsSettings, components: ServerTlsComponents): Promise<ServerTls> {
   const tls = new ServerTls(settings, components);
@@ -80,6 +86,7 @@ export class ServerTls {
   readonly #settings: ServerTlsSettings & { readonly sweepMs: number; readonly handshakeTimeoutMs: number };
   readonly #clock: Clock;
   readonly #audit: Audit;
+  readonly #checkCertificate: ServerTlsComponents['checkCertificate'];
   readonly #watched: WatchedFiles;
   readonly #peers: Map<Connection, Peer> = new Map();
   readonly #servers: KnownServers = new KnownServers();
@@ -95,7 +102,7 @@ export class ServerTls {
   #refusals = 0;
   #ended = 0;
 
-  constructor(settings: ServerTlsSettings, { files, clock, audit }: ServerTlsComponents) {
+  constructor(settings: ServerTlsSettings, { files, clock, audit, checkCertificate }: ServerTlsComponents) {
     const { pollMs = 1000, sweepMs = 10_000, handshakeTimeoutMs = 5000 } = settings;
     requireMs('pollMs', pollMs, 10);
     requireMs('sweepMs', sweepMs, 10);
@@ -103,6 +110,7 @@ export class ServerTls {
     this.#settings = { ...settings, sweepMs, handshakeTimeoutMs };
     this.#clock = clock;
     this.#audit = audit;
+    this.#checkCertificate = checkCertificate;
     const { certificate, key, authorities, revocations } = settings;
     this.#watched = new WatchedFiles(
       {
@@ -227,6 +235,7 @@ export class ServerTls {
     } catch (error) {
       throw new AuthError('certificates', `OpenSSL refuses the credentials: ${wordsOf(error)}`, { cause: error });
     }
+    this.#checkCertificate?.(next.certificatePem);
     this.#credentials = next;
     this.#lists = contents[3];
     if (this.#live === undefined) {
