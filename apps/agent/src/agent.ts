@@ -365,7 +365,7 @@ export class Agent {
     const { clock, random, logger, descriptorsMax = Number.POSITIVE_INFINITY } = this.#with;
     const access = new HttpAccess(configuration, { ...this.#security!, clock, logger });
     this.#http = await HttpGateway.start(configuration, {
-      ...{ ...this.#with, store: node.streams },
+      ...{ ...this.#with, store: node.streams, tls: this.#security!.tls },
       connectionsMax: httpConnectionsMaxOf(descriptorsMax),
       authorize: (visit) => access.authorize(visit),
       isPublic: (log) => access.isPublic(log),

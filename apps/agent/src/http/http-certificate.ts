@@ -10,12 +10,9 @@ export interface HttpCertificateComponents {
 }
 
 const pemBytesMax = 1024 * 1024;
-const pollMs = 5000;
+const pollMs = 1000;
 
-/**
- * The certificate for HTTP clients: that of `http.tls-cert`, otherwise that of the node. It is read
- * again when the files change.
- */
+/** The certificate in `http.tls-cert`. It is read again when the files change. */
 export class HttpCertificate {
   #current: KeyPair | undefined;
   #onRenewed: (renewed: KeyPair) => void = () => {};
@@ -28,7 +25,9 @@ export class HttpCertificate {
       { path: paths.key, bytesMax: pemBytesMax, isSecret: true },
     ];
     const apply = async ([certificate, key]: readonly Buffer[]): Promise<void> => {
-      const renewed = readKeyPair(paths, { certificate: certificate!, key: key! });
+      // A node starts even if this certificate has expired, because only HTTP clients need it.
+      const validAtMs = this.#current === undefined ? undefined : clock.wallMs();
+      const renewed = readKeyPair(paths, { certificate: certificate!, key: key! }, validAtMs);
       this.#onRenewed(renewed);
       this.#current = renewed;
     };
@@ -38,16 +37,14 @@ export class HttpCertificate {
   }
 
   /**
-   * @returns `undefined` for a node without TLS
+   * @returns `undefined` without `http.tls-cert`
    * @throws AuthError for files that cannot be used
    */
   static async open(
     configuration: Configuration,
     components: HttpCertificateComponents,
   ): Promise<HttpCertificate | undefined> {
-    const isOwn = configuration['http.tls-cert'] !== undefined;
-    const certificate = configuration[isOwn ? 'http.tls-cert' : 'tls.cert'];
-    const key = configuration[isOwn ? 'http.tls-key' : 'tls.key'];
+    const { 'http.tls-cert': certificate, 'http.tls-key': key } = configuration;
     if (certificate === undefined || key === undefined) return undefined;
     const opened = new HttpCertificate({ certificate, key }, components);
     await opened.#watched.load();

@@ -1,4 +1,4 @@
-import type { KeyPair } from '@commitlog/auth/server';
+import type { KeyPair, ServerTls } from '@commitlog/auth/server';
 import { createGateway, type Gateway, type GatewayComponents, type TlsIdentity } from '@commitlog/http';
 import type { Address } from '@commitlog/runtime';
 import type { Configuration } from '../configuration/settings.js';
@@ -9,7 +9,11 @@ export interface HttpGatewayComponents
     Pick<GatewayComponents, 'store' | 'authorize' | 'isPublic' | 'isTrustedOrigin' | 'routes'> {
   /** Maximum number of HTTP connections. */
   readonly connectionsMax: number;
+  /** Provides the certificate unless `http.tls-cert` is set. `undefined` for a node without TLS. */
+  readonly tls: ServerTls | undefined;
 }
+
+type Certificate = Pick<HttpCertificate, 'current' | 'start' | 'reload' | 'stop'>;
 
 /** Serves the logs over HTTP, at the address in `http.addr`. */
 export class HttpGateway {
@@ -18,9 +22,9 @@ export class HttpGateway {
   /** Whether it uses TLS. */
   readonly isSecure: boolean;
   readonly #gateway: Gateway;
-  readonly #certificate: HttpCertificate | undefined;
+  readonly #certificate: Certificate | undefined;
 
-  private constructor(gateway: Gateway, address: Address, certificate: HttpCertificate | undefined) {
+  private constructor(gateway: Gateway, address: Address, certificate: Certificate | undefined) {
     this.#gateway = gateway;
     this.address = address;
     this.isSecure = certificate !== undefined;
@@ -30,10 +34,10 @@ export class HttpGateway {
   /** @throws AuthError if the certificate cannot be used; errors of listening */
   static async start(
     configuration: Configuration,
-    { connectionsMax, ...components }: HttpGatewayComponents,
+    { connectionsMax, tls, ...components }: HttpGatewayComponents,
   ): Promise<HttpGateway> {
     const { logger } = components;
-    const certificate = await HttpCertificate.open(configuration, components);
+    const certificate = (await HttpCertificate.open(configuration, components)) ?? (tls && certificateOfNode(tls));
     const { host, port } = configuration['http.addr']!;
     const longPollMs = configuration['http.long-poll-timeout'];
     const gateway = createGateway(
@@ -55,6 +59,21 @@ export class HttpGateway {
     await this.#certificate?.stop();
     await this.#gateway.stop();
   }
+}
+
+/** Follows the certificate of the node's server, which watches and checks the files. */
+function certificateOfNode(tls: ServerTls): Certificate {
+  let unwatch = (): void => {};
+  return {
+    current: tls.current,
+    start: (onRenewed) => {
+      unwatch = tls.onChange(() => onRenewed(tls.current));
+      // It may have changed while the gateway started.
+      onRenewed(tls.current);
+    },
+    reload: async () => {},
+    stop: async () => unwatch(),
+  };
 }
 
 function identityOf({ certificatePem, keyPem }: KeyPair): TlsIdentity {

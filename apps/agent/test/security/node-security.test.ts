@@ -1,12 +1,18 @@
-import { copyFile, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { X509Certificate } from 'node:crypto';
+import { once } from 'node:events';
+import { copyFile, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { connect } from 'node:tls';
 import { ApiServer } from '@commitlog/api';
 import { membershipV1 } from '@commitlog/api/peer';
-import { type Authority, createAuthority, saveIssued } from '@commitlog/auth';
+import { type Authority, createAuthority, openAuthority, saveIssued } from '@commitlog/auth';
+import type { StreamStore } from '@commitlog/http';
 import { nodeClock, nodeFiles, nodeRandom } from '@commitlog/runtime/node';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { resolveConfiguration } from '../../src/configuration/configuration.js';
+import type { Configuration } from '../../src/configuration/settings.js';
+import { HttpGateway } from '../../src/http/http-gateway.js';
 import { identify } from '../../src/peers/identify.js';
 import { type NodeSecurity, openSecurity } from '../../src/security/node-security.js';
 import { handshakeOf } from '../peers/nodes.js';
@@ -35,8 +41,7 @@ async function certify(nodeId: string): Promise<string> {
   return issued.serialNumber;
 }
 
-/** Opens the security of an agent with its settings. */
-async function secure(nodeId: string, more: Record<string, unknown> = {}): Promise<NodeSecurity> {
+function configurationOf(nodeId: string, more: Record<string, unknown>): Configuration {
   const paths = { ca: 'ca/ca.crt', cert: `${nodeId}.crt`, key: `${nodeId}.key` };
   const tls = Object.entries(paths).map(([name, path]) => [`tls.${name}`, join(dir, path)]);
   const settings = {
@@ -45,8 +50,12 @@ async function secure(nodeId: string, more: Record<string, unknown> = {}): Promi
     'cluster-name': 'shop',
     ...more,
   };
-  const { configuration } = resolveConfiguration({ settings });
-  const security = await openSecurity(configuration, { ...world, logger });
+  return resolveConfiguration({ settings }).configuration;
+}
+
+/** Opens the security of an agent with its settings. */
+async function secure(nodeId: string, more: Record<string, unknown> = {}): Promise<NodeSecurity> {
+  const security = await openSecurity(configurationOf(nodeId, more), { ...world, logger });
   closing.push(() => security.stop());
   return security;
 }
@@ -138,5 +147,55 @@ describe('a node whose files change', () => {
     await certify('n1');
     await vi.waitFor(() => expect(n1.tls!.status.changes).toBe(1), 20_000);
     await expect(reach(n1, 'n2', await serve('n2', n2))).resolves.toBeUndefined();
+  });
+});
+
+describe.each([
+  ['tls.cert', 'n1'],
+  ['http.tls-cert', 'web'],
+])('HTTP with the certificate in %s', (_, name) => {
+  let paths: { readonly certificate: string; readonly key: string };
+  let n1: NodeSecurity;
+  let gateway: HttpGateway;
+
+  beforeEach(async () => {
+    for (const each of ['n1', 'web']) await certify(each);
+    paths = { certificate: join(dir, `${name}.crt`), key: join(dir, `${name}.key`) };
+    const own = name === 'web' && { 'http.tls-cert': paths.certificate, 'http.tls-key': paths.key };
+    n1 = await secure('n1');
+    gateway = await HttpGateway.start(configurationOf('n1', { 'http.addr': '127.0.0.1:0', ...own }), {
+      ...{ ...world, logger, tls: n1.tls, connectionsMax: 10, store: {} as StreamStore },
+      authorize: () => ({ status: 401, headers: {}, reason: 'handshakes only' }),
+    });
+    closing.push(() => gateway.stop());
+  });
+
+  const saved = async (): Promise<string> => new X509Certificate(await readFile(paths.certificate)).serialNumber;
+
+  /** Reloads the files. @returns the serial number that a client then gets */
+  async function served(): Promise<string> {
+    await Promise.all([n1.reload(), gateway.reload()]);
+    const socket = connect({ ...gateway.address, ca: await readFile(join(dir, 'ca/ca.crt')) });
+    await once(socket, 'secureConnect');
+    const { serialNumber } = socket.getPeerCertificate();
+    socket.destroy();
+    return serialNumber;
+  }
+
+  it('uses a renewed one', async () => {
+    await certify(name);
+    expect(await served()).toBe(await saved());
+  });
+
+  it.each([
+    ['has expired', -100],
+    ['is not valid yet', 1],
+  ])('keeps it if the new one %s', async (_, days) => {
+    const before = await saved();
+    const clock = { ...nodeClock, wallMs: () => Date.now() + days * 86_400_000 };
+    const shifted = await openAuthority({ dir: join(dir, 'ca') }, { ...world, clock });
+    const issued = await shifted.issue({ kind: 'node', cluster: 'shop', nodeId: name, hosts: ['127.0.0.1'] });
+    await saveIssued(issued, paths, world);
+    expect(await served()).toBe(before);
   });
 });

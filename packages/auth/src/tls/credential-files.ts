@@ -132,7 +132,8 @@ function requireServer({ raw }: X509Certificate, path: string): void {
   });
 }
 
-function requireInDate(certificate: X509Certificate, nowMs: number, path: string): void {
+/** @throws AuthError `certificates` if the certificate has expired or is not valid yet */
+export function requireInDate(certificate: X509Certificate, nowMs: number, path: string): void {
   const validity = validityOf(certificate);
   if (isInDate(validity, nowMs)) return;
   const { subject, validFrom, validTo } = certificate;
