@@ -60,7 +60,10 @@ export interface VerifiedToken {
   readonly subject: string;
   /** In ms since 1970. */
   readonly expiresAtMs: number;
-  /** Whether the token itself includes this. The policy decides, too. */
+  /**
+   * Whether the token itself includes this. The policy decides, too. Returns `false` once the
+   * cluster's key that signed it is removed.
+   */
   includes(action: string, log: string): boolean;
 }
 
@@ -162,7 +165,11 @@ export class Tokens {
       if (secret === undefined) throw new AuthError('token', 'it is signed with an unknown key');
       const options = { ...required, algorithms: ['HS256'], issuer: this.#settings.cluster };
       const { payload } = await jwtVerify(text, secret, options);
-      return { token: verifiedOf(id, payload, payload.sub!), keyId: kid };
+      const token = verifiedOf(id, payload, payload.sub!);
+      // A live read verifies its token once, and asks this before each event.
+      const includes = (action: string, log: string): boolean =>
+        this.#keys?.find(kid) !== undefined && token.includes(action, log);
+      return { token: { ...token, includes }, keyId: kid };
     }
     const { issuer: external } = this.#settings;
     if (external === undefined || this.#externalKeys === undefined) {

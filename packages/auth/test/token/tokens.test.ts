@@ -84,6 +84,15 @@ describe('the keys', () => {
     expect(await tokens.verify(after.token)).toHaveProperty('token');
   });
 
+  it('take all rights from a verified token when its key is removed', async () => {
+    const answer = await tokens.verify((await tokens.create(request)).token);
+    if ('refused' in answer) throw new Error(answer.refused);
+    expect(answer.token.includes('consume', 'chat/42')).toBe(true);
+    world.put('/keys', `${newKey}\n`, 0o600);
+    await keys.reload();
+    expect(answer.token.includes('consume', 'chat/42')).toBe(false);
+  });
+
   it('stay in use when the changed file is invalid', async () => {
     const { token } = await tokens.create(request);
     world.put('/keys', 'secret\n', 0o600);
