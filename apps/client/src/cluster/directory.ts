@@ -259,7 +259,7 @@ export class Directory implements Cluster {
           isAnswered = true;
           // A hint that came after the question is newer than a response of the same term.
           const isOutdated = hints !== this.#hints && answer.term === this.#term;
-          this.believe(isOutdated ? { ...answer, servers: this.#servers } : answer);
+          this.update(isOutdated ? { ...answer, servers: this.#servers } : answer);
           if (isEnough(answer)) resolve(true);
           settled();
         }, failed);
@@ -268,7 +268,7 @@ export class Directory implements Cluster {
   }
 
   /** Applies a response that is newer than the known state, or completes it for the same term. */
-  believe({ term, servers, batchBytesMax = batchBytesMaxDefault, acceptsLz4 = false }: ClusterAnswer): void {
+  update({ term, servers, batchBytesMax = batchBytesMaxDefault, acceptsLz4 = false }: ClusterAnswer): void {
     if (servers.length === 0 || term < this.#term) return;
     this.#batchBytesMax = batchBytesMax;
     this.#acceptsLz4 = acceptsLz4;

@@ -113,7 +113,7 @@ test.each([
   const next = { id: 'n2', address: 'n2:1', isLeader: true };
   const ask = async () => ({ term: 2, servers: [next] });
   const directory = new Directory(['n1:1'], { ask, pause: async () => {} });
-  directory.believe({ term: 1, servers: [{ id: 'n1', address: 'n1:1', isLeader: true }] });
+  directory.update({ term: 1, servers: [{ id: 'n1', address: 'n1:1', isLeader: true }] });
   const client = {
     openProducer: async () => ({ producerId: 1n, epoch: 0, inFlightMax: 5 }),
     append: () => streamWith(isHinted && directory.leader !== next.address ? notLeader(next) : undefined, 2n),

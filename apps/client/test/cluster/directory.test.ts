@@ -16,15 +16,15 @@ describe('of two responses', () => {
     ['ignores one of the same term without a leader', answer(2, undefined), 'n2:1'],
   ])('%s', (_what, second, leader) => {
     const directory = new Directory(['seed:1'], silent);
-    directory.believe(answer(2, 'n2'));
-    directory.believe(second);
+    directory.update(answer(2, 'n2'));
+    directory.update(second);
     expect(directory.leader).toBe(leader);
   });
 
   test('has no leader after a response with a higher term and without a leader', () => {
     const directory = new Directory(['seed:1'], silent);
-    directory.believe(answer(2, 'n2'));
-    directory.believe(answer(3, undefined));
+    directory.update(answer(2, 'n2'));
+    directory.update(answer(3, undefined));
     expect([directory.leader, directory.term]).toEqual([undefined, 3]);
   });
 });
@@ -35,15 +35,15 @@ test('uses a hint until a response replaces it, and reports only changes', () =>
   const forget = directory.onChange(() => {
     changes += 1;
   });
-  directory.believe(answer(2, 'n2'));
-  directory.believe(answer(2, 'n2'));
+  directory.update(answer(2, 'n2'));
+  directory.update(answer(2, 'n2'));
   expect(changes).toBe(1);
   directory.hinted({ id: 'n3', address: 'n3:1' });
   expect([directory.leader, directory.servers.length, changes]).toEqual(['n3:1', 3, 2]);
-  directory.believe(answer(3, 'n1'));
+  directory.update(answer(3, 'n1'));
   expect([directory.leader, changes]).toEqual(['n1:1', 3]);
   forget();
-  directory.believe(answer(4, 'n2'));
+  directory.update(answer(4, 'n2'));
   expect(changes).toBe(3);
   expect(directory.addresses).toEqual(['n1:1', 'n2:1', 'n3:1', 'seed:1']);
 });
@@ -76,7 +76,7 @@ test('seeks a leader of a later term, and reports it even at the same address', 
     },
     pause,
   });
-  directory.believe(answer(2, 'n2'));
+  directory.update(answer(2, 'n2'));
   let elected = 0;
   directory.onLeaderReady(() => {
     elected += 1;
@@ -97,7 +97,7 @@ describe('a search for a leader, while the leader is silent', () => {
         if (turn % 3 !== 0) waiting.push(resolve);
       });
     const directory = new Directory([], { ask, pause });
-    directory.believe(answer(2, 'n2'));
+    directory.update(answer(2, 'n2'));
     void directory.seekLeader();
     const respond = async (response: ClusterAnswer): Promise<void> => {
       for (const resolve of waiting.splice(0)) resolve(response);
@@ -139,7 +139,7 @@ test('keeps a hint until the response to a later question replaces it', async ()
     pause,
     askedMax: 1,
   });
-  directory.believe(answer(2, 'n2'));
+  directory.update(answer(2, 'n2'));
   const earlier = directory.refresh();
   await Promise.resolve();
   directory.hinted({ id: 'n3', address: 'n3:1' });

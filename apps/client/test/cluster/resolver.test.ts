@@ -44,7 +44,7 @@ test.each([
     },
     pause: async () => {},
   });
-  directory.believe({ term: 1, servers });
+  directory.update({ term: 1, servers });
   const { target, forget } = serveDirectory(directory);
   const channel = new ApiChannel({ target }, { credentials: ChannelCredentials.createInsecure() });
   onTestFinished(async () => {
@@ -70,7 +70,7 @@ test('connects at once to a leader that has restarted and was elected again', as
   const directory = new Directory([], { ask: async () => ({ term: 1, servers }), pause: async () => {} });
   const { target, followLeader, forget } = serveDirectory(directory);
   followLeader(directory);
-  directory.believe({ term: 1, servers });
+  directory.update({ term: 1, servers });
   const options = { 'grpc.initial_reconnect_backoff_ms': 3_600_000, 'grpc.max_reconnect_backoff_ms': 3_600_000 };
   const channel = new ApiChannel({ target, options }, { credentials: ChannelCredentials.createInsecure() });
   onTestFinished(() => {
@@ -81,7 +81,7 @@ test('connects at once to a leader that has restarted and was elected again', as
   const restarted = await FakeServer.start(async () => {}, port);
   onTestFinished(() => restarted.stop());
 
-  directory.believe({ term: 2, servers });
+  directory.update({ term: 2, servers });
 
   await expect.poll(() => directory.connected.has(address)).toBe(true);
 });
