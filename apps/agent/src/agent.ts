@@ -165,7 +165,7 @@ export class Agent {
   /** This node's part in the cluster. */
   get node(): ClusterNode {
     if (this.#node !== undefined) return this.#node;
-    throw new TypeError('the agent does not serve: await start()');
+    throw new TypeError('the agent is not running: await start()');
   }
 
   /** Reads certificates, policy and keyring again. Invalid files are logged, and change nothing. */
@@ -193,7 +193,7 @@ export class Agent {
 
   get #port(): number {
     if (this.#server !== undefined) return this.#server.port;
-    throw new TypeError('the agent does not serve: await start()');
+    throw new TypeError('the agent is not running: await start()');
   }
 
   async #start(): Promise<void> {

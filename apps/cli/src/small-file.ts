@@ -141,7 +141,7 @@ export async function requireDirectory(path: string, { files }: { readonly files
 }
 
 function fileExists(path: string): CommandError {
-  return new CommandError('file-exists', `${path} is there already, and is not replaced`, { path });
+  return new CommandError('file-exists', `${path} already exists, and was not replaced`, { path });
 }
 
 /** Turns an error of the file system into a sentence. Returns other errors unchanged. */
@@ -151,7 +151,7 @@ export function unreadable(error: unknown, path: string): unknown {
 }
 
 function wordsOf(error: unknown): string {
-  if (hasErrorCode(error, 'ENOENT')) return 'it is not there';
+  if (hasErrorCode(error, 'ENOENT')) return 'it does not exist';
   if (hasErrorCode(error, 'EACCES', 'EPERM')) return 'this user has no permission';
   if (hasErrorCode(error, 'EISDIR')) return 'it is a directory';
   if (hasErrorCode(error, 'EEXIST', 'ENOTDIR')) return 'there is a file in its place';

@@ -43,10 +43,10 @@ export class ApiError extends Error {
   /** @throws TypeError for an unknown code; RangeError for a `retryAfterMs` outside its range */
   constructor(code: ApiErrorCode, message: string, values: ApiErrorValues = {}) {
     super(message, values.cause === undefined ? undefined : { cause: values.cause });
-    if (!isApiErrorCode(code)) throw new TypeError(`"${code}" is no code of an ApiError`);
+    if (!isApiErrorCode(code)) throw new TypeError(`"${code}" is not a valid code of an ApiError`);
     const { retryAfterMs = 0 } = values;
     if (!(retryAfterMs >= 0 && retryAfterMs <= Number.MAX_SAFE_INTEGER)) {
-      throw new RangeError(`retryAfterMs must be 0 to 2^53−1, and is ${retryAfterMs}`);
+      throw new RangeError(`retryAfterMs must be 0 to 2^53−1, got ${retryAfterMs}`);
     }
     this.name = 'ApiError';
     this.code = code;
@@ -87,7 +87,7 @@ export function notLeader(leader: LeaderHint | undefined, retryAfterMs?: number)
   if (leader === undefined) {
     return new ApiError('NO_LEADER', 'the cluster has no leader at the moment: try again', { retryAfterMs });
   }
-  const text = `only the leader does this, and that is "${leader.id}" at ${leader.address}`;
+  const text = `this node is not the leader: send the request to "${leader.id}" at ${leader.address}`;
   return new ApiError('NOT_LEADER', text, { leader, retryAfterMs });
 }
 

@@ -35,7 +35,7 @@ export function checkHandshake(theirs: Handshake | undefined, sides: HandshakeSi
     const whose = principal.kind === 'node' ? `node "${principal.nodeId}"` : `client "${principal.subject}"`;
     throw new ApiError(
       'PERMISSION_DENIED',
-      `the certificate is that of ${whose}, which speaks as node "${theirs.nodeId}"`,
+      `the certificate belongs to ${whose}, but the handshake names node "${theirs.nodeId}"`,
     );
   }
   const isNew = theirs.clusterId === '' || self.clusterId === '';
@@ -47,7 +47,10 @@ export function checkHandshake(theirs: Handshake | undefined, sides: HandshakeSi
   const isMeantStorage = theirs.toStorageId === '' || theirs.toStorageId === self.storageId;
   if (!isMeant || !isMeantStorage) {
     const meant = `"${theirs.toNodeId}@${theirs.toStorageId}"`;
-    throw new ApiError('WRONG_NODE', `${meant} was meant, and here is "${self.nodeId}@${self.storageId}"`);
+    throw new ApiError(
+      'WRONG_NODE',
+      `the caller expected ${meant}, but this node is "${self.nodeId}@${self.storageId}"`,
+    );
   }
   if (theirs.protocolMax < self.protocolMin) throw tooOld(theirs, self);
   if (self.protocolMax < theirs.protocolMin) throw tooOld(self, theirs);

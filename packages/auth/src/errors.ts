@@ -73,7 +73,7 @@ export function fileError(error: unknown, doing: string, path: string): AuthErro
   return new AuthError('file', `cannot ${doing} ${path}: ${why}`, { path, cause: error });
 }
 
-/** What an error of unknown type says. */
+/** The message of an error of unknown type. */
 export function wordsOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }

@@ -22,7 +22,7 @@ export interface KvErrorOptions extends ErrorOptions {
 
 export function notLeader(leader: MemberId | null): KvError {
   const hint = leader === null ? 'no leader is known: try again in a moment' : `ask ${leader}`;
-  return new KvError('not-leader', `this member does not lead, so nothing was written: ${hint}`, { leader });
+  return new KvError('not-leader', `this member is not the leader, so nothing was written: ${hint}`, { leader });
 }
 
 export function closed(): KvError {

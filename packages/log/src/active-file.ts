@@ -38,7 +38,7 @@ export class ActiveFile {
   }
 
   /**
-   * Writes a group behind the last batch.
+   * Writes a group after the last batch.
    *
    * @param bytes its size
    */
@@ -75,7 +75,7 @@ export class ActiveFile {
     return next.every((byte) => byte === 0);
   }
 
-  /** Cuts off everything behind the last batch. */
+  /** Cuts off everything after the last batch. */
   async cut(): Promise<void> {
     this.#paddingEnd = 0;
     this.#cutAt = undefined;

@@ -41,7 +41,7 @@ export async function requireFreshDirectory(directory: LogDirectory, found: read
   if (stranger !== undefined) {
     throw new LogError(
       'wrong-directory',
-      `${directory.path} is no log, and not empty: it holds ${stranger}${strangers.length > 1 ? ` and ${strangers.length - 1} more` : ''}. Name an empty directory, or one that does not exist`,
+      `${directory.path} is neither a log nor empty: it contains ${stranger}${strangers.length > 1 ? ` and ${strangers.length - 1} more` : ''}. Name an empty directory, or one that does not exist`,
       { path: directory.path },
     );
   }

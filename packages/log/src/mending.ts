@@ -105,10 +105,10 @@ class SegmentCopy {
       },
     });
     if (at < bytes.length) {
-      const found = problem ?? `batches behind index ${throughIndex}, or half of one`;
+      const found = problem ?? `batches after index ${throughIndex}, or half of one`;
       throw new LogError(
         'mend',
-        `cannot mend ${this.#segment.file} behind index ${previous.index}: ${found}. Fetch the batches from another replica`,
+        `cannot mend ${this.#segment.file} after index ${previous.index}: ${found}. Fetch the batches from another replica`,
       );
     }
     this.#home.directory.write(this.#file, this.#segment.file, [bytes], this.#bytes);

@@ -145,7 +145,7 @@ export class Segment {
     this.end = positionOf(before);
   }
 
-  /** The segment after everything behind a batch boundary is removed. */
+  /** The segment after everything after a batch boundary is removed. */
   cutAt({ position, previous }: ScanPoint): Segment {
     const index = new SparseIndex(this.base);
     for (const entry of this.#index?.entries() ?? []) if (entry.position < position) index.add(entry);

@@ -204,7 +204,10 @@ export class SegmentedLog implements Log {
     this.#requireWritable();
     const start = known === undefined ? undefined : checkedPosition(known);
     if (start !== undefined && start.index !== index - 1) {
-      throw new LogError('settings', `expected the point before index ${index}, got that behind index ${start.index}`);
+      throw new LogError(
+        'settings',
+        `expected the point before index ${index}, got the one after index ${start.index}`,
+      );
     }
     const { segments, writer } = this.#parts;
     await writer.change(async () => {
@@ -227,7 +230,7 @@ export class SegmentedLog implements Log {
   async mend(segmentId: number, fetch: FetchBatches): Promise<void> {
     this.#requireWritable();
     if (typeof fetch !== 'function') {
-      throw new LogError('settings', `fetch: expected a function that brings batches, got ${inspect(fetch)}`);
+      throw new LogError('settings', `fetch: expected a function that returns batches, got ${inspect(fetch)}`);
     }
     await this.#mender.mend(segmentId, fetch);
   }
@@ -360,7 +363,7 @@ function closedError(): LogError {
 }
 
 function noBatch(found: unknown): LogError {
-  const message = `expected a batch in a Buffer, got ${inspect(found, { depth: 0 })}: make one of records with encodeBatch`;
+  const message = `expected a batch in a Buffer, got ${inspect(found, { depth: 0 })}: create one with encodeBatch`;
   return new LogError('invalid-batch', message);
 }
 

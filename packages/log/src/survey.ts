@@ -111,7 +111,7 @@ async function scanExactly(file: OpenFile, from: ScanPoint, options: ScanOptions
   try {
     return await scan(file, from, { ...options, windowBytes: headerBytes, read: readExactly });
   } catch (error) {
-    const doing = `read the segment behind byte ${from.position}, where a torn write cannot be told from lost records`;
+    const doing = `read the segment after byte ${from.position}, where a torn write looks the same as lost records`;
     throw fileError(error, doing, path);
   }
 }

@@ -48,17 +48,17 @@ function isStamped(batch: Buffer): boolean {
 }
 
 function moreThanOne(bytes: number, length: number): BatchError {
-  return new BatchError(
-    'length',
-    `the batch is ${length} bytes long, found ${bytes}: hand over one batch and nothing behind it`,
-    { at: fieldAt.length, expected: bytes, found: length },
-  );
+  return new BatchError('length', `the batch is ${length} bytes long, found ${bytes}: pass exactly one batch`, {
+    at: fieldAt.length,
+    expected: bytes,
+    found: length,
+  });
 }
 
 function unwanted(type: BatchType, types: readonly BatchType[]): BatchError {
   return new BatchError(
     'type',
-    `batch type ${type} may not come in here, expected ${types.join(' or ')}: a producer sends data batches`,
+    `batch type ${type} is not allowed here, expected ${types.join(' or ')}: a producer sends data batches`,
     { at: fieldAt.type, expected: types[0], found: type },
   );
 }

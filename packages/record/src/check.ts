@@ -142,7 +142,7 @@ function topOf(buffer: Buffer, at: number): number {
 function wrongHeaderCrc(at: number, expected: number, found: number): BatchError {
   return new BatchError(
     'header-checksum',
-    `header checksum of the batch at byte ${at} is ${hex(found)}, its bytes give ${hex(expected)}: they are damaged or no batch; take it from another replica or have it sent again`,
+    `header checksum of the batch at byte ${at} is ${hex(found)}, its bytes give ${hex(expected)}: they are damaged, or are not a batch; take it from another replica or have it sent again`,
     { at, expected, found },
   );
 }
@@ -169,7 +169,7 @@ function wrongLength(at: number, found: number, batchBytesMax: number): BatchErr
 function cutShort(at: number, expected: number, found: number): BatchError {
   return new BatchError(
     'truncated',
-    `the batch at byte ${at} is ${expected} bytes long, found ${found}: wait for the rest, or take it for torn`,
+    `the batch at byte ${at} is ${expected} bytes long, found ${found}: wait for the rest, or treat it as a torn write`,
     { at, expected, found },
   );
 }
@@ -209,7 +209,7 @@ function wrongCount(
 function endsTooFar(at: number, found: number): BatchError {
   return new BatchError(
     'number',
-    `the batch at byte ${at} ends at an offset above 2^53 − 1, and nothing is rounded: the log is full, or no version of this program wrote it`,
+    `the batch at byte ${at} ends at an offset above 2^53 − 1: the log is full, or no version of this program wrote it`,
     { at: at + fieldAt.baseOffset, expected: Number.MAX_SAFE_INTEGER, found },
   );
 }

@@ -121,7 +121,7 @@ export function requireHeader(buffer: Buffer, at: number): void {
 function noHeader(at: number, found: number): BatchError {
   return new BatchError(
     'truncated',
-    `a batch header is ${headerBytes} bytes, found ${found} at byte ${at}: wait for the rest, or take the bytes for torn`,
+    `a batch header is ${headerBytes} bytes, found ${found} at byte ${at}: wait for the rest, or treat the bytes as a torn write`,
     { at, expected: headerBytes, found },
   );
 }
@@ -167,7 +167,7 @@ export function typeOf(buffer: Buffer, at = 0): BatchType {
   throw new BatchError(
     'type',
     type === 0
-      ? `batch type at byte ${at + fieldAt.type} is 0, which is never written: these bytes are no batch`
+      ? `batch type at byte ${at + fieldAt.type} is 0, which is never written: these bytes are not a batch`
       : `batch type ${type} at byte ${at + fieldAt.type} is unknown to this version, and a batch is never skipped: upgrade`,
     { at: at + fieldAt.type, found: type },
   );

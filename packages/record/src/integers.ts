@@ -71,7 +71,7 @@ function notIn(field: string, value: number, min: number, max: number): BatchErr
 function unsafe(field: string, at: number, found: bigint): BatchError {
   return new BatchError(
     'number',
-    `${field} at byte ${at} is ${found}: expected at most 2^53 − 1 either side of zero, and nothing is rounded; no version of this program wrote it`,
+    `${field} at byte ${at} is ${found}: expected a number within ±(2^53 − 1); no version of this program wrote it`,
     { at, expected: Number.MAX_SAFE_INTEGER, found },
   );
 }

@@ -122,7 +122,7 @@ export function records(batch: Buffer): Iterable<RecordView> {
 function notBuffer(found: unknown): BatchError {
   return new BatchError(
     'record',
-    `a batch to read must be a Buffer, got ${inspect(found, { maxArrayLength: 0 })}: make one of a Uint8Array with Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)`,
+    `a batch to read must be a Buffer, got ${inspect(found, { maxArrayLength: 0 })}: convert a Uint8Array with Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)`,
   );
 }
 

@@ -100,7 +100,7 @@ function headersLength(headers: readonly RecordHeader[]): number {
     if (loneSurrogate.test(key)) {
       throw new BatchError(
         'record',
-        `the header key ${JSON.stringify(key)} has half a surrogate pair, expected Unicode text: UTF-8 cannot say it`,
+        `the header key ${JSON.stringify(key)} has half a surrogate pair, expected Unicode text: UTF-8 cannot encode it`,
       );
     }
     const keyLength = Buffer.byteLength(key);

@@ -141,15 +141,14 @@ function notShortest(at: number, found: number): BatchError {
 function unfinished(at: number, end: number): BatchError {
   return new BatchError(
     'record',
-    `the varint at byte ${at} goes on past byte ${end}, where what it belongs to ends: the body was not encoded as records`,
+    `the varint at byte ${at} continues past byte ${end}, the end of its record or batch: the body was not encoded as records`,
     { at, expected: end },
   );
 }
 
 function tooLarge(at: number): BatchError {
-  return new BatchError(
-    'number',
-    `the varint at byte ${at} is outside of ±(2^53 − 1), and nothing is rounded: use a smaller number`,
-    { at, expected: Number.MAX_SAFE_INTEGER },
-  );
+  return new BatchError('number', `the varint at byte ${at} is outside of ±(2^53 − 1): use a smaller number`, {
+    at,
+    expected: Number.MAX_SAFE_INTEGER,
+  });
 }

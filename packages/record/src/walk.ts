@@ -163,7 +163,7 @@ function outside(part: string, at: number, found: number, end: number): BatchErr
   const expected = end - at;
   return new BatchError(
     'record',
-    `the ${part} at byte ${at} has length ${found}, expected at most ${expected}, up to where what holds it ends: the body was not encoded as records`,
+    `the ${part} at byte ${at} has length ${found}, expected at most ${expected}, the rest of its record or batch: the body was not encoded as records`,
     { at, expected, found },
   );
 }
@@ -188,7 +188,7 @@ function unused(at: number, end: number): BatchError {
 function timeOutside(at: number, found: number): BatchError {
   return new BatchError(
     'number',
-    `the record's time, before byte ${at}, is about ${found} ms, expected at most 2^53 − 1 either side of the epoch, and nothing is rounded: use a smaller time`,
+    `the record's time, before byte ${at}, is about ${found} ms, expected a time within ±(2^53 − 1) ms of 1970: use a smaller time`,
     { at, expected: Number.MAX_SAFE_INTEGER, found },
   );
 }

@@ -7,7 +7,7 @@ it('an error says what was expected, found and to do, and has the values as fiel
   const torn = goldenStamped.subarray(0, 80);
   const error = new BatchError(
     'truncated',
-    'the batch at byte 0 is 115 bytes long, found 80: wait for the rest, or take it for torn',
+    'the batch at byte 0 is 115 bytes long, found 80: wait for the rest, or treat it as a torn write',
     {
       at: 0,
       expected: 115,

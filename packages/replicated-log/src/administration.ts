@@ -81,7 +81,7 @@ export class Administration {
     const { applied } = state;
     if (beforeOffset > applied.nextOffset) {
       const bounds = { first: state.start.nextOffset, end: applied.nextOffset };
-      const message = `offset ${beforeOffset} is behind the log's end, ${bounds.end}: nothing was trimmed`;
+      const message = `offset ${beforeOffset} is past the log's end, ${bounds.end}: nothing was trimmed`;
       throw new ReplicatedLogError('out-of-range', message, { requested: beforeOffset, ...bounds });
     }
     if (beforeOffset > state.start.nextOffset) {
@@ -135,7 +135,7 @@ export class Administration {
     try {
       await this.#with.group.read();
     } catch (cause) {
-      const message = 'no leader has confirmed how far the log goes: try again';
+      const message = 'no leader has confirmed the end of the log: try again';
       throw new ReplicatedLogError('unconfirmed', message, { cause });
     }
   }

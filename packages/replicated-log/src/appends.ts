@@ -104,6 +104,6 @@ function batchOf({ index, term, data }: Entry): Buffer {
   const batch = bufferOf(data);
   if (indexOf(batch) === index && termOf(batch) === term) return batch;
   throw new TypeError(
-    `entry ${index} of term ${term} must be a batch stamped so, found ${indexOf(batch)} of term ${termOf(batch)}`,
+    `entry ${index} of term ${term} must be a batch with that index and term, found ${indexOf(batch)} of term ${termOf(batch)}`,
   );
 }

@@ -155,9 +155,7 @@ export class BatchFormat implements EntryFormat {
   #endBefore(index: Index): LogPosition {
     const end = this.#end ?? this.#with.tail();
     if (end.index === index - 1) return end;
-    throw new Error(
-      `entry ${index} is to follow a log that ends with ${end.index}: its storage is not in step with it`,
-    );
+    throw new Error(`entry ${index} cannot follow a log that ends with ${end.index}: Raft and its storage disagree`);
   }
 }
 

@@ -82,6 +82,6 @@ function parsed(bytes: Buffer): { readonly state: Readonly<Record<string, unknow
     // Reported below.
   }
   throw new TypeError(
-    `expected the derived state of a log, found ${bytes.byteLength} other bytes: a snapshot of a log is what its logMachine gives`,
+    `expected the derived state of a log, found ${bytes.byteLength} other bytes: use a snapshot that logMachine has created`,
   );
 }

@@ -122,7 +122,7 @@ export class ReplicatedLogError extends Error implements ReplicatedLogErrorField
 
 export function notLeader(leader: MemberId | null): ReplicatedLogError {
   const hint = leader === null ? 'no leader is known: try again in a moment' : `ask ${leader}`;
-  return new ReplicatedLogError('not-leader', `this member does not lead, so nothing was appended: ${hint}`, {
+  return new ReplicatedLogError('not-leader', `this member is not the leader, so nothing was appended: ${hint}`, {
     leader,
   });
 }
@@ -148,7 +148,7 @@ export function closed(): ReplicatedLogError {
 }
 
 export function failed(cause: unknown): ReplicatedLogError {
-  const message = 'this member has failed, and appends and serves nothing any more: ask another';
+  const message = 'this member has failed, and no longer serves appends or reads: use another member';
   return new ReplicatedLogError('failed', message, { cause });
 }
 

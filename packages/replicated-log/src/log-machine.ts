@@ -17,10 +17,7 @@ export function logMachine({ state }: Pick<LogStorage, 'state'>, onApplied: () =
     snapshot: () => {
       const { index } = state.start;
       if (index > 0) return { index, data: state.encode() };
-      throw new RaftError(
-        'ERR_RAFT_NOTHING_APPLIED',
-        'the log is whole: nothing was trimmed that a snapshot stands for',
-      );
+      throw new RaftError('ERR_RAFT_NOTHING_APPLIED', 'the log has no snapshot, because nothing was trimmed');
     },
     restore: (snapshot: Uint8Array): void => {
       state.restore(snapshot);

@@ -206,7 +206,7 @@ export class Reader {
     } catch (cause) {
       this.#requireOpen();
       signal?.throwIfAborted();
-      const message = 'no leader has confirmed how far the log goes: try again, or read without asking for it';
+      const message = 'no leader has confirmed the end of the log: try again, or read without this confirmation';
       throw new ReplicatedLogError('unconfirmed', message, { cause });
     }
   }

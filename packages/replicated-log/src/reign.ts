@@ -100,7 +100,7 @@ export class Reign {
     if (isClosed) return { kind: 'refuse', error: logClosed(this.#nextOffset), after: this.#tail };
     if (expectedOffset === undefined || expectedOffset === this.#nextOffset) return judgement;
     const actual = this.#nextOffset;
-    const message = `the next record gets offset ${actual}, not ${expectedOffset}, so nothing was appended: look at what came in between`;
+    const message = `the next record gets offset ${actual}, not ${expectedOffset}, so nothing was appended: read the last records, then try again`;
     const error = new ReplicatedLogError('offset-mismatch', message, { expected: expectedOffset, actual });
     return { kind: 'refuse', error, after: this.#tail };
   }

@@ -102,7 +102,7 @@ export class Repairs {
     return `${this.#directory}/REPAIRS`;
   }
 
-  /** The damage of a segment behind the log's start. Trimmed batches are not needed any more. */
+  /** The damage of a segment after the log's start. Trimmed batches are not needed any more. */
   #holes(segmentId: number): readonly Damage[] {
     const { damage, start } = this.#log;
     return damage

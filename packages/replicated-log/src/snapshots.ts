@@ -116,7 +116,7 @@ export class Snapshots {
     if (start.index <= this.newestIndex) return undefined;
     const placed = this.#configurations.at(start.index);
     if (placed === undefined) {
-      const message = `the snapshot of entry ${start.index} cannot be read, and the members as of there are not known. Nothing was changed. Rebuild this replica from its peers under a new storage id`;
+      const message = `the snapshot of entry ${start.index} cannot be read, so the members at that entry are unknown. Nothing was changed. Rebuild this replica from its peers under a new storage id`;
       throw new RaftError('ERR_RAFT_STORAGE', message);
     }
     const state = await stateAtStart(this.#log, this.newest?.data);
@@ -246,6 +246,6 @@ function positionIn({ meta, data }: Snapshot): LogPosition {
   const { start: position } = decodeState(data);
   if (position.index === meta.index && position.term === meta.term) return position;
   throw new TypeError(
-    `the snapshot of entry ${meta.index} of term ${meta.term} holds the state of a log that starts behind entry ${position.index} of term ${position.term}`,
+    `the snapshot of entry ${meta.index} of term ${meta.term} holds the state of a log that starts after entry ${position.index} of term ${position.term}`,
   );
 }

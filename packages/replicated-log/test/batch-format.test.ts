@@ -65,7 +65,7 @@ describe('a leader', () => {
   });
 
   test('refuses to continue when the log on disk ends elsewhere', () => {
-    expect(() => format.place('noop', nothing, 9, 3)).toThrow(/entry 9 is to follow a log that ends with 4/);
+    expect(() => format.place('noop', nothing, 9, 3)).toThrow(/entry 9 cannot follow a log that ends with 4/);
   });
 });
 

@@ -110,7 +110,7 @@ test('entries whose bytes say something else are not written', async () => {
   const storage = await open(new SimulatedDisk());
   const wrong = { ...big(1), term: 2 };
   await expect(storage.write([persist({ entries: [wrong] })])).rejects.toThrow(
-    /entry 1 of term 2 must be a batch stamped so/,
+    /entry 1 of term 2 must be a batch with that index and term/,
   );
   expect((await storage.load()).lastIndex).toBe(0);
 });
@@ -291,8 +291,8 @@ test('a snapshot that is no state of this log at that entry is refused', async (
   await storage.write([persist({ entries: bigs(1, 3) })]);
   const save = (data: Uint8Array): Promise<void> =>
     storage.write([{ kind: 'save-snapshot', snapshot: meta(2, 1), data, logStart: 2 }]);
-  await expect(save(Buffer.from('something'))).rejects.toThrow(/what its logMachine gives/);
-  await expect(save(await stateAt(storage, 3))).rejects.toThrow(/holds the state of a log that starts behind entry 3/);
+  await expect(save(Buffer.from('something'))).rejects.toThrow(/that logMachine has created/);
+  await expect(save(await stateAt(storage, 3))).rejects.toThrow(/holds the state of a log that starts after entry 3/);
 });
 
 test('given a hole right before a snapshot ends, when it is installed, then the log starts behind it and what follows stays', async () => {

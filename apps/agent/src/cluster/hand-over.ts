@@ -84,12 +84,12 @@ export function successorOf({ member }: Group, node: string, preferences: Prefer
     if (named !== undefined) return named;
     const isMember = [...membersOf(configuration.configuration)].some((each) => nodeOf(each) === node);
     const code = isMember ? 'FAILED_PRECONDITION' : 'MEMBER_NOT_FOUND';
-    throw new ApiError(code, `"${node}" is no voter, and cannot lead`, { metadata: { node } });
+    throw new ApiError(code, `"${node}" is not a voter, so it cannot become the leader`, { metadata: { node } });
   }
   const others = members.filter((each) => each.member !== self && voters.includes(each.member));
   const [best] = others.sort(bySuitability(preferences));
   if (best !== undefined) return best.member;
-  throw new ApiError('FAILED_PRECONDITION', 'there is no other voter who could lead');
+  throw new ApiError('FAILED_PRECONDITION', 'there is no other voter that could become the leader');
 }
 
 /** Compares voters by a list of ranks. At the first difference, the higher rank wins. */

@@ -32,7 +32,7 @@ export interface ReconcilerComponents {
   readonly onlyVoter?: () => string | undefined;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Rung when gossip has news, or the leader changes. */
+  /** Notified when gossip has news, or the leader changes. */
   readonly wakeup: Wakeup;
 }
 

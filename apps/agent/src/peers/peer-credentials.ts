@@ -41,7 +41,8 @@ export async function openPeerTls({ authenticate, tls, onRefused }: PeerTlsCompo
     checkServerIdentity: (_host: string, certificate: PresentedCertificate & PresentedChain): Error | undefined => {
       const answer = authenticate(certificate);
       if ('refused' in answer) return new Error(`expected ${expected}: ${answer.refused}`);
-      if (!isMeant(answer.principal)) return new Error(`expected ${expected}, found the certificate of another holder`);
+      if (!isMeant(answer.principal))
+        return new Error(`expected ${expected}, found a certificate with another identity`);
       return tls.problemOfServer(certificate);
     },
   });

@@ -176,7 +176,7 @@ export class AdminService implements Handlers<Definition> {
       await log.member.transfer(target);
       await wakeup.until(() => log.member.leader !== null, { everyMs, signal });
       if (log.member.leader !== target) {
-        throw new ApiError('ABORTED', `"${nodeOf(target)}" did not take over in time, and leadership is elsewhere`);
+        throw new ApiError('ABORTED', `"${nodeOf(target)}" did not take over in time, and is not the leader`);
       }
     });
     return { leaderId: nodeOf(log.member.leader ?? log.member.self), term: BigInt(log.member.status.term) };

@@ -158,7 +158,7 @@ function inWords(
     ['durability', durability.sentence],
     [
       'machine',
-      `${some(cores, 'core')} of ${cpu}, ${size(memoryBytes)}, ${system}, Node.js ${node}; client and what else runs here share it`,
+      `${some(cores, 'core')} of ${cpu}, ${size(memoryBytes)}, ${system}, Node.js ${node}; shared with the client and other processes`,
     ],
     ...(result.verified === undefined ? [] : ([['verified', verdict(result.verified)]] as const)),
   ]);

@@ -137,7 +137,7 @@ function tellUnreachable(nodes: readonly string[], invocation: Invocation): void
 
 async function firstKeyOf(file: string, invocation: Invocation): Promise<Buffer> {
   const text = decodeText(await readArgument(file, { bytesMax: keyringBytesMax }, invocation));
-  // As nodes read it: `#` begins a comment, also behind a key.
+  // As nodes read it: `#` begins a comment, also after a key.
   const lines = text.split('\n').map((line) => line.replace(/#.*$/, '').trim());
   const first = lines.find((line) => line !== '');
   if (first !== undefined && /^[0-9A-Fa-f]{64}$/.test(first)) return Buffer.from(first, 'hex');

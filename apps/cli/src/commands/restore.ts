@@ -163,7 +163,7 @@ async function requireNew(dir: string, { files }: Pick<World, 'files'>): Promise
   try {
     const found = (await files.list(dir)).find((name) => name !== 'lost+found');
     if (found === undefined) return;
-    throw new CommandError('file-exists', `${join(dir, found)} is there already: name a new directory`, { path: dir });
+    throw new CommandError('file-exists', `${join(dir, found)} already exists: name a new directory`, { path: dir });
   } catch (error) {
     if (!hasErrorCode(error, 'ENOENT')) throw unreadable(error, dir);
   }

@@ -180,7 +180,7 @@ export class LocalCluster {
       const at = hasOneEnded.indexOf(true);
       if (at >= 0 && told[at]!.isPortTaken) return false;
       if (at >= 0) throw failed(`${nodes[at]!.nodeId} has ended: ${told[at]!.trouble || 'its log is empty'}`);
-      await this.#lookAgain(untilMs, 'they do not serve');
+      await this.#lookAgain(untilMs, 'the nodes are not ready');
     }
   }
 
@@ -188,7 +188,7 @@ export class LocalCluster {
     const untilMs = this.#world.clock.monotonicMs() + startMs;
     for (;;) {
       if (await this.#doAllVote().catch(falseWithoutLeader)) return;
-      await this.#lookAgain(untilMs, 'they do not all vote');
+      await this.#lookAgain(untilMs, 'some nodes are not voters yet');
     }
   }
 

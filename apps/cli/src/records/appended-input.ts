@@ -12,7 +12,7 @@ export interface InputPosition {
 
 /**
  * Which part of an input is in the log. A producer appends in order and without gaps, so everything
- * up to the last acknowledged record is there, and nothing behind the last one whose outcome is
+ * up to the last acknowledged record is there, and nothing after the last one whose outcome is
  * unknown.
  */
 export class AppendedInput {

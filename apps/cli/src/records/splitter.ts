@@ -17,7 +17,7 @@ export interface SplitterSettings {
 }
 
 /**
- * Splits a stream of bytes at each delimiter. The rest behind the last delimiter is a piece, too,
+ * Splits a stream of bytes at each delimiter. The rest after the last delimiter is a piece, too,
  * unless it is empty.
  */
 export class Splitter {
@@ -52,7 +52,7 @@ export class Splitter {
     if (this.#rest.length > pieceBytesMax + delimiter.length) this.#refuse(this.#count + 1);
   }
 
-  /** The piece behind the last delimiter, if there is one. */
+  /** The piece after the last delimiter, if there is one. */
   *end(): Generator<Piece> {
     if (this.#rest.length > 0) yield this.#piece(this.#rest);
     this.#rest = Buffer.alloc(0);

@@ -48,7 +48,7 @@ it('init writes a policy that allows root everything, and replaces no file', asy
   }
   expect(await run('acl', 'init', 'new.csv')).toMatchObject({
     status: 2,
-    err: expect.stringContaining('is there already'),
+    err: expect.stringContaining('already exists'),
   });
 });
 

@@ -13,7 +13,7 @@ it('-C refuses a missing directory with exit status 2', async () => {
   expect(await typed(['-C', '/nowhere', 'agent', '--insecure'])).toEqual({
     status: 2,
     out: '',
-    err: 'commitlog: /nowhere cannot be read: it is not there\n',
+    err: 'commitlog: /nowhere cannot be read: it does not exist\n',
   });
 });
 

@@ -168,7 +168,7 @@ describe('refuses with exit status 2 and changes nothing', () => {
       ['cert', 'client', 'a', '--days', '3650'],
       /authority itself expires|days/,
     ],
-    ['an existing file', ['cert', 'client', 'root'], /root\.crt is there already, and is not replaced/],
+    ['an existing file', ['cert', 'client', 'root'], /root\.crt already exists, and was not replaced/],
     ['one name twice', ['cert', 'node', 'n1', 'n1'], /"n1" and "n1" would both have their private key in \S+n1\.key/],
     ['two names, one file', ['cert', 'client', 'a/b', 'a_b'], /"a\/b" and "a_b" would both/],
     ['a file in place of the directory', ['cert', 'client', 'a', '--out', 'root.crt'], /there is a file in its place/],
@@ -194,9 +194,9 @@ it('writes a subject with slashes into the chosen directory', async () => {
 
 describe('renew refuses a certificate without its private key', () => {
   it.each([
-    ['whose key is elsewhere', 'moved.crt', /moved\.key cannot be read: it is not there/],
+    ['whose key is elsewhere', 'moved.crt', /moved\.key cannot be read: it does not exist/],
     ['next to another key', 'b.crt', /b\.key is not the key of \S+b\.crt: nothing was changed/],
-    ['from the register of the CA', 'ca/issued', /\.key cannot be read: it is not there/],
+    ['from the register of the CA', 'ca/issued', /\.key cannot be read: it does not exist/],
   ])('%s', async (_, named, message) => {
     const { dir, run } = await authority();
     await run('cert', 'client', 'a', 'b');

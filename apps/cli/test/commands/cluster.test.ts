@@ -64,7 +64,10 @@ describe('a healthy cluster of three', () => {
     const empty = await run('cluster', 'transfer', '');
     expect(empty).toMatchObject({ status: 2, err: expect.stringContaining('found an empty string') });
     const { status, err } = await run('cluster', 'transfer', 'n9');
-    expect({ status, err }).toEqual({ status: 4, err: 'commitlog: "n9" is no voter, and cannot lead\n' });
+    expect({ status, err }).toEqual({
+      status: 4,
+      err: 'commitlog: "n9" is not a voter, so it cannot become the leader\n',
+    });
   });
 
   it('drain names the next step, and --cancel ends it', async () => {
@@ -179,7 +182,7 @@ describe('who answers', () => {
     const files = '--tls-ca /nowhere/ca.crt --tls-cert /nowhere/me.crt --tls-key /nowhere/me.key';
     const { status, err } = await typed(['cluster', 'status', ...files.split(' ')]);
     expect(status).toBe(2);
-    expect(err).toMatch(/^commitlog: \/nowhere\/\S+ cannot be read: it is not there\n$/);
+    expect(err).toMatch(/^commitlog: \/nowhere\/\S+ cannot be read: it does not exist\n$/);
   });
 });
 

@@ -60,7 +60,7 @@ describe('config show', () => {
   it('names a missing file', async () => {
     const { status, err } = await typed(['config', 'show', '--config', '/nowhere/n1.yaml']);
     expect(status).toBe(2);
-    expect(err).toBe('commitlog: /nowhere/n1.yaml cannot be read: it is not there\n');
+    expect(err).toBe('commitlog: /nowhere/n1.yaml cannot be read: it does not exist\n');
   });
 });
 

@@ -15,7 +15,7 @@ it('generate creates a new key on standard output or in a private file', async (
   const written = await readFile(path, 'utf8');
   expect(await typed(['keyring', 'generate', path])).toMatchObject({
     status: 2,
-    err: expect.stringContaining('is there already'),
+    err: expect.stringContaining('already exists'),
   });
   expect(await readFile(path, 'utf8')).toBe(written);
 });

@@ -216,7 +216,7 @@ describe('explains each error in one line', () => {
     ['two keys', ['produce', '--key', 'a', '--key', 'b'], 2, /--key is given twice: "a" and "b"/],
     ['an empty log name', ['consume', '--log', ''], 2, /found an empty string/],
     ['a header without a name', ['produce', '--header', '=x'], 2, /Expected name=value/],
-    ['a missing file', ['produce', '--file', '/nowhere'], 2, /\/nowhere cannot be read: it is not there/],
+    ['a missing file', ['produce', '--file', '/nowhere'], 2, /\/nowhere cannot be read: it does not exist/],
   ])('%s', async (_, args, expected, message) => {
     const { status, err } = await run(args);
     expect(status).toBe(expected);

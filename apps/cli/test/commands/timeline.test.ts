@@ -52,7 +52,7 @@ it('refuses to replace an existing page', async () => {
   const { dir, trace } = await traceOf(line);
   await writeFile(join(dir, 'trace.html'), 'mine');
   const { status, err } = await typed(['timeline', trace]);
-  expect({ status, err }).toEqual({ status: 2, err: expect.stringContaining('is there already, and is not replaced') });
+  expect({ status, err }).toEqual({ status: 2, err: expect.stringContaining('already exists, and was not replaced') });
   expect(await readFile(join(dir, 'trace.html'), 'utf8')).toBe('mine');
 });
 
@@ -79,7 +79,7 @@ it('reports a missing file', async () => {
   const { dir } = await scratch();
   expect(await typed(['timeline', join(dir, 'none')])).toMatchObject({
     status: 2,
-    err: expect.stringContaining('it is not there'),
+    err: expect.stringContaining('it does not exist'),
   });
 });
 

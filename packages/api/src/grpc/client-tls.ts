@@ -209,6 +209,6 @@ function contextOf(material: TlsMaterial): SecureContext {
     return createSecureContext({ ca, cert, key, minVersion: 'TLSv1.3' });
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error);
-    throw new TlsMaterialError('certificates', `OpenSSL does not take the certificates: ${why}`, error);
+    throw new TlsMaterialError('certificates', `OpenSSL refuses the certificates: ${why}`, error);
   }
 }

@@ -137,7 +137,7 @@ export class Guard {
   #authenticate(): Principal {
     if (this.#security === 'insecure') return anonymous;
     const { certificate } = this.#attempt;
-    if (certificate === undefined) throw this.#refused('UNAUTHENTICATED', 'the caller has shown no certificate');
+    if (certificate === undefined) throw this.#refused('UNAUTHENTICATED', 'the caller has presented no certificate');
     const found = this.#security.authenticator.authenticate(certificate);
     if ('principal' in found) return found.principal;
     throw this.#refused('UNAUTHENTICATED', `the caller's certificate is not accepted: ${found.refused}`);

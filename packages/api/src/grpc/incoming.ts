@@ -17,7 +17,7 @@ export function once<T>(iterate: () => AsyncGenerator<T, void, void>): AsyncIter
   let isTaken = false;
   return {
     [Symbol.asyncIterator]: () => {
-      if (isTaken) throw new TypeError('a stream is iterated once: keep its iterator to go on later');
+      if (isTaken) throw new TypeError('a stream can be iterated only once: keep its iterator to continue later');
       isTaken = true;
       return iterate();
     },
@@ -58,7 +58,7 @@ export async function* incoming<T>(stream: Readable, reason: () => Error | undef
     stream.off('readable', onReadable);
     stopWatching();
   }
-  if (end.error) throw reason() ?? new ApiError('CANCELLED', 'the stream broke off', { cause: end.error });
+  if (end.error) throw reason() ?? new ApiError('CANCELLED', 'the stream ended unexpectedly', { cause: end.error });
 }
 
 /** Node has no option for this after a stream is created. */

@@ -94,7 +94,7 @@ export function defaultDeadline(deadlineMs = 10_000): number {
 
 function requireWithin(name: string, value: number, min: number, max: number): void {
   if (Number.isInteger(value) && value >= min && value <= max) return;
-  throw new RangeError(`${name} must be an integer from ${min} to ${max}, and is ${value}`);
+  throw new RangeError(`${name} must be an integer from ${min} to ${max}, got ${value}`);
 }
 
 export const limitsDefault: Limits = {

@@ -124,7 +124,7 @@ export class ApiServer {
    *   started
    */
   serve<S extends ServiceDefinition>(service: S, handlers: Handlers<S>): this {
-    if (this.#started !== undefined) throw new TypeError(`${service.fullName} comes too late: the server has started`);
+    if (this.#started !== undefined) throw new TypeError(`${service.fullName} cannot be added: the server has started`);
     for (const method of Object.values(service.methods)) {
       this.#requirements.set(pathOf(service, method), requirementOf(service, method));
     }
@@ -292,5 +292,5 @@ function isLoopback(address: string): boolean {
 }
 
 function wasStopped(): TypeError {
-  return new TypeError('the server was stopped, and does not start again: make a new one');
+  return new TypeError('the server was stopped, and cannot start again: create a new one');
 }

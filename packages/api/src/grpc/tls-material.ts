@@ -86,25 +86,25 @@ async function requireSecret(file: FileHandle, path: string): Promise<void> {
  * @throws TlsMaterialError `certificates`
  */
 export function checkMaterial({ ca, cert, key }: TlsMaterial, nowMs: number): TlsMaterial {
-  const authorities = certificatesOf(ca, 'the list of authorities (ca)');
-  const pretender = authorities.find((authority) => !authority.ca);
-  if (pretender !== undefined) {
-    throw refused(`the certificate of ${nameOf(pretender)} is no authority's (basicConstraints CA:TRUE)`);
+  const authorities = certificatesOf(ca, 'the list of CA certificates (ca)');
+  const nonAuthority = authorities.find((authority) => !authority.ca);
+  if (nonAuthority !== undefined) {
+    throw refused(`the certificate of ${nameOf(nonAuthority)} is not a CA certificate (basicConstraints CA:TRUE)`);
   }
   if (!authorities.some((authority) => authority.checkIssued(authority) && authority.verify(authority.publicKey))) {
-    throw refused('the list of authorities (ca) has no root, an authority that has signed itself: add it');
+    throw refused('the list of CA certificates (ca) has no root: add the self-signed certificate of the CA');
   }
-  const believed = { ca: authorities.join('') };
-  if (cert === undefined && key === undefined) return believed;
+  const trusted = { ca: authorities.join('') };
+  if (cert === undefined && key === undefined) return trusted;
   if (cert === undefined || key === undefined) {
     throw refused(
-      `a certificate and its key go together, and the ${cert === undefined ? 'certificate' : 'key'} is missing`,
+      `expected both a certificate and its key, but the ${cert === undefined ? 'certificate' : 'key'} is missing`,
     );
   }
   const chain = certificatesOf(cert, "the client's certificate (cert)");
   requireKeyOf(chain[0]!, key);
   for (const certificate of chain) requireInDate(certificate, nowMs);
-  return { ...believed, cert: chain.join(''), key };
+  return { ...trusted, cert: chain.join(''), key };
 }
 
 function certificatesOf(pem: string | Buffer, what: string): X509Certificate[] {
@@ -129,9 +129,9 @@ function requireKeyOf(leaf: X509Certificate, key: string | Buffer): void {
   try {
     isItsKey = leaf.checkPrivateKey(createPrivateKey(key));
   } catch (error) {
-    throw refused('the key is no private key that can be used (PEM, without a passphrase)', error);
+    throw refused('cannot read the key (expected a private key in PEM, without a passphrase)', error);
   }
-  if (!isItsKey) throw refused(`the key is not that of the certificate of ${nameOf(leaf)}`);
+  if (!isItsKey) throw refused(`the key does not match the certificate of ${nameOf(leaf)}`);
 }
 
 function requireInDate(certificate: X509Certificate, nowMs: number): void {

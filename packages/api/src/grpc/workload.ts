@@ -49,7 +49,7 @@ export class Workload {
 }
 
 function overloaded(what: string): ApiError {
-  return new ApiError('OVERLOADED', `${what} are being worked on, which is the limit: try again`, {
+  return new ApiError('OVERLOADED', `${what} are in progress, which is the limit: try again`, {
     retryAfterMs: 100,
   });
 }

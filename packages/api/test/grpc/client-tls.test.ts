@@ -115,18 +115,13 @@ describe('client TLS', () => {
   it.each<[what: string, name: 'ca' | 'cert' | 'key', content: (ca: TestCa) => string | Promise<string>, why: RegExp]>([
     ['a certificate that was cut short', 'cert', first, /cert.* was cut short/],
     ['an empty certificate', 'cert', () => '', /cert.* has no certificate/],
-    [
-      'a certificate that has expired',
-      'cert',
-      async (ca) => (await ca.issue('alice', undefined, expired)).cert,
-      /not that of|expired/,
-    ],
-    ['an empty key', 'key', () => '', /no private key/],
+    ['a certificate of another key', 'cert', async (ca) => (await ca.issue('alice')).cert, /does not match/],
+    ['an empty key', 'key', () => '', /cannot read the key/],
     ['an empty list of authorities', 'ca', () => '', /ca.* has no certificate/],
     ['garbage for authorities', 'ca', () => 'garbage', /ca.* has no certificate/],
     ['a list of authorities that was cut short', 'ca', first, /ca.* was cut short: 1 certificates begin, and 0 end/],
     ['a list whose second authority was cut short', 'ca', (ca) => ca.pem + first(ca), /was cut short/],
-    ['an authority that is none', 'ca', async (ca) => (await ca.issue('alice')).cert, /no authority/],
+    ['a client certificate as the CA', 'ca', async (ca) => (await ca.issue('alice')).cert, /not a CA certificate/],
   ])('%s is refused, and what was there goes on being used', async (_what, name, content, why) => {
     await install(secured.ca, await secured.ca.issue('alice'));
     const refused: Error[] = [];
@@ -175,7 +170,7 @@ describe('client TLS', () => {
   it('refuses a key that does not match the certificate', async () => {
     const [alice, bob] = [await secured.ca.issue('alice'), await secured.ca.issue('bob')];
     await install(secured.ca, { cert: alice.cert, key: bob.key });
-    await expect(open()).rejects.toThrow(/the key is not that of the certificate of CN=alice/);
+    await expect(open()).rejects.toThrow(/the key does not match the certificate of CN=alice/);
     await rm(path('key.pem'));
     await expect(open()).rejects.toThrow(/ENOENT/);
   });

@@ -137,7 +137,7 @@ describe('permissions', () => {
     const call = () => openTlsChannel(target, ca, alice).client(logV1.LogDefinition).produce(produceRequest('tea'));
     expect(await failureOf(call())).toMatchObject({ code: 'UNAVAILABLE' });
     expect(served).toEqual([]);
-    expect(refusals).toMatchObject([{ why: 'the caller has shown no certificate' }]);
+    expect(refusals).toMatchObject([{ why: 'the caller has presented no certificate' }]);
     isToBeCut = false;
     expect(await call()).toEqual({ offset: 1n });
   });

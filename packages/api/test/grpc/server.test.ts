@@ -266,7 +266,7 @@ describe('a call that the client ends', () => {
     expect(await drain(stream)).toEqual([{ offset: 1n }]);
     seen.push(await failureOf(drain(stream)));
     expect(seen.map(String)).toEqual(
-      Array.from({ length: 2 }, () => expect.stringMatching(/^TypeError: a stream is iterated once/)),
+      Array.from({ length: 2 }, () => expect.stringMatching(/^TypeError: a stream can be iterated only once/)),
     );
   });
 

@@ -51,7 +51,7 @@ export function profileOf(identity: CertificateIdentity): Profile {
   if (parseNodeUri(uri) === undefined) {
     throw new AuthError(
       'identity',
-      `${uri} is no valid node id: a cluster's name has lower-case letters, digits, dots, dashes and underscores; a node's id has up to 128 of these and capital letters`,
+      `${uri} is not a valid node id: a cluster's name has lower-case letters, digits, dots, dashes and underscores; a node's id has up to 128 of these and capital letters`,
     );
   }
   if (hosts.length === 0) throw new AuthError('identity', 'a node needs at least one DNS name or IP address');

@@ -198,7 +198,7 @@ function textsIn(claims: JWTPayload, name: string): readonly string[] | undefine
   if (claim === undefined) return undefined;
   const values: readonly unknown[] = Array.isArray(claim) ? claim : [claim];
   if (values.every((value) => typeof value === 'string')) return values;
-  throw new AuthError('token', `its claim "${name}" is no list of texts`);
+  throw new AuthError('token', `its claim "${name}" is not a list of strings`);
 }
 
 /** Why a token is refused. */

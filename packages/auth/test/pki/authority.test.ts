@@ -81,8 +81,8 @@ describe('a certificate', () => {
     [{ ...node, hosts: ['::::1'] }, /neither a name/],
     [{ ...node, hosts: ['fe80::1%eth0'] }, /neither a name/],
     [{ ...node, hosts: ['*.example.com'] }, /neither a name/],
-    [{ ...node, nodeId: 'a/b' }, /is no valid node id/],
-    [{ ...node, cluster: 'Prod' }, /is no valid node id/],
+    [{ ...node, nodeId: 'a/b' }, /is not a valid node id/],
+    [{ ...node, cluster: 'Prod' }, /is not a valid node id/],
     [{ ...client, subject: 'role:operator' }, /role:/],
     [{ ...client, subject: '' }, /empty/],
   ])('with an invalid identity is not issued: %o', async (identity, why) => {

@@ -57,7 +57,7 @@ export function encodeCopy({ sequence, state }: HardStateCopy): Buffer {
   if (vote !== undefined && vote.toString() !== state.vote) {
     throw new LogError(
       'settings',
-      `a vote is Unicode text, got ${inspect(state.vote)}: UTF-8 cannot say half a surrogate pair`,
+      `a vote must be Unicode text, got ${inspect(state.vote)}: UTF-8 cannot encode half a surrogate pair`,
     );
   }
   if (vote !== undefined && vote.length > voteBytesMax) {

@@ -181,7 +181,7 @@ class Verifier {
       if (end.position < size) {
         const what = isActive
           ? 'are padding, or were being written when the log stopped'
-          : 'are behind the end of the segment';
+          : 'are after the end of the segment';
         this.#note(
           name,
           `${size - end.position} bytes from byte ${end.position} on ${what}: they are not part of the log`,

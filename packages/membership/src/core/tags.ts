@@ -110,5 +110,5 @@ function readText(reader: ByteReader, length: number): string {
 }
 
 function refused(why: string): MembershipError {
-  return new MembershipError('ERR_MEMBERSHIP_TAGS', `these tags cannot be told to others: ${why}`);
+  return new MembershipError('ERR_MEMBERSHIP_TAGS', `invalid tags: ${why}`);
 }

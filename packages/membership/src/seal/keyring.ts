@@ -53,9 +53,9 @@ export class Keyring {
     const known = this.#keys.get(id);
     if (known !== undefined) {
       if (timingSafeEqual(known.secret, secret)) return known;
-      throw refused('has the same id as another one of this keyring: draw another');
+      throw refused('has the same id as another one of this keyring: generate a new key');
     }
-    if (this.#keys.size >= keysMax) throw refused(`is one too many: ${keysMax} at most, remove old ones first`);
+    if (this.#keys.size >= keysMax) throw refused(`exceeds the limit of ${keysMax} keys: remove old ones first`);
     const key: Key = { id, secret: Uint8Array.from(secret) };
     this.#keys.set(id, key);
     return key;

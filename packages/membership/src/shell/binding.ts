@@ -51,18 +51,19 @@ export function checkBinding(local: Address, advertised: Address | undefined, is
   if (advertised !== undefined) checkAddress('advertise', advertised);
   if (advertised === undefined && isWildcard(local.host)) {
     throw settings(
-      `bind is ${addressText(local)}, all addresses of this machine: say with advertise which one is for others`,
+      `bind is ${addressText(local)}, all addresses of this machine: set advertise to the address that other members use`,
     );
   }
   const told = advertised ?? local;
-  if (isWildcard(told.host)) throw settings(`advertise is ${addressText(told)}, which is no address to send to`);
+  if (isWildcard(told.host))
+    throw settings(`advertise is ${addressText(told)}, a wildcard: set it to an address that other members can reach`);
   if (told.host.includes(':') !== local.host.includes(':')) {
     throw settings(`bind ${addressText(local)} and advertise ${addressText(told)} must both be IPv4 or both be IPv6`);
   }
   if (isSealed || (isLoopback(local.host) && isLoopback(told.host))) return;
   throw new MembershipError(
     'ERR_MEMBERSHIP_UNSEALED',
-    `without a keyring packets are neither secret nor authentic, so bind and advertise must be loopback addresses, got ${addressText(local)} and ${addressText(told)}: pass a keyring`,
+    `without a keyring packets are not encrypted or authenticated, so bind and advertise must be loopback addresses, got ${addressText(local)} and ${addressText(told)}: pass a keyring`,
   );
 }
 

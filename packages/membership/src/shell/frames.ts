@@ -46,7 +46,7 @@ export class Frames {
     let have = this.#buffered.length;
     while (have < bytes) {
       const next = await this.#incoming.next();
-      if (next.done === true) throw new MembershipError('ERR_MEMBERSHIP_STREAM', 'the other end hung up');
+      if (next.done === true) throw new MembershipError('ERR_MEMBERSHIP_STREAM', 'the peer closed the connection');
       chunks.push(next.value);
       have += next.value.length;
     }

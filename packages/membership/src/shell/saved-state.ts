@@ -38,7 +38,7 @@ export class FileStore implements Store {
     try {
       return checked(JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes)));
     } catch (cause) {
-      const message = `${this.#path} is damaged: remove it, and give this member an address to join by`;
+      const message = `${this.#path} is damaged: remove it, and give this member the address of another member to join`;
       throw new MembershipError('ERR_MEMBERSHIP_SAVED', message, { cause });
     }
   }
@@ -78,7 +78,10 @@ function checked(found: unknown): SavedState {
     (incarnation as number) < incarnationMax &&
     Array.isArray(contacts) &&
     contacts.every(isAddress);
-  if (!isState) throw new TypeError(`expected what this version saves, got ${JSON.stringify(found).slice(0, 200)}`);
+  if (!isState)
+    throw new TypeError(
+      `expected a saved state in the format of this version, got ${JSON.stringify(found).slice(0, 200)}`,
+    );
   return { cluster, name, incarnation: incarnation as number, contacts };
 }
 

@@ -21,7 +21,7 @@ test('refuses steps of a rotation that would cut off members', () => {
 test('refuses more keys than a keyring holds', () => {
   const ring = new Keyring(key(0), [1, 2, 3, 4, 5, 6, 7].map(key));
   ring.install(key(7));
-  expect(() => ring.install(key(8))).toThrow('one too many');
+  expect(() => ring.install(key(8))).toThrow('exceeds the limit');
 });
 
 test('copies keys from their buffers', () => {

@@ -103,7 +103,7 @@ test('counts packets without the key and does not answer them', async () => {
 });
 
 test('requires an advertised address when it binds to all addresses', () => {
-  expect(() => member('a', { init: { bind: { host: '0.0.0.0', port: 0 } } })).toThrow(/say with advertise/);
+  expect(() => member('a', { init: { bind: { host: '0.0.0.0', port: 0 } } })).toThrow(/set advertise/);
   const bind = { host: '0.0.0.0', port: 0 };
   expect(() => member('a', { init: { bind, advertise: { host: '::1', port: 0 } } })).toThrow(/both be IPv4/);
 });

@@ -33,7 +33,7 @@ test.each([
   [{ bind: { host: 'localhost', port: 0 } }, /bind must have an IP address as host/],
   [{ bind: { host: '127.0.0.1', port: '7946' } }, /bind must have .* a port from 0 to 65535, got .*"7946"/],
   [{ advertise: { host: '127.0.0.1', port: -1 } }, /advertise must have .* a port from 0 to 65535/],
-  [{ bind: { host: '0.0.0.0', port: 0 }, advertise: { host: '0.0.0.0', port: 0 } }, /no address to send to/],
+  [{ bind: { host: '0.0.0.0', port: 0 }, advertise: { host: '0.0.0.0', port: 0 } }, /a wildcard/],
   [{ profile: 'lann' }, /profile must be local, lan, wan, or one of your own, got lann/],
   [{ profile: null }, /profile must be local, lan, wan, or one of your own, got null/],
   [{ probeIntervalMs: '1000' }, /probeIntervalMs must be a number, got 1000/],

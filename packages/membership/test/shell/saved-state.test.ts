@@ -51,5 +51,7 @@ test.each([
 ])('refuses the content %j and says what to do', async (text) => {
   const on = await disk();
   on.place('/data/MEMBERSHIP', Buffer.from(text, 'latin1'));
-  await expect(storeOn(on).load()).rejects.toThrow(/is damaged: remove it, and give this member an address to join by/);
+  await expect(storeOn(on).load()).rejects.toThrow(
+    /is damaged: remove it, and give this member the address of another member to join/,
+  );
 });

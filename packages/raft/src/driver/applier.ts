@@ -98,7 +98,7 @@ export class Applier {
   #resume(index: Index): void {
     const { commitIndex } = this.#core;
     if (!Number.isSafeInteger(index) || index < this.applied || index > commitIndex) {
-      throw new TypeError(`resume() must give an index from ${this.applied} to ${commitIndex}, got ${index}`);
+      throw new TypeError(`resume() must return an index from ${this.applied} to ${commitIndex}, got ${index}`);
     }
     this.applied = index;
   }
@@ -180,7 +180,10 @@ export class Applier {
     const data: Entry[] = [];
     let next = this.applied + 1;
     if (found.length > last - next + 1) {
-      throw new RaftError('ERR_RAFT_STORAGE', `entries ${next} to ${last} were asked for, and ${found.length} came`);
+      throw new RaftError(
+        'ERR_RAFT_STORAGE',
+        `expected entries ${next} to ${last} from the storage, got ${found.length} entries`,
+      );
     }
     if (found.length === 0) throw new RaftError('ERR_RAFT_STORAGE', `entry ${next} was written, and is not found`);
     for (const entry of found) {
@@ -202,7 +205,10 @@ export class Applier {
       offset += part.data.byteLength;
       if (part.isLast) break;
       if (part.data.byteLength === 0) {
-        throw new RaftError('ERR_RAFT_STORAGE', `snapshot ${snapshot.id} goes on at ${offset}, and no bytes come`);
+        throw new RaftError(
+          'ERR_RAFT_STORAGE',
+          `expected more bytes of snapshot ${snapshot.id} at ${offset}, got none`,
+        );
       }
     }
     if (this.#isStopped) return true;
@@ -230,5 +236,5 @@ function otherEntry(index: Index, term: number | undefined, found: Entry): RaftE
 }
 
 function missing({ id, index }: SnapshotMeta): RaftError {
-  return new RaftError('ERR_RAFT_STORAGE', `the storage lists snapshot ${id} of index ${index}, and has it not`);
+  return new RaftError('ERR_RAFT_STORAGE', `the storage lists snapshot ${id} of index ${index}, but cannot find it`);
 }

@@ -197,7 +197,7 @@ export class Snapshots {
 /** Checks the state machine's snapshot and returns it with its index. */
 function checked(snapshot: MachineSnapshot, applied: Index): { readonly index: Index; readonly data: Uint8Array } {
   const { index, data } = types.isUint8Array(snapshot) ? { index: applied, data: snapshot } : snapshot;
-  if (!types.isUint8Array(data)) throw new TypeError(`snapshot() must give a Uint8Array, got ${typeof data}`);
+  if (!types.isUint8Array(data)) throw new TypeError(`snapshot() must return a Uint8Array, got ${typeof data}`);
   if (Number.isSafeInteger(index) && index > 0 && index <= applied) return { index, data };
-  throw new TypeError(`snapshot() must give the state after an index from 1 to ${applied}, got ${index}`);
+  throw new TypeError(`snapshot() must return the state after an index from 1 to ${applied}, got ${index}`);
 }

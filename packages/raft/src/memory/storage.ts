@@ -121,7 +121,7 @@ export class MemoryStorage implements RaftStorage {
     if (install !== undefined) this.#install(install);
     for (const entry of entries) {
       const next = this.#start.index + this.#entries.length + 1;
-      if (entry.index !== next) throw new Error(`entry ${entry.index} was to be written where ${next} comes next`);
+      if (entry.index !== next) throw new Error(`expected entry ${next} as the next one, got entry ${entry.index}`);
       this.#entries.push(entry);
     }
     for (const entry of repairs) {

@@ -43,7 +43,7 @@ test.each([
   await withEntries(one, 3);
   await one.host.close('g');
   const opening = one.openGroup('g', { machine: recording({ resume: () => index }) });
-  await expect(opening).rejects.toThrow(/resume\(\) must give an index from/);
+  await expect(opening).rejects.toThrow(/resume\(\) must return an index from/);
 });
 
 test('a machine can return a snapshot of an earlier index, and the log is kept from there', async () => {

@@ -39,7 +39,7 @@ export class Content {
     return count;
   }
 
-  /** Writes `bytes` at `position`. A gap behind the old end is filled with zeros. */
+  /** Writes `bytes` at `position`. A gap after the old end is filled with zeros. */
   write(bytes: Uint8Array, position: number): void {
     for (let done = 0; done < bytes.length; ) {
       const from = (position + done) % pageBytes;

@@ -70,7 +70,7 @@ export function readFlags(args: readonly string[], init: FlagsInit, { integerFla
     throw new Error(`there is no mutant "${mutant}"; there are: ${mutants.join(', ')}`);
   }
   if ((trace ?? timeline) !== undefined && values.seed === undefined) {
-    throw new Error(`${trace === undefined ? '--timeline' : '--trace'} is of one run: say which, with --seed 0x…`);
+    throw new Error(`${trace === undefined ? '--timeline' : '--trace'} needs a single run: select it with --seed 0x…`);
   }
   return {
     mode,

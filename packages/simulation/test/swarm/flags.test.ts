@@ -26,8 +26,8 @@ test.each([
   ['an unknown mutant', () => read(['--mutant', 'third']), /there is no mutant "third"; there are: one, other/],
   ['--trace for a simulation without traces', () => read(['--trace', 'file'], false), /--trace/],
   ['--timeline for a simulation without timelines', () => read(['--timeline', 'page'], false), /--timeline/],
-  ['--trace without --seed', () => read(['--trace', 'file']), /--trace is of one run: say which, with --seed/],
-  ['--timeline without --seed', () => read(['--timeline', 'page']), /--timeline is of one run: say which/],
+  ['--trace without --seed', () => read(['--trace', 'file']), /--trace needs a single run: select it with --seed/],
+  ['--timeline without --seed', () => read(['--timeline', 'page']), /--timeline needs a single run/],
   ['--only for a simulation without mutants', () => read(['--only', 'one'], true, []), /--only/],
 ])('refuses %s', (_what, reading, message) => {
   expect(reading).toThrow(message);

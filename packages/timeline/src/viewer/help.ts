@@ -22,7 +22,7 @@ export class Help {
       element(
         'p',
         {},
-        'The wheel zooms, with Shift it moves; drag to move; click an event for what it changed, a node’s name to keep to its events.',
+        'The wheel zooms, with Shift it moves; drag to move; click an event for what it changed, a node’s name to show only its events.',
       ),
       element('form', { method: 'dialog' }, button('Close', { key: 'Esc', press: () => this.close() })),
     );
