@@ -71,15 +71,18 @@ export async function replayDeadLetters(
     // After the first lookup, this node's copy is current enough for the others.
     const found = (await findLog(from, { isCurrent: at === 0 }))?.log;
     if (found?.deadLettersOf !== logId) continue;
+    if (unfinished !== undefined && unfinished.logId !== found.id) continue;
     onLogs(from, to);
     const replay = new Replay({ group, from, fromId: found.id, to, toId: logId }, context, components);
-    const { replayed, isDone, endOffset } = await replay.run(
-      unfinished?.logId === found.id ? unfinished.endOffset : undefined,
-    );
+    const { replayed, isDone, endOffset } = await replay.run(unfinished?.endOffset);
     const before = logs[at - 1]?.log ?? after;
     if (!isDone) return { replayed, next: `${before} ${found.id} ${endOffset}` };
     const rest = at === logs.length - 1 ? next : to;
     return { replayed, ...(rest !== '' && { next: rest }) };
+  }
+  if (unfinished !== undefined) {
+    const problem = 'a log or its dead-letter log was deleted during the replay';
+    throw new ApiError('LOG_NOT_FOUND', `${problem}: undelete it, and replay again`);
   }
   return { replayed: 0, ...(next !== '' && { next }) };
 }

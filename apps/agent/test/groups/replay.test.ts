@@ -131,11 +131,11 @@ it('leaves records that fail again for the next replay, across calls', async () 
   expect(await replay()).toMatchObject({ replayed: 4 });
 });
 
-it('does not apply the end of one dead-letter log to another', async () => {
+it('fails if the dead-letter log is replaced between two calls', async () => {
   const { state, replay } = failingGroup();
   const { next } = await replay();
   state.deadId = state.assignedId = 'd2';
-  expect(await replay(next)).toMatchObject({ replayed: 4 });
+  await expect(replay(next)).rejects.toMatchObject({ code: 'LOG_NOT_FOUND' });
 });
 
 it.each(['a d1', 'a d1 -1', 'a  5', 'a d1 5 6', 'a d1 9007199254740993'])('rejects after=%j', async (after) => {

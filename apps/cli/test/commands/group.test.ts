@@ -205,6 +205,20 @@ it.each([
   }
 });
 
+it.each([
+  ['fines', 'fines'],
+  ['fees.dead', 'fees'],
+])('the console fails if "%s" is deleted between two requests', async (deleted, name) => {
+  await using client = await connect({ servers: environment.COMMITLOG_SERVERS!, insecure: true });
+  await client.logs.create(name);
+  await failOnce(name, name, 'bad');
+  const { id } = await client.logs.describe(`${name}.dead`);
+  await client.logs.delete(deleted);
+  const response = await fetch(`${url()}/console/replay-group?group=${name}&after=+${id}+1`, { method: 'POST' });
+  expect(await response.text()).toContain('deleted during the replay');
+  expect(response.status).toBe(400);
+});
+
 it('prints no record with --limit 0', async () => {
   const result = await run('consume', '--group', 'none', '--limit', '0', '--json');
   expect(result).toEqual({ status: 0, out: '{"records":[],"nextOffset":null}\n', err: '' });
