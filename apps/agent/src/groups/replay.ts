@@ -39,6 +39,8 @@ export interface ReplayComponents {
 export interface Replayed {
   /** Number of dead letters that were appended again. */
   readonly replayed: number;
+  /** Number of dead letters, of any group, that were trimmed before their replay. Absent if 0. */
+  readonly skipped?: number;
   /** Where to continue; `undefined` if there is nothing more. */
   readonly next?: string;
 }
@@ -75,10 +77,11 @@ export async function replayDeadLetters(
     onLogs(from, to);
     const replay = new Replay({ group, from, fromId: found.id, to, toId: logId }, context, components);
     const { replayed, isDone, endOffset } = await replay.run(unfinished?.endOffset);
+    const counts = { replayed, ...(replay.skipped > 0 && { skipped: replay.skipped }) };
     const before = logs[at - 1]?.log ?? after;
-    if (!isDone) return { replayed, next: `${before} ${found.id} ${endOffset}` };
+    if (!isDone) return { ...counts, next: `${before} ${found.id} ${endOffset}` };
     const rest = at === logs.length - 1 ? next : to;
-    return { replayed, ...(rest !== '' && { next: rest }) };
+    return { ...counts, ...(rest !== '' && { next: rest }) };
   }
   if (unfinished !== undefined) {
     const problem = 'a log or its dead-letter log was deleted during the replay';
@@ -124,6 +127,7 @@ class Replay {
   readonly #with: ReplayComponents;
   readonly #memberId: string;
   readonly #group: string;
+  #skipped = 0;
 
   constructor(init: ReplayInit, context: CallContext, components: ReplayComponents) {
     this.#init = init;
@@ -133,16 +137,25 @@ class Replay {
     this.#group = replayGroupOf(init.group);
   }
 
+  /** Number of trimmed dead letters that `run` has passed. */
+  get skipped(): number {
+    return this.#skipped;
+  }
+
   /** @param knownEndOffset the `endOffset` of the previous call, if this one continues it */
   async run(
     knownEndOffset?: number,
   ): Promise<{ readonly replayed: number; readonly isDone: boolean; readonly endOffset: number }> {
     const { clock } = this.#with;
+    const hadCursor = await this.#hasCursor();
     const assigned = await this.#assigned();
     let cursor = Number(assigned.cursor);
     try {
       if (assigned.logId !== this.#init.fromId) throw replacedError(this.#init.from);
       const producer = await this.#open(assigned);
+      // The coordinator counts no skipped records for the first owner of a log.
+      const isFirst = !hadCursor && assigned.epoch - assigned.resetEpoch === 1;
+      this.#skipped = isFirst ? cursor : Number(assigned.skipped);
       cursor = Math.max(cursor, producer.inputOffset);
       const endMs = clock.monotonicMs() + appendMsMax;
       let replayed = 0;
@@ -152,6 +165,7 @@ class Replay {
         const page = await this.#pageFrom(cursor, assigned.logId);
         endOffset ??= page.end;
         if (page.next === cursor || cursor >= endOffset) return { replayed, isDone: true, endOffset };
+        this.#skipped += Math.min(page.next - page.records.length, endOffset) - cursor;
         const { letters, next } = this.#batchOf(page, endOffset);
         if (letters.length > 0) {
           const source = sourceHeaderOf(assigned.logId, next, assigned.epoch);
@@ -167,6 +181,26 @@ class Replay {
     } finally {
       await this.#sync([{ ...heldOf(assigned, cursor), isReleased: true }], true).catch(() => {});
     }
+  }
+
+  /** Whether an earlier replay has stored a cursor in the dead-letter log. */
+  async #hasCursor(): Promise<boolean> {
+    const { from, fromId } = this.#init;
+    try {
+      // Each described log costs a request to its leader, so begin just before the name.
+      let after = from.slice(0, -1);
+      while (after !== '' && after < from) {
+        const page = await this.#with.groupsService.describeGroup(
+          { group: this.#group, after, limit: 1 },
+          this.#context,
+        );
+        if (page.logs[0]?.logId === fromId) return true;
+        after = page.next;
+      }
+    } catch (error) {
+      if (!(error instanceof ApiError && error.code === 'GROUP_NOT_FOUND')) throw error;
+    }
+    return false;
   }
 
   /** Waits until this member has the log. @throws ApiError `UNAVAILABLE` */

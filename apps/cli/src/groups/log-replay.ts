@@ -52,8 +52,7 @@ export class LogReplay {
         assigned: (_, logId) => (logId === from.id ? this.#consumer.resume() : this.#end('deleted')),
         revoked: (_, cursor) => this.#countUpTo(cursor),
         progress: ([log]) => this.#synced(log),
-        skipped: (log, count) =>
-          this.#print(`warning: skipped ${some(count, 'trimmed record')} of "${log}", of this or other groups`),
+        skipped: (_, count) => this.#reportSkipped(count),
         error: (error) => this.#reportError(error),
       },
     });
@@ -67,8 +66,10 @@ export class LogReplay {
     const { bytes, CommitlogError } = await import('@commitlog/client');
     const { from, to } = this.#settings;
     const { client, signal } = this.#with;
-    const endOffset = await unlessAborted(endOffsetOf(client.log(from.name)), signal);
-    if (endOffset === undefined || signal.aborted) return 0;
+    const endOffset = await unlessAborted(offsetOf(client.log(from.name), 'end'), signal);
+    if (endOffset === undefined) return 0;
+    await unlessAborted(this.#reportEarlyTrim(), signal);
+    if (signal.aborted) return 0;
     this.#endOffset = endOffset;
     const interrupt = (): void => this.#end('interrupted');
     signal.addEventListener('abort', interrupt);
@@ -136,6 +137,19 @@ export class LogReplay {
     void this.#consumer.close();
   }
 
+  /** A group without a cursor begins at the start of the log, and reports no skipped records. */
+  async #reportEarlyTrim(): Promise<void> {
+    const { group, from } = this.#settings;
+    const { client } = this.#with;
+    const startOffset = await offsetOf(client.log(from.name), 'start');
+    if (startOffset > 0 && !(await hasCursor(client, replayGroupOf(group), from.id))) this.#reportSkipped(startOffset);
+  }
+
+  #reportSkipped(count: number): void {
+    const { name } = this.#settings.from;
+    this.#print(`warning: skipped ${some(count, 'trimmed record')} of "${name}", of this or other groups`);
+  }
+
   #reportError({ message }: Error): void {
     const line = `waiting for the cluster: ${message}`;
     if (this.#with.err.isTerminal) this.#waiting.show(() => line);
@@ -154,9 +168,18 @@ async function exists(client: Commitlog, { id, name }: LogReplaySettings['from']
   return false;
 }
 
-/** The offset after the newest record, as confirmed by the leader. */
-async function endOffsetOf(log: Commitlog): Promise<number> {
-  const reading = log.read({ from: 'end' });
+async function hasCursor(client: Commitlog, group: string, id: string): Promise<boolean> {
+  try {
+    return (await client.groups.describe(group)).logs.some(({ logId }) => logId === id);
+  } catch (error) {
+    if ((error as { code?: string }).code === 'GROUP_NOT_FOUND') return false;
+    throw error;
+  }
+}
+
+/** The offset of the oldest record, or the one after the newest as confirmed by the leader. */
+async function offsetOf(log: Commitlog, from: 'start' | 'end'): Promise<number> {
+  const reading = log.read({ from });
   for await (const { offset } of reading) return offset;
   return reading.nextOffset!;
 }

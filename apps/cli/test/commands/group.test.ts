@@ -219,6 +219,27 @@ it.each([
   expect(response.status).toBe(400);
 });
 
+it.each(['command', 'console'])('the %s warns once about each trimmed dead letter', async (tool) => {
+  await using client = await connect({ servers: environment.COMMITLOG_SERVERS!, insecure: true });
+  const name = `lost-${tool}`;
+  const skipped = async (): Promise<unknown> => {
+    if (tool === 'command') return Number(/skipped (\d+)/.exec((await run('group', 'replay', name)).err)?.[1] ?? 0);
+    const response = await fetch(`${url()}/console/replay-group?group=${name}`, { method: 'POST' });
+    return lastLine(await response.text()).skipped ?? 0;
+  };
+  await client.logs.create(name);
+  for (const value of ['a', 'b']) await failOnce(name, name, value);
+  await client.logs.trim(`${name}.dead`, { before: 2 });
+  expect(await skipped()).toBe(2);
+  for (const value of ['c', 'd']) await failOnce(name, name, value);
+  await client.logs.trim(`${name}.dead`, { before: 3 });
+  expect(await skipped()).toBe(1);
+  await client.logs.trim(`${name}.dead`, { before: 4 });
+  expect(await skipped()).toBe(0);
+  await client.groups.reset(`${name}.replay`, { to: 'end' });
+  expect(await skipped()).toBe(0);
+});
+
 it('prints no record with --limit 0', async () => {
   const result = await run('consume', '--group', 'none', '--limit', '0', '--json');
   expect(result).toEqual({ status: 0, out: '{"records":[],"nextOffset":null}\n', err: '' });

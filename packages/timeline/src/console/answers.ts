@@ -174,6 +174,8 @@ export interface ActionResults {
   readonly 'replay-group': {
     /** Number of dead letters that this request has replayed. */
     readonly replayed: number;
+    /** Number of dead letters, of any group, that were trimmed before their replay. Default: 0. */
+    readonly skipped?: number;
     /** Repeat the action with this value as `after` for the rest. Absent: there is none. */
     readonly next?: string;
   };

@@ -279,6 +279,26 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
     await page.close();
   });
 
+  /** Starts a replay whose requests get these answers. A string is an error. */
+  async function replayWith(...answers: (ActionResults['replay-group'] | string)[]): Promise<Page> {
+    const page = await open();
+    onTestFinished(() => page.close());
+    await page.route('**/console/replay-group?*', (route) => {
+      const answer = answers.shift();
+      return route.fulfill(typeof answer === 'string' ? { status: 400, body: answer } : { json: answer });
+    });
+    await page.goto(`${url}#/group/mailer`);
+    await page.getByRole('button', { name: 'Replay dead letters' }).click();
+    await page.getByRole('button', { name: 'Replay…' }).click();
+    await page.getByRole('button', { name: 'Replay', exact: true }).click();
+    return page;
+  }
+
+  test('warns about trimmed dead letters', async () => {
+    const page = await replayWith({ replayed: 0, skipped: 2, next: 'a' }, { replayed: 0, skipped: 1 });
+    expect(await page.getByText('has no dead letters').textContent()).toContain('Skipped 3 trimmed dead letters');
+  });
+
   test('filters records by key and text', async () => {
     const page = await open();
     await page.getByRole('link', { name: 'chat/42' }).click();

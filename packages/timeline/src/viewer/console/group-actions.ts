@@ -41,6 +41,7 @@ export function replayGroup(group: string): Action {
       `The records that ${group} could not process are appended to their logs again, each once. Other groups that read these logs get them again, too.`,
     run: async ({ parameters, server, signal, onProgress }) => {
       let replayed = 0;
+      let skipped = 0;
       for (let next: string | undefined = ''; next !== undefined; ) {
         const result: ActionResults['replay-group'] = await server.act(
           'replay-group',
@@ -48,13 +49,22 @@ export function replayGroup(group: string): Action {
           signal,
         );
         replayed += result.replayed;
+        skipped += result.skipped ?? 0;
         next = result.next;
         onProgress(`${countText(replayed)} replayed`);
       }
-      if (replayed === 0) return `${group} has no dead letters to replay.`;
-      return `Replayed ${replayed === 1 ? '1 dead letter' : `${countText(replayed)} dead letters`}.`;
+      if (replayed === 0) return `${group} has no dead letters to replay.${skippedText(skipped)}`;
+      return `Replayed ${lettersText(replayed)}.${skippedText(skipped)}`;
     },
   };
+}
+
+function lettersText(count: number, kind = 'dead'): string {
+  return `${countText(count)} ${kind} ${count === 1 ? 'letter' : 'letters'}`;
+}
+
+function skippedText(count: number): string {
+  return count === 0 ? '' : ` Skipped ${lettersText(count, 'trimmed dead')}, of this or other groups.`;
 }
 
 /** Where the group continues: an end, an offset or a time. */
