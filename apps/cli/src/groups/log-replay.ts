@@ -79,6 +79,9 @@ export class LogReplay {
       await this.#consumer.transform({ to: to.name, toId: to.id, codec: bytes() }, (letter) =>
         this.#originalOf(letter),
       );
+    } catch (error) {
+      if (this.#replayed > 0) this.#print(`replayed at least ${some(this.#replayed, 'record')} to "${to.name}"`);
+      throw error;
     } finally {
       finished.abort();
       this.#waiting.end();

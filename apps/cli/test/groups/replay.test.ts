@@ -149,3 +149,26 @@ it('reports the finished logs if a later one fails', async () => {
   await client.logs.delete('returns.dead');
   expect(await result).toMatchObject({ status: 4, err: expect.stringContaining('replayed 2 records to "orders"') });
 });
+
+it('says what a failed replay has finished in the failing log', async () => {
+  const { client } = await withTwoDeadLetters();
+  const open = client.consumer.bind(client);
+  vi.spyOn(client, 'consumer').mockImplementation((settings) => {
+    const consumer = open(settings);
+    const transform = consumer.transform.bind(consumer);
+    consumer.transform = (target, handler) =>
+      transform(target, async (record, context) => {
+        if (record.offset === 1) {
+          await vi.waitUntil(() => consumer.logs[0]?.cursor === 1, { timeout: 30_000 });
+          await client.logs.delete('orders');
+        }
+        return handler(record, context);
+      });
+    return consumer;
+  });
+  const shown: Buffer[] = [];
+  const { signal } = new AbortController();
+  const replayed = replay(client, 'shop', undefined, { clock: nodeClock, err: outputInto(shown), signal }).next();
+  await expect(replayed).rejects.toMatchObject({ code: 'LOG_NOT_FOUND' });
+  expect(shown.join('')).toContain('replayed at least 1 record to "orders"');
+});

@@ -299,6 +299,12 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
     expect(await page.getByText('has no dead letters').textContent()).toContain('Skipped 3 trimmed dead letters');
   });
 
+  test('says what a failed replay has finished', async () => {
+    const page = await replayWith({ replayed: 3, skipped: 1, next: 'a' }, 'the log was closed');
+    const message = await page.getByText('the log was closed').textContent();
+    expect(message).toContain('Replayed at least 3 dead letters. Skipped 1 trimmed dead letter,');
+  });
+
   test('filters records by key and text', async () => {
     const page = await open();
     await page.getByRole('link', { name: 'chat/42' }).click();

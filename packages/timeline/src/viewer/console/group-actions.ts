@@ -42,12 +42,16 @@ export function replayGroup(group: string): Action {
     run: async ({ parameters, server, signal, onProgress }) => {
       let replayed = 0;
       let skipped = 0;
+      // The next replay does not report these counts again.
+      const failWithCounts = (cause: Error): never => {
+        if (replayed + skipped === 0) throw cause;
+        const done = `Replayed at least ${lettersText(replayed)}.${skippedText(skipped)}`;
+        throw new Error(`${done} Then the replay failed: ${cause.message}`, { cause });
+      };
       for (let next: string | undefined = ''; next !== undefined; ) {
-        const result: ActionResults['replay-group'] = await server.act(
-          'replay-group',
-          { ...parameters, after: next },
-          signal,
-        );
+        const result: ActionResults['replay-group'] = await server
+          .act('replay-group', { ...parameters, after: next }, signal)
+          .catch(failWithCounts);
         replayed += result.replayed;
         skipped += result.skipped ?? 0;
         next = result.next;
