@@ -48,6 +48,14 @@ export function originalHeaders(headers: readonly RecordHeader[]): readonly Reco
 }
 
 /**
+ * The headers that a replay copies from a dead letter. A replay adds its own source header, so
+ * earlier ones are dropped. Otherwise a record that keeps failing would outgrow the size limit.
+ */
+export function replayedHeaders(headers: readonly RecordHeader[]): readonly RecordHeader[] {
+  return originalHeaders(headers).filter(({ key }) => key !== sourceHeader);
+}
+
+/**
  * The header of the last record of each batch that a group writes to an output log. It says up to
  * which offset of the input log the results are there.
  *

@@ -25,6 +25,7 @@ export {
   inputOffsetAfter,
   isDeadLetterOf,
   originalHeaders,
+  replayedHeaders,
   replayGroupOf,
   sourceHeaderOf,
 } from './group-headers.js';

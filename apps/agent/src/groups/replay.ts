@@ -5,10 +5,10 @@ import {
   encodeBatch,
   inputOffsetAfter,
   isDeadLetterOf,
-  originalHeaders,
   type RecordHeader,
   type RecordInput,
   type RecordView,
+  replayedHeaders,
   replayGroupOf,
   sourceHeaderOf,
 } from '@commitlog/record';
@@ -310,7 +310,7 @@ class Replay {
 
 /** The record as it was before. */
 function recordOf({ value, key, time, headers }: RecordView): RecordInput {
-  return { value, key, time, headers: originalHeaders(headers) };
+  return { value, key, time, headers: replayedHeaders(headers) };
 }
 
 function heldOf({ logId, epoch, skipped }: groupsV1.AssignedLog, cursor: number): groupsV1.HeldLog {

@@ -1,5 +1,5 @@
 import type { Commitlog, ConsumedLog, Consumer, LogDescription, LogRecord, Output } from '@commitlog/client';
-import { isDeadLetterOf, originalHeaders, replayGroupOf } from '@commitlog/record';
+import { isDeadLetterOf, replayedHeaders, replayGroupOf } from '@commitlog/record';
 import { pause, unlessAborted } from '../pause.js';
 import { Progress } from '../presentation/progress.js';
 import { some } from '../presentation/quantity.js';
@@ -100,7 +100,7 @@ export class LogReplay {
     }
     if (!isDeadLetterOf(this.#settings.group, headers)) return undefined;
     this.#unwritten.add(offset);
-    return { value, key, producerTimeMs, headers: originalHeaders(headers) };
+    return { value, key, producerTimeMs, headers: replayedHeaders(headers) };
   }
 
   #synced(log: ConsumedLog | undefined): void {

@@ -240,6 +240,21 @@ it.each(['command', 'console'])('the %s warns once about each trimmed dead lette
   expect(await skipped()).toBe(0);
 });
 
+it('a record does not grow with each replay', async () => {
+  await using client = await connect({ servers: environment.COMMITLOG_SERVERS!, insecure: true, codec: text() });
+  await client.logs.create('bills');
+  await client.log('bills').append('bad', { headers: { unit: 'cup' } });
+  const consumer = client.consumer({ group: 'bills', logs: 'bills', maxAttempts: 1 });
+  void consumer.run(() => Promise.reject(new Error('no money')));
+  for (const offset of [1, 2, 3]) {
+    await expect.poll(() => consumer.logs[0]?.cursor).toBe(offset);
+    if (offset === 2) await run('group', 'replay', 'bills');
+    else await fetch(`${url()}/console/replay-group?group=bills`, { method: 'POST' });
+    const { headers } = await client.log('bills').get(offset);
+    expect(headers.map(({ key }) => key)).toEqual(['unit', 'commitlog-source']);
+  }
+});
+
 it('prints no record with --limit 0', async () => {
   const result = await run('consume', '--group', 'none', '--limit', '0', '--json');
   expect(result).toEqual({ status: 0, out: '{"records":[],"nextOffset":null}\n', err: '' });
