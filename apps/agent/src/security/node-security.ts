@@ -7,6 +7,7 @@ import {
   openAccessControl,
   openServerTls,
   type ServerTls,
+  type ServerTlsComponents,
   subjectOf,
   type Tokens,
 } from '@commitlog/auth/server';
@@ -93,9 +94,11 @@ async function secure(
   );
   const authenticator = new Authenticator({ cluster: configuration['cluster-name'] });
   let nodeId = configuration['node-id'];
-  // Without a configured id, the first certificate sets it. Later ones must have the same id.
-  const checkCertificate = (pem: string): void => {
+  const checkTrust = trustCheck(cert!, logger);
+  const checkCertificate: CertificateCheck = (pem, problemOf) => {
+    // Without a configured id, the first certificate sets it. Later ones must have the same id.
     nodeId = nodeOfCertificate(pem, { ...configuration, 'node-id': nodeId }, authenticator);
+    checkTrust(pem, problemOf);
   };
   const tls = await openServerTls(
     { certificate: cert!, key: key!, authorities: ca!, ...(crl !== undefined && { revocations: crl }) },
@@ -141,6 +144,26 @@ async function secure(
       peers.close();
       await Promise.all([tls.stop(), acl.stop(), keys?.stop()]);
     },
+  };
+}
+
+type CertificateCheck = NonNullable<ServerTlsComponents['checkCertificate']>;
+
+/**
+ * Refuses to replace a trusted certificate with an untrusted one. Without a trusted one to keep, it
+ * only warns: the removal of a CA must apply, and a single node may have another CA than its
+ * clients.
+ */
+function trustCheck(path: string, logger: Logger): CertificateCheck {
+  let pemInUse: string | undefined;
+  return (pem, problemOf) => {
+    const problem = problemOf(pem);
+    if (problem !== undefined) {
+      const reason = `${path} fails verification with this node's tls.ca and tls.crl: ${problem}`;
+      if (pemInUse !== undefined && problemOf(pemInUse) === undefined) throw new AgentError('settings', reason);
+      logger.warn({ reason }, 'other nodes may refuse this node: check tls.ca, or install a new certificate');
+    }
+    pemInUse = pem;
   };
 }
 

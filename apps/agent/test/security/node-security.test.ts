@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
-import { copyFile, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { appendFile, copyFile, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connect } from 'node:tls';
@@ -17,7 +17,7 @@ import { identify } from '../../src/peers/identify.js';
 import { type NodeSecurity, openSecurity } from '../../src/security/node-security.js';
 import { handshakeOf } from '../peers/nodes.js';
 
-const logger = { debug() {}, info() {}, warn() {}, error() {} };
+const logger = { debug() {}, info() {}, warn: vi.fn<(fields: { reason?: string }) => void>(), error() {} };
 const world = { files: nodeFiles, clock: nodeClock, random: nodeRandom, crypto };
 
 let dir: string;
@@ -25,6 +25,7 @@ let authority: Authority;
 let closing: (() => Promise<unknown>)[];
 
 beforeEach(async () => {
+  logger.warn.mockClear();
   dir = await mkdtemp(join(tmpdir(), 'commitlog-security-'));
   authority = await createAuthority({ dir: join(dir, 'ca'), name: 'test CA' }, world);
   await writeFile(join(dir, 'policy.csv'), 'p, root, *, *, allow\n');
@@ -35,10 +36,14 @@ afterEach(async () => {
 });
 
 /** Replaces the certificate of a node. @returns its serial number */
-async function certify(nodeId: string): Promise<string> {
-  const issued = await authority.issue({ kind: 'node', cluster: 'shop', nodeId, hosts: ['127.0.0.1'] });
+async function certify(nodeId: string, by = authority): Promise<string> {
+  const issued = await by.issue({ kind: 'node', cluster: 'shop', nodeId, hosts: ['127.0.0.1'] });
   await saveIssued(issued, { certificate: join(dir, `${nodeId}.crt`), key: join(dir, `${nodeId}.key`) }, world);
   return issued.serialNumber;
+}
+
+function otherAuthority(): Promise<Authority> {
+  return createAuthority({ dir: join(dir, 'other'), name: 'other CA' }, world);
 }
 
 function configurationOf(nodeId: string, more: Record<string, unknown>): Configuration {
@@ -131,6 +136,7 @@ describe('a node whose files change', () => {
     ['a missing key', () => rm(join(dir, 'n1.key'))],
     ['the certificate of a client', installClientCertificate],
     ['the certificate of another node', () => install('n2')],
+    ['a certificate of an unknown CA', async () => certify('n1', await otherAuthority())],
   ])('connects in both directions after refusing %s', async (_, change) => {
     await certify('n1');
     const [n1, n2] = [await secure('n1'), await secure('n2')];
@@ -139,6 +145,44 @@ describe('a node whose files change', () => {
     await reach(n1, 'n2', await serve('n2', n2));
     await reach(n2, 'n1', await serve('n1', n1));
     expect(n1.tls!.status).toMatchObject({ changes: 0, refusals: 1 });
+  });
+
+  it('keeps its certificate if the new one is revoked', async () => {
+    await certify('n1');
+    const lists = { 'tls.crl': authority.revocationsPath };
+    const n1 = await secure('n1', lists);
+    await n1.tls!.stop();
+    await authority.revoke(await certify('n1'));
+    await n1.reload();
+    await expect(reach(await secure('n2', lists), 'n1', await serve('n1', n1))).resolves.toBeUndefined();
+  });
+
+  it('uses a refused certificate once its CA is added', async () => {
+    await certify('n1');
+    const n1 = await secure('n1');
+    await certify('n1', await otherAuthority());
+    expect(await n1.tls!.reload()).toBe(false);
+    await appendFile(join(dir, 'ca/ca.crt'), await readFile(join(dir, 'other/ca.crt')));
+    expect(await n1.tls!.reload()).toBe(true);
+    expect(logger.warn).not.toHaveBeenCalled();
+  });
+
+  it('applies the removal of its own CA, and warns', async () => {
+    await certify('n1');
+    const n1 = await secure('n1');
+    await otherAuthority();
+    await copyFile(join(dir, 'other/ca.crt'), join(dir, 'ca/ca.crt'));
+    expect(await n1.tls!.reload()).toBe(true);
+    expect(logger.warn).toHaveBeenCalled();
+  });
+
+  it('starts with a certificate of an unknown CA, warns, and accepts its renewal', async () => {
+    const other = await otherAuthority();
+    await certify('n1', other);
+    const n1 = await secure('n1');
+    expect(logger.warn).toHaveBeenCalledOnce();
+    await certify('n1', other);
+    expect(await n1.tls!.reload()).toBe(true);
   });
 
   it('connects with a new certificate as soon as it serves with it', async () => {

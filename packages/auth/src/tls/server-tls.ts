@@ -11,6 +11,7 @@ import { type CredentialPaths, type Credentials, readCredentials } from './crede
 import type { KeyPair } from './key-pair.js';
 import { KnownServers } from './known-servers.js';
 import { Peer, type PresentedChain } from './peer.js';
+import { certificatesOf } from './pem.js';
 
 /** Settings of {@link openServerTls}. */
 export interface ServerTlsSettings extends CredentialPaths {
@@ -35,8 +36,11 @@ export interface ServerTlsComponents {
   /**
    * Checks the server's own certificate before it is used, for example its identity. If this
    * throws, the files are refused.
+   *
+   * @param problemOf returns why the new CA certificates and revocation lists reject a certificate,
+   *   or `undefined`
    */
-  readonly checkCertificate?: (certificatePem: string) => void;
+  readonly checkCertificate?: (certificatePem: string, problemOf: (pem: string) => string | undefined) => void;
 }
 
 /** State of the credentials, for metrics. Days have fractions, and are negative after the date. */
@@ -235,7 +239,7 @@ export class ServerTls {
     } catch (error) {
       throw new AuthError('certificates', `OpenSSL refuses the credentials: ${wordsOf(error)}`, { cause: error });
     }
-    this.#checkCertificate?.(next.certificatePem);
+    this.#checkCertificate?.(next.certificatePem, (pem) => this.#problemOfOwn(pem, next));
     this.#credentials = next;
     this.#lists = contents[3];
     if (this.#live === undefined) {
@@ -254,6 +258,15 @@ export class ServerTls {
     this.#warn(warnings);
     this.#endUntrusted();
     for (const listener of [...this.#listeners]) listener();
+  }
+
+  #problemOfOwn(pem: string, credentials: Credentials): string | undefined {
+    try {
+      const peer = new Peer(certificatesOf(pem, this.#settings.certificate), credentials.authorities);
+      return peer.problem(credentials, this.#clock.wallMs());
+    } catch (error) {
+      return wordsOf(error);
+    }
   }
 
   /**
