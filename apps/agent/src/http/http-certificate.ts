@@ -25,9 +25,16 @@ export class HttpCertificate {
       { path: paths.key, bytesMax: pemBytesMax, isSecret: true },
     ];
     const apply = async ([certificate, key]: readonly Buffer[]): Promise<void> => {
-      // A node starts even if this certificate has expired, because only HTTP clients need it.
-      const validAtMs = this.#current === undefined ? undefined : clock.wallMs();
-      const renewed = readKeyPair(paths, { certificate: certificate!, key: key! }, validAtMs);
+      const contents = { certificate: certificate!, key: key! };
+      let renewed: KeyPair;
+      try {
+        renewed = readKeyPair(paths, contents, clock.wallMs());
+      } catch (error) {
+        if (this.#current !== undefined) throw error;
+        // A node starts even if this certificate has expired, because only HTTP clients need it.
+        renewed = readKeyPair(paths, contents);
+        logger.warn({ reason: (error as Error).message }, 'HTTP clients will refuse the certificate in http.tls-cert');
+      }
       this.#onRenewed(renewed);
       this.#current = renewed;
     };

@@ -12,6 +12,7 @@ import { nodeClock, nodeFiles, nodeRandom } from '@commitlog/runtime/node';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { resolveConfiguration } from '../../src/configuration/configuration.js';
 import type { Configuration } from '../../src/configuration/settings.js';
+import { HttpCertificate } from '../../src/http/http-certificate.js';
 import { HttpGateway } from '../../src/http/http-gateway.js';
 import { identify } from '../../src/peers/identify.js';
 import { type NodeSecurity, openSecurity } from '../../src/security/node-security.js';
@@ -242,4 +243,20 @@ describe.each([
     await saveIssued(issued, paths, world);
     expect(await served()).toBe(before);
   });
+});
+
+it.each([
+  ['is valid', 0, []],
+  ['has expired', 100, [expect.stringContaining('expired on')]],
+  ['is not valid yet', -1, [expect.stringContaining('not valid before')]],
+])('opens an http.tls-cert that %s, and warns unless it is valid', async (_, days, reasons) => {
+  await certify('web');
+  const own = { 'http.tls-cert': join(dir, 'web.crt'), 'http.tls-key': join(dir, 'web.key') };
+  const clock = { ...nodeClock, wallMs: () => Date.now() + days * 86_400_000 };
+  await HttpCertificate.open(configurationOf('n1', { 'http.addr': '127.0.0.1:0', ...own }), {
+    ...world,
+    clock,
+    logger,
+  });
+  expect(logger.warn.mock.calls.map(([{ reason }]) => reason)).toEqual(reasons);
 });
