@@ -177,6 +177,16 @@ describe('a node whose files change', () => {
     expect(logger.warn).toHaveBeenCalled();
   });
 
+  it('does not ask for the revocation list of a removed CA', async () => {
+    await certify('n1');
+    const n1 = await secure('n1', { 'tls.crl': authority.revocationsPath });
+    const record = vi.spyOn(n1.audit!, 'record');
+    await certify('n1', await otherAuthority());
+    for (const file of ['ca.crt', 'ca.crl']) await copyFile(join(dir, 'other', file), join(dir, 'ca', file));
+    expect(await n1.tls!.reload()).toBe(true);
+    expect(record.mock.calls.map(([{ kind }]) => kind)).not.toContain('revocations-kept');
+  });
+
   it('starts with a certificate of an unknown CA, warns, and accepts its renewal', async () => {
     const other = await otherAuthority();
     await certify('n1', other);

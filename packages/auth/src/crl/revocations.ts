@@ -68,9 +68,15 @@ export class Revocations {
    * This includes CAs that are no longer accepted: they may return, or be signed by another.
    *
    * @param giveWay called between entries
+   * @param accepted CAs to warn about, by `keyDigest`; default: all. A file must not contain the
+   *   list of another CA
    * @throws Error when the lists exceed the limits
    */
-  async after(held: Revocations, giveWay: GiveWay = () => undefined): Promise<Joined> {
+  async after(
+    held: Revocations,
+    giveWay: GiveWay = () => undefined,
+    accepted?: ReadonlyMap<string, unknown>,
+  ): Promise<Joined> {
     const joined = new Map(this.#lists.map((list) => [keyOf(list), list]));
     const warnings: string[] = [];
     for (const old of held.#lists) {
@@ -79,7 +85,7 @@ export class Revocations {
       const { holds, warning } =
         next === undefined ? { holds: old, warning: lost(old) } : await succeed(old, next, giveWay);
       joined.set(key, holds);
-      if (warning !== undefined) warnings.push(warning);
+      if (warning !== undefined && (accepted?.has(old.issuerKey) ?? true)) warnings.push(warning);
     }
     const revocations = new Revocations(joined.values());
     await revocations.#requireBounded(giveWay);

@@ -232,7 +232,7 @@ export class ServerTls {
     const giveWay = this.#giveWay();
     const reading = { nowMs: this.#clock.wallMs(), inUse: this.#credentials, giveWay };
     const read = await readCredentials(this.#settings, contents, reading);
-    const { revocations, warnings } = await this.#joined(read.revocations, giveWay);
+    const { revocations, warnings } = await this.#joined(read.revocations, read, giveWay);
     const next = { ...read, revocations };
     try {
       tryOut(next);
@@ -284,7 +284,7 @@ export class ServerTls {
     const read = await Revocations.read(lists, path, authorities, reading);
     // All lists are of unknown CAs, which the refusal of all files has reported.
     if (read.isEmpty) return;
-    const { revocations, warnings } = await this.#joined(read, reading.giveWay);
+    const { revocations, warnings } = await this.#joined(read, this.#credentials!, reading.giveWay);
     this.#credentials = { ...this.#credentials!, revocations, lists: undefined };
     this.#lists = lists;
     this.#changes += 1;
@@ -306,14 +306,14 @@ export class ServerTls {
    *
    * @throws AuthError `certificates` when they exceed the limits
    */
-  async #joined(read: Revocations, giveWay: GiveWay): Promise<Joined> {
+  async #joined(read: Revocations, { authorityValidities }: Credentials, giveWay: GiveWay): Promise<Joined> {
     const path = this.#settings.revocations;
     const held = this.#credentials?.revocations;
     // Unchanged lists and CAs.
     if (path === undefined || held === undefined || read === held)
       return { revocations: read, warnings: this.#warnings };
     try {
-      return await read.after(held, giveWay);
+      return await read.after(held, giveWay, authorityValidities);
     } catch (error) {
       throw new AuthError('certificates', `${path}: ${wordsOf(error)}`, { path, cause: error });
     }
