@@ -5,7 +5,13 @@ import type { Logger } from './observability/logger.js';
 import { KeyringFile } from './peers/keyring-file.js';
 import { openSecurity } from './security/node-security.js';
 
-const silent: Logger = { debug() {}, info() {}, warn() {}, error() {} };
+interface PreflightComponents {
+  readonly files: Files;
+  readonly clock: Clock;
+  readonly random: Random;
+  /** Called for each file that a start would accept with a warning. */
+  readonly onWarning?: (warning: string) => void;
+}
 
 /**
  * Reads every file named by a configuration, as a start does: certificates, key, revocation lists,
@@ -16,14 +22,18 @@ const silent: Logger = { debug() {}, info() {}, warn() {}, error() {} };
  */
 export async function preflight(
   configuration: Configuration,
-  { files, clock, random }: { readonly files: Files; readonly clock: Clock; readonly random: Random },
+  { files, clock, random, onWarning }: PreflightComponents,
 ): Promise<{ readonly nodeId: string }> {
-  const security = await openSecurity(configuration, { files, clock, random, logger: silent });
+  const warn: Logger['warn'] = (fields, message) => {
+    if ('reason' in fields) onWarning?.(`${String(fields.reason)}; ${message}`);
+  };
+  const logger: Logger = { debug() {}, info() {}, warn, error() {} };
+  const security = await openSecurity(configuration, { files, clock, random, logger });
   await security.stop();
   const keyring = configuration['gossip.keyring'];
   if (keyring !== undefined) await KeyringFile.open(keyring, { files });
   if (configuration['http.addr'] !== undefined) {
-    await HttpCertificate.open(configuration, { files, clock, logger: silent });
+    await HttpCertificate.open(configuration, { files, clock, logger });
   }
   return { nodeId: security.nodeId };
 }

@@ -1,6 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { type Security, ServerCredentials } from '@commitlog/api';
 import {
+  type AuditRecord,
   AuditTrail,
   Authenticator,
   defaultModelPath,
@@ -41,6 +42,13 @@ export interface NodeSecurityComponents {
   readonly random: Random;
   readonly logger: Logger;
 }
+
+/** Audit events that say that a changed file has no effect. The operator must correct it. */
+const fileProblems: ReadonlySet<AuditRecord['kind']> = new Set([
+  'certificates-refused',
+  'policy-refused',
+  'revocations-kept',
+]);
 
 /**
  * @throws AgentError `settings` when the certificate belongs to another node than configured
@@ -88,10 +96,9 @@ async function secure(
 ): Promise<NodeSecurity> {
   const { files, clock, logger } = components;
   const { 'tls.ca': ca, 'tls.cert': cert, 'tls.key': key, 'tls.crl': crl, 'acl.policy': policy } = configuration;
-  const audit = new AuditTrail(
-    {},
-    { clock, write: (record) => logger.info({ audit: record }, `audit: ${record.kind}`) },
-  );
+  const write = (record: AuditRecord): void =>
+    logger[fileProblems.has(record.kind) ? 'warn' : 'info']({ audit: record }, `audit: ${record.kind}`);
+  const audit = new AuditTrail({}, { clock, write });
   const authenticator = new Authenticator({ cluster: configuration['cluster-name'] });
   let nodeId = configuration['node-id'];
   const checkTrust = trustCheck(cert!, logger);

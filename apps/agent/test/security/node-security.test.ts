@@ -18,7 +18,12 @@ import { identify } from '../../src/peers/identify.js';
 import { type NodeSecurity, openSecurity } from '../../src/security/node-security.js';
 import { handshakeOf } from '../peers/nodes.js';
 
-const logger = { debug() {}, info() {}, warn: vi.fn<(fields: { reason?: string }) => void>(), error() {} };
+const logger = {
+  debug() {},
+  info() {},
+  warn: vi.fn<(fields: { reason?: string }, message: string) => void>(),
+  error() {},
+};
 const world = { files: nodeFiles, clock: nodeClock, random: nodeRandom, crypto };
 
 let dir: string;
@@ -146,6 +151,14 @@ describe('a node whose files change', () => {
     await reach(n1, 'n2', await serve('n2', n2));
     await reach(n2, 'n1', await serve('n1', n1));
     expect(n1.tls!.status).toMatchObject({ changes: 0, refusals: 1 });
+    expect(logger.warn).toHaveBeenCalledWith(expect.anything(), 'audit: certificates-refused');
+  });
+
+  it('warns about a policy that it refuses', async () => {
+    const n2 = await secure('n2');
+    await writeFile(join(dir, 'policy.csv'), 'p, root\n');
+    await n2.reload();
+    expect(logger.warn).toHaveBeenCalledWith(expect.anything(), 'audit: policy-refused');
   });
 
   it('keeps its certificate if the new one is revoked', async () => {
@@ -163,6 +176,7 @@ describe('a node whose files change', () => {
     const n1 = await secure('n1');
     await certify('n1', await otherAuthority());
     expect(await n1.tls!.reload()).toBe(false);
+    logger.warn.mockClear();
     await appendFile(join(dir, 'ca/ca.crt'), await readFile(join(dir, 'other/ca.crt')));
     expect(await n1.tls!.reload()).toBe(true);
     expect(logger.warn).not.toHaveBeenCalled();

@@ -47,7 +47,12 @@ function agentSettings(parent: Command, name: string): Command {
 
 async function validate(args: readonly string[], invocation: Invocation): Promise<void> {
   const { world, pathOf, print } = invocation;
-  const { configuration, warnings } = await read(args, invocation);
+  const { configuration, warnings: ofSettings } = await read(args, invocation);
+  const warnings = [...ofSettings];
+  const onWarning = (warning: string): void => {
+    warnings.push(warning);
+    world.err.write(`commitlog: warning: ${warning}\n`);
+  };
   const named = [
     ...(['tls.ca', 'tls.cert', 'tls.key', 'tls.crl', 'acl.model', 'acl.policy'] as const),
     ...(['gossip.keyring', 'http.tls-cert', 'http.tls-key', 'http.token-keys'] as const),
@@ -57,7 +62,10 @@ async function validate(args: readonly string[], invocation: Invocation): Promis
     return file === undefined ? [] : [[path, pathOf(file)] as const];
   });
   const { preflight } = await agent();
-  const { nodeId } = await refusing(() => preflight({ ...configuration, ...Object.fromEntries(absolute) }, world));
+  const { clock, random } = world;
+  const { nodeId } = await refusing(() =>
+    preflight({ ...configuration, ...Object.fromEntries(absolute) }, { files: world.files, clock, random, onWarning }),
+  );
   const files = absolute.map(([setting, path]) => ({ setting, path }));
   const checked =
     files.length === 0 ? 'it names no files' : `its files are valid: ${absolute.map(([path]) => path).join(', ')}`;

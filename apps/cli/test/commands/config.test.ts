@@ -92,6 +92,15 @@ describe('config validate', () => {
     expect(status).toBe(0);
   });
 
+  it('warns about a certificate that other nodes would refuse', async () => {
+    const { run, validate } = await secured();
+    await run('cert', 'ca', '--ca-dir', 'other');
+    const { status, out, err } = await validate('--tls-ca', 'other/ca.crt', '--json');
+    expect(status).toBe(0);
+    expect(err).toMatch(/^commitlog: warning: .*n1\.crt fails verification .* CA is not trusted.*check tls\.ca/);
+    expect(lastLine(out).warnings).toHaveLength(1);
+  });
+
   it.each([
     ['a key of another certificate', ['--tls-key', 'n2.key'], /n2\.key does not belong to the certificate/],
     ['another node than the certificate says', ['--node-id', 'n9'], /node-id is "n9", and .* certificate of "n1"/],

@@ -82,7 +82,7 @@ export class Peer {
     if (this.#links.some(isRevoked)) return 'its certificate was revoked';
     const [leaf] = this.#links as [Link];
     const isAccepted = ({ key }: Link): boolean => authorityValidities.has(key);
-    if (!leadsToRoot(leaf, isAccepted)) return 'its CA is no longer accepted';
+    if (!leadsToRoot(leaf, isAccepted)) return 'its CA is not trusted';
     // For a client, TLS only checks that intermediate CAs may issue client certificates. A node is
     // also a server.
     const mayVouch = (link: Link): boolean =>

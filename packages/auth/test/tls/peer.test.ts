@@ -107,10 +107,10 @@ describe('a peer', () => {
   it('is refused when its CA is no longer trusted', async () => {
     const accepted = [other];
     const lookalike = await lookalikeOf(root.certificatePem, other.certificatePem);
-    expect(await problem([direct], { accepted })).toMatch(/no longer accepted/);
-    expect(await problem([direct, lookalike, other.certificatePem], { accepted })).toMatch(/no longer accepted/);
+    expect(await problem([direct], { accepted })).toMatch(/CA is not trusted/);
+    expect(await problem([direct, lookalike, other.certificatePem], { accepted })).toMatch(/CA is not trusted/);
     expect(await problem([below, between.certificatePem, root.certificatePem], { accepted })).toMatch(
-      /no longer accepted/,
+      /CA is not trusted/,
     );
   });
 
@@ -167,7 +167,7 @@ describe('a peer', () => {
   it('is refused with an intermediate CA but no root', async () => {
     const trusted = [root.certificatePem, between.certificatePem];
     expect(await problem([below], { trusted, accepted: [root, between] })).toBeUndefined();
-    expect(await problem([below], { trusted, accepted: [other, between] })).toMatch(/no longer accepted/);
+    expect(await problem([below], { trusted, accepted: [other, between] })).toMatch(/CA is not trusted/);
   });
 
   it('is refused as a node when the intermediate CA is for clients only', async () => {

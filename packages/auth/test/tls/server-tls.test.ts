@@ -409,7 +409,7 @@ describe('new files', () => {
     );
     expect(mutual.records.find(({ kind }) => kind === 'connection-ended')).toMatchObject({
       subject: 'CN=alice',
-      reason: 'its CA is no longer accepted',
+      reason: 'its CA is not trusted',
     });
   });
 });
