@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { dirname } from 'node:path';
 import { ApiError } from '@commitlog/api';
 import { WatchedFiles } from '@commitlog/auth/server';
 import { Keyring, keyBytes, MembershipError } from '@commitlog/membership';
@@ -100,11 +101,15 @@ export class KeyringFile {
   change(change: KeyChange): Promise<void> {
     return this.#inTurn(async () => {
       try {
-        const lines = changed(await readLines(this.#path, this.#files), change);
+        const before = await readLines(this.#path, this.#files);
+        const lines = changed(before, change);
         const keys = keysOf(lines);
         keyringOf(keys);
-        const text = `${lines.map((line) => line.text).join('\n')}\n`;
-        await replaceFile(this.#files, { path: this.#path, text, permissions: 0o600 });
+        const text = textOf(lines);
+        // Nodes may share the file. The first one changes it, and concurrent writes of the others
+        // would collide. Sync anyway: an earlier attempt may have failed after its rename.
+        if (text === textOf(before)) await this.#files.syncDirectory(dirname(this.#path));
+        else await replaceFile(this.#files, { path: this.#path, text, permissions: 0o600 });
         this.#take(keys);
       } catch (error) {
         throw asRefusal(error, this.#path);
@@ -141,6 +146,10 @@ function keyringOf([primary, ...others]: readonly Buffer[]): Keyring {
 
 function keysOf(lines: readonly Line[]): Buffer[] {
   return lines.flatMap(({ key }) => (key === undefined ? [] : [key]));
+}
+
+function textOf(lines: readonly Line[]): string {
+  return lines.map(({ text }) => `${text}\n`).join('');
 }
 
 /** Returns the changed lines. Comments stay. */

@@ -112,6 +112,22 @@ describe('a gossip keyring changed by RPCs', () => {
     expect(await contentOf(disk)).toBe(`${[one, ...keys].join('\n')}\n`);
   });
 
+  it('rotates the keys of nodes that share one file', async () => {
+    const { disk, file } = await opened(one);
+    const others = [await KeyringFile.open(path, disk), await KeyringFile.open(path, disk)];
+    for (const change of [
+      { kind: 'install', key: keyOf(two) },
+      { kind: 'use', id: idOfTwo },
+      { kind: 'remove', id: idOfOne },
+    ] as const) {
+      // The order of GossipKeys: one node first, then all others at the same time.
+      await file.change(change);
+      await Promise.all(others.map((other) => other.change(change)));
+      for (const other of others) expect(other.keys).toEqual(file.keys);
+    }
+    expect(await contentOf(disk)).toBe(`${two}\n`);
+  });
+
   it('applies a change to a file that was edited meanwhile', async () => {
     const { disk, file } = await opened(one);
     await write(disk, `${two}\n${one}\n`);
