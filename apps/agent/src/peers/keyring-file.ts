@@ -84,7 +84,7 @@ export class KeyringFile {
    */
   watch(clock: Clock, onRefused: (reason: string) => void): () => Promise<void> {
     const watched = new WatchedFiles(
-      { watched: [{ path: this.#path, bytesMax: fileBytesMax }], pollMs },
+      { watched: [{ path: this.#path, bytesMax: fileBytesMax, isSecret: true }], pollMs },
       { files: this.#files, clock, apply: () => this.reload(), onRefused },
     );
     watched.start();

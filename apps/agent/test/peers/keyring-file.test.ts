@@ -1,9 +1,10 @@
 import { mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
 import { nodeFiles } from '@commitlog/runtime/node';
-import { SeededRandom, SimulatedDisk } from '@commitlog/simulation';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { SeededRandom, SimulatedClock, SimulatedDisk } from '@commitlog/simulation';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { KeyringFile, keyIdOf } from '../../src/peers/keyring-file.js';
 
 const [one, two] = ['11'.repeat(32), '22'.repeat(32)];
@@ -33,6 +34,28 @@ describe('a gossip keyring', () => {
       await file.reload();
       expect([secretOf(file), file.keyring.size]).toEqual([primary, size]);
     }
+  });
+
+  it('uses a refused file once its permissions are corrected', async () => {
+    const [disk, clock, onRefused] = [new SimulatedDisk(), new SimulatedClock(), vi.fn<(reason: string) => void>()];
+    const poll = async (): Promise<void> => {
+      for (let second = 0; second < 3; second += 1) {
+        clock.advance(1000);
+        await setImmediate();
+      }
+    };
+    await write(disk, one);
+    const file = await KeyringFile.open(path, disk);
+    onTestFinished(file.watch(clock, onRefused));
+
+    await write(disk, two, 0o644);
+    await poll();
+    expect(onRefused.mock.calls).toEqual([[expect.stringContaining('chmod')]]);
+    expect(secretOf(file)).toBe(one);
+
+    await write(disk, two, 0o600);
+    await poll();
+    expect(secretOf(file)).toBe(two);
   });
 
   it.each([
