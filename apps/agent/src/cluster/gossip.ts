@@ -8,7 +8,7 @@ import type { Logger } from '../observability/logger.js';
 import { GossipExchanges } from '../peers/gossip-exchanges.js';
 import { followsName, type GossipAddressInit, gossipAddress, type HostNames } from './gossip-address.js';
 import { NamedContacts } from './named-contacts.js';
-import { isDiskFull, rpcAddressOf, tagNames } from './roster.js';
+import { isDiskFull, isGone, rpcAddressOf, tagNames } from './roster.js';
 
 export interface GossipComponents {
   readonly files: Files;
@@ -69,7 +69,9 @@ export class Gossip {
       self: () => components.self,
       credentials: components.credentials,
       targetOf: (to) => {
-        const member = this.members().find(({ address }) => address.host === to.host && address.port === to.port);
+        const there = this.members().filter(({ address }) => address.host === to.host && address.port === to.port);
+        // A node that is gone is remembered for a day, and another one may have its IP address.
+        const member = there.find((each) => !isGone(each)) ?? there[0];
         return member && rpcAddressOf(member);
       },
     });

@@ -176,7 +176,8 @@ function announcedBy(member: GossipMember): MemberId {
   return `${member.name}@${storageHintOf(member)}` as MemberId;
 }
 
-function isGone(member: GossipMember | undefined): boolean {
+/** Whether a node has failed or left, or gossip has not seen it. */
+export function isGone(member: GossipMember | undefined): boolean {
   return member === undefined || member.status === 'failed' || member.status === 'left';
 }
 
