@@ -67,7 +67,9 @@ async function hostOfName({ listen, advertise, current }: GossipAddressInit, hos
     (name === 'localhost' || !isLoopback({ host })) && !(isIpv4Only && host.includes(':'));
   const usable = resolved.filter(isUsable);
   if (current !== undefined && (usable.length === 0 || usable.includes(current))) return current;
-  const found = usable[0] ?? hosts.own().find(isUsable);
+  // The socket stays bound to the family of the first address.
+  const ofSameFamily = usable.find((host) => host.includes(':') === current?.includes(':'));
+  const found = ofSameFamily ?? usable[0] ?? hosts.own().find(isUsable);
   if (found !== undefined) return found;
   throw new Error(`advertise is ${name}, which cannot be resolved, and this machine has no other address`);
 }

@@ -18,12 +18,13 @@ const socket = { local: listen, send: () => {}, close: async () => {} };
 const silent = { debug() {}, info() {}, warn() {}, error() {} };
 
 /** The gossip of a node that is alone, without a network. */
-async function started(components: Partial<GossipComponents>): Promise<Gossip> {
+async function started(components: Partial<GossipComponents>, settings: Partial<Configuration> = {}): Promise<Gossip> {
   const directory = await mkdtemp(join(tmpdir(), 'commitlog-gossip-'));
   onTestFinished(() => rm(directory, { recursive: true }));
   const configuration = {
     ...{ listen, advertise: { host: 'n1.example', port: 7654 }, join: [], 'gossip.profile': 'local' },
     ...{ 'data-dir': directory, 'insecure-remote': true },
+    ...settings,
   } as unknown as Configuration;
   const identity = {
     clusterId: 'c',
@@ -113,4 +114,15 @@ it('exchanges state with a node that has the IP address of a departed one', asyn
   await expect.poll(statuses, { timeout: 10_000 }).toEqual(['left', 'alive']);
 
   expect(await gossip.membership!.join([gossip.member('n3')!.address])).toBe(1);
+});
+
+it('follows a name with IPv4 and IPv6 addresses in the family that it has bound', async () => {
+  const clock = new SimulatedClock();
+  let addresses = ['192.0.2.1'];
+  const hosts = { resolve: async () => addresses, own: () => [] };
+  const gossip = await started({ clock, hosts }, { listen: { host: '::', port: 7654 } });
+  addresses = ['2001:db8::9', '192.0.2.9'];
+  clock.advance(2000);
+  await expect.poll(() => gossip.member('n1')!.address.host).toBe('192.0.2.9');
+  await gossip.stop();
 });
