@@ -137,7 +137,7 @@ export async function openParts(
     host,
     scrubPace,
     onRole: (role, term, leader, cause) => {
-      logger.info({ role, term, leader }, `raft: ${role} in term ${term}, since ${cause}`);
+      logger.info({ role, term, leader }, `raft: ${role} in term ${term} (${cause})`);
       wakeup.ring();
     },
     onProblem,

@@ -212,7 +212,7 @@ export class SystemGroup {
       {
         ...this.#with,
         onRole: (role, term, leader, cause) => {
-          logger.info({ group: systemId, role, term, leader }, `raft: ${role} in term ${term}, since ${cause}`);
+          logger.info({ group: systemId, role, term, leader }, `raft: ${role} in term ${term} (${cause})`);
           // Another leader may know later uses, so an expiry in progress must not use these.
           this.uses.restart();
           wakeup.ring();
