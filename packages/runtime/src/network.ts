@@ -35,9 +35,13 @@ export interface Streams {
   listen(local: Address, accept: (stream: ByteStream) => void): Promise<StreamListener>;
 
   /**
+   * @param options `signal` cancels the attempt, but does not close an established connection
    * @throws if there is no connection after `timeoutMs` (code `ETIMEDOUT`), or if the peer refuses
    */
-  connect(remote: Address, options: { readonly timeoutMs: number }): Promise<ByteStream>;
+  connect(
+    remote: Address,
+    options: { readonly timeoutMs: number; readonly signal?: AbortSignal | undefined },
+  ): Promise<ByteStream>;
 }
 
 export interface StreamListener {

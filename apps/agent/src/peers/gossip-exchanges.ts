@@ -73,7 +73,11 @@ export class GossipExchanges implements Exchanges {
     return { local, close };
   }
 
-  async ask(to: Address, question: Uint8Array, { timeoutMs }: { readonly timeoutMs: number }): Promise<Uint8Array> {
+  async ask(
+    to: Address,
+    question: Uint8Array,
+    { timeoutMs, signal }: { readonly timeoutMs: number; readonly signal?: AbortSignal },
+  ): Promise<Uint8Array> {
     const { credentials, self, targetOf } = this.#components;
     const target = targetOf?.(to) ?? `${to.host.includes(':') ? `[${to.host}]` : to.host}:${to.port}`;
     const channel = this.#kept.get(target) ?? new ApiChannel({ target }, { credentials });
@@ -82,7 +86,7 @@ export class GossipExchanges implements Exchanges {
     try {
       const stream = channel
         .client(membershipV1.MembershipServiceDefinition)
-        .gossip({ timeoutMs: Math.ceil(timeoutMs) });
+        .gossip({ timeoutMs: Math.ceil(timeoutMs), ...(signal && { signal }) });
       void stream.write({ content: { $case: 'handshake', value: self() } });
       for await (const { content } of stream) {
         if (content?.$case === 'frame') {

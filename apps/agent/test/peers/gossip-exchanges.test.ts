@@ -103,3 +103,14 @@ it('lets members find each other', async () => {
       ).toEqual(['a', 'b']);
   }, patience);
 });
+
+it('cancels an exchange when its signal aborts', async () => {
+  const [a, b] = [await startNode('a'), await startNode('b')];
+  const exchange = new AbortController();
+  await b.exchanges.listen(b.address, (question) => {
+    exchange.abort();
+    return question;
+  });
+  const asking = a.exchanges.ask(b.address, Buffer.from('?'), { timeoutMs: 60_000, signal: exchange.signal });
+  await expect(asking).rejects.toMatchObject({ code: 'CANCELLED' });
+});

@@ -17,9 +17,14 @@ export interface Exchanges {
   /**
    * Asks a question and resolves with the answer.
    *
+   * @param options `signal` aborts when the member stops: close the connection then
    * @throws if there is no answer within `timeoutMs`
    */
-  ask(to: Address, question: Uint8Array, options: { readonly timeoutMs: number }): Promise<Uint8Array>;
+  ask(
+    to: Address,
+    question: Uint8Array,
+    options: { readonly timeoutMs: number; readonly signal?: AbortSignal },
+  ): Promise<Uint8Array>;
 }
 
 export interface ExchangeListener {

@@ -45,6 +45,7 @@ export class Membership {
   readonly #envelope: Envelope;
   readonly #exchanges: Exchanges;
   readonly #saver: Saver | undefined;
+  readonly #openExchanges = new Set<AbortController>();
   readonly #timers: Set<Timer> = new Set();
   readonly #events: Set<EventStream> = new Set();
   readonly #joins: Map<number, (reached: number) => void> = new Map();
@@ -259,6 +260,7 @@ export class Membership {
     await this.#starting?.catch(() => {});
     for (const timer of this.#timers) timer.cancel();
     this.#timers.clear();
+    for (const exchange of this.#openExchanges) exchange.abort();
     if (this.#core !== undefined) await this.#saver?.saveNow();
     this.#core = undefined;
     this.#leaveTold?.();
@@ -321,13 +323,16 @@ export class Membership {
   }
 
   async #ask({ id, to, bytes, timeoutMs }: Extract<Effect, { kind: 'ask' }>): Promise<void> {
+    const exchange = new AbortController();
+    this.#openExchanges.add(exchange);
     let answer: Uint8Array | undefined;
     try {
-      answer = await this.#exchanges.ask(to, bytes, { timeoutMs });
+      answer = await this.#exchanges.ask(to, bytes, { timeoutMs, signal: exchange.signal });
     } catch {
       // The protocol only needs to know that there was no answer.
       answer = undefined;
     }
+    this.#openExchanges.delete(exchange);
     this.#step({ kind: 'answered', id, bytes: answer });
   }
 

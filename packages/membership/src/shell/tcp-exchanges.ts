@@ -84,11 +84,18 @@ export class TcpExchanges implements Exchanges {
     };
   }
 
-  async ask(to: Address, question: Uint8Array, { timeoutMs }: { readonly timeoutMs: number }): Promise<Uint8Array> {
+  async ask(
+    to: Address,
+    question: Uint8Array,
+    { timeoutMs, signal }: { readonly timeoutMs: number; readonly signal?: AbortSignal },
+  ): Promise<Uint8Array> {
     const untilMs = this.#clock.monotonicMs() + timeoutMs;
-    const stream = await this.#streams.connect(to, { timeoutMs });
-    const timer = this.#clock.after(Math.max(0, untilMs - this.#clock.monotonicMs()), () => stream.destroy());
+    const stream = await this.#streams.connect(to, { timeoutMs, signal });
+    const close = (): void => stream.destroy();
+    const timer = this.#clock.after(Math.max(0, untilMs - this.#clock.monotonicMs()), close);
+    signal?.addEventListener('abort', close);
     try {
+      signal?.throwIfAborted();
       const frames = new Frames(stream);
       const { hello, greeted } = this.#handshake.greet();
       await frames.write(hello);
@@ -99,8 +106,9 @@ export class TcpExchanges implements Exchanges {
       if (answer === undefined) throw foreign(to);
       return answer;
     } finally {
+      signal?.removeEventListener('abort', close);
       timer.cancel();
-      stream.destroy();
+      close();
     }
   }
 

@@ -1,7 +1,9 @@
 import { createSocket } from 'node:dgram';
-import { nodeDatagrams } from '@commitlog/runtime/node';
+import type { ByteStream } from '@commitlog/runtime';
+import { nodeDatagrams, nodeStreams } from '@commitlog/runtime/node';
 import { SimulatedDisk } from '@commitlog/simulation';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
+import { profiles } from '../../src/core/index.js';
 import { FileStore, Keyring, type Membership, type MembershipEvent } from '../../src/index.js';
 import { alive, key, loopback, member, startMember, until } from './world.js';
 
@@ -149,4 +151,21 @@ test('refuses the saved state of another member', async () => {
   await expect(member('a', { components: { keyring: new Keyring(key), store } }).start()).rejects.toThrow(
     /use another file/,
   );
+});
+
+test('cancels an exchange with a silent peer when it stops', async () => {
+  const accepted: ByteStream[] = [];
+  const silent = await nodeStreams.listen(loopback, (stream) => void accepted.push(stream));
+  onTestFinished(async () => {
+    for (const stream of accepted) stream.destroy();
+    await silent.close();
+  });
+  const a = await startMember('a', { init: { profile: { ...profiles.lan, streamTimeoutMs: 3_600_000 } } });
+  a.join([silent.local]).catch(() => {});
+  await until('the member has connected', () => accepted.length > 0);
+  const incoming = accepted[0]!.incoming[Symbol.asyncIterator]();
+  await incoming.next();
+  await a.stop();
+  // Ends only when the member has closed the connection.
+  while (!(await incoming.next()).done);
 });

@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { createConnection, createServer, type Socket } from 'node:net';
 import type { Address, ByteStream, Streams } from '../network.js';
+import { untilAborted } from '../until-aborted.js';
 
 /** TCP. */
 export const nodeStreams: Streams = {
@@ -23,15 +24,16 @@ export const nodeStreams: Streams = {
     };
   },
 
-  async connect(remote, { timeoutMs }) {
+  async connect(remote, { timeoutMs, signal }) {
+    signal?.throwIfAborted();
     // `AbortSignal.timeout` accepts only whole numbers of 32 bits.
     const waitMs = Math.min(Math.ceil(timeoutMs), 2 ** 31 - 1);
     const socket = createConnection({ host: remote.host, port: remote.port, allowHalfOpen: true, noDelay: true });
     try {
-      await once(socket, 'connect', { signal: AbortSignal.timeout(waitMs) });
+      await untilAborted(once(socket, 'connect', { signal: AbortSignal.timeout(waitMs) }), signal);
     } catch (error) {
       socket.on('error', () => {}).destroy();
-      if (!(error instanceof Error) || error.name !== 'AbortError') throw error;
+      if (signal?.aborted || !(error instanceof Error) || error.name !== 'AbortError') throw error;
       const late = new Error(`no connection to ${remote.host}:${remote.port} within ${timeoutMs} ms`, { cause: error });
       throw Object.assign(late, { code: 'ETIMEDOUT' });
     }

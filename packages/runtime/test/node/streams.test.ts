@@ -190,3 +190,11 @@ test('accepts a timeout with a fraction of a millisecond', async () => {
   const { listener } = await connect();
   for (const timeoutMs of [1_000.25, 1e12]) streams.push(await nodeStreams.connect(listener.local, { timeoutMs }));
 });
+
+test('cancels a connection attempt when its signal aborts', async () => {
+  const { listener } = await connect();
+  const attempt = new AbortController();
+  const connecting = nodeStreams.connect(listener.local, { timeoutMs: 10_000, signal: attempt.signal });
+  attempt.abort();
+  await expect(connecting).rejects.toMatchObject({ name: 'AbortError' });
+});
