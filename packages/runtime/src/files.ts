@@ -21,6 +21,15 @@ export interface Files {
    */
   absolute(path: string): string;
 
+  /**
+   * Returns the regular file that a symbolic link leads to, and otherwise `path`. Replace that file
+   * to keep the link. Missing in file systems without links.
+   *
+   * A link counts only if it belongs to root, to this process's user or to the owner of the file.
+   * Otherwise a user could direct a write of root to any file.
+   */
+  followLinks?(path: string): Promise<string>;
+
   /** The names in a directory, without `.` and `..`, in the order of their UTF-16 code units. */
   list(directory: string): Promise<string[]>;
 

@@ -106,10 +106,11 @@ export class KeyringFile {
         const keys = keysOf(lines);
         keyringOf(keys);
         const text = textOf(lines);
+        const path = (await this.#files.followLinks?.(this.#path)) ?? this.#path;
         // Nodes may share the file. The first one changes it, and concurrent writes of the others
         // would collide. Sync anyway: an earlier attempt may have failed after its rename.
-        if (text === textOf(before)) await this.#files.syncDirectory(dirname(this.#path));
-        else await replaceFile(this.#files, { path: this.#path, text, permissions: 0o600 });
+        if (text === textOf(before)) await this.#files.syncDirectory(dirname(path));
+        else await replaceFile(this.#files, { path, text, permissions: 0o600 });
         this.#take(keys);
       } catch (error) {
         throw asRefusal(error, this.#path);

@@ -1,4 +1,4 @@
-import { mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises';
+import { mkdtemp, readFile, rm, stat, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
@@ -126,6 +126,16 @@ describe('a gossip keyring changed by RPCs', () => {
     const file = await KeyringFile.open(ring, { files: nodeFiles });
     await file.change({ kind: 'install', key: keyOf(two) });
     expect([await readFile(ring, 'utf8'), (await stat(ring)).mode & 0o777]).toEqual([`${one}\n${two}\n`, 0o640]);
+  });
+
+  it('changes the target of a symbolic link', async () => {
+    const dir = await mkdtemp(join(tmpdir(), 'commitlog-keyring-'));
+    onTestFinished(() => rm(dir, { recursive: true }));
+    await writeFile(join(dir, 'target'), one, { mode: 0o600 });
+    await symlink('target', join(dir, 'link'));
+    const file = await KeyringFile.open(join(dir, 'link'), { files: nodeFiles });
+    await file.change({ kind: 'install', key: keyOf(two) });
+    expect(await readFile(join(dir, 'target'), 'utf8')).toBe(`${one}\n${two}\n`);
   });
 
   it('loses none of several changes at once', async () => {

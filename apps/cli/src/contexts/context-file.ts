@@ -65,9 +65,12 @@ export async function changeContexts(
   const save = async (): Promise<Contexts> => {
     const contexts = change(await readContexts(components));
     const text = `${JSON.stringify(contexts, undefined, 2)}\n`;
-    await replaceFile(components.files, { path, text, permissions: 0o600 }).catch((error: unknown) => {
+    try {
+      const target = (await components.files.followLinks?.(path)) ?? path;
+      await replaceFile(components.files, { path: target, text, permissions: 0o600 });
+    } catch (error) {
       throw unwritable(error, path);
-    });
+    }
     return contexts;
   };
   try {

@@ -1,5 +1,5 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
-import { chmod, copyFile, mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises';
+import { chmod, copyFile, mkdtemp, readFile, rm, stat, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
@@ -550,6 +550,15 @@ describe('a CA', () => {
       await save(await authority.issue(client), 'alice');
       expect((await stat(at('alice.key'))).mode & 0o777).toBe(after);
     }
+  });
+
+  it('saves a certificate and its key to the targets of symbolic links', async () => {
+    await save(await authority.issue(client), 'target');
+    for (const kind of ['crt', 'key']) await symlink(`target.${kind}`, at(`link.${kind}`));
+    const renewed = await authority.issue(client);
+    await save(renewed, 'link');
+    expect(await readFile(at('target.crt'), 'utf8')).toBe(renewed.certificatePem);
+    expect(await readFile(at('target.key'), 'utf8')).toBe(renewed.keyPem);
   });
 
   it('leaves no private key behind if the certificate cannot be written', async () => {

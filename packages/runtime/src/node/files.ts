@@ -1,6 +1,6 @@
 import fs from 'node:fs';
-import { mkdir, open, readdir, rename, rmdir, stat, statfs, unlink } from 'node:fs/promises';
-import { dirname, resolve } from 'node:path';
+import { lstat, mkdir, open, readdir, readlink, realpath, rename, rmdir, stat, statfs, unlink } from 'node:fs/promises';
+import { basename, dirname, isAbsolute, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { type FileAccess, type Files, hasErrorCode, type OpenFile, type OpenMode } from '../files.js';
 import { lockDirectory, requireUnlocked } from './lock.js';
@@ -10,6 +10,7 @@ export const nodeFiles: Files = {
   open: async (path, mode, permissions = 0o666) =>
     new NodeFile(path, await openDescriptor(path, flags[mode], permissions)),
   absolute: (path) => resolve(path),
+  followLinks,
   list: async (directory) => (await readdir(directory)).sort(),
   makeDirectory,
   rename,
@@ -229,6 +230,30 @@ async function makeMissing(directory: string): Promise<void> {
       // Another process may have created it in the meantime.
       if (!hasErrorCode(again, 'EEXIST')) throw again;
     });
+  }
+}
+
+/** Maximum length of a chain of symbolic links, as in Linux. */
+const linksMax = 40;
+
+async function followLinks(path: string): Promise<string> {
+  const linkOwners: number[] = [];
+  try {
+    let target = path;
+    let stats = await lstat(target);
+    while (stats.isSymbolicLink() && linkOwners.length < linksMax) {
+      linkOwners.push(stats.uid);
+      const text = await readlink(target);
+      // `join` would remove `..` without regard to linked directories.
+      const next = isAbsolute(text) ? text : `${dirname(target)}/${text}`;
+      target = resolve(await realpath(dirname(next)), basename(next));
+      stats = await lstat(target);
+    }
+    const trusted = [0, process.geteuid?.(), stats.uid];
+    return stats.isFile() && linkOwners.every((owner) => trusted.includes(owner)) ? target : path;
+  } catch (error) {
+    if (hasErrorCode(error, 'ENOENT')) return path;
+    throw error;
   }
 }
 

@@ -118,3 +118,29 @@ test.skipIf(process.getuid?.() !== 0)('names a read-only file system', async (co
     spawnSync('umount', [mounted]);
   }
 });
+
+test('follows a chain of symbolic links through a linked directory', async () => {
+  fs.mkdirSync(join(directory, 'a/b'), { recursive: true });
+  fs.writeFileSync(join(directory, 'a/file'), '');
+  fs.symlinkSync('../file', join(directory, 'a/b/second'));
+  fs.symlinkSync('a/b', join(directory, 'linked'));
+  fs.symlinkSync(join(directory, 'linked/second'), join(directory, 'first'));
+  for (const link of ['first', 'linked/second'])
+    expect(await nodeFiles.followLinks!(join(directory, link))).toBe(fs.realpathSync(join(directory, 'a/file')));
+});
+
+test.each(['missing', '.', 'link'])('ignores a symbolic link that leads to no regular file: %s', async (target) => {
+  const link = join(directory, 'link');
+  fs.symlinkSync(target, link);
+  expect(await nodeFiles.followLinks!(link)).toBe(link);
+});
+
+test.runIf(process.getuid?.() === 0)("follows another user's symbolic link only to that user's file", async () => {
+  const [link, file] = [join(directory, 'link'), join(directory, 'file')];
+  fs.writeFileSync(file, '');
+  fs.symlinkSync(file, link);
+  fs.lchownSync(link, 1234, 1234);
+  expect(await nodeFiles.followLinks!(link)).toBe(link);
+  fs.chownSync(file, 1234, 1234);
+  expect(await nodeFiles.followLinks!(link)).toBe(fs.realpathSync(file));
+});
