@@ -154,6 +154,15 @@ export class ManyLogsService implements Handlers<typeof manyLogsV1.ManyLogsDefin
         await answers.write({ number, result: { $case: 'response', value: response } });
       };
       let end = success;
+      let revoked: rpc.Status | undefined;
+      const removeCheck = context.onPolicyChange?.(() => {
+        try {
+          if (!read.signal.aborted) requireGrant(request.log, 'consume', context);
+        } catch (error) {
+          revoked = statusOf(error);
+          read.end(error);
+        }
+      });
       try {
         requireGrant(request.log, 'consume', context);
         if (reads.size > readsMax) throw new ApiError('OVERLOADED', `a stream has at most ${readsMax} reads`);
@@ -166,7 +175,9 @@ export class ManyLogsService implements Handlers<typeof manyLogsV1.ManyLogsDefin
         if (!read.signal.aborted) end = statusOf(error);
       }
       reads.delete(number);
-      if (!read.signal.aborted) await answers.write({ number, result: { $case: 'end', value: end } });
+      removeCheck?.();
+      const status = read.signal.aborted ? revoked : end;
+      if (status !== undefined) await answers.write({ number, result: { $case: 'end', value: status } });
     };
     const handle = async ({ number, action }: manyLogsV1.ReadManyRequest): Promise<void> => {
       switch (action?.$case) {
@@ -210,7 +221,7 @@ class OpenRead {
   #left = 1;
   #more = (): void => {};
 
-  /** Aborted when the client ends the read or the whole call. */
+  /** Aborted when the client ends the read or the whole call, or loses its permission. */
   get signal(): AbortSignal {
     return this.#ended.signal;
   }

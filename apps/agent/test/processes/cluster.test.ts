@@ -1,8 +1,8 @@
 import { once } from 'node:events';
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { constants, tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { adminV1, logV1 } from '@commitlog/api';
+import { adminV1, fromStatus, logsV1, logV1, manyLogsV1 } from '@commitlog/api';
 import { membershipV1, raftV1 } from '@commitlog/api/peer';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { type NodeProcess, ProcessCluster } from '../../faults/cluster.js';
@@ -78,6 +78,42 @@ describe('three processes with certificates', () => {
     const admin = cluster.client(node, adminV1.AdminServiceDefinition, 'reader');
     await expect(admin.listMembers({})).rejects.toMatchObject(denied);
     expect((await log(node, 'stranger').getServers({})).servers.length).toBe(3);
+  });
+
+  it('ends only those idle reads of ReadMany whose permission is revoked', async () => {
+    const leader = await cluster.leader();
+    const logs = cluster.client(leader, logsV1.LogsDefinition);
+    // Two of the nodes pass on the reads of a log with one replica.
+    for (const name of ['idle/empty', 'idle/used']) {
+      await vi.waitFor(() => logs.createLog(logsV1.CreateLogRequest.fromPartial({ log: name, replicas: 1 })), 60_000);
+    }
+    await vi.waitFor(() => log(leader).produce({ record: recordOf('tea'), log: 'idle/used' }), 60_000);
+    const names = ['default', 'idle/empty', 'idle/used'];
+    const states = new Map<string, string>();
+    const streams = cluster.nodes.map((node) => {
+      const stream = cluster.client(node, manyLogsV1.ManyLogsDefinition, 'reader').readMany();
+      const follow = async (): Promise<void> => {
+        for (const [at, name] of names.entries()) {
+          const value = logV1.ReadRequest.fromPartial({ log: name, follow: true });
+          await stream.write({ number: BigInt(at), action: { $case: 'read', value } });
+          await stream.write({ number: BigInt(at), action: { $case: 'more', value: 100 } });
+        }
+        for await (const { number, result } of stream) {
+          states.set(`${node.name} ${number}`, result?.$case === 'end' ? fromStatus(result.value).code : 'open');
+        }
+      };
+      follow().catch(() => states.clear());
+      return stream;
+    });
+    const untilStates = (...expected: readonly string[]) =>
+      vi.waitFor(() => {
+        for (const { name } of cluster.nodes)
+          expect(names.map((_, at) => states.get(`${name} ${at}`))).toEqual(expected);
+      }, 20_000);
+    await untilStates('open', 'open', 'open');
+    await writeFile(join(dir, 'policy.csv'), 'p, reader, idle/*, consume, deny\n', { flag: 'a' });
+    await untilStates('open', 'PERMISSION_DENIED', 'PERMISSION_DENIED');
+    for (const stream of streams) stream.cancel();
   });
 
   it('refuses a client certificate for methods of nodes, regardless of the handshake', async () => {

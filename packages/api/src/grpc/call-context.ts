@@ -23,6 +23,14 @@ export interface CallContext {
    * error that ends the call is audited in any case. Default: false
    */
   readonly mayUse: (log: string, actions?: readonly string[], isRequired?: boolean) => boolean;
+  /**
+   * Runs `check` after each change of the policy, for handlers that check permissions themselves.
+   * Other work runs between checks, so each should make one decision. An exception ends the call.
+   * Absent if the call did not come through a gRPC server.
+   *
+   * @returns a function that removes the check
+   */
+  readonly onPolicyChange?: (check: () => void) => () => void;
   /** How many nodes have passed on this call. 0 for a call that came from the client itself. */
   readonly timesForwarded: number;
 }

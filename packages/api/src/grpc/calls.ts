@@ -197,7 +197,7 @@ class OpenCall extends ServerInterceptingCall implements Recheckable {
   /**
    * No response may violate the current policy, even if this call's turn to be checked has not
    * come. A call with several logs waits for its turn: only streams of requests have several, and
-   * each of their requests is checked.
+   * each of their requests is checked. A handler with checks of its own also checks its responses.
    */
   #checkBeforeSending(): void {
     if (!this.#isStale || this.#guard!.decisions > 1) return;
@@ -236,7 +236,9 @@ class OpenCall extends ServerInterceptingCall implements Recheckable {
       const guard = this.#guard;
       const mayUse: CallContext['mayUse'] = (...asked) => guard.mayUse(...asked);
       const timesForwarded = forwarded?.times ?? 0;
-      this.#context = { method, principal, peer, deadlineMs, signal: this.#abort.signal, mayUse, timesForwarded };
+      const onPolicyChange = (check: () => void) => guard.addCheck(check);
+      const { signal } = this.#abort;
+      this.#context = { method, principal, peer, deadlineMs, signal, mayUse, onPolicyChange, timesForwarded };
       // The first node has counted the calls that it passes on.
       const caller = forwarded === undefined ? principal.kind : 'node';
       this.#leaveWork = this.#init.workload.enter(this.#base.connection, caller);

@@ -28,6 +28,8 @@ export class Guard {
   #isForwarded = false;
   /** Logs that the caller's messages have named. They are checked again when the policy changes. */
   readonly #logs = new Set<string>();
+  /** Checks of the handler, which also run when the policy changes. */
+  #checks: Set<() => void> | undefined;
 
   constructor(security: Security, attempt: Attempt) {
     this.#security = security;
@@ -100,11 +102,19 @@ export class Guard {
     return actions.some((action) => authorizer.isAllowed(principal, action, log));
   }
 
+  /** Adds a step to {@link recheck}. Returns a function that removes it. */
+  addCheck(check: () => void): () => void {
+    this.#checks ??= new Set();
+    const checks = this.#checks.add(check);
+    return () => void checks.delete(check);
+  }
+
   /** Number of policy decisions on which the call depends. */
   get decisions(): number {
     const { requirement } = this.#attempt;
-    if (requirement.kind !== 'granted') return 0;
-    return requirement.namesLog ? this.#logs.size : 1;
+    const checks = this.#checks?.size ?? 0;
+    if (requirement.kind !== 'granted') return checks;
+    return checks + (requirement.namesLog ? this.#logs.size : 1);
   }
 
   /**
@@ -113,6 +123,10 @@ export class Guard {
    * @throws ApiError `PERMISSION_DENIED`, and errors of the authorizer
    */
   *recheck(): Generator<undefined> {
+    for (const check of this.#checks ?? []) {
+      check();
+      yield;
+    }
     const { requirement } = this.#attempt;
     if (requirement.kind !== 'granted') return;
     for (const log of requirement.namesLog ? this.#logs : ['*']) {

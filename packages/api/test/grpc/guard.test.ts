@@ -369,6 +369,26 @@ describe('after a change of the policy', () => {
     expect(await failureOf(reader.next())).toMatchObject({ code: 'PERMISSION_DENIED' });
   });
 
+  it('the checks of a handler run in slices, unless it has removed them', async () => {
+    authorizer.change(['alice consume default']);
+    const checked: boolean[] = [];
+    const { ca, as } = await serveSecured(authorizer, {
+      async consumeStream(_request, { onPolicyChange, mayUse, signal }, responses) {
+        const removals = Array.from({ length: 21 }, () => onPolicyChange!(() => checked.push(mayUse('orders'))));
+        removals[0]!();
+        await responses.write({ record: undefined });
+        await until(signal);
+      },
+    });
+    const alice = as(await ca.issue('alice')).client(logV1.LogDefinition);
+    await alice.consumeStream({ offset: 0n, log: '' })[Symbol.asyncIterator]().next();
+    authorizer.decisionMs = 2;
+    authorizer.change(['alice consume default', 'alice produce orders']);
+    expect(checked.length).toBeLessThan(20);
+    await eventually(() => checked.length >= 20, 'all checks have run');
+    expect(checked).toEqual(Array(20).fill(true));
+  });
+
   it('a stopped server no longer listens to the authorizer', async () => {
     expect(authorizer.listeners.size).toBe(1);
     await secured.server.stop(0);
