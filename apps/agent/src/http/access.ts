@@ -68,7 +68,7 @@ export class HttpAccess {
     }
     const refused =
       answer === undefined ? this.#problemOfPage(visit) : 'refused' in answer ? answer.refused : undefined;
-    if (refused === undefined) return this.#visitor(token, admission.done);
+    if (refused === undefined) return this.#visitor(visit, token, admission.done);
     admission.done();
     const { security } = this.#with;
     if (security !== 'insecure') {
@@ -123,15 +123,20 @@ export class HttpAccess {
     logger.warn({ error }, `${error.message}. Requests with its tokens get 503: check http.token-jwks and the issuer`);
   }
 
-  #visitor(token: VerifiedToken | undefined, done: () => void): HttpVisitor {
+  #visitor({ method, remoteAddress: peer }: Visit, token: VerifiedToken | undefined, done: () => void): HttpVisitor {
     const { security } = this.#with;
     const subject = token?.subject ?? anonymous;
     const principal: Principal = { kind: 'client', subject };
     return {
       subject,
-      may: (action, log) =>
-        (token?.includes(action, log) ?? true) &&
-        (security === 'insecure' || security.authorizer.isAllowed(principal, action, log)),
+      may: (action, log) => {
+        const isIncluded = token?.includes(action, log) ?? true;
+        if (security === 'insecure') return isIncluded;
+        if (isIncluded) return security.authorizer.isAllowed(principal, action, log);
+        const why = `the token does not include ${action} on "${log}"`;
+        security.onRefused?.({ method: `HTTP ${method}`, peer, principal, why });
+        return false;
+      },
       mayUse: (log, actions = ['produce', 'consume']) => {
         const included = actions.filter((action) => token?.includes(action, log) ?? true);
         return included.length > 0 && this.#isAnyAllowed(principal, included, log);

@@ -98,6 +98,8 @@ class Search {
     const name = requireLogName(given);
     // First, so that the answer does not tell whether the log exists.
     if (!mayUse(name)) {
+      // Audit the denial. The server does not, because the call succeeds.
+      mayUse(name, [isForAppend ? 'produce' : 'consume'], true);
       const message = `"${subjectOf(principal)}" may neither append to log "${name}" nor read it`;
       throw new ApiError('PERMISSION_DENIED', message, { metadata: { log: name } });
     }

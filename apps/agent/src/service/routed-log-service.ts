@@ -285,7 +285,7 @@ export class RoutedLogService implements Handlers<Definition> {
   #refusalOf({ group }: { readonly group?: string | undefined }, context: CallContext): ApiError | undefined {
     if (group === undefined) return undefined;
     if (this.#with.protocol() < protocolNumbers.requests) return needsUpgrade('consumer groups');
-    if (context.mayUse(group, ['join'])) return undefined;
+    if (context.mayUse(group, ['join'], true)) return undefined;
     const message = `"${subjectOf(context.principal)}" may not join the consumer group "${group}"`;
     return new ApiError('PERMISSION_DENIED', message, { metadata: { group } });
   }

@@ -69,6 +69,12 @@ describe('a request with a token', () => {
     expect(may()).toEqual([false, false]);
   });
 
+  it('is audited when the token does not include the action', async () => {
+    const visitor = await admitted(send(accessWith(secure), await bearer()));
+    expect([visitor.may('consume', 'chat/1'), visitor.may('produce', 'chat/1')]).toEqual([true, false]);
+    expect(refusals).toEqual(['the token does not include produce on "chat/1"']);
+  });
+
   it('is refused with 401 when the token is invalid, and audited', async () => {
     for (const authorization of ['Bearer abc', 'Basic cm9vdDo=']) {
       expect(await send(accessWith(secure), { authorization })).toMatchObject({

@@ -116,6 +116,27 @@ describe('three processes with certificates', () => {
     for (const stream of streams) stream.cancel();
   });
 
+  it('audits a denial that does not end its call', async () => {
+    const node = await cluster.leader();
+    const many = cluster.client(node, manyLogsV1.ManyLogsDefinition, 'stranger');
+    await vi.waitFor(() => many.locateLogs({ logs: ['payroll'], forAppend: true }), 60_000);
+    await writeFile(join(dir, 'policy.csv'), 'p, writer, billing, join, deny\n', { flag: 'a' });
+    await vi.waitFor(async () => {
+      const stream = log(node).append();
+      await stream.write({ log: '', batch: Buffer.alloc(0), group: 'billing' });
+      stream.end();
+      for await (const { result } of stream) {
+        expect(result?.$case === 'error' && fromStatus(result.value).code).toBe('PERMISSION_DENIED');
+      }
+    }, 20_000);
+    await vi.waitFor(async () => {
+      const denials = (await readFile(cluster.logPath(node), 'utf8')).match(
+        /"action":"\w+","log":"(payroll|billing)"/g,
+      );
+      expect(denials).toEqual(['"action":"produce","log":"payroll"', '"action":"join","log":"billing"']);
+    }, 10_000);
+  });
+
   it('refuses a client certificate for methods of nodes, regardless of the handshake', async () => {
     const node = await cluster.leader();
     const handshake = {
