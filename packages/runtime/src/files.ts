@@ -25,8 +25,8 @@ export interface Files {
    * Returns the regular file that a symbolic link leads to, and otherwise `path`. Replace that file
    * to keep the link. Missing in file systems without links.
    *
-   * A link counts only if it belongs to root, to this process's user or to the owner of the file.
-   * Otherwise a user could direct a write of root to any file.
+   * A link counts only if it belongs to root or to this process's user. Otherwise another user
+   * could direct a write of root to any file.
    */
   followLinks?(path: string): Promise<string>;
 

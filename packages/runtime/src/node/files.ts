@@ -249,7 +249,7 @@ async function followLinks(path: string): Promise<string> {
       target = resolve(await realpath(dirname(next)), basename(next));
       stats = await lstat(target);
     }
-    const trusted = [0, process.geteuid?.(), stats.uid];
+    const trusted = [0, process.geteuid?.()];
     return stats.isFile() && linkOwners.every((owner) => trusted.includes(owner)) ? target : path;
   } catch (error) {
     if (hasErrorCode(error, 'ENOENT')) return path;

@@ -135,12 +135,12 @@ test.each(['missing', '.', 'link'])('ignores a symbolic link that leads to no re
   expect(await nodeFiles.followLinks!(link)).toBe(link);
 });
 
-test.runIf(process.getuid?.() === 0)("follows another user's symbolic link only to that user's file", async () => {
+test.runIf(process.getuid?.() === 0)("does not follow another user's symbolic link", async () => {
   const [link, file] = [join(directory, 'link'), join(directory, 'file')];
   fs.writeFileSync(file, '');
   fs.symlinkSync(file, link);
   fs.lchownSync(link, 1234, 1234);
   expect(await nodeFiles.followLinks!(link)).toBe(link);
   fs.chownSync(file, 1234, 1234);
-  expect(await nodeFiles.followLinks!(link)).toBe(fs.realpathSync(file));
+  expect(await nodeFiles.followLinks!(link)).toBe(link);
 });
