@@ -254,7 +254,7 @@ export class Agent {
     await this.#serveOutside(this.#node, metrics);
     await this.#node.start({ port: this.#port, address: this.address, externalAddress: this.externalAddress });
     this.#requireGoingOn();
-    await this.#serveStreams(this.#node);
+    await this.#serveStreams(this.#node, metrics);
     const { clusterId, storageId } = identity;
     this.#trace.start({ clusterId, nodeId, member: this.#node.log.member });
     this.#closing.add('the trace', () => this.#trace.close());
@@ -359,7 +359,7 @@ export class Agent {
   }
 
   /** Serves the logs to HTTP clients. */
-  async #serveStreams(node: ClusterNode): Promise<void> {
+  async #serveStreams(node: ClusterNode, metrics: Metrics): Promise<void> {
     const configuration = this.#configuration;
     if (configuration['http.addr'] === undefined) return;
     const { clock, random, logger, descriptorsMax = Number.POSITIVE_INFINITY } = this.#with;
@@ -370,6 +370,10 @@ export class Agent {
       authorize: (visit) => access.authorize(visit),
       isPublic: (log) => access.isPublic(log),
       isTrustedOrigin: (origin) => access.isTrustedOrigin(origin),
+      onFailure: (error) => {
+        metrics.problem('defect');
+        logger.error({ error }, 'an HTTP request failed');
+      },
       routes: consoleRoutes({
         ...{ access, services: node, clock, random },
         hasLeader: () => node.view.leader !== undefined,

@@ -6,7 +6,7 @@ import { HttpCertificate, type HttpCertificateComponents } from './http-certific
 
 export interface HttpGatewayComponents
   extends HttpCertificateComponents,
-    Pick<GatewayComponents, 'store' | 'authorize' | 'isPublic' | 'isTrustedOrigin' | 'routes'> {
+    Pick<GatewayComponents, 'store' | 'authorize' | 'isPublic' | 'isTrustedOrigin' | 'routes' | 'onFailure'> {
   /** Maximum number of HTTP connections. */
   readonly connectionsMax: number;
   /** Provides the certificate unless `http.tls-cert` is set. `undefined` for a node without TLS. */
@@ -36,13 +36,12 @@ export class HttpGateway {
     configuration: Configuration,
     { connectionsMax, tls, ...components }: HttpGatewayComponents,
   ): Promise<HttpGateway> {
-    const { logger } = components;
     const certificate = (await HttpCertificate.open(configuration, components)) ?? (tls && certificateOfNode(tls));
     const { host, port } = configuration['http.addr']!;
     const longPollMs = configuration['http.long-poll-timeout'];
     const gateway = createGateway(
       { host, port, connectionsMax, longPollMs, ...(certificate && { tls: identityOf(certificate.current) }) },
-      { ...components, onFailure: (error) => logger.error({ error }, 'an HTTP request failed') },
+      components,
     );
     const address = await gateway.start();
     certificate?.start((renewed) => gateway.renewTls(identityOf(renewed)));
