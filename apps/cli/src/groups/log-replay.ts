@@ -18,6 +18,8 @@ export interface ReplayComponents extends Pick<World, 'clock' | 'err'> {
 
 interface LogReplayComponents extends ReplayComponents {
   readonly client: Commitlog;
+  /** Whether an earlier replay has stored a cursor in a log. */
+  readonly hasCursor: (logId: string) => Promise<boolean>;
 }
 
 /** Interval between checks whether the dead letters still exist. */
@@ -142,10 +144,10 @@ export class LogReplay {
 
   /** A group without a cursor begins at the start of the log, and reports no skipped records. */
   async #reportEarlyTrim(): Promise<void> {
-    const { group, from } = this.#settings;
-    const { client } = this.#with;
+    const { from } = this.#settings;
+    const { client, hasCursor } = this.#with;
     const startOffset = await offsetOf(client.log(from.name), 'start');
-    if (startOffset > 0 && !(await hasCursor(client, replayGroupOf(group), from.id))) this.#reportSkipped(startOffset);
+    if (startOffset > 0 && !(await hasCursor(from.id))) this.#reportSkipped(startOffset);
   }
 
   #reportSkipped(count: number): void {
@@ -169,15 +171,6 @@ export class LogReplay {
 async function exists(client: Commitlog, { id, name }: LogReplaySettings['from']): Promise<boolean> {
   for await (const log of client.logs.list({ prefix: name })) if (log.name === name) return log.id === id;
   return false;
-}
-
-async function hasCursor(client: Commitlog, group: string, id: string): Promise<boolean> {
-  try {
-    return (await client.groups.describe(group)).logs.some(({ logId }) => logId === id);
-  } catch (error) {
-    if ((error as { code?: string }).code === 'GROUP_NOT_FOUND') return false;
-    throw error;
-  }
 }
 
 /** The offset of the oldest record, or the one after the newest as confirmed by the leader. */

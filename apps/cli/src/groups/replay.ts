@@ -1,5 +1,6 @@
 import { isLogName } from '@commitlog/api';
 import type { Commitlog, LogDescription } from '@commitlog/client';
+import { replayGroupOf } from '@commitlog/record';
 import { untilAborted } from '@commitlog/runtime';
 import { LogReplay, type ReplayComponents } from './log-replay.js';
 import { deniedLogs } from './matching-logs.js';
@@ -31,12 +32,18 @@ export async function* replay(
   }
   const names = new Map(logs.filter(({ log }) => wanted?.includes(log) ?? true).map(({ logId, log }) => [logId, log]));
   const unlisted = new Set(names.values());
+  let withCursor: Promise<ReadonlySet<string>> | undefined;
+  const hasCursor = async (logId: string): Promise<boolean> => {
+    // At most once, because a description costs a request for each log of the group.
+    withCursor ??= logIdsOf(client, replayGroupOf(group));
+    return (await withCursor).has(logId);
+  };
   for (const { id, name, deadLettersOf = '', state } of await untilAborted(deadLetterLogs(client), signal)) {
     const log = names.get(deadLettersOf);
     if (log !== undefined) unlisted.delete(log);
     if (log === undefined || state === 'created' || signal.aborted) continue;
     const settings = { group, from: { id, name }, to: { id: deadLettersOf, name: log } };
-    const records = await new LogReplay(settings, { client, ...components }).run();
+    const records = await new LogReplay(settings, { client, hasCursor, ...components }).run();
     if (records > 0) yield { log, records };
   }
   // The list omits logs that the client may not read.
@@ -45,6 +52,15 @@ export async function* replay(
   for (const name of await deniedLogs(client, unseen, signal)) {
     const warning = `cannot look for dead letters in "${name}": that needs the permission consume`;
     err.write(`commitlog: warning: ${warning}\n`);
+  }
+}
+
+async function logIdsOf(client: Commitlog, group: string): Promise<ReadonlySet<string>> {
+  try {
+    return new Set((await client.groups.describe(group)).logs.map(({ logId }) => logId));
+  } catch (error) {
+    if ((error as { code?: string }).code === 'GROUP_NOT_FOUND') return new Set();
+    throw error;
   }
 }
 

@@ -172,3 +172,22 @@ it('says what a failed replay has finished in the failing log', async () => {
   await expect(replayed).rejects.toMatchObject({ code: 'LOG_NOT_FOUND' });
   expect(shown.join('')).toContain('replayed at least 1 record to "orders"');
 });
+
+it('warns about each trimmed log, and describes the group of the replay only once', async () => {
+  const { client } = await withTwoDeadLetters();
+  await client.logs.create('returns');
+  for (const value of ['tea', 'milk']) await client.log('returns').append(Buffer.from(value));
+  const failing = client.consumer({ group: 'shop', logs: 'returns', maxAttempts: 1 });
+  void failing.run(() => Promise.reject(new Error('no receipt')));
+  await expect.poll(() => failing.logs[0]?.cursor).toBe(2);
+  await failing.close();
+  for (const log of ['orders.dead', 'returns.dead']) await client.logs.trim(log, { before: 2 });
+  const { groups } = client;
+  vi.spyOn(client, 'groups', 'get').mockReturnValue(groups);
+  const describe = vi.spyOn(groups, 'describe');
+  const shown: Buffer[] = [];
+  const components = { clock: nodeClock, err: outputInto(shown), signal: new AbortController().signal };
+  for await (const _ of replay(client, 'shop', undefined, components));
+  expect(shown.join('').match(/skipped 2 trimmed records/g)).toHaveLength(2);
+  expect(describe.mock.calls.map(([group]) => group)).toEqual(['shop', 'shop.replay']);
+});
