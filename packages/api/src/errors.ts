@@ -87,7 +87,7 @@ export function notLeader(leader: LeaderHint | undefined, retryAfterMs?: number)
   if (leader === undefined) {
     return new ApiError('NO_LEADER', 'the cluster has no leader at the moment: try again', { retryAfterMs });
   }
-  const text = `this node is not the leader: send the request to "${leader.id}" at ${leader.address}`;
+  const text = `this request needs the leader, which is "${leader.id}" at ${leader.address}`;
   return new ApiError('NOT_LEADER', text, { leader, retryAfterMs });
 }
 

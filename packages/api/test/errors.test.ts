@@ -175,7 +175,7 @@ describe('an error over a real connection', () => {
         code: 'NOT_LEADER',
         leader: { id: 'n2', address: 'b:9000' },
         retryAfterMs: 250,
-        message: 'this node is not the leader: send the request to "n2" at b:9000',
+        message: 'this request needs the leader, which is "n2" at b:9000',
       });
     }
   });

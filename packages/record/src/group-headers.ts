@@ -33,7 +33,7 @@ export function isDeadLetterOf(group: string, headers: readonly RecordHeader[]):
 
 /**
  * The name of the group that stores which dead letters of `group` were replayed: `<group>.replay`.
- * If that is no valid name, it has the start of `group` and its checksum instead.
+ * If that is not a valid name, it has the start of `group` and its checksum instead.
  */
 export function replayGroupOf(group: string): string {
   const name = `${group}.replay`;

@@ -164,7 +164,7 @@ export class HttpAccess {
   }
 }
 
-/** Returns the host of a URL without its port; an empty text if it is no URL. */
+/** Returns the host of a URL without its port; an empty text if it is not a URL. */
 function hostnameOf(url: string): string {
   return URL.canParse(url) ? new URL(url).hostname.replace(/^\[|\]$/g, '') : '';
 }

@@ -49,7 +49,7 @@ export class RevocationList {
     try {
       return await this.#contentOf(content);
     } catch (error) {
-      const why = `${path} is no valid revocation list: ${wordsOf(error)}. Restore it from a server or a backup, because a new list would contain no revoked certificate`;
+      const why = `${path} is not a valid revocation list: ${wordsOf(error)}. Restore it from a server or a backup, because a new list would contain no revoked certificate`;
       throw new AuthError('certificates', why, { path, cause: error });
     }
   }

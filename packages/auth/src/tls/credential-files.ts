@@ -117,11 +117,11 @@ export function requireKeyOf(
   try {
     isItsKey = leaf.checkPrivateKey(createPrivateKey(keyPem));
   } catch (error) {
-    const why = `${key} is no usable private key (expected PEM without a passphrase): ${wordsOf(error)}`;
+    const why = `${key} is not a usable private key (expected PEM without a passphrase): ${wordsOf(error)}`;
     throw new AuthError('certificates', why, { path: key, cause: error });
   }
   if (isItsKey) return;
-  const why = `${key} does not belong to the certificate in ${certificate}. If there is a ${certificate}.new, saving was interrupted: rename it to ${certificate}`;
+  const why = `${key} does not belong to the certificate in ${certificate}. If there is a ${certificate}.new, saving was interrupted: rename it to ${certificate}. For a symbolic link, this applies to its target`;
   throw new AuthError('certificates', why, { path: key });
 }
 
@@ -150,7 +150,7 @@ function requireAuthority({ ca, subject }: X509Certificate, path: string): void 
   const name = subject.replaceAll('\n', ', ');
   throw new AuthError(
     'certificates',
-    `${path}: the certificate of ${name} is no CA certificate (basicConstraints CA:TRUE)`,
+    `${path}: the certificate of ${name} is not a CA certificate (basicConstraints CA:TRUE)`,
     {
       path,
     },

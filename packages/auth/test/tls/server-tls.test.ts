@@ -161,7 +161,7 @@ describe('new files', () => {
       () => writeFile(mutual.paths.key, alice.keyPem),
       /does not belong to.* If there is a .*\.new/,
     ],
-    ['a damaged key', () => writeFile(mutual.paths.key, 'nonsense'), /no usable private key/],
+    ['a damaged key', () => writeFile(mutual.paths.key, 'nonsense'), /not a usable private key/],
     ['a key that all users can access', () => chmod(mutual.paths.key, 0o644), /chmod o-rwx/],
     ['an empty certificate', () => writeFile(mutual.paths.certificate, ''), /no certificate/],
     [
@@ -177,7 +177,7 @@ describe('new files', () => {
     [
       'a client certificate as CA',
       () => writeFile(mutual.paths.authorities, alice.certificatePem),
-      /no CA certificate/,
+      /not a CA certificate/,
     ],
     [
       'CA certificates without a root',
