@@ -20,18 +20,24 @@ export interface RoutedAppendsComponents {
   readonly protocol: () => number;
 }
 
+/** The unanswered appends to one log that were passed on. */
+interface PassedOn {
+  /** The node that got the last one. */
+  readonly node: string;
+  /** Resolves when all are answered. */
+  readonly answered: Promise<void>;
+  /** Whether one was refused because it did not reach the leader. */
+  hasMissedLeader: boolean;
+}
+
 /** The appends of one stream. Each goes to the node that leads its log. */
 export class RoutedAppends {
   readonly #with: RoutedAppendsComponents;
   readonly #context: CallContext;
   /** By node. */
   readonly #streams = new Map<string, ForwardedAppends>();
-  /** The node that gets the appends to a log, by the log's name. */
-  readonly #nodes = new Map<string, string>();
-  /** Resolves when all appends to a log that were passed on are answered, by the log's name. */
-  readonly #passedOn = new Map<string, Promise<unknown>>();
-  /** Logs whose node in {@link #nodes} has refused an append, because it does not lead them. */
-  readonly #moved = new Set<string>();
+  /** By the log's name. An entry is removed with its last answer. */
+  readonly #passedOn = new Map<string, PassedOn>();
   /** The last search for the node that appends to a log, by the log's name. */
   readonly #located = new Map<string, Promise<unknown>>();
 
@@ -93,14 +99,12 @@ export class RoutedAppends {
     const { router } = this.#with;
     const { signal } = this.#context;
     signal.throwIfAborted();
-    const used = this.#nodes.get(log);
-    if (this.#moved.has(log) || (used !== undefined && router.isSilent(used))) {
+    const before = this.#passedOn.get(log);
+    if (before !== undefined && (before.hasMissedLeader || router.isSilent(before.node))) {
       await this.#untilAnswered(log);
-      this.#moved.delete(log);
-      this.#nodes.delete(log);
     }
     const appender = await router.appenderOf(log, this.#context);
-    if (appender.replica !== undefined && this.#nodes.has(log)) await this.#untilAnswered(log);
+    if (appender.replica !== undefined && this.#passedOn.has(log)) await this.#untilAnswered(log);
     // The search may have waited long for the catalog. After the end of the call, the client may
     // have read the log, and sent the missing records again.
     signal.throwIfAborted();
@@ -109,39 +113,36 @@ export class RoutedAppends {
 
   async #untilAnswered(log: string): Promise<void> {
     // The previous append is passed on just after its search has ended, so check again.
-    do await this.#passedOn.get(log);
+    do await this.#passedOn.get(log)?.answered;
     while (this.#passedOn.has(log));
   }
 
   #passOn(request: logV1.AppendRequest, appender: Target): Promise<logV1.AppendResponse> {
     const { log, batch } = request;
-    const sent = this.#streamTo(log, appender).append(request);
-    const target = { ...appender, node: this.#nodes.get(log)! };
-    const awaited = hasProducer(bufferOf(batch)) ? this.#with.router.unlessSilent(target, sent) : sent;
+    const before = this.#passedOn.get(log);
+    // An append through another node could overtake the unanswered ones.
+    const node = before !== undefined && !this.#streams.get(before.node)!.isOver ? before.node : appender.node;
+    const sent = this.#streamTo(node).append(request);
+    const awaited = hasProducer(bufferOf(batch)) ? this.#with.router.unlessSilent({ ...appender, node }, sent) : sent;
     const response = awaited.then((answer) => {
-      if (isLeaderMissed(answer)) this.#moved.add(log);
+      if (isLeaderMissed(answer)) this.#passedOn.get(log)!.hasMissedLeader = true;
       return answer;
     });
-    const answered = Promise.allSettled([this.#passedOn.get(log), response]).then(() => {
-      if (this.#passedOn.get(log) === answered) this.#passedOn.delete(log);
+    const answered = Promise.allSettled([before?.answered, response]).then(() => {
+      if (this.#passedOn.get(log)?.answered === answered) this.#passedOn.delete(log);
     });
-    this.#passedOn.set(log, answered);
+    this.#passedOn.set(log, { node, answered, hasMissedLeader: before?.hasMissedLeader ?? false });
     return response;
   }
 
-  /** Stays with one node while its stream is open, because another one could overtake it. */
-  #streamTo(log: string, { node: found }: Target): ForwardedAppends {
+  #streamTo(node: string): ForwardedAppends {
     const { router, forwarding, protocol } = this.#with;
-    const used = this.#nodes.get(log);
-    const current = used === undefined ? undefined : this.#streams.get(used);
-    if (current !== undefined && !current.isOver) return current;
-    const open = this.#streams.get(found);
-    this.#nodes.set(log, found);
+    const open = this.#streams.get(node);
     if (open !== undefined && !open.isOver) return open;
     router.requireForwardable(this.#context);
     const isNumbered = protocol() >= protocolNumbers.manyLogs;
-    const stream = new ForwardedAppends(forwarding.open(found, this.#context), { isNumbered });
-    this.#streams.set(found, stream);
+    const stream = new ForwardedAppends(forwarding.open(node, this.#context), { isNumbered });
+    this.#streams.set(node, stream);
     return stream;
   }
 

@@ -125,6 +125,22 @@ it('goes to the new leader after a refusal, once the former one has answered eve
   expect(node.stored).toEqual(['first', 'second']);
 });
 
+it('does not keep a detour through the former leader once that has answered everything', async () => {
+  const node = new Node();
+  await node.send('orders', 'first');
+  node.leader = 'n3';
+  await node.send('orders', 'second');
+  await node.answer('n2');
+  await node.send('orders', 'third');
+  expect(node.connected).toEqual(['n2']);
+  await node.answer('n2');
+  await node.answer('n2');
+  await node.send('orders', 'fourth');
+  expect(node.connected).toEqual(['n2', 'n3']);
+  await node.answer('n3');
+  expect(node.stored).toEqual(['first', 'second', 'third', 'fourth']);
+});
+
 it('drops the appends that still wait for the catalog when their call ends', async () => {
   const node = new Node();
   const catalog = new EventEmitter();
