@@ -5,6 +5,7 @@ import { errorCodes, type FastifyInstance, type FastifyReply, type FastifyReques
 import { bodyMsMax } from './body.js';
 import { StreamError } from './errors.js';
 import { HttpError, httpErrorOf, retryAfter } from './http-error.js';
+import { awaitEarlierRequests } from './pipelining.js';
 import { streamPaths } from './requests.js';
 import type { Gateway, GatewayComponents, GatewaySettings } from './settings.js';
 import { StreamRoutes } from './stream-routes.js';
@@ -39,6 +40,7 @@ export function createFastifyGateway(settings: GatewaySettings, components: Gate
     reply.header('connection', 'close');
     done(new HttpError(503, 'the server has too many connections: try again later', retryAfter(5000)));
   });
+  server.addHook('onRequest', awaitEarlierRequests);
   server.register(cors, {
     origin: (origin, decide) => decide(null, origin !== undefined && isTrustedOrigin(origin)),
     methods: ['GET', 'HEAD', 'PUT', 'POST', 'DELETE'],

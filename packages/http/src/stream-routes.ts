@@ -1,5 +1,4 @@
 import { Buffer } from 'node:buffer';
-import { setMaxListeners } from 'node:events';
 import type { Clock } from '@commitlog/runtime';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import type { StreamAction, Visitor } from './access.js';
@@ -109,8 +108,6 @@ export class StreamRoutes {
     let gone = this.#ofWrites.get(socket);
     if (gone === undefined) {
       gone = new AbortController();
-      // A client may send many requests without waiting.
-      setMaxListeners(0, gone.signal);
       this.#ofWrites.set(socket, gone);
     }
     return gone;

@@ -62,6 +62,13 @@ function respond(response: ServerResponse, { status, type, headers, body }: Endp
     response.end();
     return;
   }
+  // A pipelined response emits no `close` while it waits for the connection.
+  if (response.socket === null) response.once('socket', () => stream(response, body));
+  else stream(response, body);
+}
+
+function stream(response: ServerResponse, body: Exclude<EndpointAnswer['body'], string>): void {
+  if (response.socket!.destroyed) return;
   response.setTimeout(streamMsMax);
   response.flushHeaders();
   const gone = body({

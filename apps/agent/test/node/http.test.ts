@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { serveHttp } from '../../src/node/http.js';
 
 test('disconnects clients that send byte by byte within seconds, to keep health checks available', async () => {
@@ -24,4 +24,25 @@ test('disconnects clients that send byte by byte within seconds, to keep health 
     await listener.close();
   }
   expect(Buffer.concat(chunks).toString()).toContain('408 Request Timeout');
+});
+
+test('keeps no stream open for the pipelined requests of a lost connection', async () => {
+  let streams = 0;
+  const body = () => {
+    streams += 1;
+    return () => {
+      streams -= 1;
+    };
+  };
+  const listener = await serveHttp({ host: '127.0.0.1', port: 0 }, async () => ({
+    status: 200,
+    type: 'text/event-stream',
+    body,
+  }));
+  onTestFinished(() => listener.close());
+  const socket = connect(listener.port, '127.0.0.1');
+  socket.write('GET /trace HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n'.repeat(3));
+  await once(socket, 'data');
+  socket.destroy();
+  await vi.waitFor(() => expect(streams).toBe(0), 10_000);
 });
