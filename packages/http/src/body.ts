@@ -116,7 +116,9 @@ export async function readBody(body: FastifyRequest['raw'], { bytesMax, memory, 
       timer.cancel();
       // It takes time to create an error, and every body is closed in the end.
       body.off('close', onCut);
-      if (isRefused) refuse(refusal());
+      // Node.js also ends an HTTP/2 body normally if its stream is reset with the code NO_ERROR.
+      if (body.aborted) onCut();
+      else if (isRefused) refuse(refusal());
       else resolve({ bytes: chunks.length === 1 ? chunks[0]! : Buffer.concat(chunks, length), release });
     });
     body.on('error', onCut).on('close', onCut);

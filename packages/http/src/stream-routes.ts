@@ -9,6 +9,7 @@ import { HttpError } from './http-error.js';
 import { LiveReads } from './live-reads.js';
 import { nextPage } from './long-poll.js';
 import { nextCursor } from './offset.js';
+import { onRequestEnd } from './request-end.js';
 import { appendOf, newStream, type ReadRequest, readRequest, streamPaths } from './requests.js';
 import { appendResponse, pageResponse, type Response, stateHeaders } from './responses.js';
 import type { GatewayComponents, GatewaySettings } from './settings.js';
@@ -84,10 +85,10 @@ export class StreamRoutes {
       if (isOver) work();
       else ends.push(work);
     };
-    reply.raw.once('close', () => {
+    onRequestEnd(reply, (isAnswered) => {
       isOver = true;
       for (const end of ends) end();
-      if (!reply.raw.writableFinished) gone.abort(clientGone);
+      if (!isAnswered) gone.abort(clientGone);
     });
     const visitor = await this.#with.authorize({ method, headers, remoteAddress });
     if ('status' in visitor) throw new HttpError(visitor.status, visitor.reason, visitor.headers);
@@ -156,8 +157,11 @@ export class StreamRoutes {
     return appendResponse(append, await this.#store.append(name, append, caller));
   }
 
-  async #body({ request: { body, headers, raw }, reply, atEnd }: Call): Promise<Buffer> {
-    if (body === undefined) return emptyBody;
+  async #body({ request: { body, headers, raw }, reply, caller, atEnd }: Call): Promise<Buffer> {
+    // The body of a client that has gone emits no more events.
+    caller.signal.throwIfAborted();
+    // Fastify expects no body without a type and a length, but HTTP/2 needs neither.
+    if (body === undefined && raw.httpVersionMajor === 1) return emptyBody;
     const limits = { bytesMax: this.#settings.bodyBytesMax, memory: this.#bodyMemory, clock: this.#clock };
     try {
       const { bytes, release } = await readBody(raw, limits);

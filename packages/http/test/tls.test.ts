@@ -1,15 +1,12 @@
-import 'reflect-metadata';
-import { webcrypto } from 'node:crypto';
 import { once } from 'node:events';
 import { connect, type IncomingHttpHeaders } from 'node:http2';
 import { request } from 'node:https';
 import { text } from 'node:stream/consumers';
 import type { Clock } from '@commitlog/runtime';
 import { nodeClock } from '@commitlog/runtime/node';
-import * as x509 from '@peculiar/x509';
 import { expect, it } from 'vitest';
-import type { TlsIdentity } from '../src/index.js';
 import { openGateway } from './open-gateway.js';
+import { selfSigned } from './self-signed.js';
 
 it('speaks HTTP/2 and HTTP/1.1 over TLS, and changes its certificate while it runs', async () => {
   const [first, second] = [await selfSigned(), await selfSigned()];
@@ -47,18 +44,3 @@ it('refuses a body over HTTP/2 that never ends, and ends the request', async () 
   session.close();
   await gateway.stop();
 });
-
-async function selfSigned(): Promise<TlsIdentity & { readonly certificate: string }> {
-  const algorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
-  const keys = await webcrypto.subtle.generateKey(algorithm, true, ['sign', 'verify']);
-  x509.cryptoProvider.set(webcrypto as unknown as Parameters<typeof x509.cryptoProvider.set>[0]);
-  const certificate = await x509.X509CertificateGenerator.createSelfSigned({
-    name: 'CN=test',
-    signingAlgorithm: algorithm,
-    keys: keys as unknown as Parameters<typeof x509.X509CertificateGenerator.createSelfSigned>[0]['keys'],
-    extensions: [new x509.SubjectAlternativeNameExtension([{ type: 'ip', value: '127.0.0.1' }])],
-  });
-  const pkcs8 = Buffer.from(await webcrypto.subtle.exportKey('pkcs8', keys.privateKey)).toString('base64');
-  const key = `-----BEGIN PRIVATE KEY-----\n${pkcs8}\n-----END PRIVATE KEY-----\n`;
-  return { certificate: certificate.toString('pem'), key };
-}
