@@ -370,6 +370,7 @@ export class Agent {
       authorize: (visit) => access.authorize(visit),
       isPublic: (log) => access.isPublic(log),
       isTrustedOrigin: (origin) => access.isTrustedOrigin(origin),
+      onEnded: metrics.observeHttp,
       onFailure: (error) => {
         metrics.problem('defect');
         logger.error({ error }, 'an HTTP request failed');

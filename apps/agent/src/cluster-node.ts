@@ -137,6 +137,7 @@ export class ClusterNode implements ClientServices {
       logOf: async (id: string) => (await logs.streams.read(id))?.log,
       protocol: () => self.protocolMin,
       batchBytesMax: () => batchBytesMaxUnder(log.metadata, founding),
+      observeAppend: components.metrics.observeAppend,
       legacyClients: configuration['legacy-clients'],
       isStopping: () => this.#departure.hasBegun,
       admin: {

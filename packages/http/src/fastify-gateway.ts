@@ -6,6 +6,7 @@ import { bodyMsMax } from './body.js';
 import { StreamError } from './errors.js';
 import { HttpError, httpErrorOf, retryAfter } from './http-error.js';
 import { awaitEarlierRequests } from './pipelining.js';
+import { endedRequest, onRequestEnd } from './request-end.js';
 import { streamPaths } from './requests.js';
 import type { Gateway, GatewayComponents, GatewaySettings } from './settings.js';
 import { StreamRoutes } from './stream-routes.js';
@@ -18,7 +19,7 @@ const refusedShare = 0.1;
 
 /** Creates the server of a gateway, which does not listen yet. */
 export function createFastifyGateway(settings: GatewaySettings, components: GatewayComponents): Gateway {
-  const { clock, isTrustedOrigin = () => false, onFailure = () => {} } = components;
+  const { clock, isTrustedOrigin = () => false, onFailure = () => {}, onEnded } = components;
   const { connectionsMax = 10_000 } = settings;
   const server = createServer(settings);
   const connections = new Set<Socket>();
@@ -35,6 +36,8 @@ export function createFastifyGateway(settings: GatewaySettings, components: Gate
     session.once('close', () => sessions.delete(session));
   });
   server.addHook('onRequest', (_request, reply, done) => {
+    const beganMs = clock.monotonicMs();
+    if (onEnded !== undefined) onRequestEnd(reply, () => onEnded(endedRequest(reply, clock.monotonicMs() - beganMs)));
     reply.headers(commonHeaders);
     if (connections.size <= connectionsMax) return done();
     reply.header('connection', 'close');

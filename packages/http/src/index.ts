@@ -13,6 +13,7 @@ export { defaultContentType, isJson, mediaTypeOf } from './content-type.js';
 export { StreamError, type StreamErrorCode } from './errors.js';
 export { createGateway } from './gateway.js';
 export { MemoryStreamStore } from './memory-store.js';
+export type { EndedRequest } from './request-end.js';
 export type { Gateway, GatewayComponents, GatewaySettings, TlsIdentity } from './settings.js';
 export type {
   Append,

@@ -2,6 +2,7 @@ import type { Buffer } from 'node:buffer';
 import type { Clock } from '@commitlog/runtime';
 import type { FastifyInstance } from 'fastify';
 import type { Authorize } from './access.js';
+import type { EndedRequest } from './request-end.js';
 import type { StreamStore } from './stream-store.js';
 
 /** A certificate chain and its key, PEM. */
@@ -61,4 +62,6 @@ export interface GatewayComponents {
   readonly routes?: (server: FastifyInstance) => void;
   /** Called for each request that fails for an unexpected reason. */
   readonly onFailure?: (error: unknown) => void;
+  /** Called at the end of each request, also of a refused one. Must not throw. */
+  readonly onEnded?: (request: EndedRequest) => void;
 }

@@ -4,9 +4,7 @@ import type { Address } from '@commitlog/runtime';
 import type { Configuration } from '../configuration/settings.js';
 import { HttpCertificate, type HttpCertificateComponents } from './http-certificate.js';
 
-export interface HttpGatewayComponents
-  extends HttpCertificateComponents,
-    Pick<GatewayComponents, 'store' | 'authorize' | 'isPublic' | 'isTrustedOrigin' | 'routes' | 'onFailure'> {
+export interface HttpGatewayComponents extends HttpCertificateComponents, GatewayComponents {
   /** Maximum number of HTTP connections. */
   readonly connectionsMax: number;
   /** Provides the certificate unless `http.tls-cert` is set. `undefined` for a node without TLS. */

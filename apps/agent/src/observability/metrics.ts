@@ -1,15 +1,22 @@
 import type { CallObserver } from '@commitlog/api';
 import type { AuditTrail, ServerTls } from '@commitlog/auth/server';
+import type { EndedRequest } from '@commitlog/http';
 import type { KvStore } from '@commitlog/kv';
 import type { Member as GossipMember, Membership } from '@commitlog/membership';
 import type { ReplicatedLog, ScrubProgress } from '@commitlog/replicated-log';
 import type { Clock } from '@commitlog/runtime';
-import { Counter, Gauge, Histogram, Registry } from 'prom-client';
+import { Counter, Gauge, Registry } from 'prom-client';
 import type { GroupLag } from '../groups/group-lag.js';
 import type { LogValues } from './log-activity.js';
 import { registerLogMetrics } from './log-metrics.js';
 import { processMetrics } from './process-metrics.js';
 import { ReplicationDelays } from './replication-delays.js';
+import {
+  type AppendObserver,
+  registerAppendMetrics,
+  registerCallMetrics,
+  registerHttpMetrics,
+} from './request-metrics.js';
 
 /**
  * Sources of the metrics, read on each scrape. Log and gossip do not exist yet while the node
@@ -39,8 +46,6 @@ export interface MetricsComponents {
 
 const secondsPerDay = 86_400;
 
-const secondsBuckets = [0.0001, 0.0005, 0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
-
 const gossipStatuses = ['alive', 'suspect', 'failed', 'left'] as const satisfies readonly GossipMember['status'][];
 
 /**
@@ -49,8 +54,10 @@ const gossipStatuses = ['alive', 'suspect', 'failed', 'left'] as const satisfies
  */
 export class Metrics {
   readonly registry: Registry = new Registry();
-  readonly #calls: Counter<'method' | 'code'>;
-  readonly #seconds: Histogram<'method'>;
+  /** Counts the RPCs of a server. */
+  readonly observer: CallObserver;
+  readonly observeAppend: AppendObserver;
+  readonly observeHttp: (request: EndedRequest) => void;
   readonly #problems: Counter<'kind'>;
 
   constructor({ node, version }: { readonly node: string; readonly version: string }, components: MetricsComponents) {
@@ -65,19 +72,9 @@ export class Metrics {
       registers,
     });
     build.set({ version, node }, 1);
-    this.#calls = new Counter({
-      name: 'commitlog_rpc_calls_total',
-      help: 'Completed RPCs by method and gRPC status code.',
-      labelNames: ['method', 'code'],
-      registers,
-    });
-    this.#seconds = new Histogram({
-      name: 'commitlog_rpc_seconds',
-      help: 'Duration of unary RPCs in seconds.',
-      labelNames: ['method'],
-      buckets: secondsBuckets,
-      registers,
-    });
+    this.observer = registerCallMetrics(this.registry);
+    this.observeAppend = registerAppendMetrics(this.registry, components.clock);
+    this.observeHttp = registerHttpMetrics(this.registry);
     this.#problems = new Counter({
       name: 'commitlog_problems_total',
       help: 'Problems that the node recovered from, by kind. Its log has the details.',
@@ -103,14 +100,6 @@ export class Metrics {
     this.#ofGossip(components);
     this.#ofSecurity(components);
   }
-
-  /** Counts the RPCs of a server. */
-  readonly observer: CallObserver = ({ method, isStream }) => ({
-    ended: ({ code, durationMs }) => {
-      this.#calls.inc({ method, code });
-      if (!isStream) this.#seconds.observe({ method }, durationMs / 1000);
-    },
-  });
 
   problem(kind: string): void {
     this.#problems.inc({ kind });

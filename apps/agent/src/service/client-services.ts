@@ -11,6 +11,7 @@ import type { StreamUses } from '../http/stream-uses.js';
 import { LogLocations } from '../logs/log-locations.js';
 import { LogRequests } from '../logs/log-requests.js';
 import { LogRouter, type Logs } from '../logs/log-router.js';
+import type { AppendObserver } from '../observability/request-metrics.js';
 import type { Forwarding } from '../peers/forwarding.js';
 import { AdminService, type AdminServiceComponents } from './admin-service.js';
 import { ClusterView } from './cluster-view.js';
@@ -68,6 +69,7 @@ export interface ClientServicesComponents extends RoutingComponents {
   readonly protocol: () => number;
   /** The largest batch that the cluster accepts, in bytes. */
   readonly batchBytesMax: () => number;
+  readonly observeAppend: AppendObserver;
   readonly legacyClients: boolean;
   /** Whether this node gives up its leaderships, because it stops. */
   readonly isStopping: () => boolean;
@@ -82,7 +84,7 @@ export function clientServices(
   components: ClientServicesComponents,
 ): LocalServices {
   const { self, log, logs, groups, tokens, forwarding, gossip, wakeup, clock, random } = components;
-  const { logOf, uses, protocol, batchBytesMax, legacyClients, isStopping, admin } = components;
+  const { logOf, uses, protocol, batchBytesMax, legacyClients, isStopping, observeAppend, admin } = components;
   const viewOf = (of: ServedLog): ClusterView =>
     new ClusterView({ log: of, roster: { addressOf }, gossip: () => gossip.members() });
   const stalls = new StallWatch({ clock });
@@ -123,6 +125,7 @@ export function clientServices(
     logOf,
     uses,
     protocol,
+    observeAppend,
     stalls,
     // A log was found in the catalog, so the store is open.
     catalogReplica: () => admin.system()!.member,
@@ -135,6 +138,7 @@ export function clientServices(
     manyLogsService: new ManyLogsService({
       logs: logService,
       locations: new LogLocations({ logs, router, clock }),
+      observeAppend,
     }),
     logsService: new LogsService({ logs, protocol, tokens, router }),
     groupsService: new GroupsService({

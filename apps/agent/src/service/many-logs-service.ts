@@ -14,12 +14,14 @@ import { subjectOf } from '@commitlog/auth/server';
 import { batchBytesMaxDefault } from '@commitlog/record';
 import { untilAborted } from '@commitlog/runtime';
 import type { LogLocations } from '../logs/log-locations.js';
+import type { AppendObserver } from '../observability/request-metrics.js';
 import { concurrently } from './concurrently.js';
 import type { RoutedLogService } from './routed-log-service.js';
 
 export interface ManyLogsServiceComponents {
   readonly logs: Pick<RoutedLogService, 'getServers' | 'openAppends' | 'openProducer' | 'read'>;
   readonly locations: Pick<LogLocations, 'locate'>;
+  readonly observeAppend: AppendObserver;
 }
 
 /** Maximum number of logs that one call locates. */
@@ -77,7 +79,7 @@ export class ManyLogsService implements Handlers<typeof manyLogsV1.ManyLogsDefin
     context: CallContext,
     responses: Outgoing<manyLogsV1.AppendManyResponse>,
   ): Promise<void> {
-    const { logs } = this.#with;
+    const { logs, observeAppend } = this.#with;
     // Requests that wait listen for the end of the call, and there may be thousands.
     setMaxListeners(0, context.signal);
     const appends = logs.openAppends(context);
@@ -104,8 +106,12 @@ export class ManyLogsService implements Handlers<typeof manyLogsV1.ManyLogsDefin
     const append = async (number: bigint, request: logV1.AppendRequest): Promise<void> => {
       const { log, batch } = request;
       const before = last.get(log);
+      const ended = observeAppend(context);
       const appended = resultOf(batch.length + requestBytes, log, async () => (await appends.append(request)).result);
-      const responded = Promise.all([appended, before]).then(([result]) => answers.write({ number, result }));
+      const responded = Promise.all([appended, before]).then(([result]) => {
+        ended(result);
+        return answers.write({ number, result });
+      });
       last.set(log, responded);
       await responded;
       if (last.get(log) === responded) last.delete(log);

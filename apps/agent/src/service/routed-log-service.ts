@@ -22,6 +22,7 @@ import { bufferOf, type Clock } from '@commitlog/runtime';
 import { startOf } from '../logs/catalog-records.js';
 import type { CatalogLog } from '../logs/catalog-types.js';
 import { isMissing, type WantedLog } from '../logs/log-router.js';
+import type { AppendObserver } from '../observability/request-metrics.js';
 import { withCatalog } from './catalog-errors.js';
 import { needsUpgrade } from './errors.js';
 import { ForkRead, type ForkReadsComponents } from './fork-reads.js';
@@ -40,6 +41,7 @@ type ReadResponses = Pick<Outgoing<logV1.ReadResponse>, 'write'>;
 export interface RoutedLogServiceComponents extends RoutedAppendsComponents, Pick<ForkReadsComponents, 'logOf'> {
   /** Answers requests to `default`, which every node stores. */
   readonly main: LogService;
+  readonly observeAppend: AppendObserver;
   readonly stalls: StallWatch;
   /** This node's replica of the catalog. */
   readonly catalogReplica: () => Replica;
@@ -150,7 +152,13 @@ export class RoutedLogService implements Handlers<Definition> {
     responses: Outgoing<logV1.AppendResponse>,
   ): Promise<void> {
     const appends = this.openAppends(context);
-    await pipeline(requests, appends.append, (response) => responses.write(response), inFlightMax);
+    const append = async (request: logV1.AppendRequest): Promise<logV1.AppendResponse> => {
+      const ended = this.#with.observeAppend(context);
+      const response = await appends.append(request);
+      ended(response.result);
+      return response;
+    };
+    await pipeline(requests, append, (response) => responses.write(response), inFlightMax);
     appends.end();
   }
 

@@ -47,6 +47,7 @@ class Front {
     const addressOf = (node: string) => addresses.get(node);
     const forwarding = new Forwarding({ addressOf, credentials: ChannelCredentials.createInsecure(), clock });
     const services = clientServices(addressOf, {
+      observeAppend: () => () => {},
       ...{ self: name, log, forwarding, clock, random, wakeup: new Wakeup({ clock }), legacyClients: false },
       groups: {} as never,
       logOf: async () => undefined,

@@ -33,7 +33,9 @@ async function valuesOf({ registry }: Metrics): Promise<ReadonlyMap<string, numb
 
 it('has no value of the log, Raft or gossip while the node starts', async () => {
   const names = [...(await scraped({})).keys()].filter((name) => name.startsWith('commitlog_'));
-  expect(names.sort()).toEqual([
+  expect(names.filter((name) => !name.includes('_bucket')).sort()).toEqual([
+    'commitlog_append_seconds_count',
+    'commitlog_append_seconds_sum',
     'commitlog_build_info{version="1",node="n1"}',
     'commitlog_ready',
     'commitlog_trace_viewers',

@@ -42,7 +42,7 @@ const { AppendManyRequest, ReadManyRequest } = manyLogsV1;
 
 /** A service whose other parts are not used. */
 const serviceWith = (logs: Partial<Record<keyof Components['logs'], unknown>>): ManyLogsService =>
-  new ManyLogsService({ logs, locations: {} } as unknown as Components);
+  new ManyLogsService({ logs, locations: {}, observeAppend: () => () => {} } as unknown as Components);
 
 const codeOf = (result: manyLogsV1.AppendManyResponse['result']): string =>
   result?.$case === 'error' ? fromStatus(result.value).code : `${result?.$case}`;

@@ -1,0 +1,78 @@
+import { type CallContext, type CallObserver, fromStatus, type manyLogsV1 } from '@commitlog/api';
+import type { EndedRequest } from '@commitlog/http';
+import type { Clock } from '@commitlog/runtime';
+import { Counter, Histogram, type Registry } from 'prom-client';
+
+/** Call this when a batch arrives on a stream, and the returned function with its result. */
+export type AppendObserver = (context: CallContext) => (result: manyLogsV1.AppendManyResponse['result']) => void;
+
+const buckets = [0.0001, 0.0005, 0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
+
+/** Adds the metrics of RPCs to a registry. */
+export function registerCallMetrics(registry: Registry): CallObserver {
+  const calls = new Counter({
+    name: 'commitlog_rpc_calls_total',
+    help: 'Completed RPCs by method and gRPC status code.',
+    labelNames: ['method', 'code'],
+    registers: [registry],
+  });
+  const seconds = new Histogram({
+    name: 'commitlog_rpc_seconds',
+    help: 'Duration of unary RPCs in seconds.',
+    labelNames: ['method'],
+    buckets,
+    registers: [registry],
+  });
+  return ({ method, isStream }) => ({
+    ended: ({ code, durationMs }) => {
+      calls.inc({ method, code });
+      if (!isStream) seconds.observe({ method }, durationMs / 1000);
+    },
+  });
+}
+
+/** Adds the metrics of batches. Their streams stay open, so the metrics of RPCs miss them. */
+export function registerAppendMetrics(registry: Registry, clock: Clock): AppendObserver {
+  const errors = new Counter({
+    name: 'commitlog_append_errors_total',
+    help: 'Batches of gRPC clients that were answered with an error, by its code.',
+    labelNames: ['code'],
+    registers: [registry],
+  });
+  const seconds = new Histogram({
+    name: 'commitlog_append_seconds',
+    help: 'Time until a batch of a gRPC client is committed, in seconds.',
+    buckets,
+    registers: [registry],
+  });
+  return ({ timesForwarded }) => {
+    // The client's node counts it.
+    if (timesForwarded > 0) return () => {};
+    const beganMs = clock.monotonicMs();
+    return (result) => {
+      if (result?.$case === 'appended') seconds.observe((clock.monotonicMs() - beganMs) / 1000);
+      else if (result?.$case === 'error') errors.inc({ code: fromStatus(result.value).code });
+    };
+  };
+}
+
+/** Adds the metrics of the HTTP gateway. */
+export function registerHttpMetrics(registry: Registry): (request: EndedRequest) => void {
+  const requests = new Counter({
+    name: 'commitlog_http_requests_total',
+    help: 'Ended HTTP requests by operation and status. 499 means that the client left first.',
+    labelNames: ['operation', 'status'],
+    registers: [registry],
+  });
+  const seconds = new Histogram({
+    name: 'commitlog_http_seconds',
+    help: 'Duration of HTTP requests in seconds, except for live reads.',
+    labelNames: ['operation'],
+    buckets,
+    registers: [registry],
+  });
+  return ({ operation, status, durationMs }) => {
+    requests.inc({ operation, status });
+    if (operation !== 'follow') seconds.observe({ operation }, durationMs / 1000);
+  };
+}
