@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
 import type { Clock } from '@commitlog/runtime';
-import type { FastifyRequest } from 'fastify';
+import type { FastifyRequest, RawRequestDefaultExpression, RawServerBase } from 'fastify';
 import { HttpError, retryAfter } from './http-error.js';
 
 /** Clients that are still sending do not read a response, and would see a broken connection. */
@@ -116,11 +116,15 @@ export async function readBody(body: FastifyRequest['raw'], { bytesMax, memory, 
       timer.cancel();
       // It takes time to create an error, and every body is closed in the end.
       body.off('close', onCut);
-      // Node.js also ends an HTTP/2 body normally if its stream is reset with the code NO_ERROR.
-      if (body.aborted) onCut();
+      if (isReset(body)) onCut();
       else if (isRefused) refuse(refusal());
       else resolve({ bytes: chunks.length === 1 ? chunks[0]! : Buffer.concat(chunks, length), release });
     });
     body.on('error', onCut).on('close', onCut);
   });
+}
+
+/** Node.js also ends an HTTP/2 body normally if its stream is reset with the code NO_ERROR. */
+function isReset(body: RawRequestDefaultExpression<RawServerBase>): boolean {
+  return 'stream' in body && body.stream.aborted;
 }

@@ -1,5 +1,4 @@
-import type { Http2ServerResponse } from 'node:http2';
-import type { FastifyReply, FastifyRequest } from 'fastify';
+import type { FastifyReply, FastifyRequest, RawReplyDefaultExpression, RawServerBase } from 'fastify';
 import { streamPaths } from './requests.js';
 
 /** A request that is over, for metrics. */
@@ -13,12 +12,13 @@ export interface EndedRequest {
 }
 
 /** Calls `listener` once: when the response is sent, or when the client has gone before that. */
-export function onRequestEnd({ raw: response }: FastifyReply, listener: (isAnswered: boolean) => void): void {
-  const { stream } = response as unknown as Partial<Http2ServerResponse>;
-  if (stream === undefined) {
+export function onRequestEnd({ raw }: FastifyReply, listener: (isAnswered: boolean) => void): void {
+  const response = raw as RawReplyDefaultExpression<RawServerBase>;
+  if (!('stream' in response)) {
     response.once('close', () => listener(response.writableFinished));
     return;
   }
+  const { stream } = response;
   // After a reset, an HTTP/2 response claims to be finished, and that of a HEAD emits no `close`.
   stream.once('close', () => listener(stream.headersSent && !stream.aborted));
 }

@@ -69,7 +69,7 @@ it('refuses a request if 1,000 others wait on its connection, and runs no later 
         if (method === 'POST') received += 1;
       }),
     authorize: async ({ method }) => {
-      if (method === 'POST') await vi.waitFor(() => expect(received).toBe(1003), 10_000);
+      if (method === 'POST') await vi.waitUntil(() => received === 1003, 10_000);
       return visitor;
     },
   });
