@@ -90,8 +90,10 @@ export class Session {
   readonly #target: DirectoryTarget;
   /** The session whose connections this one uses, if it has none of its own. */
   readonly #first: Session | undefined;
-  /** The sessions that use the connections of this one, by the names of their logs. */
-  readonly #others = new Map<string, Session>();
+  /** The sessions that use the connections of this one, including those that are closing. */
+  readonly #others = new Set<Session>();
+  /** The newest of them for each log name. */
+  readonly #byName = new Map<string, Session>();
   readonly #senders = new Set<Sender>();
   readonly #readings = new Set<LogReading<unknown>>();
   #appends: Sender | undefined;
@@ -140,7 +142,7 @@ export class Session {
     };
     this.#shared = { calls: new SharedCalls(shared), locator: new LogLocator(shared) };
     this.directory.onConnected((added) => {
-      for (const { directory } of this.#others.values()) {
+      for (const { directory } of this.#others) {
         if (directory.leader !== undefined && added.has(directory.leader)) directory.leaderConnected();
       }
     });
@@ -174,13 +176,15 @@ export class Session {
   of(log: string): Session {
     if (this.#first !== undefined) return this.#first.of(log);
     if (this.isClosed) throw closed('the client');
-    const known = this.#others.get(log);
+    const known = this.#byName.get(log);
     if (known !== undefined && !known.isClosed) return known;
     const onClosed = (): void => {
-      if (this.#others.get(log) === session) this.#others.delete(log);
+      this.#others.delete(session);
+      if (this.#byName.get(log) === session) this.#byName.delete(log);
     };
     const session = new Session({ ...this.init, log }, { ...this.components, onClosed }, this);
-    this.#others.set(log, session);
+    this.#others.add(session);
+    this.#byName.set(log, session);
     return session;
   }
 
@@ -343,9 +347,9 @@ export class Session {
     if (this.#closings.length > 0) await Promise.all(this.#closings.map((close) => close()));
     this.#isClosed = true;
     this.#refreshTimer?.cancel();
-    await Promise.all([...this.#others.values()].map((other) => other.close()));
-    for (const reading of [...this.#readings]) reading.end('disconnected');
     for (const sender of this.#senders) sender.close('the log');
+    await Promise.all([...this.#others].map((other) => other.close()));
+    for (const reading of [...this.#readings]) reading.end('disconnected');
     for (const sender of this.#senders) {
       while (sender.pending > 0) await new Promise<void>((resolve) => sender.onProgress(resolve));
       sender.abandon(closed('the log'));

@@ -51,8 +51,7 @@ export class LogProducer<T> implements Producer<T> {
 
   append(value: T, options?: RecordOptions): Promise<Appended> {
     const { sender, codec, clock } = this.#with;
-    // A record that a closed producer refuses leaves no gap.
-    if (sender.end?.code === 'CLOSED') return rejected(sender.end);
+    if (sender.end?.code === 'CLOSED') return this.#refuseClosed(sender.end);
     try {
       requireRecordOptions(options);
       requireUnconditional(options);
@@ -64,7 +63,7 @@ export class LogProducer<T> implements Producer<T> {
 
   appendBatch(records: readonly NewRecord<T>[], options?: unknown): Promise<AppendedBatch> {
     const { sender, codec, clock } = this.#with;
-    if (sender.end?.code === 'CLOSED') return rejected(sender.end);
+    if (sender.end?.code === 'CLOSED') return this.#refuseClosed(sender.end);
     try {
       requireNoOptions(options);
       return this.#asLast(sender.appendBatch(recordsOf(records, codec, clock.wallMs())));
@@ -89,7 +88,13 @@ export class LogProducer<T> implements Producer<T> {
     this.#writable ??= new WritableStream<T>({
       write: async (value) => {
         this.append(value).catch(ignore);
-        await this.ready;
+        try {
+          await this.ready;
+        } catch (error) {
+          // A web stream that has failed calls neither `close` nor `abort`.
+          void this.close();
+          throw error;
+        }
       },
       close: () => this.close(),
       abort: async (reason) => {
@@ -113,6 +118,11 @@ export class LogProducer<T> implements Producer<T> {
   #asLast<Result extends Appended>(appended: Promise<Result>): Promise<Result> {
     this.#last = appended;
     return appended;
+  }
+
+  /** A record after the producer's own `close` is not part of its stream. Any other is missing. */
+  #refuseClosed(error: CommitlogError): Promise<never> {
+    return this.#closing === undefined ? this.#asLast(rejected(error)) : rejected(error);
   }
 
   /** Refuses an invalid append, and all later ones. */

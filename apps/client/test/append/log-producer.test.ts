@@ -110,3 +110,18 @@ test('a producer that is closed while it opens does not open later', async () =>
   expect(wire.opens).toBe(1);
   expect(await opening).toMatchObject({ code: 'CLOSED' });
 });
+
+test.each(['append', 'appendBatch'])('flush and close fail if a closed log has refused an %s', async (call) => {
+  const { producer, sender } = given();
+  sender.close('the log');
+  void (call === 'append' ? producer.append('late') : producer.appendBatch([{ value: 'late' }]));
+  await expect(producer.flush()).rejects.toMatchObject({ code: 'CLOSED', outcome: 'not-applied' });
+  await expect(producer.close()).rejects.toMatchObject({ code: 'CLOSED' });
+});
+
+test('releases its connection when its web stream fails', async () => {
+  const { producer, over } = given();
+  await expect(producer.writable.getWriter().write(5 as never)).rejects.toMatchObject({ code: 'INVALID_ARGUMENT' });
+  await settled();
+  expect(over).toEqual(['released']);
+});
