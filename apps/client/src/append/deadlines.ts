@@ -40,13 +40,16 @@ export class Deadlines {
 
   #arm(): void {
     const { clock, appends } = this.#with;
+    const all = appends();
     let dueMs = Number.POSITIVE_INFINITY;
-    for (const { entries, timeoutMs } of appends()) {
+    for (const { entries, timeoutMs } of all) {
       const oldest = firstOpen(entries);
       if (oldest !== undefined) dueMs = Math.min(dueMs, oldest.sinceMs + timeoutMs);
     }
     if (dueMs === Number.POSITIVE_INFINITY) return;
-    this.#timer = clock.after(Math.max(0, dueMs - clock.monotonicMs()), () => this.#check());
+    // A later append with a shorter timeout may be due first.
+    const delayMs = all.reduce((least, { timeoutMs }) => Math.min(least, timeoutMs), dueMs - clock.monotonicMs());
+    this.#timer = clock.after(Math.max(0, delayMs), () => this.#check());
   }
 
   #check(): void {

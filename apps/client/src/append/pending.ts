@@ -87,6 +87,8 @@ export class PendingBatch {
   refusal: ApiError | undefined;
   #builder: BatchBuilder | undefined;
   #bytes: Buffer | undefined;
+  /** Number of entries at the start that are known to be settled. */
+  #settledCount = 0;
 
   constructor(expectedOffset?: number) {
     this.expectedOffset = expectedOffset;
@@ -112,7 +114,8 @@ export class PendingBatch {
   }
 
   get hasWaiting(): boolean {
-    return this.entries.some(({ isOver }) => !isOver);
+    while (this.entries[this.#settledCount]?.isOver) this.#settledCount += 1;
+    return this.#settledCount < this.entries.length;
   }
 
   /**
@@ -169,6 +172,7 @@ export class PendingBatch {
 
   #withoutThoseOver(bytes: Buffer): void {
     const entries = this.entries.splice(0);
+    this.#settledCount = 0;
     const all = [...records(bytes)];
     let at = 0;
     // With another base time, the remaining records might not all fit.

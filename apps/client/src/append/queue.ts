@@ -27,13 +27,13 @@ export class Queue<T> {
     return item;
   }
 
-  [Symbol.iterator](): IterableIterator<T> {
-    return (this.#items.slice(this.#head) as T[]).values();
+  /** Do not change the queue during the iteration. */
+  *[Symbol.iterator](): IterableIterator<T> {
+    for (let at = this.#head; at < this.#items.length; at += 1) yield this.#items[at]!;
   }
 
-  /** Removes all items that do not pass the test. */
-  keep(isKept: (item: T) => boolean): void {
-    this.#items = (this.#items.slice(this.#head) as T[]).filter(isKept);
+  clear(): void {
+    this.#items = [];
     this.#head = 0;
   }
 }

@@ -108,7 +108,7 @@ export class Refusals {
       if (!batch.hasWaiting) observer?.settled?.(batch, error);
     }
     reject(unsent.outside());
-    unsent.removeSettled();
+    unsent.removeEmpty();
   }
 
   /** Rejects all appends that are not in flight. */

@@ -140,8 +140,7 @@ export class Sender {
   }
 
   /**
-   * Appends a record after all earlier ones. Do not change the bytes of the value until the promise
-   * settles.
+   * Appends a record after all earlier ones. Do not change its bytes until the promise settles.
    */
   append(record: RecordInput, expectedOffset?: number, signal?: AbortSignal): Promise<Appended> {
     return this.#append([record], false, expectedOffset, signal);
@@ -505,7 +504,7 @@ export class Sender {
    * so that these batches cannot be appended later.
    */
   #afterExpiring(): void {
-    this.#unsent.removeSettled();
+    this.#unsent.removeEmpty();
     if (!this.#inFlight.isEmpty && !this.#inFlight.batches.some(({ hasWaiting }) => hasWaiting)) {
       for (const batch of this.#inFlight.takeAll()) {
         this.#with.observer?.settled?.(batch, tooLate(this.#settings.deadlineMs, 'unknown', this.#trouble));

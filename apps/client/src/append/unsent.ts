@@ -42,7 +42,7 @@ export class Unsent {
     return this.#batches;
   }
 
-  /** Number of appends that wait for space. */
+  /** Number of appends that wait for space, and of the cancelled ones behind them. */
   get outsideCount(): number {
     return this.#outside.length;
   }
@@ -58,9 +58,16 @@ export class Unsent {
     else this.#outside.push(append);
   }
 
-  /** Moves waiting appends into batches while there is space. */
+  /**
+   * Moves waiting appends into batches while there is space. Those whose callers have given up are
+   * dropped only when they come first, because a search for each would take quadratic time.
+   */
   fill(): void {
-    while (this.#outside.length > 0 && this.#bytes < this.#bytesMax) this.#admit(this.#outside.shift()!);
+    for (let next = this.#outside.peek(); next !== undefined; next = this.#outside.peek()) {
+      if (!next.entry.isOver && this.#bytes >= this.#bytesMax) return;
+      this.#outside.shift();
+      if (!next.entry.isOver) this.#admit(next);
+    }
   }
 
   /** Removes the first batch, to send it. It still counts towards the limit. */
@@ -92,12 +99,6 @@ export class Unsent {
     batch.drop();
   }
 
-  /** Removes waiting appends and whole batches whose callers have given up. */
-  removeSettled(): void {
-    this.#outside.keep(({ entry }) => !entry.isOver);
-    this.removeEmpty();
-  }
-
   /** Removes batches whose callers have all given up. */
   removeEmpty(): void {
     if (this.#batches.every(({ hasWaiting }) => hasWaiting)) return;
@@ -108,7 +109,7 @@ export class Unsent {
   /** Removes and returns everything. Release the batches. */
   takeAll(): { readonly batches: readonly PendingBatch[]; readonly outside: readonly PendingAppend[] } {
     const outside = [...this.outside()];
-    this.#outside.keep(() => false);
+    this.#outside.clear();
     return { batches: this.#batches.splice(0), outside };
   }
 

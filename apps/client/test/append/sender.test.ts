@@ -427,3 +427,32 @@ test('an open without appends waits if two servers name each other', () => {
   }
   expect(wire.opens).toBe(4);
 });
+
+test('an unsent append has its deadline, also while a sent one may wait longer', async () => {
+  const { sender, clock, opened } = openSender({ mode: 'stream', settleMs: 60_000 });
+  const sent = outcomeOf(sender.append({ value: Buffer.from('a') }));
+  await clock.pass(0);
+  opened();
+  await clock.pass(1500);
+  const unsent = outcomeOf(sender.append({ value: Buffer.from('b') }));
+  await clock.pass(1000);
+  expect([sent, unsent]).toEqual([{}, { code: 'DEADLINE_EXCEEDED', outcome: 'not-applied' }]);
+});
+
+test('sends none of the cancelled appends that waited for space', async () => {
+  const { sender, wire, clock, opened } = openSender({ pendingBytesMax: 1 });
+  const cancels = [...'abcdef'].map((value) => {
+    const cancel = new AbortController();
+    void sender.append({ value: Buffer.from(value) }, undefined, cancel.signal);
+    return cancel;
+  });
+  for (const at of [5, 3, 1]) cancels[at]!.abort();
+  await clock.pass(0);
+  opened();
+  for (const offset of [0, 1, 2]) {
+    sender.answered(place(offset));
+    await clock.pass(0);
+  }
+  expect(wire.sent.flatMap(({ values }) => values)).toEqual(['a', 'c', 'e']);
+  expect(sender).toMatchObject({ pending: 0, pendingBytes: 0, hasRoom: true });
+});
