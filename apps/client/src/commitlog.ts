@@ -49,7 +49,7 @@ export interface Commitlog<T = Uint8Array> {
    * log exactly once, even if it was sent again.
    *
    * Appends keep their order. Those that wait are sent together. Each succeeds or fails by itself.
-   * Do not change the bytes of the value until the promise settles.
+   * Do not change the bytes of the value, the key or a header until the promise settles.
    *
    * @throws CommitlogError (rejected) with an `outcome`: see {@link AppendOutcome}
    */
@@ -94,6 +94,9 @@ export interface Commitlog<T = Uint8Array> {
    * Returns another log of the cluster, with values of the same type, over the same connections. It
    * is used with the first call, which fails with `LOG_NOT_FOUND` if it does not exist. Closing it
    * ends its appends and reads. Closing the log from {@link connect} closes all logs.
+   *
+   * Calls with the same name return the same log until it is closed. The log from {@link connect}
+   * is separate even if it has this name, so concurrent appends to the two have no order.
    *
    * @throws CommitlogError `INVALID_ARGUMENT` if no log can have this name; `CLOSED`
    */

@@ -45,6 +45,8 @@ export interface Producer<T> {
   /**
    * Appends a record after all earlier ones. Resolves once a quorum has it on disk. You need not
    * await it: {@link flush}, {@link close} and `ready` report the first failure.
+   *
+   * Do not change the bytes of the value, the key or a header until the promise settles.
    */
   append(value: T, options?: RecordOptions): Promise<Appended>;
 
