@@ -1,11 +1,11 @@
-import type { Http2SecureServer, ServerHttp2Session } from 'node:http2';
+import type { Http2SecureServer, ServerHttp2Session, ServerHttp2Stream } from 'node:http2';
 import type { AddressInfo, Socket } from 'node:net';
 import cors from '@fastify/cors';
 import { errorCodes, type FastifyInstance, type FastifyReply, type FastifyRequest, fastify } from 'fastify';
 import { bodyMsMax } from './body.js';
 import { StreamError } from './errors.js';
 import { HttpError, httpErrorOf, retryAfter } from './http-error.js';
-import { awaitEarlierRequests } from './pipelining.js';
+import { runPipelinedInOrder } from './pipelining.js';
 import { endedRequest, onRequestEnd } from './request-end.js';
 import { streamPaths } from './requests.js';
 import type { Gateway, GatewayComponents, GatewaySettings } from './settings.js';
@@ -13,6 +13,13 @@ import { StreamRoutes } from './stream-routes.js';
 
 /** Connections without any traffic are closed. Live reads send something every 15 to 20 seconds. */
 const idleMsMax = 60_000;
+/**
+ * Time for the body and the response of an HTTP/2 request, besides the wait of a live read. Other
+ * requests keep its connection busy, so `idleMsMax` does not end it.
+ */
+const transferMsMax = 2 * bodyMsMax;
+/** The longest delay of a timer. */
+const delayMsMax = 2 ** 31 - 1;
 const stopMsMax = 5000;
 /** Beyond `connectionsMax`, this share of it gets a response that says so, but 100 at most. */
 const refusedShare = 0.1;
@@ -25,6 +32,7 @@ export function createFastifyGateway(settings: GatewaySettings, components: Gate
   const connections = new Set<Socket>();
   const sessions = new Set<ServerHttp2Session>();
   const routes = new StreamRoutes(settings, components);
+  const requestMsMax = Math.min(transferMsMax + routes.liveMsMax, delayMsMax);
 
   server.server.maxConnections = connectionsMax + Math.min(Math.ceil(connectionsMax * refusedShare), 100);
   server.server.on('connection', (socket: Socket) => {
@@ -35,6 +43,12 @@ export function createFastifyGateway(settings: GatewaySettings, components: Gate
     sessions.add(session);
     session.once('close', () => sessions.delete(session));
   });
+  server.server.on('stream', (request: ServerHttp2Stream) => {
+    const timer = clock.after(requestMsMax, () => request.destroy(new Error('timed out')));
+    // After a reset with NO_ERROR, Node.js 20 would wait without end to send the response.
+    request.once('aborted', () => request.destroy());
+    request.once('close', () => timer.cancel());
+  });
   server.addHook('onRequest', (_request, reply, done) => {
     const beganMs = clock.monotonicMs();
     if (onEnded !== undefined) onRequestEnd(reply, () => onEnded(endedRequest(reply, clock.monotonicMs() - beganMs)));
@@ -43,7 +57,7 @@ export function createFastifyGateway(settings: GatewaySettings, components: Gate
     reply.header('connection', 'close');
     done(new HttpError(503, 'the server has too many connections: try again later', retryAfter(5000)));
   });
-  server.addHook('onRequest', awaitEarlierRequests);
+  runPipelinedInOrder(server);
   server.register(cors, {
     origin: (origin, decide) => decide(null, origin !== undefined && isTrustedOrigin(origin)),
     methods: ['GET', 'HEAD', 'PUT', 'POST', 'DELETE'],
@@ -133,8 +147,11 @@ function createServer({ tls }: GatewaySettings): FastifyInstance {
   };
   if (tls === undefined) return fastify(options);
   const https = { allowHTTP1: true, minVersion: 'TLSv1.2' as const, cert: tls.certificate, key: tls.key };
+  const secure = fastify({ ...options, http2: true, http2SessionTimeout: idleMsMax, https });
+  // Fastify does not pass these on to an HTTP/2 server, which needs them for HTTP/1.1.
+  Object.assign(secure.server, { keepAliveTimeout: idleMsMax, requestTimeout: bodyMsMax });
   // Both kinds of servers have the same routes.
-  return fastify({ ...options, http2: true, http2SessionTimeout: idleMsMax, https }) as unknown as FastifyInstance;
+  return secure as unknown as FastifyInstance;
 }
 
 function invalidContentType({ headers }: FastifyRequest): HttpError {

@@ -62,6 +62,9 @@ export interface GatewayComponents {
   readonly routes?: (server: FastifyInstance) => void;
   /** Called for each request that fails for an unexpected reason. */
   readonly onFailure?: (error: unknown) => void;
-  /** Called at the end of each request, also of a refused one. Must not throw. */
+  /**
+   * Called at the end of a request, also of a refused one. Malformed requests are left out, and
+   * pipelined ones that never began may be. Must not throw.
+   */
   readonly onEnded?: (request: EndedRequest) => void;
 }

@@ -53,6 +53,11 @@ export class StreamRoutes {
     this.#tails = new Tails(readBytesMax, { store, clock, cursor: this.#nextCursor });
   }
 
+  /** How long a live read lasts at most. */
+  get liveMsMax(): number {
+    return Math.max(this.#settings.longPollMs, this.#settings.eventsMs);
+  }
+
   /** Ends all live reads. */
   stop(): void {
     this.#isStopped = true;
@@ -214,6 +219,7 @@ export class StreamRoutes {
   }
 
   #sendEvents({ name, request, reply, visitor, caller }: Call, { cursor }: ReadRequest, page: Page): undefined {
+    caller.signal.throwIfAborted();
     reply.hijack();
     reply.raw.writeHead(200, {
       ...(reply.getHeaders() as Record<string, string>),

@@ -3,6 +3,7 @@ import { type ClientHttp2Stream, connect } from 'node:http2';
 import { connect as connectTcp } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import type { Clock } from '@commitlog/runtime';
 import { nodeClock } from '@commitlog/runtime/node';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type Caller, type GatewayComponents, MemoryStreamStore } from '../src/index.js';
@@ -56,6 +57,27 @@ describe('a body without a length and a type', () => {
   });
 });
 
+/** Begins a read whose response is too large to arrive unless the client takes it. */
+async function unreadResponse(query: string, clock: Clock = nodeClock) {
+  const done = vi.fn<() => void>();
+  const { send, departures } = await open({ clock, authorize: () => ({ subject: 'a', may: () => true, done }) });
+  await statusOf(send('PUT', plain, 'a'.repeat(1_000_000)));
+  const request = send('GET', { ':path': `/streams/a${query}` });
+  await once(request, 'readable');
+  return { request, departures, isOpen: () => done.mock.calls.length < 2 };
+}
+
+const queries = ['?offset=-1', '?offset=-1&live=sse'];
+
+it.each(queries)('ends an unread response to %s with an error after some minutes', async (query) => {
+  const after = vi.fn<Clock['after']>((ms, work) => nodeClock.after(ms, work));
+  const { request, isOpen } = await unreadResponse(query, { ...nodeClock, after });
+  const [, expire] = after.mock.calls.findLast(([ms]) => ms > 120_000)!;
+  expire();
+  await expect.poll(isOpen, { timeout: 10_000 }).toBe(false);
+  await expect(text(request)).rejects.toMatchObject({ code: 'ERR_HTTP2_STREAM_ERROR' });
+});
+
 const ways = ['cancels', 'resets without an error', 'ends its session', 'loses its connection'] as const;
 
 describe.each(ways)('a client that %s', (departure) => {
@@ -76,6 +98,12 @@ describe.each(ways)('a client that %s', (departure) => {
     await once(steps, 'done');
     await nextTurn();
     expect(append).not.toHaveBeenCalled();
+  });
+
+  it.each(queries)('ends its unread response to %s', async (query) => {
+    const { request, departures, isOpen } = await unreadResponse(query);
+    departures[departure](request);
+    await expect.poll(isOpen, { timeout: 10_000 }).toBe(false);
   });
 
   it.each([

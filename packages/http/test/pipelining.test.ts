@@ -77,3 +77,38 @@ it('refuses a request if 1,000 others wait on its connection, and runs no later 
   expect(await statusesOf(socket)).toEqual([...Array<string>(1001).fill('204'), '429']);
   expect(await (await fetch(url)).text()).toBe('a'.repeat(1001));
 });
+
+it('limits the waiting requests of all connections together, until these are closed', async () => {
+  let received = 0;
+  const { url, socket } = await open({
+    routes: ({ server }) =>
+      server.on('request', ({ method }) => {
+        if (method === 'POST') received += 1;
+      }),
+    authorize: () => nextTurn(visitor),
+  });
+  const sendThree = (): Promise<string[]> => {
+    const other = connect(Number(new URL(url).port), '127.0.0.1');
+    other.write(post('a') + post('b') + post('c', 'close'));
+    return statusesOf(other);
+  };
+  socket.write(events + post('a').repeat(1000));
+  await vi.waitUntil(() => received === 1000, 10_000);
+  expect(await sendThree()).toEqual(['204', '204', '429']);
+  socket.destroy();
+  await expect.poll(sendThree, { timeout: 10_000 }).toEqual(['204', '204', '204']);
+});
+
+it('does not answer a running append with the refusal of a malformed later request', async () => {
+  const { socket } = await open({ authorize: () => nextTurn(visitor) });
+  socket.write(`${post('tea')}not a request\r\n\r\n`);
+  expect(await statusesOf(socket)).toEqual([]);
+});
+
+it('refuses a malformed request after an answered one', async () => {
+  const { socket } = await open({});
+  socket.write(post('tea'));
+  await once(socket, 'readable');
+  socket.write('not a request\r\n\r\n');
+  expect(await statusesOf(socket)).toEqual(['204', '400']);
+});

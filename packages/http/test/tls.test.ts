@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { connect, type IncomingHttpHeaders } from 'node:http2';
-import { request } from 'node:https';
+import { Agent, request } from 'node:https';
 import { text } from 'node:stream/consumers';
 import type { Clock } from '@commitlog/runtime';
 import { nodeClock } from '@commitlog/runtime/node';
@@ -19,9 +19,10 @@ it('speaks HTTP/2 and HTTP/1.1 over TLS, and changes its certificate while it ru
   const events = session.request({ ':path': '/streams/a?offset=-1&live=sse' });
   expect(String((await once(events, 'data'))[0])).toContain('data:hello');
   gateway.renewTls(second);
-  const get = request(`${url}/streams/a`, { ca: second.certificate, agent: false }).end();
+  const get = request(`${url}/streams/a`, { ca: second.certificate, agent: new Agent({ keepAlive: true }) }).end();
   const [response] = await once(get, 'response');
   expect(await text(response)).toBe('hello');
+  expect(response.headers['keep-alive']).toBe('timeout=60');
   const ended = text(events);
   await gateway.stop();
   await ended;
@@ -31,7 +32,7 @@ it('speaks HTTP/2 and HTTP/1.1 over TLS, and changes its certificate while it ru
 it('refuses a body over HTTP/2 that never ends, and ends the request', async () => {
   const tls = await selfSigned();
   // Only the time limit of a body is this long.
-  const isLong = (ms: number): boolean => ms > 120_000;
+  const isLong = (ms: number): boolean => ms === 300_000;
   const clock: Clock = { ...nodeClock, after: (ms, work) => nodeClock.after(isLong(ms) ? 100 : ms, work) };
   const { url, gateway } = await openGateway({ tls }, { clock });
   const session = connect(url, { ca: tls.certificate });
