@@ -1,5 +1,5 @@
 // Clients of the HTTP gateway that continue when a node crashes, in a browser or in Node.js.
-import { stream } from '@durable-streams/client';
+import { DurableStream, IdempotentProducer, stream } from '@durable-streams/client';
 
 const pause = (msMin = 0) => new Promise((resolve) => setTimeout(resolve, msMin + 100 + Math.random() * 200));
 
@@ -16,12 +16,24 @@ export async function follow(options, take) {
   let isClosed = false;
   while (!isClosed && !options.signal?.aborted) {
     const response = await stream({ live: 'sse', ...options, offset });
+    if (response.streamClosed) {
+      // `response.closed` would resolve before a subscriber gets these last values.
+      try {
+        await take(await response.json());
+        return;
+      } catch {
+        await pause();
+        continue;
+      }
+    }
     let isBroken = false;
     let taken = Promise.resolve();
     const disconnect = response.subscribeJson((batch) => {
       taken = (async () => {
         // The next connection will deliver it.
         if (isBroken) return;
+        // So it will if the response has ended before the offset of these values.
+        if (batch.items.length > 0 && batch.offset === offset) return;
         await take(batch.items);
         offset = batch.offset;
         isClosed = batch.streamClosed;
@@ -35,6 +47,47 @@ export async function follow(options, take) {
     // If the connection has failed, `take` may still be running.
     await taken.catch(() => pause());
   }
+}
+
+/**
+ * Appends values to a JSON stream, each once and in order. It stops at the first refusal, which
+ * `append` and `flush` then throw. The `flush` of `IdempotentProducer` would succeed.
+ *
+ * @param {import('@durable-streams/client').DurableStreamOptions} options
+ * @param {{ maxBatchBytes?: number, lingerMs?: number }} batching One batch is sent at a time. For
+ *   many values, set `lingerMs` to the duration of a request.
+ * @returns {{ append: (value: unknown) => void, flush: () => Promise<void> }}
+ */
+export function openProducer(options, batching = {}) {
+  /** @type {Error | undefined} */
+  let failure;
+  const requireRunning = () => {
+    if (failure !== undefined) throw failure;
+  };
+  const target = new DurableStream({ ...options, contentType: 'application/json' });
+  const producer = new IdempotentProducer(target, crypto.randomUUID(), {
+    ...batching,
+    // With more requests in flight, `flush` can hang after a refusal.
+    maxInFlight: 1,
+    ...(options.signal && { signal: options.signal }),
+    onError: (error) => {
+      failure ??= error;
+    },
+    fetch: async (url, init) => {
+      requireRunning();
+      const response = await repeatingFetch(url, init);
+      // The producer would take this for a missing earlier request, and retry without end.
+      if (response.status === 409) throw new Error(await response.text());
+      return response;
+    },
+  });
+  return {
+    append: (value) => {
+      requireRunning();
+      producer.append(JSON.stringify(value));
+    },
+    flush: () => producer.flush().then(requireRunning),
+  };
 }
 
 /**

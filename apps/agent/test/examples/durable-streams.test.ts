@@ -1,33 +1,43 @@
-import { createGateway, MemoryStreamStore } from '@commitlog/http';
+import { createGateway, type GatewayComponents, MemoryStreamStore } from '@commitlog/http';
 import { nodeClock as clock } from '@commitlog/runtime/node';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { follow, repeatingFetch } from '../../examples/durable-streams.mjs';
+import { follow, openProducer, repeatingFetch } from '../../examples/durable-streams.mjs';
 
-it('a reader gets values again that it could not store, and leaves no connection open', async () => {
-  let connections = 0;
+const headers = { 'content-type': 'application/json' };
+const closing = { method: 'POST', headers: { 'stream-closed': 'true' } };
+
+/** @returns the URL of a stream with the values 1 and 2 */
+async function openStream(components: Partial<GatewayComponents> = {}): Promise<string> {
   const gateway = createGateway(
-    { host: '127.0.0.1', port: 0 },
+    { host: '127.0.0.1', port: 0, bodyBytesMax: 100 },
     {
       store: new MemoryStreamStore(clock),
       authorize: () => ({ subject: 'anonymous', may: () => true, done: () => {} }),
       clock,
-      routes: (server) =>
-        server.addHook('onRequest', (request, reply, done) => {
-          if (request.url.includes('live=sse')) {
-            connections += 1;
-            reply.raw.once('close', () => {
-              connections -= 1;
-            });
-          }
-          done();
-        }),
+      ...components,
     },
   );
   onTestFinished(() => gateway.stop());
   const { host, port } = await gateway.start();
   const url = `http://${host}:${port}/streams/orders`;
-  const headers = { 'content-type': 'application/json' };
   await fetch(url, { method: 'PUT', headers, body: '[1, 2]' });
+  return url;
+}
+
+it('a reader gets values again that it could not store, and leaves no connection open', async () => {
+  let connections = 0;
+  const url = await openStream({
+    routes: (server) =>
+      server.addHook('onRequest', (request, reply, done) => {
+        if (request.url.includes('live=sse')) {
+          connections += 1;
+          reply.raw.once('close', () => {
+            connections -= 1;
+          });
+        }
+        done();
+      }),
+  });
 
   const received: unknown[] = [];
   const following = follow({ url }, async (values) => {
@@ -55,4 +65,48 @@ it('a request is repeated after the time that the server asks for', async () => 
   onTestFinished(() => void vi.unstubAllGlobals());
   expect((await repeatingFetch('http://localhost/streams/orders')).status).toBe(204);
   expect(times[1]! - times[0]!).toBeGreaterThanOrEqual(1000);
+});
+
+it('a reader gets the values of a stream that is already closed', async () => {
+  const url = await openStream();
+  await fetch(url, closing);
+  const received: unknown[] = [];
+  await follow({ url }, (values) => received.push(...values));
+  expect(received).toEqual([1, 2]);
+});
+
+it('a reader gets no value twice if a response ends between the data and its offset', async () => {
+  const url = await openStream();
+  const cutting = vi.fn<typeof fetch>(fetch);
+  cutting.mockImplementationOnce(fetch).mockImplementationOnce(async () => {
+    await fetch(url, { method: 'POST', headers, body: '3' });
+    await fetch(url, closing);
+    return new Response('event: data\ndata:[3]\n\n', { headers: { 'content-type': 'text/event-stream' } });
+  });
+  const received: unknown[] = [];
+  await follow({ url, fetch: cutting }, (values) => received.push(...values));
+  expect(received).toEqual([1, 2, 3]);
+});
+
+it.each([
+  ['deleted', [{ method: 'DELETE' }], '404'],
+  ['closed', [closing], 'the stream is closed'],
+  ['created again', [{ method: 'DELETE' }, { method: 'PUT', headers }], 'requests of the producer are missing'],
+])('a producer fails if its stream was %s', async (_what, requests, message) => {
+  const url = await openStream();
+  const producer = openProducer({ url });
+  producer.append(3);
+  await producer.flush();
+  for (const request of requests) await fetch(url, request);
+  producer.append(4);
+  await expect(producer.flush()).rejects.toThrow(message);
+});
+
+it('a producer stores nothing after a refused value, and says so', async () => {
+  const url = await openStream();
+  const producer = openProducer({ url }, { maxBatchBytes: 1 });
+  for (const value of [3, 'too long'.repeat(20), ...Array<number>(50).fill(4)]) producer.append(value);
+  await expect(producer.flush()).rejects.toThrow('413');
+  expect(() => producer.append(5)).toThrow('413');
+  expect(await (await fetch(url)).json()).toEqual([1, 2, 3]);
 });
