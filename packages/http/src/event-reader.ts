@@ -22,6 +22,8 @@ export interface EventReaderComponents {
 
 export interface EventRequest {
   readonly name: string;
+  /** The id of the stream. */
+  readonly id: string;
   /** The offset of the first page. */
   readonly from: number;
   readonly cursor: number | undefined;
@@ -74,8 +76,9 @@ export class EventReader implements TailReader, LiveRead {
 
   /** Sends a page that begins at the reader's position, and then everything that follows. */
   start(first: Page): void {
-    this.#with.liveReads.add(this);
+    // First, because a gateway that stops ends the response, and the client needs its offset.
     void this.#read(first);
+    if (!this.#isOver) this.#with.liveReads.add(this);
     // Without an event, the client does not get the headers either.
     this.#response.flushHeaders();
   }
@@ -119,7 +122,7 @@ export class EventReader implements TailReader, LiveRead {
     this.#leaveTail?.();
     this.#leaveTail = undefined;
     const { store } = this.#with;
-    const { name, caller } = this.#request;
+    const { name, id, caller } = this.#request;
     const { readBytesMax } = this.#settings;
     try {
       let page = first;
@@ -127,6 +130,8 @@ export class EventReader implements TailReader, LiveRead {
       while (!this.#isOver && this.#leaveTail === undefined) {
         if (this.#isFull) await this.#drained();
         page ??= await store.read(name, { from: this.#position, bytesMax }, caller);
+        // The stream was created again, or trimmed.
+        if (page.id !== id || page.next - page.values.length !== this.#position) return this.end();
         const events = pageEvents(page, this.#cursor(), this.#isAfterReturn);
         if (events !== undefined) this.#send(events, page);
         if (page.isAtEnd && !this.#isFull) this.#wait(page);

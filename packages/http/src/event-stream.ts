@@ -6,6 +6,8 @@ import type { Page } from './stream-store.js';
 
 const carriageReturn = 0x0d;
 const lineFeed = 0x0a;
+/** Maximum size of several records that wait for the end of a character. */
+const heldBytesMax = 8 * 1024 * 1024;
 
 /** A comment, which clients skip. It shows proxies that the connection is in use. */
 export const keepAlive: Buffer = Buffer.from(':\n');
@@ -65,7 +67,10 @@ function withWholeCharacters(page: Page): Page | undefined {
     if (earlier === undefined) break;
     count = earlier;
   }
-  if (count === 0) return undefined;
+  if (count === 0) {
+    const heldBytes = values.reduce((sum, { length }) => sum + length, 0);
+    return values.length > 1 && heldBytes > heldBytesMax ? page : undefined;
+  }
   return { ...page, values: values.slice(0, count), next: next - (values.length - count), isAtEnd: false };
 }
 

@@ -36,7 +36,9 @@ export function pageResponse(page: Page, from: number | 'end', isPublic: boolean
   };
   if (from === 'end') headers['cache-control'] = 'no-store';
   else {
-    headers.etag = `"${page.id}:${from}:${page.next}${page.isClosed ? ':c' : ''}"`;
+    // After a 304, a cache keeps its headers, such as `Stream-Up-To-Date`.
+    const end = page.isClosed ? ':c' : page.isAtEnd ? '' : ':more';
+    headers.etag = `"${page.id}:${from}:${page.next}${end}"`;
     headers['cache-control'] = cacheControl(page, isPublic);
   }
   return { status: 200, headers, body: bodyOf(page) };

@@ -188,12 +188,12 @@ export class StreamRoutes {
     let page = await this.#store.read(name, { from: wanted.from, bytesMax }, caller);
     requireNoGap(wanted, page);
     if (wanted.live === 'sse') return this.#sendEvents(call, wanted, page);
-    if (wanted.live === 'long-poll' && isEmptyEnd(page)) page = await this.#poll(call, page);
-    requireNoGap(wanted, page);
-    // A long poll that begins at `now` returns what came after that.
-    const isNow = wanted.from === 'end' && wanted.live === undefined;
-    const from = wanted.from === 'end' ? page.next - page.values.length : wanted.from;
-    const response = pageResponse(page, isNow ? 'end' : from, this.#with.isPublic?.(name) === true);
+    if (wanted.live === 'long-poll' && isEmptyEnd(page)) {
+      const from = page.next;
+      page = await this.#poll(call, page);
+      requireNoGap({ ...wanted, from }, page);
+    }
+    const response = pageResponse(page, wanted.from, this.#with.isPublic?.(name) === true);
     if (wanted.live !== undefined) {
       response.headers['stream-cursor'] = String(this.#nextCursor(wanted.cursor));
       if (page.values.length === 0) {
@@ -205,7 +205,11 @@ export class StreamRoutes {
     return isKnown ? { status: 304, headers: response.headers } : response;
   }
 
-  /** Waits for records after the end of a page. @throws HttpError 401 if the token expires */
+  /**
+   * Waits for records after the end of a page.
+   *
+   * @throws HttpError 401 if the token expires, 404 if another stream has taken the name
+   */
   async #poll({ name, visitor, caller }: Call, { id, next }: Page): Promise<Page> {
     const { readBytesMax: bytesMax, longPollMs } = this.#settings;
     const validMs = (visitor.expiresAtMs ?? Number.POSITIVE_INFINITY) - this.#clock.wallMs();
@@ -215,7 +219,9 @@ export class StreamRoutes {
     if (validMs <= longPollMs && (visitor.expiresAtMs ?? 0) <= this.#clock.wallMs()) throw unauthorized();
     requirePermission(visitor, 'consume', name);
     // Without new records, the leader confirms that there are none.
-    return grown?.page ?? (await this.#store.read(name, { from: next, bytesMax }, caller));
+    const page = grown?.page ?? (await this.#store.read(name, { from: next, bytesMax }, caller));
+    if (page.id === id) return page;
+    throw new HttpError(404, `the stream "${name}" was deleted and created again: read the new one from offset=-1`);
   }
 
   #sendEvents({ name, request, reply, visitor, caller }: Call, { cursor }: ReadRequest, page: Page): undefined {
@@ -241,7 +247,9 @@ export class StreamRoutes {
       clock: this.#clock,
       nextCursor: this.#nextCursor,
     };
-    new EventReader(this.#settings, components, { name, from, cursor, visitor, caller }, reply.raw).start(page);
+    new EventReader(this.#settings, components, { name, id: page.id, from, cursor, visitor, caller }, reply.raw).start(
+      page,
+    );
   }
 }
 

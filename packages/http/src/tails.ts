@@ -128,7 +128,8 @@ class Tail {
       for await (const page of store.follow(name, { from, bytesMax }, { subject: caller.subject, signal })) {
         // The stream may have been deleted and created again since the reader has seen its end.
         if (page.id !== start.id) return;
-        const tailPage = new TailPage(this.position, page, cursor);
+        // For offset 0, a store begins with the first record that is left.
+        const tailPage = new TailPage(page.next - page.values.length, page, cursor);
         this.position = page.next;
         for (const reader of this.#readers) reader.onPage(tailPage);
         if (page.isClosed) return;

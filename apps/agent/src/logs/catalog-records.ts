@@ -1,3 +1,4 @@
+import { isLogName } from '@commitlog/api';
 import type { KeyValue, Operation, ReadOptions } from '@commitlog/kv';
 import { type MemberId, memberId } from '@commitlog/raft';
 import { bufferOf } from '@commitlog/runtime';
@@ -143,6 +144,8 @@ export async function findStored(
   name: string,
   { isCurrent }: { readonly isCurrent: boolean },
 ): Promise<StoredEntry | undefined> {
+  // The store refuses a very long key.
+  if (!isLogName(name)) return undefined;
   const found = await store.get(keys.name(name), isCurrent ? {} : ownCopy);
   const entry = found && (await readEntry(store, textOf(found.value), { isCurrent: false }));
   // Its name may have changed since it was read.

@@ -5,7 +5,7 @@ import { createTestCluster } from '../../src/node/test-cluster.js';
 
 const headers = { 'content-type': 'text/plain' };
 
-test('counts internal errors of HTTP requests, but not clients that disconnect', async () => {
+test('counts internal errors of HTTP requests, but not clients that disconnect or send long names', async () => {
   const cluster = await createTestCluster({ nodes: 1, settings: { 'http.addr': '127.0.0.1:0' } });
   onTestFinished(() => cluster.stop());
   const { httpUrl, adminAddress, node } = await cluster.leader();
@@ -24,6 +24,8 @@ test('counts internal errors of HTTP requests, but not clients that disconnect',
   poll.destroy();
   await vi.waitFor(() => expect(read.mock.lastCall![2].signal.aborted).toBe(true), 60_000);
   await Promise.allSettled(read.mock.results.map(({ value }) => value));
+
+  expect((await fetch(url + 's'.repeat(3000))).status).toBe(404);
 
   vi.spyOn(node.streams, 'append').mockRejectedValueOnce(new TypeError('a planted defect'));
   expect((await fetch(url, { method: 'POST', headers, body: 'tea' })).status).toBe(500);
