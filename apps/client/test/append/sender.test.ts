@@ -441,7 +441,7 @@ test('an unsent append has its deadline, also while a sent one may wait longer',
 
 test('sends none of the cancelled appends that waited for space', async () => {
   const { sender, wire, clock, opened } = openSender({ pendingBytesMax: 1 });
-  const cancels = [...'abcdef'].map((value) => {
+  const cancels = ['a', 'b', 'c', 'd', 'e', 'f'].map((value) => {
     const cancel = new AbortController();
     void sender.append({ value: Buffer.from(value) }, undefined, cancel.signal);
     return cancel;
