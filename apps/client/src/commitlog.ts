@@ -95,8 +95,8 @@ export interface Commitlog<T = Uint8Array> {
    * is used with the first call, which fails with `LOG_NOT_FOUND` if it does not exist. Closing it
    * ends its appends and reads. Closing the log from {@link connect} closes all logs.
    *
-   * Calls with the same name return the same log until it is closed. The log from {@link connect}
-   * is separate even if it has this name, so concurrent appends to the two have no order.
+   * The results for one name share their state, so closing one closes the others. The log from
+   * {@link connect} is separate even with this name: concurrent appends to the two have no order.
    *
    * @throws CommitlogError `INVALID_ARGUMENT` if no log can have this name; `CLOSED`
    */

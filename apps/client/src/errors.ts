@@ -71,7 +71,7 @@ export type CommitlogErrorCode =
  * Outcome of a failed append. `not-applied`: the record is not in the log and never will be.
  * `unknown`: it may be in the log, or arrive there later. The outcome of a `log.append` is final
  * once a later `append` of the same object succeeds. That of a producer is final once another
- * producer with its name is open. Then a linearizable read shows it.
+ * producer with its name and subject is open. Then a linearizable read shows it.
  */
 export type AppendOutcome = 'not-applied' | 'unknown';
 

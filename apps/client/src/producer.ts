@@ -2,9 +2,9 @@ import type { Appended, AppendedBatch, NewRecord, RecordOptions } from './record
 
 export interface ProducerSettings {
   /**
-   * Name of the producer: 1 to 256 bytes of UTF-8. Opening the same name again, in any process,
-   * fences the earlier producer: its appends fail with `PRODUCER_FENCED`. Default: a random name
-   * that no other process uses.
+   * Name of the producer: 1 to 256 bytes of UTF-8. Opening the same name again, in any process with
+   * the same subject, fences the earlier producer: its appends fail with `PRODUCER_FENCED`.
+   * Default: a random name that no other process uses.
    */
   readonly name?: string;
   /**

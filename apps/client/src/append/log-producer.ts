@@ -120,9 +120,10 @@ export class LogProducer<T> implements Producer<T> {
     return appended;
   }
 
-  /** A record after the producer's own `close` is not part of its stream. Any other is missing. */
+  /** Unless the producer itself was closed, `flush` reports this after the earlier records. */
   #refuseClosed(error: CommitlogError): Promise<never> {
-    return this.#closing === undefined ? this.#asLast(rejected(error)) : rejected(error);
+    if (this.#closing === undefined) this.#asLast(this.#last.then(() => rejected(error))).catch(ignore);
+    return rejected(error);
   }
 
   /** Refuses an invalid append, and all later ones. */

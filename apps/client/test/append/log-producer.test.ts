@@ -125,3 +125,16 @@ test('releases its connection when its web stream fails', async () => {
   await settled();
   expect(over).toEqual(['released']);
 });
+
+test('reports the unknown outcome of a sent record, and not the later refusal by its closed log', async () => {
+  const { producer, sender, clock, opened } = given();
+  void producer.append('sent');
+  await clock.pass(0);
+  opened();
+  sender.close('the log');
+  void producer.append('late');
+  const closing = producer.close();
+  await settled();
+  await clock.pass(1000);
+  await expect(closing).rejects.toMatchObject({ code: 'DEADLINE_EXCEEDED', outcome: 'unknown' });
+});
