@@ -16,7 +16,7 @@ export async function follow(options, take) {
   let isClosed = false;
   while (!isClosed && !options.signal?.aborted) {
     const response = await stream({ live: 'sse', ...options, offset });
-    if (response.streamClosed) {
+    if (response.streamClosed && response.contentType?.includes('application/json')) {
       // `response.closed` would resolve before a subscriber gets these last values.
       try {
         await take(await response.json());
@@ -32,7 +32,7 @@ export async function follow(options, take) {
       taken = (async () => {
         // The next connection will deliver it.
         if (isBroken) return;
-        // So it will if the response has ended before the offset of these values.
+        // The response has ended before its control event. The next one repeats these values.
         if (batch.items.length > 0 && batch.offset === offset) return;
         await take(batch.items);
         offset = batch.offset;
@@ -75,7 +75,7 @@ export function openProducer(options, batching = {}) {
     },
     fetch: async (url, init) => {
       requireRunning();
-      const response = await repeatingFetch(url, init);
+      const response = await repeatingFetch(url, init, options.fetch);
       // The producer would take this for a missing earlier request, and retry without end.
       if (response.status === 409) throw new Error(await response.text());
       return response;
@@ -93,11 +93,14 @@ export function openProducer(options, batching = {}) {
 /**
  * A `fetch` for `IdempotentProducer`, which does not repeat its requests itself.
  *
- * @type {typeof fetch}
+ * @param {string | URL | Request} url
+ * @param {RequestInit} [init]
+ * @param {typeof fetch} send
+ * @returns {Promise<Response>}
  */
-export async function repeatingFetch(url, init) {
+export async function repeatingFetch(url, init, send = fetch) {
   for (;;) {
-    const response = await fetch(url, init).catch(() => undefined);
+    const response = await send(url, init).catch(() => undefined);
     if (response !== undefined && response.status !== 429 && response.status < 500) return response;
     init?.signal?.throwIfAborted();
     const seconds = Number(response?.headers.get('retry-after')) || 0;

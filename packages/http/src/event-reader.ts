@@ -76,7 +76,7 @@ export class EventReader implements TailReader, LiveRead {
 
   /** Sends a page that begins at the reader's position, and then everything that follows. */
   start(first: Page): void {
-    // First, because a gateway that stops ends the response, and the client needs its offset.
+    // Send the offset first, because `add` ends the response if the gateway has stopped.
     void this.#read(first);
     if (!this.#isOver) this.#with.liveReads.add(this);
     // Without an event, the client does not get the headers either.

@@ -46,6 +46,7 @@ export function createFastifyGateway(settings: GatewaySettings, components: Gate
   server.server.on('stream', (request: ServerHttp2Stream) => {
     const timer = clock.after(requestMsMax, () => request.destroy(new Error('timed out')));
     // After a reset with NO_ERROR, Node.js 20 would wait without end to send the response.
+    // If the whole response is already queued, there is no event, and only the timer ends it.
     request.once('aborted', () => request.destroy());
     request.once('close', () => timer.cancel());
   });

@@ -1,7 +1,7 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { HttpError, retryAfter } from './http-error.js';
 
-/** Of all connections. Node.js reads up to 64 KiB of the body of each waiting request. */
+/** Maximum number of waiting requests of all connections. Each holds up to 64 KiB of its body. */
 const waitingMax = 1000;
 
 interface Connection {

@@ -37,7 +37,8 @@ const changes = [
 ] as const;
 
 it.each(changes)('ends server-sent events if their stream was %s', async (_what, change) => {
-  expect(await (await interruptedRead('sse', change)).text()).not.toContain('unrelated');
+  const events = await (await interruptedRead('sse', change)).text();
+  expect(events.match(/^event: .*/gm)).toEqual(['event: control']);
 });
 
 it.each(changes)('refuses a long poll if its stream was %s', async (_what, change, status) => {

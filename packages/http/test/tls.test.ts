@@ -5,6 +5,7 @@ import { text } from 'node:stream/consumers';
 import type { Clock } from '@commitlog/runtime';
 import { nodeClock } from '@commitlog/runtime/node';
 import { expect, it } from 'vitest';
+import { bodyMsMax } from '../src/body.js';
 import { openGateway } from './open-gateway.js';
 import { selfSigned } from './self-signed.js';
 
@@ -31,9 +32,7 @@ it('speaks HTTP/2 and HTTP/1.1 over TLS, and changes its certificate while it ru
 
 it('refuses a body over HTTP/2 that never ends, and ends the request', async () => {
   const tls = await selfSigned();
-  // Only the time limit of a body is this long.
-  const isLong = (ms: number): boolean => ms === 300_000;
-  const clock: Clock = { ...nodeClock, after: (ms, work) => nodeClock.after(isLong(ms) ? 100 : ms, work) };
+  const clock: Clock = { ...nodeClock, after: (ms, work) => nodeClock.after(ms === bodyMsMax ? 100 : ms, work) };
   const { url, gateway } = await openGateway({ tls }, { clock });
   const session = connect(url, { ca: tls.certificate });
   const put = session.request({ ':method': 'PUT', ':path': '/streams/a', 'content-type': 'text/plain' });

@@ -110,3 +110,21 @@ it('a producer stores nothing after a refused value, and says so', async () => {
   expect(() => producer.append(5)).toThrow('413');
   expect(await (await fetch(url)).json()).toEqual([1, 2, 3]);
 });
+
+it('a reader fails if a closed stream is not JSON', async () => {
+  const url = `${await openStream()}-text`;
+  await fetch(url, { ...closing, method: 'PUT', body: 'tea' });
+  await expect(follow({ url }, () => {})).rejects.toThrow('JSON');
+});
+
+it('a producer stores a value once if its own fetch loses the response', async () => {
+  const url = await openStream();
+  const losing = vi.fn<typeof fetch>(fetch).mockImplementationOnce(async (...request) => {
+    await fetch(...request);
+    throw new TypeError('the connection broke');
+  });
+  const producer = openProducer({ url, fetch: losing });
+  producer.append(3);
+  await producer.flush();
+  expect([losing.mock.calls.length, await (await fetch(url)).json()]).toEqual([2, [1, 2, 3]]);
+});
