@@ -7,5 +7,7 @@ export default mergeConfig(shared, {
     globalSetup: [fileURLToPath(new URL('../../scripts/bundle-tests.ts', import.meta.url))],
     // Most of the time these tests wait, for elections and for other processes.
     maxWorkers: 3,
+    // A run from the root refuses projects in one group whose numbers of workers differ.
+    sequence: { groupOrder: 1 },
   },
 });

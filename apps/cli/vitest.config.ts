@@ -8,5 +8,7 @@ export default mergeConfig(shared, {
     setupFiles: [fileURLToPath(new URL('test/setup.ts', import.meta.url))],
     // Most of the time these tests wait for other processes.
     maxWorkers: 2,
+    // A run from the root refuses projects in one group whose numbers of workers differ.
+    sequence: { groupOrder: 2 },
   },
 });
