@@ -143,6 +143,18 @@ export interface OpenFile {
    */
   write(buffers: readonly Uint8Array[], position: number): void;
 
+  /**
+   * Writes the buffers one after the other at `position` without the page cache, and syncs them.
+   * `position` and their total length must be multiples of {@link directBlockBytes}. Earlier writes
+   * to other blocks are not synced. The caller may reuse the buffers when this call has ended.
+   *
+   * @returns false if the file system, the process or the disk's free space does not allow it. Any
+   *   part may have been written then. Use `write` and `sync`, which report the reason if they fail
+   *   too
+   * @throws a final error, like `sync`
+   */
+  writeDirect?(buffers: readonly Uint8Array[], position: number): Promise<boolean>;
+
   /** Truncates the file, or extends it with zeros. */
   resize(bytes: number): Promise<void>;
 
@@ -157,6 +169,12 @@ export interface OpenFile {
 
   close(): Promise<void>;
 }
+
+/** The unit of `OpenFile.writeDirect`, in bytes. */
+export const directBlockBytes = 4096;
+
+/** The errors for which `OpenFile.writeDirect` returns false. */
+export const directRefusalCodes: readonly string[] = ['EINVAL', 'ENOSPC', 'EDQUOT', 'EFBIG', 'EROFS'];
 
 /** A locked directory. */
 export interface Lock {

@@ -10,6 +10,8 @@ export { BufferPool } from './buffer-pool.js';
 export { type Clock, sleep, type Timer } from './clock.js';
 export { createFile, type FileReplacement, replaceFile, type StagedFile, stageFile } from './file-replacement.js';
 export {
+  directBlockBytes,
+  directRefusalCodes,
   type FileAccess,
   type Files,
   hasErrorCode,

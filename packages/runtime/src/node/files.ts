@@ -3,12 +3,13 @@ import { lstat, mkdir, open, readdir, readlink, realpath, rename, rmdir, stat, s
 import { basename, dirname, isAbsolute, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { type FileAccess, type Files, hasErrorCode, type OpenFile, type OpenMode } from '../files.js';
+import { openDirect, writeDirect } from './direct-io.js';
 import { lockDirectory, requireUnlocked } from './lock.js';
 
 /** The file system of this machine. */
 export const nodeFiles: Files = {
   open: async (path, mode, permissions = 0o666) =>
-    new NodeFile(path, await openDescriptor(path, flags[mode], permissions)),
+    new NodeFile(path, mode, await openDescriptor(path, flags[mode], permissions)),
   absolute: (path) => resolve(path),
   followLinks,
   list: async (directory) => (await readdir(directory)).sort(),
@@ -45,13 +46,17 @@ const closeDescriptor = promisify(fs.close);
  */
 class NodeFile implements OpenFile {
   readonly #path: string;
+  readonly #mode: OpenMode;
   readonly #descriptor: number;
+  /** A second descriptor, which the first direct write opens. */
+  #direct: Promise<number | undefined> | undefined;
   #callsUnderWay = 0;
   #closing: Promise<void> | undefined;
   #onIdle: (() => void) | undefined;
 
-  constructor(path: string, descriptor: number) {
+  constructor(path: string, mode: OpenMode, descriptor: number) {
     this.#path = path;
+    this.#mode = mode;
     this.#descriptor = descriptor;
   }
 
@@ -96,6 +101,16 @@ class NodeFile implements OpenFile {
     }
   }
 
+  async writeDirect(buffers: readonly Uint8Array[], position: number): Promise<boolean> {
+    this.#refuseUnlessByteCount('write', position);
+    return await this.#call('write', async (descriptor) => {
+      if (this.#mode === 'read') return false;
+      this.#direct ??= openDirect(descriptor);
+      const direct = await this.#direct;
+      return direct !== undefined && (await writeDirect(direct, buffers, position));
+    });
+  }
+
   async resize(bytes: number): Promise<void> {
     this.#refuseUnlessByteCount('ftruncate', bytes);
     await this.#call('ftruncate', (descriptor) => resizeDescriptor(descriptor, bytes));
@@ -116,7 +131,8 @@ class NodeFile implements OpenFile {
         this.#onIdle = idle;
       });
     }
-    await closeDescriptor(this.#descriptor);
+    const direct = await this.#direct;
+    await Promise.all([closeDescriptor(this.#descriptor), direct === undefined ? undefined : closeDescriptor(direct)]);
   }
 
   async #call<Result>(syscall: string, call: (descriptor: number) => Promise<Result>): Promise<Result> {

@@ -1,4 +1,4 @@
-import { type Files, hasErrorCode, LockedError, type OpenFile } from '@commitlog/runtime';
+import { directBlockBytes, type Files, hasErrorCode, LockedError, type OpenFile } from '@commitlog/runtime';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 
 /** An empty directory of the file system under test. */
@@ -104,6 +104,18 @@ export function describeFiles(implementation: string, openTestDirectory: () => P
       expect(await file.read(hole, 7)).toBe(9_993);
       expect(hole.every((byte) => byte === 0)).toBe(true);
       await file.close();
+    });
+
+    test('a direct write needs whole blocks, and a file that is open for writing', async () => {
+      await put('a', 'text');
+      const block = new Uint8Array(directBlockBytes);
+      const [reading, writing] = [await files.open(at('a'), 'read'), await files.open(at('a'), 'write')];
+      expect(await reading.writeDirect!([block], 0)).toBe(false);
+      expect(await writing.writeDirect!([block], 1)).toBe(false);
+      expect(await writing.writeDirect!([block.subarray(1)], 0)).toBe(false);
+      await Promise.all([reading.close(), writing.close()]);
+      await expectCode(writing.writeDirect!([block], 0), 'EBADF');
+      expect(await get('a')).toBe('text');
     });
 
     test('a read returns fewer bytes at the end of the file, and none after it', async () => {
