@@ -1,5 +1,6 @@
 import { type Log, openLog } from '@commitlog/log';
 import { batchTypes, encodeBatch, encodeControlBatch } from '@commitlog/record';
+import { directBlockBytes } from '@commitlog/runtime';
 import { SeededRandom, SimulatedClock, SimulatedDisk } from '@commitlog/simulation';
 import { derivedAt, emptyState, type LogState, tailOf, withBatches } from './model.js';
 
@@ -82,13 +83,48 @@ export class Workload {
     await this.#trim('trim everything', tailOf(this.#target).index + 1);
     await this.#append('append', [this.#batch(100)]);
     await this.#close();
+    await this.#appendDirectly();
   }
 
-  async #open(label: string): Promise<void> {
+  /** Writes without the page cache, then with it for a reader, and then without it again. */
+  async #appendDirectly(): Promise<void> {
+    const directBytesPerSecond = 400;
+    await this.#open('open', directBytesPerSecond);
+    await this.#append('append directly', this.#batches(3, 1500));
+    await this.#append('append directly', [this.#batch(directBytesPerSecond)]);
+    this.#requireDirect(true);
+    await this.#log.read({ from: 'start' });
+    await this.#append('append after a direct append', [this.#batch(4200)]);
+    this.#requireDirect(false);
+    // Periods without a reader.
+    for (let count = 0; count < 8; count += 1) await this.#append('append', [this.#batch(directBytesPerSecond)]);
+    await this.#appendUntilRoll('roll with direct appends');
+    this.#requireDirect(true);
+    await this.#close();
+  }
+
+  /** Checks how the last group was written: a direct write ends with a whole block. */
+  #requireDirect(isExpected: boolean): void {
+    const { length } = this.#disk.bytesOf(this.#activePath);
+    if ((length % directBlockBytes === 0) === isExpected) return;
+    throw new Error(`expected a ${isExpected ? 'direct' : 'cached'} write, found a file of ${length} bytes`);
+  }
+
+  get #activePath(): string {
+    const { id } = this.#log.segments.at(-1)!;
+    return this.#disk.paths().find((found) => found.endsWith(`-${id}.log`))!;
+  }
+
+  async #open(label: string, directBytesPerSecond = 0): Promise<void> {
     this.#disk.label = label;
     if (this.#allowed.length === 0) this.#allowed = [emptyState];
     this.#log = await openLog(
-      { dir, segmentBytes, checkpoint: ({ index }) => Buffer.from(derivedAt(this.#target, index)) },
+      {
+        dir,
+        segmentBytes,
+        directBytesPerSecond,
+        checkpoint: ({ index }) => Buffer.from(derivedAt(this.#target, index)),
+      },
       { files: this.#disk.files, clock: this.#clock },
     );
   }
@@ -137,8 +173,8 @@ export class Workload {
   async #appendIntoPadding(): Promise<void> {
     await this.#append('append with padding', [this.#batch(20)]);
     await this.#append('append into padding', this.#batches(2, 20));
-    const { id, bytes } = this.#log.segments.at(-1)!;
-    const path = this.#disk.paths().find((found) => found.endsWith(`-${id}.log`))!;
+    const { bytes } = this.#log.segments.at(-1)!;
+    const path = this.#activePath;
     if (this.#disk.bytesOf(path).length === bytes) throw new Error(`expected padding in ${path}, found none`);
   }
 

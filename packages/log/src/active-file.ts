@@ -1,6 +1,7 @@
 import { Buffer } from 'node:buffer';
 import { headerBytes } from '@commitlog/record';
 import type { OpenFile } from '@commitlog/runtime';
+import { blockEnd, DirectWriter } from './direct-writer.js';
 import type { LogDirectory } from './directory.js';
 import { reclaim } from './reclaim.js';
 import type { Segment } from './segment.js';
@@ -25,6 +26,7 @@ export class ActiveFile {
   readonly #directory: LogDirectory;
   readonly #segment: Segment;
   readonly #file: OpenFile;
+  readonly #direct: DirectWriter;
   #paddingEnd = 0;
   /** Set once the disk had no space for the padding. */
   #isPaddingRefused = false;
@@ -35,6 +37,7 @@ export class ActiveFile {
     this.#directory = directory;
     this.#segment = segment;
     this.#file = file;
+    this.#direct = new DirectWriter(directory, segment.file, file);
   }
 
   /**
@@ -66,6 +69,20 @@ export class ActiveFile {
     // Others may need the space more urgently.
     if (end !== undefined) await reclaim(() => this.#file.resize(end));
     await this.#directory.sync(this.#file, this.#segment.file);
+  }
+
+  /**
+   * Like `write` and `sync`, but without the page cache where that is possible. The zeros in its
+   * last block count as padding.
+   */
+  async writeDirect(batches: readonly Buffer[], bytes: number): Promise<void> {
+    const { bytes: position } = this.#segment;
+    // A refused write may leave them, too.
+    this.#paddingEnd = Math.max(this.#paddingEnd, blockEnd(position + bytes));
+    if (await this.#direct.write(batches, bytes, position)) return;
+    this.#directory.fence.check();
+    this.write(batches, bytes);
+    await this.sync();
   }
 
   /** Whether nothing of a refused group was stored. */

@@ -1,6 +1,7 @@
 import { batchTypes } from '@commitlog/record';
 import type { Clock, Files, Lock } from '@commitlog/runtime';
 import { hasErrorCode } from '@commitlog/runtime';
+import { CachePolicy } from './cache-policy.js';
 import { createLog, requireFreshDirectory } from './creation.js';
 import { LogDirectory } from './directory.js';
 import { fileError, LogError } from './errors.js';
@@ -77,7 +78,8 @@ async function openLocked(
     },
   );
   durable.set(segments.end.index);
-  const writer = new Writer({ directory, segments, synced, durable, fence, clock }, settings, checkpoint);
+  const cachePolicy = new CachePolicy(settings.directBytesPerSecond, clock);
+  const writer = new Writer({ directory, segments, synced, durable, fence, clock, cachePolicy }, settings, checkpoint);
   const admission = { batchBytesMax, types: Object.values(batchTypes) };
   const release = (): Promise<void> =>
     closeAll([
@@ -89,7 +91,7 @@ async function openLocked(
     ]).catch((error: unknown) => {
       throw fileError(error, 'close the log', directory.path);
     });
-  return new SegmentedLog({ home, segments, writer, hardState, durable, fence, admission, release });
+  return new SegmentedLog({ home, segments, writer, cachePolicy, hardState, durable, fence, admission, release });
 }
 
 /** Runs every step even if others fail, and throws the first error. */

@@ -1,4 +1,5 @@
 import { inspect } from 'node:util';
+import type { CachePolicy } from './cache-policy.js';
 import { LogError } from './errors.js';
 import { Generation } from './generation.js';
 import type { ScanPoint } from './scan.js';
@@ -32,6 +33,11 @@ export interface ReadRequest {
   readonly maxBytes?: number;
   /** Last index to return, such as the commit index. Default: the last durable one. */
   readonly throughIndex?: number;
+  /**
+   * Whether this read will not reach new batches soon, like a search for damage. Other reads keep
+   * the next appends in the page cache. Default: false.
+   */
+  readonly isBackground?: boolean;
 }
 
 /** Consecutive batches as they were appended. */
@@ -59,9 +65,11 @@ const maxBytesDefault = 1 << 20;
 /** Finds and reads batches in the segments. */
 export class Reader {
   readonly #segments: SegmentSet;
+  readonly #cachePolicy: CachePolicy;
 
-  constructor(segments: SegmentSet) {
+  constructor(segments: SegmentSet, cachePolicy: CachePolicy) {
     this.#segments = segments;
+    this.#cachePolicy = cachePolicy;
   }
 
   /**
@@ -89,7 +97,7 @@ export class Reader {
   }
 
   async #read(
-    { from, maxBytes = maxBytesDefault, throughIndex = Number.POSITIVE_INFINITY }: ReadRequest,
+    { from, maxBytes = maxBytesDefault, throughIndex = Number.POSITIVE_INFINITY, isBackground = false }: ReadRequest,
     readSlice: (from: Place, maxBytes: number, throughIndex: number) => Promise<SegmentSlice>,
   ): Promise<Found> {
     if (typeof maxBytes !== 'number' || !(maxBytes >= 1)) {
@@ -110,7 +118,9 @@ export class Reader {
           // Trimmed batches are not found by time, even if they are still on disk.
           target = { index: this.#segments.start.index + 1 };
         } else if (point.position < segment.bytes) {
-          return { slice: await readSlice(place, maxBytes, throughIndex), ...place };
+          const slice = await readSlice(place, maxBytes, throughIndex);
+          if (!isBackground) this.#cachePolicy.countRead(slice.bytes.length);
+          return { slice, ...place };
         } else if (segment === this.#segments.active) {
           return { slice: { bytes: Buffer.alloc(0), next: point }, ...place };
         } else {

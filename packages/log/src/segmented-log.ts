@@ -10,6 +10,7 @@ import {
   recordsFrom,
   stampBatch,
 } from '@commitlog/record';
+import type { CachePolicy } from './cache-policy.js';
 import type { Damage } from './damage.js';
 import { LogError } from './errors.js';
 import type { Fence } from './fence.js';
@@ -34,6 +35,7 @@ export interface LogParts {
   readonly home: SegmentHome;
   readonly segments: SegmentSet;
   readonly writer: Writer;
+  readonly cachePolicy: CachePolicy;
   readonly hardState: HardStateFile;
   readonly durable: Watermark;
   readonly fence: Fence;
@@ -54,7 +56,7 @@ export class SegmentedLog implements Log {
 
   constructor(parts: LogParts) {
     this.#parts = parts;
-    this.#reader = new Reader(parts.segments);
+    this.#reader = new Reader(parts.segments, parts.cachePolicy);
     this.#mender = new Mender(parts.home, parts.segments, parts.writer);
   }
 

@@ -60,6 +60,11 @@ export interface LogSettings {
    * refused. Default: 64 MiB.
    */
   readonly pendingBytesMax?: number;
+  /**
+   * Rate of appends from which a log without readers bypasses the page cache, 0 to 2^40 bytes per
+   * second. 0 turns that off. Default: 32 MiB.
+   */
+  readonly directBytesPerSecond?: number;
   /** Maximum number of unused files that stay open for reading, 1 to 65,536. Default: 64. */
   readonly openFilesMax?: number;
   /**
@@ -114,6 +119,7 @@ export function resolveSettings(settings: LogSettings): ResolvedSettings {
     ),
     groupBytesMax: integer('groupBytesMax', settings.groupBytesMax ?? mebibyte / 4, 1, 2 ** 31),
     pendingBytesMax: integer('pendingBytesMax', settings.pendingBytesMax ?? 64 * mebibyte, 1, 2 ** 40),
+    directBytesPerSecond: integer('directBytesPerSecond', settings.directBytesPerSecond ?? 32 * mebibyte, 0, 2 ** 40),
     openFilesMax: integer('openFilesMax', settings.openFilesMax ?? 64, 1, 65_536),
   };
 }

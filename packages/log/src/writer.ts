@@ -1,5 +1,6 @@
 import { inspect } from 'node:util';
 import type { Clock } from '@commitlog/runtime';
+import type { CachePolicy } from './cache-policy.js';
 import type { LogDirectory } from './directory.js';
 import { LogError } from './errors.js';
 import type { Fence } from './fence.js';
@@ -48,6 +49,7 @@ export class Writer {
   readonly #durable: Watermark;
   readonly #fence: Fence;
   readonly #clock: Clock;
+  readonly #cachePolicy: CachePolicy;
   readonly #limits: WriterLimits;
   readonly #saveState: (at: LogPosition) => Uint8Array | undefined;
   #tail: LogPosition;
@@ -72,6 +74,7 @@ export class Writer {
       readonly durable: Watermark;
       readonly fence: Fence;
       readonly clock: Clock;
+      readonly cachePolicy: CachePolicy;
     },
     limits: WriterLimits,
     saveState: (at: LogPosition) => Uint8Array | undefined,
@@ -82,6 +85,7 @@ export class Writer {
     this.#durable = parts.durable;
     this.#fence = parts.fence;
     this.#clock = parts.clock;
+    this.#cachePolicy = parts.cachePolicy;
     this.#limits = limits;
     this.#saveState = saveState;
     this.#tail = parts.segments.end;
@@ -372,8 +376,9 @@ export class Writer {
       if (this.#mark.isBehind) this.#mark.write();
       const batches = group.map(({ batch }) => batch);
       const bytes = group.reduce((sum, batch) => sum + batch.bytes, 0);
-      activeFile.write(batches, bytes);
-      const synced = activeFile.sync();
+      const isDirect = this.#cachePolicy.choose(bytes) === 'direct';
+      if (!isDirect) activeFile.write(batches, bytes);
+      const synced = isDirect ? activeFile.writeDirect(batches, bytes) : activeFile.sync();
       this.#mark.writeMeanwhile();
       await synced;
       return undefined;

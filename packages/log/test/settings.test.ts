@@ -14,6 +14,7 @@ const numbers: readonly [keyof LogSettings, number, number][] = [
   ['batchBytesMax', 64, 2 ** 31 - 65],
   ['groupBytesMax', 1, 2 ** 31],
   ['pendingBytesMax', 1, 2 ** 40],
+  ['directBytesPerSecond', 0, 2 ** 40],
   ['openFilesMax', 1, 65_536],
 ];
 
@@ -64,6 +65,7 @@ it('uses the documented defaults when only the directory is set', () => {
     batchBytesMax: 2 ** 20,
     groupBytesMax: 2 ** 18,
     pendingBytesMax: 64 * 2 ** 20,
+    directBytesPerSecond: 32 * 2 ** 20,
     openFilesMax: 64,
   });
 });

@@ -36,6 +36,7 @@ export class SlowFiles {
       permissions: () => this.#slowly(() => file.permissions()),
       read: (...call) => this.#slowly(() => file.read(...call)),
       write: (...call) => file.write(...call),
+      writeDirect: (...call) => this.#slowly(() => file.writeDirect!(...call)),
       resize: (...call) => this.#slowly(() => file.resize(...call)),
       sync: () => this.#slowly(() => file.sync()),
       close: () =>

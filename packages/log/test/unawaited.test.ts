@@ -93,11 +93,13 @@ class Play {
   readonly #settled: Promise<void>[] = [];
   readonly #followers: Promise<void>[] = [];
   readonly #stopping = new AbortController();
+  readonly #directBytesPerSecond: number;
   #log!: Log;
 
   constructor(seed: string) {
     this.#random = new SeededRandom(seed);
     this.#slow = new SlowFiles(this.#disk.files, this.#random.fork('slow'));
+    this.#directBytesPerSecond = this.#random.fork('direct').pick([0, 0, 1, 300]);
   }
 
   async run(): Promise<void> {
@@ -107,6 +109,7 @@ class Play {
       segmentBytes,
       openFilesMax: 1 + random.below(3),
       groupBytesMax: 1 + random.below(6000),
+      directBytesPerSecond: this.#directBytesPerSecond,
       checkpoint: ({ index }: LogPosition) => (random.chance(0.7) ? Buffer.from(`state of ${index}`) : undefined),
     };
     this.#log = await openLog(settings, { files: this.#slow.files, clock: this.#clock });
@@ -130,7 +133,9 @@ class Play {
     const spared = ['close', 'release', 'sync', 'syncDirectory'];
     this.#disk.onOperation = ({ method, path }) => {
       if (spared.includes(method) || !random.chance(probability)) return;
-      const codes = failures[method] ?? ['EIO', 'ENOSPC'];
+      // A direct write includes a sync, so `EIO` would be final.
+      const mayBeDirect = method === 'write' && this.#directBytesPerSecond > 0;
+      const codes = mayBeDirect ? ['ENOSPC'] : (failures[method] ?? ['EIO', 'ENOSPC']);
       throw new PosixError(codes[random.below(codes.length)]!, method, path);
     };
   }

@@ -48,6 +48,7 @@ export class Member extends SimulatedMember<ReplicatedLog, Plan> {
         ...{ id: 'log', node: this.node, dir, storageId: storageIdOf(this.wipes) },
         ...(this.wipes === 0 && { founders }),
         segmentBytes: plan.segmentBytes,
+        directBytesPerSecond: plan.directBytesPerSecond,
         producersMax: plan.producersMax,
         carriesLogs: plan.isCarried,
         carriedRangeBytes: plan.segmentBytes / 4,

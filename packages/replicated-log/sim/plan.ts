@@ -29,6 +29,8 @@ export interface Plan extends ClusterPlan {
   readonly hasRests: boolean;
   /** Whether the log shares its Raft group with another one. */
   readonly isCarried: boolean;
+  /** Low, so that members switch between direct and cached writes often; 0 disables the former. */
+  readonly directBytesPerSecond: number;
 }
 
 /** The generator of a seed, from which those of each purpose are forked. */
@@ -43,6 +45,7 @@ export function drawPlan(seed: string): Plan {
   const ofHttp = randomOf(seed).fork('http');
   const ofRests = randomOf(seed).fork('rests');
   const ofCarried = randomOf(seed).fork('carried');
+  const ofDirect = randomOf(seed).fork('direct');
   const members = random.pick([1, 3, 3, 3, 3, 5]);
   return {
     members,
@@ -64,5 +67,6 @@ export function drawPlan(seed: string): Plan {
     scrubBytesPerSecond: ofScrub.pick([0, 262_144]),
     hasRests: ofRests.chance(0.25),
     isCarried: ofCarried.chance(0.25),
+    directBytesPerSecond: ofDirect.pick([0, 0, 1, 50]),
   };
 }

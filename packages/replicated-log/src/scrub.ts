@@ -143,7 +143,8 @@ export class Scrub {
   /** @returns the position to continue from */
   async #step(from: Cursor, last: Index): Promise<Cursor> {
     try {
-      const { bytes, next } = await this.#with.log.read({ from, maxBytes: chunkBytes, throughIndex: last });
+      const request = { from, maxBytes: chunkBytes, throughIndex: last, isBackground: true };
+      const { bytes, next } = await this.#with.log.read(request);
       this.#count({ bytes: bytes.length });
       await this.#pauseAfter(bytes.length);
       return next;

@@ -8,8 +8,8 @@ export const mutants: readonly Mutant[] = [
     patches: [
       {
         file: 'log/src/writer.ts',
-        find: 'const synced = activeFile.sync();',
-        replace: 'const synced = Promise.resolve();',
+        find: ' : activeFile.sync();',
+        replace: ' : Promise.resolve();',
       },
     ],
   },
@@ -82,6 +82,43 @@ export const mutants: readonly Mutant[] = [
         file: 'log/src/active-file.ts',
         find: 'await this.#directory.sync(',
         replace: 'if (!this.isInPadding) await this.#directory.sync(',
+      },
+    ],
+  },
+  {
+    name: 'direct-write-with-an-old-first-block',
+    trap: 'a direct write repeats the end of the last direct group, although cached groups have followed it',
+    patches: [
+      {
+        file: 'log/src/direct-writer.ts',
+        find: 'this.#last?.end === position ?',
+        replace: 'this.#last?.head.length ? ',
+      },
+      {
+        file: 'log/src/direct-writer.ts',
+        find: 'const parts = [head,',
+        replace: 'const headBytes = position % directBlockBytes;\n    const parts = [Buffer.concat([head], headBytes),',
+      },
+      {
+        file: 'log/src/direct-writer.ts',
+        find: 'position - head.length).catch((error',
+        replace: 'position - headBytes).catch((error',
+      },
+    ],
+  },
+  {
+    name: 'refused-direct-write-counts-as-durable',
+    trap: 'a full disk refuses a direct write, and the group is acknowledged',
+    patches: [{ file: 'log/src/direct-writer.ts', find: 'return isDurable;', replace: 'return true;' }],
+  },
+  {
+    name: 'direct-write-is-not-synced',
+    trap: 'a direct write counts as durable while it is in the cache of the drive',
+    patches: [
+      {
+        file: 'log/src/direct-writer.ts',
+        find: 'this.#file.writeDirect(parts,',
+        replace: '(async (...call) => this.#file.write(...call) ?? true)(parts,',
       },
     ],
   },

@@ -1,0 +1,74 @@
+import { Buffer } from 'node:buffer';
+import { directBlockBytes, type OpenFile } from '@commitlog/runtime';
+import type { LogDirectory } from './directory.js';
+
+const zeros = Buffer.alloc(directBlockBytes);
+
+/**
+ * Appends groups to a file without the page cache. Such a write consists of whole blocks. So it
+ * repeats the bytes before the group in its first block, as the kernel does when it writes a page,
+ * and fills its last block with zeros.
+ */
+export class DirectWriter {
+  readonly #directory: LogDirectory;
+  readonly #name: string;
+  readonly #file: OpenFile;
+  /** Where the last direct group ended, and the bytes of the incomplete block before that. */
+  #last: { readonly end: number; readonly head: Buffer } | undefined;
+  /** Set once a direct write was not possible. */
+  #isRefused = false;
+
+  constructor(directory: LogDirectory, name: string, file: OpenFile) {
+    this.#directory = directory;
+    this.#name = name;
+    this.#file = file;
+  }
+
+  /**
+   * Writes and syncs a group. The bytes before `position` must be synced, and never change.
+   *
+   * @param bytes its size
+   * @returns false if the group must be written through the cache
+   * @throws LogError `fenced`
+   */
+  async write(batches: readonly Buffer[], bytes: number, position: number): Promise<boolean> {
+    if (this.#isRefused || this.#file.writeDirect === undefined) return false;
+    const head = this.#last?.end === position ? this.#last.head : await this.#readHead(position);
+    if (head === undefined) return false;
+    this.#directory.fence.check();
+    const end = position + bytes;
+    const parts = [head, ...batches];
+    const nextHead = lastBytesOf(parts, end % directBlockBytes);
+    parts.push(zeros.subarray(0, blockEnd(end) - end));
+    const isDurable = await this.#file.writeDirect(parts, position - head.length).catch((error: unknown) => {
+      throw this.#directory.fail(error, this.#name);
+    });
+    if (isDurable) this.#last = { end, head: nextHead };
+    else this.#isRefused = true;
+    return isDurable;
+  }
+
+  /** @returns the bytes before `position` in its block; `undefined` if they cannot be read */
+  async #readHead(position: number): Promise<Buffer | undefined> {
+    const head = Buffer.alloc(position % directBlockBytes);
+    const bytesRead = await this.#file.read(head, position - head.length).catch(() => undefined);
+    return bytesRead === head.length ? head : undefined;
+  }
+}
+
+/** Rounds a position up to the end of its block. */
+export function blockEnd(position: number): number {
+  return Math.ceil(position / directBlockBytes) * directBlockBytes;
+}
+
+/** Copies the last bytes of consecutive buffers. */
+function lastBytesOf(parts: readonly Buffer[], bytes: number): Buffer {
+  const last = Buffer.allocUnsafe(bytes);
+  for (let missing = bytes, at = parts.length - 1; missing > 0; at -= 1) {
+    const part = parts[at]!;
+    const taken = Math.min(missing, part.length);
+    missing -= taken;
+    part.copy(last, missing, part.length - taken);
+  }
+  return last;
+}
