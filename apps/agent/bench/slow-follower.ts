@@ -43,12 +43,15 @@ const compared = 50_000;
 /** Runs in each agent before its program. The disk is slow while a file exists. */
 const slowSync = `
   import fs from 'node:fs';
-  const { fdatasync } = fs;
-  fs.fdatasync = (descriptor, done) => {
-    if (!fs.existsSync(process.env.SLOW)) return fdatasync(descriptor, done);
+  const { fdatasync, write } = fs;
+  const delayed = (done) => {
+    if (!fs.existsSync(process.env.SLOW)) return done;
     const startMs = performance.now();
-    fdatasync(descriptor, (error) => setTimeout(done, 9 * (performance.now() - startMs), error));
+    return (...result) => setTimeout(done, 9 * (performance.now() - startMs), ...result);
   };
+  fs.fdatasync = (descriptor, done) => fdatasync(descriptor, delayed(done));
+  // Of the calls with a callback, only a direct write has a position. It includes a sync.
+  fs.write = (...call) => write(...(typeof call[4] === 'number' ? call.with(5, delayed(call[5])) : call));
 `;
 
 const { minutes, json } = readFlags();

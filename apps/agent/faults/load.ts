@@ -25,6 +25,8 @@ export interface LoadSettings {
   readonly recordsPerBatch: number;
   /** Append through the SDK, instead of with plain calls. */
   readonly isSdk?: boolean | undefined;
+  /** Whether each node has a reader while the writers run. Default: true. */
+  readonly hasReaders?: boolean | undefined;
 }
 
 /** Clients that append and read while the cluster is disturbed, and record what they see. */
@@ -60,7 +62,7 @@ export class Load {
    */
   static async start(
     cluster: ProcessCluster,
-    { writers, recordsPerBatch, isSdk = false }: LoadSettings,
+    { writers, recordsPerBatch, isSdk = false, hasReaders = true }: LoadSettings,
   ): Promise<Load> {
     const admin = cluster.client(await cluster.leader(), adminV1.AdminServiceDefinition);
     const from = Number((await admin.getLogInfo({ log: '' })).endOffset);
@@ -71,7 +73,7 @@ export class Load {
       const name = `writer ${from}.${at}`;
       load.#work(load.#sdk ? load.#append(name, load.#sdk) : load.#write(name, recordsPerBatch));
     }
-    for (const node of cluster.nodes) load.#work(load.#read(node));
+    if (hasReaders) for (const node of cluster.nodes) load.#work(load.#read(node));
     return load;
   }
 

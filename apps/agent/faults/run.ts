@@ -78,7 +78,8 @@ export async function runScenario(scenario: Scenario, options: RunOptions): Prom
     recorder = new TraceRecorder(cluster.nodes);
     await cluster.start(...cluster.nodes);
     await cluster.leader(3);
-    const load = await Load.start(cluster, { writers, recordsPerBatch, isSdk: scenario.isSdk });
+    const { isSdk, hasReaders } = scenario;
+    const load = await Load.start(cluster, { writers, recordsPerBatch, isSdk, hasReaders });
     const manyLogs = scenario.logs === undefined ? undefined : await startManyLogs(cluster, scenario.logs);
     const recoveries: number[] = [];
     const disturb: Stage['disturb'] = async (change) => {
@@ -165,7 +166,7 @@ async function judgeAll(histories: ReadonlyMap<string, readonly HistoryEvent[]>,
 }
 
 /** Nodes that do not run yet, on disks of their own if the scenario needs them. */
-async function createCluster({ needs, logs, release }: Scenario, dir: string) {
+async function createCluster({ needs, logs, release, flags = [] }: Scenario, dir: string) {
   const nodeNames = logs === undefined ? ['n1', 'n2', 'n3'] : ['n1', 'n2', 'n3', 'n4', 'n5'];
   const program = release === undefined ? installedProgram : programOf(await runnableRelease(release));
   const disks = needs === 'disks' ? await LoopDisks.make(join(dir, 'disks'), nodeNames, diskMebibytes) : undefined;
@@ -174,7 +175,7 @@ async function createCluster({ needs, logs, release }: Scenario, dir: string) {
   if (network !== undefined) cleanups.push(() => network.close());
   const cluster = await ProcessCluster.create(dir, nodeNames, {
     program,
-    flags: agentFlags,
+    flags: [...agentFlags, ...flags],
     ...(disks && { dataDir: (name: string) => join(disks.of({ name }).path, 'data') }),
     ...(network && { placeOf: (name: string) => network.placeOf(name) }),
   });

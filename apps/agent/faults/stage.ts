@@ -37,6 +37,8 @@ export interface Scenario {
   readonly name: string;
   /** Default number of cycles. */
   readonly cycles: number;
+  /** Additional flags for all nodes. */
+  readonly flags?: readonly string[];
   /**
    * `disks`: a file system for each node. `network`: a network namespace for each node. Without
    * them the scenario is skipped.
@@ -48,6 +50,8 @@ export interface Scenario {
   readonly release?: string;
   /** The writers use the SDK, so `recoveryMs` is what an application notices. */
   readonly isSdk?: true;
+  /** The records are read only at the end. */
+  readonly hasReaders?: false;
   /** Disturbs the cluster once. All nodes must run again at the end. */
   readonly cycle: (stage: Stage) => Promise<void>;
 }

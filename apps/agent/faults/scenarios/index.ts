@@ -13,7 +13,7 @@ import { longOutage } from './long-outage.js';
 import { manyLogsKill } from './many-logs-kill.js';
 import { oneWayPartition } from './one-way-partition.js';
 import { pauseLeader } from './pause-leader.js';
-import { powerCut } from './power-cut.js';
+import { directPowerCut, powerCut } from './power-cut.js';
 import { leaderPowerLoss, totalPowerLoss } from './power-loss.js';
 import { restartLeader } from './restart-leader.js';
 import { rollingRestart } from './rolling-restart.js';
@@ -42,6 +42,7 @@ export const scenarios: readonly Scenario[] = [
   fullDisk,
   fullDisks,
   powerCut,
+  directPowerCut,
   freezeDisk,
   rotateCertificates,
   addAndRemove,

@@ -14,6 +14,14 @@ export const powerCut: Scenario = {
   },
 };
 
+/** The same while replicas without readers bypass the page cache, as those of busy logs do. */
+export const directPowerCut: Scenario = {
+  ...powerCut,
+  name: 'direct-power-cut',
+  flags: ['--direct-write-min-rate', '1 B'],
+  hasReaders: false,
+};
+
 async function cutPowerOf({ cluster, disturb, disks }: Stage, nodes: readonly NodeProcess[]): Promise<void> {
   await disturb(async () => {
     await Promise.all(nodes.map((node) => disks!.of(node).cutPower()));

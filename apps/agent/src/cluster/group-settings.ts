@@ -76,6 +76,7 @@ function commonSettings(configuration: Configuration, { clusterId }: Identity): 
     batchBytesMax: batchBytesMaxLargest,
     segmentBytes: configuration['segment.max-bytes'],
     segmentMs: configuration['segment.max-age'],
+    directBytesPerSecond: configuration['direct-write.min-rate'],
     scrub: { bytesPerSecond: configuration['scrub.rate'], everyMs: configuration['scrub.every'] },
     raft: {
       ...raftSettings(configuration),

@@ -62,6 +62,7 @@ interface Settings {
   readonly 'auto-create': Defaulted<boolean>;
   readonly 'segment.max-bytes': Defaulted<number>;
   readonly 'segment.max-age': Defaulted<number>;
+  readonly 'direct-write.min-rate': Defaulted<number>;
   readonly 'retention.max-bytes': Setting<number>;
   readonly 'retention.max-age': Setting<number>;
   readonly 'small-log.max-bytes': Defaulted<number>;
@@ -197,6 +198,11 @@ export const settings: Settings = {
     kind: duration(1000, 366 * day),
     what: "age of a segment's first record at which a new segment begins",
     default: '7 d',
+  },
+  'direct-write.min-rate': {
+    kind: bytes(0, 2 ** 40),
+    what: 'bytes appended per second from which a replica without readers bypasses the page cache; 0 turns that off',
+    default: '32 MiB',
   },
   'retention.max-bytes': {
     kind: bytes(2 ** 20, 1024 * tebibyte),

@@ -122,6 +122,7 @@ class NewFile {
         if (this.#onDisk === undefined) this.#write(buffers, position);
         else this.#onDisk.write(buffers, position);
       },
+      writeDirect: async (buffers, position) => (await this.#onDisk?.writeDirect?.(buffers, position)) ?? false,
       resize: async (bytes) => {
         if (this.#onDisk === undefined) this.#resize(bytes);
         else await this.#onDisk.resize(bytes);
