@@ -50,7 +50,7 @@ const slowSync = `
     return (...result) => setTimeout(done, 9 * (performance.now() - startMs), ...result);
   };
   fs.fdatasync = (descriptor, done) => fdatasync(descriptor, delayed(done));
-  // Of the calls with a callback, only a direct write has a position. It includes a sync.
+  // Of the calls with a callback, only a direct write has a position. It waits for the disk, too.
   fs.write = (...call) => write(...(typeof call[4] === 'number' ? call.with(5, delayed(call[5])) : call));
 `;
 

@@ -72,17 +72,16 @@ export class ActiveFile {
   }
 
   /**
-   * Like `write` and `sync`, but without the page cache where that is possible. The zeros in its
-   * last block count as padding.
+   * Like `write`, but without the page cache where that is possible. The zeros in its last block
+   * count as padding.
    */
   async writeDirect(batches: readonly Buffer[], bytes: number): Promise<void> {
     const { bytes: position } = this.#segment;
     // A refused write may leave them, too.
     this.#paddingEnd = Math.max(this.#paddingEnd, blockEnd(position + bytes));
-    if (await this.#direct.write(batches, bytes, position)) return;
+    const isWritten = await this.#direct.write(batches, bytes, position);
     this.#directory.fence.check();
-    this.write(batches, bytes);
-    await this.sync();
+    if (!isWritten) this.write(batches, bytes);
   }
 
   /** Whether nothing of a refused group was stored. */

@@ -1,6 +1,7 @@
 import { Buffer } from 'node:buffer';
-import { directBlockBytes, type OpenFile } from '@commitlog/runtime';
+import { directBlockBytes, hasErrorCode, type OpenFile } from '@commitlog/runtime';
 import type { LogDirectory } from './directory.js';
+import { isNoSpace } from './errors.js';
 
 const zeros = Buffer.alloc(directBlockBytes);
 
@@ -25,7 +26,7 @@ export class DirectWriter {
   }
 
   /**
-   * Writes and syncs a group. The bytes before `position` must be synced, and never change.
+   * Writes a group, without a sync. The bytes before `position` must never change.
    *
    * @param bytes its size
    * @returns false if the group must be written through the cache
@@ -40,12 +41,14 @@ export class DirectWriter {
     const parts = [head, ...batches];
     const nextHead = lastBytesOf(parts, end % directBlockBytes);
     parts.push(zeros.subarray(0, blockEnd(end) - end));
-    const isDurable = await this.#file.writeDirect(parts, position - head.length).catch((error: unknown) => {
+    const isWritten = await this.#file.writeDirect(parts, position - head.length).catch((error: unknown) => {
+      if (isNoSpace(error) || hasErrorCode(error, 'EROFS')) return false;
+      // The device has failed, which a cached write learns from its sync.
       throw this.#directory.fail(error, this.#name);
     });
-    if (isDurable) this.#last = { end, head: nextHead };
+    if (isWritten) this.#last = { end, head: nextHead };
     else this.#isRefused = true;
-    return isDurable;
+    return isWritten;
   }
 
   /** @returns the bytes before `position` in its block; `undefined` if they cannot be read */

@@ -376,9 +376,9 @@ export class Writer {
       if (this.#mark.isBehind) this.#mark.write();
       const batches = group.map(({ batch }) => batch);
       const bytes = group.reduce((sum, batch) => sum + batch.bytes, 0);
-      const isDirect = this.#cachePolicy.choose(bytes) === 'direct';
-      if (!isDirect) activeFile.write(batches, bytes);
-      const synced = isDirect ? activeFile.writeDirect(batches, bytes) : activeFile.sync();
+      if (this.#cachePolicy.choose(bytes) === 'direct') await activeFile.writeDirect(batches, bytes);
+      else activeFile.write(batches, bytes);
+      const synced = activeFile.sync();
       this.#mark.writeMeanwhile();
       await synced;
       return undefined;

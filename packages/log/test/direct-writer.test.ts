@@ -1,4 +1,5 @@
-import { mkdtemp, rm } from 'node:fs/promises';
+import { statfsSync } from 'node:fs';
+import { mkdtemp, readdir, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Log, openLog, verifyLog } from '@commitlog/log';
@@ -85,6 +86,13 @@ it('writes through the cache if the bytes before the group cannot be read', asyn
   expect(await survivorsOf(world)).toEqual(words(1, 3));
 });
 
+it('does not repeat a sync that has failed for lack of space', async () => {
+  const world = new World();
+  const log = await world.open(settings);
+  world.disk.inject({ method: 'sync', path: segment, code: 'ENOSPC' });
+  await refused(log.append(batchOf('b1')), 'fenced');
+});
+
 it.each(['write', 'sync'] as const)(
   'accepts no more writes after the %s of a direct group has failed',
   async (method) => {
@@ -98,7 +106,10 @@ it.each(['write', 'sync'] as const)(
   },
 );
 
-it('gives each batch to readers of a real file while the next one is written', async () => {
+/** ext4 and XFS. Other file systems do not allow direct writes. */
+const hasDirectIo = process.platform === 'linux' && [0xef53, 0x58465342].includes(statfsSync(tmpdir()).type);
+
+it.runIf(hasDirectIo)('gives each batch to readers of a real file while the next one is written', async () => {
   const dir = await mkdtemp(join(tmpdir(), 'commitlog-direct-'));
   onTestFinished(() => rm(dir, { recursive: true }));
   const log = await openLog({ dir, ...settings }, { files: nodeFiles, clock: nodeClock });
@@ -119,6 +130,9 @@ it('gives each batch to readers of a real file while the next one is written', a
   const [one, other] = await Promise.all([follow(), follow(), appendBig(log, 1, count)]);
   expect([one, other]).toEqual([words(1, count), words(1, count)]);
   expect(log.damage).toEqual([]);
+  // A cached write would have left more zeros.
+  const { size } = await stat(join(dir, (await readdir(dir)).find((name) => segment.test(name))!));
+  expect(size).toBe(Math.ceil(log.segments[0]!.bytes / directBlockBytes) * directBlockBytes);
   await log.close();
   expect((await verifyLog({ dir }, { files: nodeFiles })).findings).toEqual([]);
 });

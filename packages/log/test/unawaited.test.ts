@@ -133,8 +133,8 @@ class Play {
     const spared = ['close', 'release', 'sync', 'syncDirectory'];
     this.#disk.onOperation = ({ method, path }) => {
       if (spared.includes(method) || !random.chance(probability)) return;
-      // A direct write includes a sync, so `EIO` would be final.
-      const mayBeDirect = method === 'write' && this.#directBytesPerSecond > 0;
+      // `EIO` of a direct write is final, like that of a sync.
+      const mayBeDirect = method === 'write' && path.endsWith('.log') && this.#directBytesPerSecond > 0;
       const codes = mayBeDirect ? ['ENOSPC'] : (failures[method] ?? ['EIO', 'ENOSPC']);
       throw new PosixError(codes[random.below(codes.length)]!, method, path);
     };

@@ -144,14 +144,13 @@ export interface OpenFile {
   write(buffers: readonly Uint8Array[], position: number): void;
 
   /**
-   * Writes the buffers one after the other at `position` without the page cache, and syncs them.
-   * `position` and their total length must be multiples of {@link directBlockBytes}. Earlier writes
-   * to other blocks are not synced. The caller may reuse the buffers when this call has ended.
+   * Like `write`, but to the disk instead of the page cache. The data is not durable before `sync`.
+   * `position` and the total length must be multiples of {@link directBlockBytes}. The caller may
+   * reuse the buffers when this call has ended.
    *
-   * @returns false if the file system, the process or the disk's free space does not allow it. Any
-   *   part may have been written then. Use `write` and `sync`, which report the reason if they fail
-   *   too
-   * @throws a final error, like `sync`
+   * @returns false if not everything was written, as on a file system without direct I/O. Use
+   *   `write` then
+   * @throws errors of the disk; it is unknown how much was written
    */
   writeDirect?(buffers: readonly Uint8Array[], position: number): Promise<boolean>;
 
@@ -172,9 +171,6 @@ export interface OpenFile {
 
 /** The unit of `OpenFile.writeDirect`, in bytes. */
 export const directBlockBytes = 4096;
-
-/** The errors for which `OpenFile.writeDirect` returns false. */
-export const directRefusalCodes: readonly string[] = ['EINVAL', 'ENOSPC', 'EDQUOT', 'EFBIG', 'EROFS'];
 
 /** A locked directory. */
 export interface Lock {

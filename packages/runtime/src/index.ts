@@ -11,7 +11,6 @@ export { type Clock, sleep, type Timer } from './clock.js';
 export { createFile, type FileReplacement, replaceFile, type StagedFile, stageFile } from './file-replacement.js';
 export {
   directBlockBytes,
-  directRefusalCodes,
   type FileAccess,
   type Files,
   hasErrorCode,

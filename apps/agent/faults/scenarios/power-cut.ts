@@ -1,5 +1,8 @@
+import { constants } from 'node:fs';
+import { readdir, readFile } from 'node:fs/promises';
 import type { NodeProcess } from '../cluster.js';
 import type { Scenario, Stage } from '../stage.js';
+import { until } from '../until.js';
 
 /** Jepsen on NATS 2.12.1: acknowledged records must be on the disks, not only in the page cache. */
 export const powerCut: Scenario = {
@@ -20,7 +23,24 @@ export const directPowerCut: Scenario = {
   name: 'direct-power-cut',
   flags: ['--direct-write-min-rate', '1 B'],
   hasReaders: false,
+  cycle: async (stage) => {
+    await until('all nodes write directly', async () =>
+      (await Promise.all(stage.cluster.nodes.map(writesDirectly))).every(Boolean),
+    );
+    await powerCut.cycle(stage);
+  },
 };
+
+/** Whether a node has a file open for direct I/O. */
+async function writesDirectly({ process: child }: NodeProcess): Promise<boolean> {
+  const directory = `/proc/${child!.pid}/fdinfo`;
+  for (const name of await readdir(directory)) {
+    // The descriptor may have been closed meanwhile.
+    const info = await readFile(`${directory}/${name}`, 'utf8').catch(() => '');
+    if (Number.parseInt(/^flags:\s+(\d+)/m.exec(info)?.[1] ?? '0', 8) & constants.O_DIRECT) return true;
+  }
+  return false;
+}
 
 async function cutPowerOf({ cluster, disturb, disks }: Stage, nodes: readonly NodeProcess[]): Promise<void> {
   await disturb(async () => {

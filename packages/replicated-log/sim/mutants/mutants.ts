@@ -8,8 +8,8 @@ export const mutants: readonly Mutant[] = [
     patches: [
       {
         file: 'log/src/writer.ts',
-        find: ' : activeFile.sync();',
-        replace: ' : Promise.resolve();',
+        find: 'const synced = activeFile.sync();',
+        replace: 'const synced = Promise.resolve();',
       },
     ],
   },
@@ -109,16 +109,17 @@ export const mutants: readonly Mutant[] = [
   {
     name: 'refused-direct-write-counts-as-durable',
     trap: 'a full disk refuses a direct write, and the group is acknowledged',
-    patches: [{ file: 'log/src/direct-writer.ts', find: 'return isDurable;', replace: 'return true;' }],
+    isRare: true,
+    patches: [{ file: 'log/src/direct-writer.ts', find: 'return isWritten;', replace: 'return true;' }],
   },
   {
     name: 'direct-write-is-not-synced',
     trap: 'a direct write counts as durable while it is in the cache of the drive',
     patches: [
       {
-        file: 'log/src/direct-writer.ts',
-        find: 'this.#file.writeDirect(parts,',
-        replace: '(async (...call) => this.#file.write(...call) ?? true)(parts,',
+        file: 'log/src/writer.ts',
+        find: 'await activeFile.writeDirect(batches, bytes);',
+        replace: 'return await activeFile.writeDirect(batches, bytes);',
       },
     ],
   },

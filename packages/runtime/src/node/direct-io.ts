@@ -1,7 +1,6 @@
 import fs from 'node:fs';
 import { statfs } from 'node:fs/promises';
 import { promisify } from 'node:util';
-import { directRefusalCodes, hasErrorCode } from '../files.js';
 
 /**
  * Magic numbers of ext4 and XFS (statfs(2)). A direct write there removes outdated pages from the
@@ -10,10 +9,10 @@ import { directRefusalCodes, hasErrorCode } from '../files.js';
  */
 const fileSystemTypes = [0xef53, 0x58465342];
 
-/** Memory is reserved in steps of this size. It uses no pages before it is written. */
-const memoryStepBytes = 8 * 1024 * 1024;
-/** The default number of threads of Node.js, and so of concurrent writes. */
-const sparesMax = 4;
+/** Maximum size of one write. */
+const writeBytesMax = 32 * 1024 * 1024;
+/** Maximum size of the memory that is kept for later writes. */
+const spareBytesMax = 32 * 1024 * 1024;
 
 /** V8 maps the memory of a resizable buffer, so it begins at a page, as direct I/O requires. */
 type PageMemory = ArrayBuffer & { resize(bytes: number): void };
@@ -23,7 +22,10 @@ const spares: PageMemory[] = [];
 const openDescriptor = promisify(fs.open);
 
 /**
- * Opens an open file a second time, for writes that bypass the page cache and are synced.
+ * Opens an open file a second time, for writes that bypass the page cache.
+ *
+ * `O_DSYNC` would save the call of `fdatasync`. But ext4 did not sync the new length of the file
+ * with it, until commit 91562895f803 of Linux 6.7.
  *
  * @returns `undefined` if that is not possible, for any reason
  */
@@ -31,10 +33,10 @@ export async function openDirect(descriptor: number): Promise<number | undefined
   if (process.platform !== 'linux') return undefined;
   // The file's name may have changed since it was opened.
   const path = `/proc/self/fd/${descriptor}`;
-  const { O_WRONLY, O_DIRECT, O_DSYNC } = fs.constants;
+  const { O_WRONLY, O_DIRECT } = fs.constants;
   try {
     const { type } = await statfs(path);
-    return fileSystemTypes.includes(type) ? await openDescriptor(path, O_WRONLY | O_DIRECT | O_DSYNC) : undefined;
+    return fileSystemTypes.includes(type) ? await openDescriptor(path, O_WRONLY | O_DIRECT) : undefined;
   } catch {
     return undefined;
   }
@@ -59,24 +61,31 @@ export async function writeDirect(
     return await new Promise((resolve, reject) => {
       fs.write(descriptor, joined, 0, bytes, position, (error, written) => {
         if (error === null) resolve(written === bytes);
-        else if (hasErrorCode(error, ...directRefusalCodes)) resolve(false);
+        // The device needs another alignment.
+        else if (error.code === 'EINVAL') resolve(false);
         else reject(error);
       });
     });
   } finally {
-    // The garbage collector would return these pages to the system much later.
-    if (spares.length === sparesMax || memory.byteLength > memoryStepBytes) memory.resize(0);
-    else spares.push(memory);
+    releaseMemory(memory);
   }
 }
 
-/** @returns `undefined` if the process cannot map more memory */
+/** @returns `undefined` for too many bytes, and if the process cannot map more memory */
 function takeMemory(bytes: number): PageMemory | undefined {
-  if (bytes <= memoryStepBytes && spares.length > 0) return spares.pop();
-  const maxByteLength = Math.max(bytes, memoryStepBytes);
+  if (bytes > writeBytesMax) return undefined;
   try {
-    return new PageMemory(maxByteLength, { maxByteLength });
+    const memory = spares.pop() ?? new PageMemory(bytes, { maxByteLength: writeBytesMax });
+    if (memory.byteLength < bytes) memory.resize(bytes);
+    return memory;
   } catch {
     return undefined;
   }
+}
+
+function releaseMemory(memory: PageMemory): void {
+  const spareBytes = spares.reduce((sum, { byteLength }) => sum + byteLength, 0);
+  if (spareBytes + memory.byteLength <= spareBytesMax) spares.push(memory);
+  // The garbage collector would return these pages to the system much later.
+  else memory.resize(0);
 }

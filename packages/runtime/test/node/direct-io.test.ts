@@ -55,10 +55,10 @@ describe.runIf(hasDirectIo)('on ext4 and XFS', () => {
     expect(await readFile(path)).toEqual(Buffer.concat([blocks(1, 1), written]));
   });
 
-  test('uses one more descriptor, which syncs each write, until the file is closed', async () => {
+  test('uses one more descriptor, for direct I/O, until the file is closed', async () => {
     const { path, file } = await create();
     await Promise.all([0, 1].map((at) => file.writeDirect!([blocks(1, 1)], at * directBlockBytes)));
-    const wanted = fs.constants.O_DIRECT | fs.constants.O_DSYNC;
+    const wanted = fs.constants.O_DIRECT;
     expect(flagsOf(path).map((flags) => flags & wanted)).toEqual([0, wanted]);
     await file.close();
     expect(flagsOf(path)).toEqual([]);
@@ -74,7 +74,7 @@ describe.runIf(hasDirectIo)('on ext4 and XFS', () => {
   });
 
   test('keeps concurrent writes of any size apart', async () => {
-    const counts = [1, 2500, 3, 1, 40, 2, 9, 1];
+    const counts = [1, 5000, 3, 1, 4000, 2, 9, 1];
     for (const round of [0, 1]) {
       const writes = counts.map(async (count, at) => {
         const { path, file } = await create();
@@ -85,9 +85,10 @@ describe.runIf(hasDirectIo)('on ext4 and XFS', () => {
     }
   });
 
-  test('returns false for a full disk and for a short write', async () => {
+  test('returns false for a write that is too long, refused or short', async () => {
     const { file } = await create();
-    failNextWrite('ENOSPC');
+    expect(await file.writeDirect!([blocks(8193, 1)], 0)).toBe(false);
+    failNextWrite('EINVAL');
     expect(await file.writeDirect!([blocks(2, 1)], 0)).toBe(false);
     failNextWrite(undefined, directBlockBytes);
     expect(await file.writeDirect!([blocks(2, 1)], 0)).toBe(false);

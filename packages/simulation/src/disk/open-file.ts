@@ -1,4 +1,4 @@
-import { directBlockBytes, directRefusalCodes, hasErrorCode, type OpenFile } from '@commitlog/runtime';
+import { directBlockBytes, type OpenFile } from '@commitlog/runtime';
 import type { FileInode } from './file-inode.js';
 import type { Gate } from './gate.js';
 import type { DiskLimits } from './limits.js';
@@ -65,19 +65,13 @@ export class SimulatedOpenFile implements OpenFile {
     if (count < bytes.length) throw new PosixError('ENOSPC', 'write', this.#path);
   }
 
-  /** Counts as two operations, `write` and `sync`, so a power cut can tear it. */
+  /** Counts as the operation `write`. The drive's cache loses data like the page cache. */
   async writeDirect(buffers: readonly Uint8Array[], position: number): Promise<boolean> {
     this.#refuseIfClosed('write');
     this.#refuseUnlessByteCount('write', position);
     const bytes = buffers.reduce((sum, { length }) => sum + length, 0);
     if (!this.#isWritable || position % directBlockBytes !== 0 || bytes % directBlockBytes !== 0) return false;
-    try {
-      this.write(buffers, position);
-    } catch (error) {
-      if (hasErrorCode(error, ...directRefusalCodes)) return false;
-      throw error;
-    }
-    await this.sync();
+    this.write(buffers, position);
     return true;
   }
 
