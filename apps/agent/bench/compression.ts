@@ -12,10 +12,9 @@ import { SeededRandom } from '@commitlog/simulation';
 import { ProcessCluster } from '../faults/cluster.js';
 import { connectSdk, installedSdk } from '../faults/sdk.js';
 import { cleanUpOf } from './clean-up.js';
+import { type Figures, mediansOf } from './figures.js';
 import { processUseOf } from './logs/process-use.js';
 import { run } from './peers/measure.js';
-
-type Figures = Readonly<Record<string, number>>;
 
 const rounds = 3;
 const warmUpMs = 2000;
@@ -72,12 +71,6 @@ async function usedUs(): Promise<{ readonly nodes: number; readonly client: numb
   const uses = await Promise.all(cluster.nodes.map(processUseOf));
   const { user, system } = process.cpuUsage();
   return { nodes: uses.reduce((sum, { cpuMs }) => sum + 1000 * cpuMs, 0), client: user + system };
-}
-
-function mediansOf(measured: readonly Figures[]): Figures {
-  const medianOf = (name: string): number =>
-    measured.map((figures) => figures[name]!).toSorted((one, other) => one - other)[Math.floor(rounds / 2)]!;
-  return Object.fromEntries(Object.keys(measured[0]!).map((name) => [name, Math.round(medianOf(name))]));
 }
 
 /** About 250 bytes each, and the same in every run. */
