@@ -1,13 +1,12 @@
 import fs from 'node:fs';
-import { statfs } from 'node:fs/promises';
+import { readFile, statfs } from 'node:fs/promises';
 import { promisify } from 'node:util';
+import { directBlockBytes } from '../files.js';
 
-/**
- * Magic numbers of ext4 and XFS (statfs(2)). A direct write there removes outdated pages from the
- * page cache, so other descriptors read what it has written. open(2) does not promise that for
- * every file system.
- */
+/** Magic numbers of ext4 and XFS (statfs(2)). */
 const fileSystemTypes = [0xef53, 0x58465342];
+/** `AT_PAGESZ` of getauxval(3). */
+const pageSizeKey = 6n;
 
 /** Maximum size of one write. */
 const writeBytesMax = 32 * 1024 * 1024;
@@ -35,11 +34,23 @@ export async function openDirect(descriptor: number): Promise<number | undefined
   const path = `/proc/self/fd/${descriptor}`;
   const { O_WRONLY, O_DIRECT } = fs.constants;
   try {
-    const { type } = await statfs(path);
-    return fileSystemTypes.includes(type) ? await openDescriptor(path, O_WRONLY | O_DIRECT) : undefined;
+    return (await isCoherent(path)) ? await openDescriptor(path, O_WRONLY | O_DIRECT) : undefined;
   } catch {
     return undefined;
   }
+}
+
+/**
+ * Whether readers of the page cache see direct writes, which open(2) does not promise in general.
+ * ext4 and XFS remove the outdated pages. But before Linux 6.7, ext4 did so before it increased the
+ * file's length. If a page has several blocks, a reader could then cache zeros for the new ones.
+ */
+async function isCoherent(path: string): Promise<boolean> {
+  const { type, bsize } = await statfs(path);
+  if (!fileSystemTypes.includes(type) || bsize !== directBlockBytes) return false;
+  // Pairs of a key and a value. Node.js has no call for the size of a page.
+  const words = new BigUint64Array(Uint8Array.from(await readFile('/proc/self/auxv')).buffer);
+  return words.some((word, at) => at % 2 === 0 && word === pageSizeKey && words[at + 1] === BigInt(bsize));
 }
 
 /** Implements `OpenFile.writeDirect` for a descriptor from {@link openDirect}. */

@@ -3,12 +3,11 @@ import { mkdtemp, readFile, rename, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { hasDirectIo } from '../../../../scripts/direct-io.mjs';
 import { directBlockBytes, type OpenFile } from '../../src/index.js';
 import { nodeFiles } from '../../src/node/index.js';
 
 const isLinux = process.platform === 'linux';
-/** ext4 and XFS. */
-const hasDirectIo = isLinux && [0xef53, 0x58465342].includes(fs.statfsSync(tmpdir()).type);
 
 afterEach(() => vi.restoreAllMocks());
 
@@ -43,7 +42,6 @@ function failNextWrite(code: string | undefined, writtenBytes = 0): void {
   vi.spyOn(fs, 'write').mockImplementationOnce(write);
 }
 
-// Other file systems do not allow direct writes.
 describe.runIf(hasDirectIo)('on ext4 and XFS', () => {
   test('replaces and extends what a reader has in the page cache', async () => {
     const { path, file } = await create();
@@ -67,8 +65,8 @@ describe.runIf(hasDirectIo)('on ext4 and XFS', () => {
   test('completes a write to a file that was renamed and is being closed', async () => {
     const { path, file } = await create();
     await rename(path, `${path}2`);
-    const [isDurable] = await Promise.all([file.writeDirect!([blocks(1, 7)], 0), file.close()]);
-    expect(isDurable).toBe(true);
+    const [isWritten] = await Promise.all([file.writeDirect!([blocks(1, 7)], 0), file.close()]);
+    expect(isWritten).toBe(true);
     expect(await readFile(`${path}2`)).toEqual(blocks(1, 7));
     expect(flagsOf(`${path}2`)).toEqual([]);
   });
