@@ -32,7 +32,7 @@ import { StateFiles, StateFileWriter } from './state-files.js';
 /** The log frees whole segments, and it is much shorter than a commit log. */
 const segmentBytesDefault = 32 * 1024 * 1024;
 
-/** Settings of a member's disk. `segmentBytes` is 32 MiB by default. */
+/** Settings of a member's disk. By default, `segmentBytes` is 32 MiB, and no write is direct. */
 export type KvStorageSettings = Omit<LogStorageSettings, 'producersMax' | 'isSnapshotDerivable'>;
 
 /**
@@ -80,7 +80,13 @@ export class KvStorage implements RaftStorage {
     const { files, clock } = components;
     requireDir(settings.dir);
     const dir = `${settings.dir}/raft`;
-    const ofLog = { segmentBytes: segmentBytesDefault, ...settings, dir, isSnapshotDerivable: false };
+    const ofLog = {
+      segmentBytes: segmentBytesDefault,
+      directBytesPerSecond: 0,
+      ...settings,
+      dir,
+      isSnapshotDerivable: false,
+    };
     const log = await LogStorage.open(ofLog, { ...components, newAppendClock: (tail) => new AppendClock(clock, tail) });
     const room = new Room(dir, files, ofLog.segmentBytes);
     try {
