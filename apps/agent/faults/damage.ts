@@ -15,7 +15,7 @@ export interface Damage {
   readonly baseIndex: string;
 }
 
-const logOf = (dataDir: string): string => join(dataDir, 'logs', 'default', 'log');
+export const logOf = (dataDir: string): string => join(dataDir, 'logs', 'default', 'log');
 
 /**
  * Flips a bit in the middle of a sealed segment. The node must be down.

@@ -1,6 +1,7 @@
 import { Buffer } from 'node:buffer';
 import { headerBytes } from '@commitlog/record';
 import type { OpenFile } from '@commitlog/runtime';
+import type { WriteWay } from './cache-policy.js';
 import { blockEnd, DirectWriter } from './direct-writer.js';
 import type { LogDirectory } from './directory.js';
 import { reclaim } from './reclaim.js';
@@ -44,8 +45,32 @@ export class ActiveFile {
    * Writes a group after the last batch.
    *
    * @param bytes its size
+   * @param way the preferred one: a group is cached where a direct write is not possible
+   * @returns a promise only if the write has not ended yet
    */
-  write(batches: readonly Buffer[], bytes: number): void {
+  write(batches: readonly Buffer[], bytes: number, way: WriteWay): Promise<void> | undefined {
+    if (way === 'direct' && this.#direct.isPossible) return this.#writeDirect(batches, bytes);
+    if (this.#direct.isEndUncached) return this.#writeAfterDirect(batches, bytes);
+    this.#writeCached(batches, bytes);
+    return undefined;
+  }
+
+  async #writeDirect(batches: readonly Buffer[], bytes: number): Promise<void> {
+    const { bytes: position } = this.#segment;
+    // The zeros in the last block count as padding. A refused write may leave zeros, too.
+    this.#paddingEnd = Math.max(this.#paddingEnd, blockEnd(position + bytes));
+    const isWritten = await this.#direct.write(batches, bytes, position);
+    this.#directory.fence.check();
+    if (!isWritten) await this.#writeAfterDirect(batches, bytes);
+  }
+
+  async #writeAfterDirect(batches: readonly Buffer[], bytes: number): Promise<void> {
+    await this.#direct.cacheEnd(this.#segment.bytes);
+    this.#directory.fence.check();
+    this.#writeCached(batches, bytes);
+  }
+
+  #writeCached(batches: readonly Buffer[], bytes: number): void {
     const { bytes: position, file: name } = this.#segment;
     const end = position + bytes;
     const padding = Math.min(paddingBytesMax, Math.floor(end / 4));
@@ -69,19 +94,6 @@ export class ActiveFile {
     // Others may need the space more urgently.
     if (end !== undefined) await reclaim(() => this.#file.resize(end));
     await this.#directory.sync(this.#file, this.#segment.file);
-  }
-
-  /**
-   * Like `write`, but without the page cache where that is possible. The zeros in its last block
-   * count as padding.
-   */
-  async writeDirect(batches: readonly Buffer[], bytes: number): Promise<void> {
-    const { bytes: position } = this.#segment;
-    // A refused write may leave them, too.
-    this.#paddingEnd = Math.max(this.#paddingEnd, blockEnd(position + bytes));
-    const isWritten = await this.#direct.write(batches, bytes, position);
-    this.#directory.fence.check();
-    if (!isWritten) this.write(batches, bytes);
   }
 
   /** Whether nothing of a refused group was stored. */

@@ -1,5 +1,10 @@
 import type { Clock } from '@commitlog/runtime';
 
+/** Through the page cache, or directly to the disk. */
+export type WriteWay = 'cached' | 'direct';
+
+/** A period with more groups has short ones, which gain more from the padding of cached writes. */
+const periodGroupsMax = 512;
 /** A log has readers if they read at least this part of a period's maximum size. */
 const readShareMin = 1 / 4;
 /** Number of periods that stay cached after one with readers, which may only have paused. */
@@ -12,14 +17,15 @@ const cachedPeriods = 8;
  * take a third of the processor time of a busy log, and evicts other files. So a log bypasses the
  * cache while it grows fast and has no readers.
  *
- * The choice changes only between periods, because the first cached write after a direct one blocks
- * the process to read a block. A period ends after `bytesPerSecond` bytes, or after a second.
+ * The choice changes only between periods, because each change costs a read. A period ends after
+ * `bytesPerSecond` bytes, or after a second.
  */
 export class CachePolicy {
   readonly #bytesPerSecond: number;
   readonly #clock: Clock;
   #periodStartMs = Number.NEGATIVE_INFINITY;
   #writtenBytes = 0;
+  #groups = 0;
   #readBytes = 0;
   #periodsSinceReaders = Number.POSITIVE_INFINITY;
   #isDirect = false;
@@ -35,11 +41,12 @@ export class CachePolicy {
   }
 
   /** Counts a group, and returns how to write it. */
-  choose(bytes: number): 'cached' | 'direct' {
+  choose(bytes: number): WriteWay {
     if (this.#bytesPerSecond === 0) return 'cached';
     const nowMs = this.#clock.monotonicMs();
     if (nowMs - this.#periodStartMs > 1000) this.#endPeriod(nowMs);
     this.#writtenBytes += bytes;
+    this.#groups += 1;
     if (this.#writtenBytes >= this.#bytesPerSecond) this.#endPeriod(nowMs);
     return this.#isDirect ? 'direct' : 'cached';
   }
@@ -47,9 +54,11 @@ export class CachePolicy {
   #endPeriod(nowMs: number): void {
     const hasReaders = this.#readBytes >= readShareMin * this.#bytesPerSecond;
     this.#periodsSinceReaders = hasReaders ? 0 : this.#periodsSinceReaders + 1;
-    this.#isDirect = this.#writtenBytes >= this.#bytesPerSecond && this.#periodsSinceReaders >= cachedPeriods;
+    const isBusy = this.#writtenBytes >= this.#bytesPerSecond && this.#groups <= periodGroupsMax;
+    this.#isDirect = isBusy && this.#periodsSinceReaders >= cachedPeriods;
     this.#periodStartMs = nowMs;
     this.#writtenBytes = 0;
+    this.#groups = 0;
     this.#readBytes = 0;
   }
 }

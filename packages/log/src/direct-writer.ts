@@ -16,24 +16,35 @@ export class DirectWriter {
   readonly #file: OpenFile;
   /** Where the last direct group ended, and the bytes of the incomplete block before that. */
   #last: { readonly end: number; readonly head: Buffer } | undefined;
-  /** Set once a direct write was not possible. */
-  #isRefused = false;
+  #isPossible: boolean;
+  #isEndUncached = false;
 
   constructor(directory: LogDirectory, name: string, file: OpenFile) {
     this.#directory = directory;
     this.#name = name;
     this.#file = file;
+    this.#isPossible = file.writeDirect !== undefined;
+  }
+
+  /** False for a file without direct writes, and once one was refused. */
+  get isPossible(): boolean {
+    return this.#isPossible;
+  }
+
+  /** Whether a write has removed the last block from the page cache; see {@link cacheEnd}. */
+  get isEndUncached(): boolean {
+    return this.#isEndUncached;
   }
 
   /**
-   * Writes a group, without a sync. The bytes before `position` must never change.
+   * Writes a group, without a sync. Requires {@link isPossible}. The bytes before `position` must
+   * never change.
    *
    * @param bytes its size
    * @returns false if the group must be written through the cache
    * @throws LogError `fenced`
    */
   async write(batches: readonly Buffer[], bytes: number, position: number): Promise<boolean> {
-    if (this.#isRefused || this.#file.writeDirect === undefined) return false;
     const head = this.#last?.end === position ? this.#last.head : await this.#readHead(position);
     if (head === undefined) return false;
     this.#directory.fence.check();
@@ -41,14 +52,24 @@ export class DirectWriter {
     const parts = [head, ...batches];
     const nextHead = lastBytesOf(parts, end % directBlockBytes);
     parts.push(zeros.subarray(0, blockEnd(end) - end));
-    const isWritten = await this.#file.writeDirect(parts, position - head.length).catch((error: unknown) => {
-      if (isNoSpace(error) || hasErrorCode(error, 'EROFS')) return false;
-      // The device has failed, which a cached write learns from its sync.
+    this.#isEndUncached = true;
+    const isWritten = await this.#file.writeDirect!(parts, position - head.length).catch((error: unknown) => {
+      if (isNoSpace(error) || hasErrorCode(error, 'EROFS', 'EPERM', 'ENOMEM')) return false;
+      // The device may have failed, which a cached write learns from its sync.
       throw this.#directory.fail(error, this.#name);
     });
     if (isWritten) this.#last = { end, head: nextHead };
-    else this.#isRefused = true;
+    else this.#isPossible = false;
     return isWritten;
+  }
+
+  /**
+   * Reads the last block into the page cache. Otherwise the next cached write would read it, and
+   * block the process for as long as the disk takes.
+   */
+  async cacheEnd(position: number): Promise<void> {
+    this.#isEndUncached = false;
+    await this.#readHead(position);
   }
 
   /** @returns the bytes before `position` in its block; `undefined` if they cannot be read */

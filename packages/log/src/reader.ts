@@ -34,8 +34,8 @@ export interface ReadRequest {
   /** Last index to return, such as the commit index. Default: the last durable one. */
   readonly throughIndex?: number;
   /**
-   * Whether this read will not reach new batches soon, like a search for damage. Other reads keep
-   * the next appends in the page cache. Default: false.
+   * If true, this read does not count when the log decides whether to bypass the page cache. Use it
+   * for a search for damage. Default: false.
    */
   readonly isBackground?: boolean;
 }

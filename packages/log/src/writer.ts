@@ -376,8 +376,8 @@ export class Writer {
       if (this.#mark.isBehind) this.#mark.write();
       const batches = group.map(({ batch }) => batch);
       const bytes = group.reduce((sum, batch) => sum + batch.bytes, 0);
-      if (this.#cachePolicy.choose(bytes) === 'direct') await activeFile.writeDirect(batches, bytes);
-      else activeFile.write(batches, bytes);
+      const writing = activeFile.write(batches, bytes, this.#cachePolicy.choose(bytes));
+      if (writing !== undefined) await writing;
       const synced = activeFile.sync();
       this.#mark.writeMeanwhile();
       await synced;

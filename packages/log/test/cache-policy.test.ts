@@ -61,6 +61,11 @@ it('ignores background reads, and a look at the last batch', async () => {
   expect(await append(30, () => readLast(log, true))).toMatch(/^d+$/);
 });
 
+it('keeps a fast log with short groups in the cache', async () => {
+  const { append } = await open({ directBytesPerSecond: 600 * batchBytes });
+  expect(await append(700)).toMatch(/^c+$/);
+});
+
 it('never bypasses the cache with a rate of 0', async () => {
   const { append } = await open({ directBytesPerSecond: 0 });
   expect(await append(30)).toMatch(/^c+$/);

@@ -1,4 +1,3 @@
-import { statfsSync } from 'node:fs';
 import { mkdtemp, readdir, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -7,6 +6,7 @@ import { directBlockBytes } from '@commitlog/runtime';
 import { nodeClock, nodeFiles } from '@commitlog/runtime/node';
 import { SeededRandom } from '@commitlog/simulation';
 import { expect, it, onTestFinished } from 'vitest';
+import { hasDirectIo } from '../../../scripts/direct-io.mjs';
 import { appendBig, appendEach, batchOf, big, refused, valuesIn, valuesOf, World, words } from './world.js';
 
 /** Every group is written directly, until the log is read. */
@@ -54,10 +54,13 @@ it('keeps direct and cached groups that share a block through a power cut', asyn
   const world = new World();
   const log = await world.open(settings);
   await appendEach(log, ...words(1, 3));
-  await valuesOf(log);
-  await appendEach(log, ...words(4, 20));
+  expect(segmentOf(world).length).toBe(directBlockBytes);
   await log.rest();
-  await appendEach(log, ...words(21, 22));
+  await valuesOf(log);
+  await appendEach(log, ...words(4, 5));
+  expect(segmentOf(world).length).toBeLessThan(directBlockBytes);
+  await appendEach(log, ...words(6, 22));
+  expect(segmentOf(world).length).toBe(directBlockBytes);
   expect(await survivorsOf(world)).toEqual(words(1, 22));
 });
 
@@ -86,11 +89,30 @@ it('writes through the cache if the bytes before the group cannot be read', asyn
   expect(await survivorsOf(world)).toEqual(words(1, 3));
 });
 
-it('does not repeat a sync that has failed for lack of space', async () => {
+it.each(['EROFS', 'EPERM', 'ENOMEM'])('writes through the cache, with padding, after %s', async (code) => {
   const world = new World();
   const log = await world.open(settings);
-  world.disk.inject({ method: 'sync', path: segment, code: 'ENOSPC' });
-  await refused(log.append(batchOf('b1')), 'fenced');
+  await appendBig(log, 1, 100);
+  world.disk.inject({ method: 'write', path: segment, code });
+  const lengths = new Set<number>();
+  for (let number = 101; number <= 140; number += 1) {
+    await appendBig(log, number, number);
+    lengths.add(segmentOf(world).length);
+  }
+  expect(lengths.size).toBeLessThan(10);
+  expect(await survivorsOf(world)).toEqual(words(1, 140));
+});
+
+// A cached write into a block that is not cached would read it while it blocks the process.
+it('reads the last block before the first cached write', async () => {
+  const world = new World();
+  const log = await world.open(settings);
+  await appendEach(log, 'b1');
+  await valuesOf(log);
+  const methods: string[] = [];
+  world.disk.onOperation = ({ method, path }) => void (segment.test(path) && methods.push(method));
+  await appendEach(log, 'b2', 'b3');
+  expect(methods).toEqual(['read', 'write', 'sync', 'write', 'sync']);
 });
 
 it.each(['write', 'sync'] as const)(
@@ -106,33 +128,31 @@ it.each(['write', 'sync'] as const)(
   },
 );
 
-/** ext4 and XFS. Other file systems do not allow direct writes. */
-const hasDirectIo = process.platform === 'linux' && [0xef53, 0x58465342].includes(statfsSync(tmpdir()).type);
-
-it.runIf(hasDirectIo)('gives each batch to readers of a real file while the next one is written', async () => {
+it.runIf(hasDirectIo)('gives each batch to readers of a real file while the way of writing changes', async () => {
   const dir = await mkdtemp(join(tmpdir(), 'commitlog-direct-'));
   onTestFinished(() => rm(dir, { recursive: true }));
   const log = await openLog({ dir, ...settings }, { files: nodeFiles, clock: nodeClock });
-  const count = 300;
+  const path = join(dir, (await readdir(dir)).find((name) => segment.test(name))!);
+  const [rounds, batchesPerRound] = [5, 80];
+  const count = rounds * batchesPerRound;
+  const append = async (): Promise<void> => {
+    for (let end = batchesPerRound; end <= count; end += batchesPerRound) {
+      await appendBig(log, end - batchesPerRound + 1, end);
+      // Only a direct write ends the file with a whole block.
+      expect((await stat(path)).size % directBlockBytes).toBe(0);
+      // The next groups are cached.
+      await log.read({ from: 'start', maxBytes: 1 });
+    }
+  };
   const follow = async (): Promise<string[]> => {
     const values: string[] = [];
-    // Background reads do not end the direct writes.
-    for await (const { bytes } of log.slices({
-      from: 'start',
-      follow: true,
-      throughIndex: count,
-      isBackground: true,
-    })) {
-      values.push(...valuesIn(bytes));
-    }
+    const request = { from: 'start', follow: true, throughIndex: count, isBackground: true } as const;
+    for await (const { bytes } of log.slices(request)) values.push(...valuesIn(bytes));
     return values;
   };
-  const [one, other] = await Promise.all([follow(), follow(), appendBig(log, 1, count)]);
+  const [one, other] = await Promise.all([follow(), follow(), append()]);
   expect([one, other]).toEqual([words(1, count), words(1, count)]);
   expect(log.damage).toEqual([]);
-  // A cached write would have left more zeros.
-  const { size } = await stat(join(dir, (await readdir(dir)).find((name) => segment.test(name))!));
-  expect(size).toBe(Math.ceil(log.segments[0]!.bytes / directBlockBytes) * directBlockBytes);
   await log.close();
   expect((await verifyLog({ dir }, { files: nodeFiles })).findings).toEqual([]);
 });

@@ -1,6 +1,8 @@
-import { constants } from 'node:fs';
-import { readdir, readFile } from 'node:fs/promises';
+import { readdir, stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import { directBlockBytes } from '@commitlog/runtime';
 import type { NodeProcess } from '../cluster.js';
+import { logOf } from '../damage.js';
 import type { Scenario, Stage } from '../stage.js';
 import { until } from '../until.js';
 
@@ -24,22 +26,19 @@ export const directPowerCut: Scenario = {
   flags: ['--direct-write-min-rate', '1 B'],
   hasReaders: false,
   cycle: async (stage) => {
+    const dataDirs = stage.cluster.nodes.map(({ name }) => stage.cluster.dataDir(name));
     await until('all nodes write directly', async () =>
-      (await Promise.all(stage.cluster.nodes.map(writesDirectly))).every(Boolean),
+      (await Promise.all(dataDirs.map(writesDirectly))).every(Boolean),
     );
     await powerCut.cycle(stage);
   },
 };
 
-/** Whether a node has a file open for direct I/O. */
-async function writesDirectly({ process: child }: NodeProcess): Promise<boolean> {
-  const directory = `/proc/${child!.pid}/fdinfo`;
-  for (const name of await readdir(directory)) {
-    // The descriptor may have been closed meanwhile.
-    const info = await readFile(`${directory}/${name}`, 'utf8').catch(() => '');
-    if (Number.parseInt(/^flags:\s+(\d+)/m.exec(info)?.[1] ?? '0', 8) & constants.O_DIRECT) return true;
-  }
-  return false;
+/** Whether a node's last segment ends with a whole block, as it does after a direct write. */
+async function writesDirectly(dataDir: string): Promise<boolean> {
+  const dir = logOf(dataDir);
+  const last = (await readdir(dir)).sort().findLast((name) => name.endsWith('.log'))!;
+  return (await stat(join(dir, last))).size % directBlockBytes === 0;
 }
 
 async function cutPowerOf({ cluster, disturb, disks }: Stage, nodes: readonly NodeProcess[]): Promise<void> {

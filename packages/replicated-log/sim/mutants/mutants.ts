@@ -118,8 +118,8 @@ export const mutants: readonly Mutant[] = [
     patches: [
       {
         file: 'log/src/writer.ts',
-        find: 'await activeFile.writeDirect(batches, bytes);',
-        replace: 'return await activeFile.writeDirect(batches, bytes);',
+        find: 'await writing;',
+        replace: 'return await writing;',
       },
     ],
   },
