@@ -16,11 +16,13 @@ export function becomeFollower(raft: Raft, term: Term, leader: MemberId | null, 
   const isNewTerm = term > raft.term;
   if (isNewTerm) enterTerm(raft, term);
   // There is a leader, or a candidate that needs time to win.
-  if (leader !== null || isNewTerm) raft.urgentUntilMs = Number.NEGATIVE_INFINITY;
+  const endsUrgency = raft.isElectionUrgent && (leader !== null || isNewTerm);
+  if (endsUrgency) raft.urgentUntilMs = Number.NEGATIVE_INFINITY;
   // A follower without a leader keeps its election timeout. Otherwise requests from a member that
-  // cannot win could prevent the only election that could be won (§5.2).
+  // cannot win could prevent the only election that could be won (§5.2). But with the short
+  // timeout of an urgent election, it would depose the candidate just after that has won.
   const isStillWaiting = raft.role === 'follower' && raft.leader === null && leader === null;
-  if (!isStillWaiting) raft.drawElectionTimeout();
+  if (!isStillWaiting || endsUrgency) raft.drawElectionTimeout();
   raft.sleep.wake();
   raft.role = 'follower';
   raft.leader = leader;

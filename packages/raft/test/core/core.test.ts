@@ -53,6 +53,19 @@ test('after a long pause a follower listens for a leader before it campaigns', (
   expect(lab.role).toBe('candidate');
 });
 
+test('a member that has just started gives a candidate time to win, also without its vote', () => {
+  const lab = new Lab({ log: [1, 1] });
+  lab.pass(5);
+  lab.receive('request-vote', 2, { term: 2, lastIndex: 1, lastTerm: 1, isTransfer: false });
+  expect(lab.take('vote-refused')).toHaveLength(1);
+  lab.pass(95);
+  expect(lab.take('request-pre-vote')).toEqual([]);
+  // Further candidates that cannot win do not delay its own campaign.
+  lab.receive('request-vote', 2, { term: 3, lastIndex: 1, lastTerm: 1, isTransfer: false });
+  lab.pass(60);
+  expect(lab.role).toBe('pre-candidate');
+});
+
 test('a learner has no leader after an election timeout without one, and follows the next', () => {
   const lab = new Lab({ id: 4, learners: [member(4)] });
   lab.receive('heartbeat', 2, { term: 1, round: 1, commit: 0 });
