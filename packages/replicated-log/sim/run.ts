@@ -85,6 +85,7 @@ class LogRun {
       checked: () => {
         this.#watchStarts();
         this.#watchScrubs();
+        this.#watchDamage();
         if (this.#cluster.leader?.log?.member.status.isAsleep) sometimes.reached('the log had no work, and slept');
       },
     });
@@ -108,6 +109,15 @@ class LogRun {
       if (served.firstOffset <= this.history.trimmedTo) continue;
       this.history.trimmedTo = served.firstOffset;
       this.sometimes.reached('the log was trimmed');
+    }
+  }
+
+  /** A repair would hide that a member has damaged its own log. */
+  #watchDamage(): void {
+    for (const member of this.#members) {
+      const index = member.log?.member.status.firstUnreadable ?? null;
+      if (index === null || (this.#world.plan.decay === 'bits' && member === this.#decaying)) continue;
+      this.#world.violated('only decay damages a log', `${member.node} cannot read entry ${index}`);
     }
   }
 

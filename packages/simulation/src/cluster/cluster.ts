@@ -212,7 +212,17 @@ export class Cluster<Member extends SimulatedMember<Service>> {
 
   #failSync(member: Member): void {
     this.#world.trace('sync fails', { node: member.node });
-    this.#syncFailures.push({ member, failure: member.disk.inject({ method: 'sync', code: 'EIO' }) });
+    const failure = member.disk.inject({ method: 'sync', code: 'EIO' });
+    this.#syncFailures.push({ member, failure });
+    // The loss itself would show only after a power cut, and the other members could hide it.
+    let failedPath: string | undefined;
+    member.disk.onOperation = ({ method, path }) => {
+      if (failure.failedCount === 0) failedPath = path;
+      else if (path === failedPath && method === 'open') failedPath = undefined;
+      else if (path === failedPath && method === 'sync') {
+        this.#world.violated('a failed sync is final', `${member.node} has synced ${path} again`);
+      }
+    };
   }
 
   #fill(member: Member): void {
