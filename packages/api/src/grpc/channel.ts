@@ -4,6 +4,7 @@ import { type Caller, clientOf, type ServiceClient } from './client.js';
 import { boundConnections, shareConnections } from './connector.js';
 import { channelOptions, defaultDeadline, type Limits, limitsOf } from './limits.js';
 import type { CallObserver } from './observer.js';
+import { requestFramesOptions, sendFramesInPlace } from './request-frames.js';
 
 export interface ChannelInit {
   /** `host:port`, or another target for which a resolver is registered. */
@@ -43,7 +44,9 @@ export class ApiChannel {
   /** @throws RangeError for limits or a deadline out of range */
   constructor(init: ChannelInit, { credentials, observers = [], connectionsOf }: ChannelComponents) {
     const limits = limitsOf(init.limits);
-    const grpc = new Client(init.target, credentials, { ...channelOptions(limits), ...init.options });
+    const options = { ...channelOptions(limits), ...init.options, ...requestFramesOptions };
+    const grpc = new Client(init.target, credentials, options);
+    sendFramesInPlace(grpc);
     this.#errors = connectionsOf === undefined ? new Map() : connectionsOf.#errors;
     if (connectionsOf !== undefined) shareConnections(grpc, connectionsOf.#caller.grpc);
     else {

@@ -1,4 +1,3 @@
-import { BufferPool } from '@commitlog/runtime';
 import {
   type CallOptions,
   type Client,
@@ -16,6 +15,7 @@ import { incoming, once } from './incoming.js';
 import { timerMsMax } from './limits.js';
 import { type CallObserver, Observation } from './observer.js';
 import { Outgoing } from './outgoing.js';
+import { requestMemory } from './request-frames.js';
 import { fromTrailer, type Trailer } from './trailer.js';
 
 /** Options of a call. */
@@ -123,9 +123,6 @@ function serverStream(
   return responsesOf(call, observation, settings);
 }
 
-/** Memory for the requests of all streams. grpc-js copies a request before its write ends. */
-const requestBuffers = new BufferPool(8 * 1024 * 1024);
-
 function duplex(
   caller: Caller,
   path: string,
@@ -136,7 +133,7 @@ function duplex(
   const call = observation.run(() =>
     caller.grpc.makeBidiStreamRequest<Buffer, unknown>(path, same, decoder(method, observation), metadata, options),
   );
-  const requests = new Outgoing<unknown>(call, method.requestType, requestBuffers);
+  const requests = new Outgoing<unknown>(call, method.requestType, requestMemory);
   const responses = responsesOf(call, observation, settings, (reason) => requests.close(reason));
   return {
     ...responses,

@@ -20,13 +20,16 @@ const writerBytesMax = 2 * 1024 * 1024;
  */
 let kept: NumberWriter | undefined;
 
+/** Reused memory for encoded messages. */
+export type MessageMemory = Pick<BufferPool, 'allocate' | 'release'>;
+
 /**
  * Encodes a message. The caller owns the bytes.
  *
  * @param pool allocates the bytes
  * @throws errors of the generated code for an invalid message
  */
-export function encode<T>(codec: Codec<T>, message: T, pool?: BufferPool): Buffer {
+export function encode<T>(codec: Codec<T>, message: T, pool?: MessageMemory): Buffer {
   const writer = kept ?? new NumberWriter();
   // After an error the writer contains part of a message.
   kept = undefined;
@@ -41,7 +44,7 @@ export function encode<T>(codec: Codec<T>, message: T, pool?: BufferPool): Buffe
  * Like `writer.finish()`, which always allocates. Uses private members of `@bufbuild/protobuf`
  * 2.17.0. outgoing.test.ts fails when they change.
  */
-function finishInto(pool: BufferPool, writer: BinaryWriter): Buffer {
+function finishInto(pool: MessageMemory, writer: BinaryWriter): Buffer {
   const written = writer as unknown as { readonly buffer: Uint8Array; pos: number };
   const bytes = pool.allocate(written.pos);
   bytes.set(written.buffer.subarray(0, written.pos));

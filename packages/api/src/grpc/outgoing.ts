@@ -1,8 +1,7 @@
 import type { Writable } from 'node:stream';
-import type { BufferPool } from '@commitlog/runtime';
 import { ApiError } from '../errors.js';
 import type { Codec } from '../service.js';
-import { encode } from './codec.js';
+import { encode, type MessageMemory } from './codec.js';
 
 /**
  * Maximum number of bytes that wait in this process for a slow reader. One message may exceed it.
@@ -16,7 +15,7 @@ const unsentBytesMax = 1_048_576;
 export class Outgoing<T> {
   readonly #stream: Writable;
   readonly #codec: Codec<T>;
-  readonly #pool: BufferPool | undefined;
+  readonly #pool: MessageMemory | undefined;
   #unsentBytes = 0;
   #waiting: Array<{ readonly resolve: () => void; readonly reject: (error: Error) => void }> = [];
   #over: Error | undefined;
@@ -26,7 +25,7 @@ export class Outgoing<T> {
    * @param stream takes encoded messages
    * @param pool memory for them. The stream must not use a message after its write has ended
    */
-  constructor(stream: Writable, codec: Codec<T>, pool?: BufferPool) {
+  constructor(stream: Writable, codec: Codec<T>, pool?: MessageMemory) {
     this.#stream = stream;
     this.#codec = codec;
     this.#pool = pool;

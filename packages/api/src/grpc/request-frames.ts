@@ -1,0 +1,67 @@
+import { BufferPool } from '@commitlog/runtime';
+import type { ChannelOptions, Client } from '@grpc/grpc-js';
+import type { MessageMemory } from './codec.js';
+
+/*
+ * gRPC sends five bytes before each message. To add them, grpc-js copies the message to a new
+ * buffer. With batches, that makes V8 collect the whole heap several times a second. So the
+ * requests of streams are encoded in reused memory, after space for these bytes.
+ */
+
+/** A byte that is 0 without compression, and the length as a u32, big-endian. */
+const prefixBytes = 5;
+
+const pool = new BufferPool(8 * 1024 * 1024);
+/** For each request in {@link requestMemory}, the same memory with the prefix. */
+const frames: WeakMap<Buffer, Buffer> = new WeakMap();
+
+/** Memory for the requests of all streams. Release a request when its write has ended. */
+export const requestMemory: MessageMemory = {
+  allocate(length) {
+    const frame = pool.allocate(prefixBytes + length);
+    frame[0] = 0;
+    frame.writeUInt32BE(length, 1);
+    const message = frame.subarray(prefixBytes);
+    frames.set(message, frame);
+    return message;
+  },
+  release(message) {
+    const frame = frames.get(message);
+    if (frame !== undefined) pool.release(frame);
+  },
+};
+
+/** With a buffer for retries, a write would end while grpc-js still needs its bytes. */
+export const requestFramesOptions: ChannelOptions = { 'grpc.retry_buffer_size': 0 };
+
+/**
+ * Members of grpc-js 1.14.7 that this file uses although they are not in its API.
+ * request-frames.test.ts fails when they change.
+ */
+interface Internals {
+  readonly internalChannel: {
+    /** The only filter is that for compression. */
+    readonly filterStackFactory: { readonly factories: readonly [{ createFilter(): CompressionFilter }] };
+  };
+}
+
+interface CompressionFilter {
+  readonly sendCompression: { writeMessage(message: Buffer, isCompressed: boolean): Buffer | Promise<Buffer> };
+}
+
+/**
+ * Makes a client send the requests in {@link requestMemory} without a copy. It must have
+ * {@link requestFramesOptions}.
+ */
+export function sendFramesInPlace(client: Client): void {
+  const [factory] = (client.getChannel() as unknown as Internals).internalChannel.filterStackFactory.factories;
+  const createFilter = factory.createFilter.bind(factory);
+  factory.createFilter = () => {
+    const filter = createFilter();
+    const { sendCompression } = filter;
+    const copy = sendCompression.writeMessage.bind(sendCompression);
+    sendCompression.writeMessage = (message, isCompressed) =>
+      (isCompressed ? undefined : frames.get(message)) ?? copy(message, isCompressed);
+    return filter;
+  };
+}

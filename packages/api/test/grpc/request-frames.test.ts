@@ -1,0 +1,49 @@
+import { expect, it, onTestFinished, vi } from 'vitest';
+import type { ChannelInit } from '../../src/index.js';
+import { failureOf, logClient, memoryLog, serve } from '../rig.js';
+
+/** Batches that differ in length and in each byte, and fit into the same memory. */
+function batchesOf(count: number, first = 0): Buffer[] {
+  return Array.from({ length: count }, (_, at) => Buffer.alloc(100_000 - at, first + at));
+}
+
+/** Appends the batches in one stream to a new server. Returns what that has received. */
+async function append(batches: readonly Buffer[], init: Partial<ChannelInit> = {}): Promise<Buffer[]> {
+  const received: Buffer[] = [];
+  const { target } = await serve(memoryLog(received));
+  const stream = logClient(target, init).append();
+  for (const batch of batches) await stream.write({ batch, log: '' });
+  stream.end();
+  for await (const _ of stream);
+  return received;
+}
+
+function expectSame(received: readonly Buffer[], sent: readonly Buffer[]): void {
+  expect(received.map((bytes) => sent.findIndex((batch) => batch.equals(bytes)))).toEqual([...sent.keys()]);
+}
+
+it.each([
+  ['the default options', {}],
+  ['options for retries', { 'grpc.enable_retries': 1, 'grpc.retry_buffer_size': 2 ** 24 }],
+  ['gzip', { 'grpc.default_compression_algorithm': 2 }],
+])('streams that share their memory deliver each request unchanged, with %s', async (_, options) => {
+  const [first, second] = [batchesOf(100), batchesOf(100, 100)];
+  const received = await Promise.all([append(first, { options }), append(second, { options })]);
+  expectSame(received[0], first);
+  expectSame(received[1], second);
+});
+
+it('a stream needs no new memory for each request', async () => {
+  const batches = batchesOf(100);
+  const allocators = [vi.spyOn(Buffer, 'allocUnsafe'), vi.spyOn(Buffer, 'allocUnsafeSlow')];
+  onTestFinished(() => void vi.restoreAllMocks());
+  expectSame(await append(batches), batches);
+  const long = allocators.flatMap(({ mock }) => mock.calls).filter(([bytes]) => bytes > 50_000);
+  // The server is in this process, and joins the parts of each request.
+  expect(long.length - batches.length).toBeLessThan(20);
+});
+
+it('a request above the limit of the channel is not sent', async () => {
+  const failure = await failureOf(append(batchesOf(1), { limits: { messageBytesMax: 50_000 } }));
+  expect(failure.message).toContain('larger than 50000');
+});
