@@ -10,6 +10,7 @@ FROM --platform=$BUILDPLATFORM $BUILD_IMAGE AS program
 WORKDIR /source
 COPY . .
 # The setup builds `dist`: the program of the npm package, which needs only @opentelemetry/api.
+# Its optional package @node-rs/crc32 depends on the architecture, so the next stage installs that.
 RUN npm run -s setup \
  && mkdir /program \
  && cp -RL --parents LICENSE dist node_modules/@opentelemetry/api /program \
@@ -18,6 +19,7 @@ RUN npm run -s setup \
 FROM --platform=$BUILDPLATFORM $BUILD_IMAGE AS system
 ARG TARGETARCH
 ARG NODE_VERSION=26.15.1
+ARG CRC32_VERSION=1.10.8
 WORKDIR /system
 # Merged directories, as in Debian. busybox provides a shell for scripts.
 RUN mkdir -p etc proc dev sys tmp usr/bin usr/lib usr/lib64 usr/local/bin var/lib /data/commitlog \
@@ -36,8 +38,10 @@ RUN dpkg --add-architecture "$TARGETARCH" \
       && dpkg-deb --fsys-tarfile "$name"_*.deb \
        | tar -x -C /system --keep-directory-symlink --exclude='./usr/share' --exclude='*/gconv' || exit 1; \
     done \
- && npm pack -s "node-linux-$(echo "$TARGETARCH" | sed 's/amd64/x64/')@$NODE_VERSION" \
+ && cpu=$(echo "$TARGETARCH" | sed 's/amd64/x64/') \
+ && npm pack -s "node-linux-$cpu@$NODE_VERSION" \
  && tar -x -f node-linux-*.tgz -C /system/usr/local/bin --strip-components=2 package/bin/node \
+ && npm install -s --no-save --ignore-scripts --prefix /system/opt/commitlog --cpu "$cpu" "@node-rs/crc32@$CRC32_VERSION" \
  && rm -rf /packages/* /var/lib/apt/lists/*
 
 FROM scratch

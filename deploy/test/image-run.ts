@@ -53,6 +53,7 @@ for (;;) {
 await shell('echo hello | commitlog produce --insecure');
 const records = await shell('commitlog consume --insecure');
 if (records !== 'hello\n') throw new Error(`expected the record "hello", found ${JSON.stringify(records)}`);
+if (node.output.includes('slower checksums')) throw new Error(`the node lacks a package: ${node.output}`);
 const status = await node.stop();
 if (status !== 0) throw new Error(`SIGTERM ended the node with status ${status}: ${node.output}`);
 // The kernel ends what is left with this process.

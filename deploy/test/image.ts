@@ -32,8 +32,11 @@ export async function checkImage(): Promise<{ readonly megabytes: number; readon
   const sizes: number[] = [];
   for (const [architecture, { elf, node }] of Object.entries(architectures)) {
     await withImage(architecture, async (image, bytes) => {
-      const machine = await elfMachineOf(join(image.root, 'usr/local/bin/node'));
-      if (machine !== elf) throw new Error(`Node.js in the image for ${architecture} is for the machine ${machine}`);
+      const crc32 = `opt/commitlog/node_modules/@node-rs/crc32-linux-${node}-gnu/crc32.linux-${node}-gnu.node`;
+      for (const path of ['usr/local/bin/node', crc32]) {
+        const machine = await elfMachineOf(join(image.root, path));
+        if (machine !== elf) throw new Error(`${path} in the image for ${architecture} is for the machine ${machine}`);
+      }
       if (bytes > bytesMax) throw new Error(`the image for ${architecture} has ${bytes} bytes, expected ${bytesMax}`);
       const variables = { IMAGE: JSON.stringify(image), COMMANDS: blockOf('## Container image', 'sh') };
       if (node === process.arch) await runIsolated('image-run.ts', variables);

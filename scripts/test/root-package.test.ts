@@ -4,9 +4,9 @@ import { expect, it } from 'vitest';
 import { root, workspacePackages } from '../workspace.mjs';
 
 type Versions = Readonly<Record<string, string>>;
-const manifest: { dependencies?: Versions; peerDependencies: Versions; devDependencies: Versions } = JSON.parse(
-  readFileSync(join(root, 'package.json'), 'utf8'),
-);
+type Manifest = Readonly<Record<'dependencies' | `${'dev' | 'optional' | 'peer'}Dependencies`, Versions>>;
+const manifestOf = (folder: string): Manifest => JSON.parse(readFileSync(join(root, folder, 'package.json'), 'utf8'));
+const manifest = manifestOf('.');
 
 const packages = workspacePackages();
 
@@ -30,5 +30,12 @@ it('the root package declares the third-party dependencies of its packages, in t
 it('the root package contains its dependencies, but for the one that it shares with applications', () => {
   // Some package managers install no peer dependencies.
   expect(manifest.dependencies).toEqual({ '@opentelemetry/api': '^1.0.0' });
-  expect(manifest.peerDependencies).toMatchObject(manifest.dependencies!);
+  expect(manifest.peerDependencies).toMatchObject(manifest.dependencies);
+});
+
+it('the root package and the image have the optional dependency of the agent, in the same version', () => {
+  const { optionalDependencies } = manifestOf('apps/agent');
+  expect(manifest.optionalDependencies).toEqual(optionalDependencies);
+  const [, version] = /^ARG CRC32_VERSION=(.*)$/m.exec(readFileSync(join(root, 'deploy/Dockerfile'), 'utf8')) ?? [];
+  expect(optionalDependencies).toEqual({ '@node-rs/crc32': version });
 });

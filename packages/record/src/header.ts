@@ -1,5 +1,5 @@
 import type { Buffer } from 'node:buffer';
-import { crc32 } from 'node:zlib';
+import { crc32OfBody } from './body-crc.js';
 import { BatchError } from './errors.js';
 import { crc32OfWords } from './header-crc.js';
 import { readInt64, readUint32, readUint64 } from './integers.js';
@@ -209,7 +209,7 @@ export function computeHeaderCrc(buffer: Buffer, at = 0): number {
 
 /** Computes bodyCrc: CRC-32 of the bytes from 64 to the end. The whole batch must be present. */
 export function computeBodyCrc(buffer: Buffer, at = 0): number {
-  return crc32(buffer.subarray(at + headerBytes, at + lengthOf(buffer, at)));
+  return crc32OfBody(buffer.subarray(at + headerBytes, at + lengthOf(buffer, at)));
 }
 
 function isBatchType(type: number): type is BatchType {

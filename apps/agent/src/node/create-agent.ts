@@ -6,6 +6,7 @@ import { resolveConfiguration } from '../configuration/configuration.js';
 import type { Configuration, SettingPath } from '../configuration/settings.js';
 import type { Logger } from '../observability/logger.js';
 import { descriptorsMax } from './descriptors.js';
+import { useFastCrc32 } from './fast-crc.js';
 import { nodeHostNames } from './host-names.js';
 import { serveHttp } from './http.js';
 import { openLogOutput } from './log-output.js';
@@ -43,6 +44,7 @@ export function createAgent(settings: AgentSettings, options: CreateAgentOptions
 /** Creates an agent with a complete configuration. */
 export function agentOf(configuration: Configuration, options: CreateAgentOptions = {}): Agent {
   const { logger = openLogOutput({ level: configuration['log-level'] }).logger, onFailed } = options;
+  useFastCrc32(logger);
   return new Agent(configuration, {
     files: patientFiles(nodeFiles, nodeClock),
     clock: nodeClock,
