@@ -15,8 +15,9 @@ export function becomeFollower(raft: Raft, term: Term, leader: MemberId | null, 
   const wasLeader = raft.isLeader;
   const isNewTerm = term > raft.term;
   if (isNewTerm) enterTerm(raft, term);
-  // There is a leader, or a candidate that needs time to win.
-  const endsUrgency = raft.isElectionUrgent && (leader !== null || isNewTerm);
+  // There is a leader, or a candidate that needs time to win. A short timeout can outlast the
+  // urgent period in which it was drawn.
+  const endsUrgency = Number.isFinite(raft.urgentUntilMs) && (leader !== null || isNewTerm);
   if (endsUrgency) raft.urgentUntilMs = Number.NEGATIVE_INFINITY;
   // A follower without a leader keeps its election timeout. Otherwise requests from a member that
   // cannot win could prevent the only election that could be won (§5.2). But with the short

@@ -66,6 +66,20 @@ test('a member that has just started gives a candidate time to win, also without
   expect(lab.role).toBe('pre-candidate');
 });
 
+test('a candidate also gets that time just after the urgent elections of a member have ended', () => {
+  const lab = new Lab({ log: [1, 1] });
+  lab.receive('heartbeat', 3, { term: 1, round: 1, commit: 0 });
+  while (lab.role === 'follower') lab.pass(1);
+  lab.pass(98);
+  // It waits with a short timeout, of which 2 ms are within the urgent period.
+  for (const voter of [2, 3]) lab.receive('pre-vote-refused', voter, { term: 1, askedTerm: 2 });
+  expect(lab.role).toBe('follower');
+  lab.pass(5);
+  lab.receive('request-vote', 2, { term: 2, lastIndex: 1, lastTerm: 1, isTransfer: false });
+  lab.pass(95);
+  expect(lab.role).toBe('follower');
+});
+
 test('a learner has no leader after an election timeout without one, and follows the next', () => {
   const lab = new Lab({ id: 4, learners: [member(4)] });
   lab.receive('heartbeat', 2, { term: 1, round: 1, commit: 0 });
