@@ -1,4 +1,3 @@
-import { createRequire } from 'node:module';
 import { type Crc32, useCrc32 } from '@commitlog/record';
 import type { Logger } from '../observability/logger.js';
 
@@ -8,7 +7,8 @@ import type { Logger } from '../observability/logger.js';
  */
 export function useFastCrc32(logger: Logger): void {
   try {
-    const require = createRequire(import.meta.url);
+    // An import of `createRequire` would collide with the one that bundles often begin with.
+    const require = process.getBuiltinModule('node:module').createRequire(import.meta.url);
     useCrc32((require('@node-rs/crc32') as { readonly crc32: Crc32 }).crc32);
   } catch (error) {
     const [reason] = String(error).split('\n');
