@@ -1,10 +1,10 @@
-import { type ChannelCredentials, Client } from '@grpc/grpc-js';
+import type { ChannelCredentials } from '@grpc/grpc-js';
 import type { ServiceDefinition } from '../service.js';
 import { type Caller, clientOf, type ServiceClient } from './client.js';
 import { boundConnections, shareConnections } from './connector.js';
 import { channelOptions, defaultDeadline, type Limits, limitsOf } from './limits.js';
 import type { CallObserver } from './observer.js';
-import { requestFramesOptions, sendFramesInPlace } from './request-frames.js';
+import { createClient } from './request-frames.js';
 
 export interface ChannelInit {
   /** `host:port`, or another target for which a resolver is registered. */
@@ -44,9 +44,7 @@ export class ApiChannel {
   /** @throws RangeError for limits or a deadline out of range */
   constructor(init: ChannelInit, { credentials, observers = [], connectionsOf }: ChannelComponents) {
     const limits = limitsOf(init.limits);
-    const options = { ...channelOptions(limits), ...init.options, ...requestFramesOptions };
-    const grpc = new Client(init.target, credentials, options);
-    sendFramesInPlace(grpc);
+    const grpc = createClient(init.target, credentials, { ...channelOptions(limits), ...init.options });
     this.#errors = connectionsOf === undefined ? new Map() : connectionsOf.#errors;
     if (connectionsOf !== undefined) shareConnections(grpc, connectionsOf.#caller.grpc);
     else {

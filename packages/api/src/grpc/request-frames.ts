@@ -1,5 +1,5 @@
 import { BufferPool } from '@commitlog/runtime';
-import type { ChannelOptions, Client } from '@grpc/grpc-js';
+import { type ChannelCredentials, type ChannelOptions, Client } from '@grpc/grpc-js';
 import type { MessageMemory } from './codec.js';
 
 /*
@@ -31,9 +31,6 @@ export const requestMemory: MessageMemory = {
   },
 };
 
-/** With a buffer for retries, a write would end while grpc-js still needs its bytes. */
-export const requestFramesOptions: ChannelOptions = { 'grpc.retry_buffer_size': 0 };
-
 /**
  * Members of grpc-js 1.14.7 that this file uses although they are not in its API.
  * request-frames.test.ts fails when they change.
@@ -49,11 +46,17 @@ interface CompressionFilter {
   readonly sendCompression: { writeMessage(message: Buffer, isCompressed: boolean): Buffer | Promise<Buffer> };
 }
 
-/**
- * Makes a client send the requests in {@link requestMemory} without a copy. It must have
- * {@link requestFramesOptions}.
- */
-export function sendFramesInPlace(client: Client): void {
+/** Creates a client that sends the requests in {@link requestMemory} without a copy, if it can. */
+export function createClient(target: string, credentials: ChannelCredentials, options: ChannelOptions): Client {
+  // Retries need copies.
+  if (options['grpc.enable_retries'] !== 0) return new Client(target, credentials, options);
+  // Even without retries, their buffer would end a write while grpc-js still needs its bytes.
+  const client = new Client(target, credentials, { ...options, 'grpc.retry_buffer_size': 0 });
+  sendFramesInPlace(client);
+  return client;
+}
+
+function sendFramesInPlace(client: Client): void {
   const [factory] = (client.getChannel() as unknown as Internals).internalChannel.filterStackFactory.factories;
   const createFilter = factory.createFilter.bind(factory);
   factory.createFilter = () => {

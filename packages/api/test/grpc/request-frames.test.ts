@@ -1,6 +1,6 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
-import type { ChannelInit } from '../../src/index.js';
-import { failureOf, logClient, memoryLog, serve } from '../rig.js';
+import { ApiError, type ChannelInit } from '../../src/index.js';
+import { failureOf, logClient, memoryLog, produceRequest, serve } from '../rig.js';
 
 /** Batches that differ in length and in each byte, and fit into the same memory. */
 function batchesOf(count: number, first = 0): Buffer[] {
@@ -24,7 +24,8 @@ function expectSame(received: readonly Buffer[], sent: readonly Buffer[]): void 
 
 it.each([
   ['the default options', {}],
-  ['options for retries', { 'grpc.enable_retries': 1, 'grpc.retry_buffer_size': 2 ** 24 }],
+  ['retries', { 'grpc.enable_retries': 1 }],
+  ['a buffer for retries', { 'grpc.retry_buffer_size': 2 ** 24 }],
   ['gzip', { 'grpc.default_compression_algorithm': 2 }],
 ])('streams that share their memory deliver each request unchanged, with %s', async (_, options) => {
   const [first, second] = [batchesOf(100), batchesOf(100, 100)];
@@ -46,4 +47,19 @@ it('a stream needs no new memory for each request', async () => {
 it('a request above the limit of the channel is not sent', async () => {
   const failure = await failureOf(append(batchesOf(1), { limits: { messageBytesMax: 50_000 } }));
   expect(failure.message).toContain('larger than 50000');
+});
+
+it('a channel with options for retries repeats a call that has sent its request', async () => {
+  let calls = 0;
+  const produce = (): { offset: bigint } => {
+    calls += 1;
+    if (calls === 1) throw new ApiError('UNAVAILABLE', 'not yet');
+    return { offset: 7n };
+  };
+  const backoff = { initialBackoff: '0.01s', maxBackoff: '0.01s', backoffMultiplier: 1 };
+  const retryPolicy = { maxAttempts: 2, retryableStatusCodes: ['UNAVAILABLE'], ...backoff };
+  const config = JSON.stringify({ methodConfig: [{ name: [{ service: 'log.v1.Log' }], retryPolicy }] });
+  const options = { 'grpc.enable_retries': 1, 'grpc.service_config': config };
+  const client = logClient((await serve({ produce })).target, { options });
+  expect(await client.produce(produceRequest('tea'))).toMatchObject({ offset: 7n });
 });
