@@ -1,6 +1,7 @@
 import type { Socket } from 'node:net';
 import { ApiError } from '../errors.js';
 import { decodeStatus, encodeStatus, fromStatus, toStatus } from '../status.js';
+import { readChunks } from './read-chunks.js';
 import { checkRegularly } from './regular-checks.js';
 
 /** The name of framed connections in a TLS handshake (ALPN, RFC 7301). */
@@ -51,7 +52,7 @@ export class SocketFrames implements Frames {
   readonly #ended: Promise<never>;
   #end!: (error: unknown) => void;
   #isOver = false;
-  /** The header or the frame that is arriving in several chunks. */
+  /** The header or the frame that is arriving. */
   #partial: Buffer | undefined;
   #filled = 0;
   /** The header of the next frame, once it has arrived. */
@@ -88,7 +89,7 @@ export class SocketFrames implements Frames {
   }
 
   receive(onFrame: (frame: Buffer) => void): Promise<never> {
-    this.#socket.on('data', (chunk: Buffer) => {
+    readChunks(this.#socket, (chunk) => {
       this.#silentChecks = 0;
       try {
         this.#take(chunk, onFrame);
@@ -96,7 +97,6 @@ export class SocketFrames implements Frames {
         this.#end(error);
       }
     });
-    this.#socket.resume();
     return this.#ended;
   }
 
@@ -131,21 +131,19 @@ export class SocketFrames implements Frames {
     this.#socket.uncork();
   }
 
-  /** Divides the received bytes into headers and frames. */
+  /** Copies the received bytes into headers and frames. */
   #take(chunk: Buffer, onFrame: (frame: Buffer) => void): void {
     for (let at = 0; at < chunk.length && !this.#isOver; ) {
       const wanted = this.#header === undefined ? headerBytes : this.#header % errorFlag;
-      let whole = chunk.subarray(at, at + wanted - this.#filled);
-      at += whole.length;
-      if (whole.length < wanted) {
-        this.#partial ??= Buffer.allocUnsafe(wanted);
-        this.#partial.set(whole, this.#filled);
-        this.#filled += whole.length;
-        if (this.#filled < wanted) return;
-        whole = this.#partial;
-        this.#partial = undefined;
-        this.#filled = 0;
-      }
+      const part = chunk.subarray(at, at + wanted - this.#filled);
+      const whole = this.#partial ?? Buffer.allocUnsafe(wanted);
+      whole.set(part, this.#filled);
+      at += part.length;
+      this.#filled += part.length;
+      this.#partial = whole;
+      if (this.#filled < wanted) return;
+      this.#partial = undefined;
+      this.#filled = 0;
       const header = this.#header;
       this.#header = header === undefined ? this.#checked(whole.readUInt32BE()) : undefined;
       if (header === undefined) continue;

@@ -84,6 +84,15 @@ describe('framed connections', () => {
     expect(received.map((frame) => [...frame])).toEqual([[7, 8], [9]]);
   });
 
+  it('do not change a frame when later ones arrive', async () => {
+    const { frames, received } = await open((await plainServer()).target);
+    for (const [count, text] of ['one', 'two', 'six'].entries()) {
+      frames.send([Buffer.from(text)]);
+      await eventually(() => received.length > count, 'the frame is back');
+    }
+    expect(received.map(String)).toEqual(['one', 'two', 'six']);
+  });
+
   it('end with the error of the handler, and hide its defects', async () => {
     const defect = new Error('a secret');
     const { target, defects } = await plainServer((frames) =>
