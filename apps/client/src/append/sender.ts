@@ -272,7 +272,11 @@ export class Sender {
 
   /** A leader was elected or can be reached again, so there is no need to wait any longer. */
   leaderReady(): void {
-    if (this.#phase !== 'waiting') return;
+    if (this.#phase !== 'waiting') {
+      // A refusal from before this news may still arrive.
+      this.#backoff.reset();
+      return;
+    }
     const wasRefused = this.#inFlight.isEmpty;
     this.#retry();
     // Appends that began during the election do not wait for another round trip. But if a batch

@@ -254,6 +254,25 @@ test('sends again as soon as a leader is ready, however often it has tried', asy
   expect(appended).toEqual({ offset: 0 });
 });
 
+test.each(['open', 'append'])('does not wait long if a leader is ready before the refusal of an %s', async (step) => {
+  const { sender, wire, clock, opened } = openSender({ deadlineMs: 60_000 });
+  outcomeOf(sender.append({ value: Buffer.from('a') }));
+  await clock.pass(0);
+  if (step === 'append') opened();
+  const refusal = new ApiError('NO_LEADER', 'no leader');
+  const refuse = (): void => (step === 'open' ? sender.openFailed(refusal) : sender.answered(refusal));
+  const requests = (): number => wire.opens + wire.sent.length;
+  for (let tries = 0; tries < 10; tries += 1) {
+    refuse();
+    await clock.pass(1000);
+  }
+  const before = requests();
+  sender.leaderReady();
+  refuse();
+  await clock.pass(20);
+  expect(requests()).toBe(before + 1);
+});
+
 describe('a log that does not exist', () => {
   const missing = () => new ApiError('LOG_NOT_FOUND', 'there is no log "orders"');
   const refusal = { code: 'LOG_NOT_FOUND', outcome: 'not-applied' };
