@@ -14,7 +14,7 @@ let crc32OfLong: Crc32 = crc32;
  * @throws Error if it differs from `zlib.crc32` for a sample. The previous function stays then
  */
 export function useCrc32(faster: Crc32): void {
-  // It begins and ends within a word, and the highest bit of its checksum is set.
+  // The sample is not aligned to words, and its checksum would be negative as a signed number.
   const sample = new Uint8Array(longBytesMin + 6).map((_, at) => at % 223).subarray(3);
   const [expected, found] = [crc32(sample), faster(sample)];
   if (found !== expected) throw new Error(`expected the CRC-32 ${expected} for a sample, got ${found}`);

@@ -4,7 +4,7 @@ import { type Caller, clientOf, type ServiceClient } from './client.js';
 import { boundConnections, shareConnections } from './connector.js';
 import { channelOptions, defaultDeadline, type Limits, limitsOf } from './limits.js';
 import type { CallObserver } from './observer.js';
-import { createClient } from './request-frames.js';
+import { createClient } from './request-memory.js';
 
 export interface ChannelInit {
   /** `host:port`, or another target for which a resolver is registered. */

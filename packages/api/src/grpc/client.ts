@@ -15,7 +15,7 @@ import { incoming, once } from './incoming.js';
 import { timerMsMax } from './limits.js';
 import { type CallObserver, Observation } from './observer.js';
 import { Outgoing } from './outgoing.js';
-import { requestMemory } from './request-frames.js';
+import { requestMemory } from './request-memory.js';
 import { fromTrailer, type Trailer } from './trailer.js';
 
 /** Options of a call. */

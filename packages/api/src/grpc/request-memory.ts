@@ -13,27 +13,27 @@ const prefixBytes = 5;
 
 const pool = new BufferPool(8 * 1024 * 1024);
 /** For each request in {@link requestMemory}, the same memory with the prefix. */
-const frames: WeakMap<Buffer, Buffer> = new WeakMap();
+const prefixed: WeakMap<Buffer, Buffer> = new WeakMap();
 
 /** Memory for the requests of all streams. Release a request when its write has ended. */
 export const requestMemory: MessageMemory = {
   allocate(length) {
-    const frame = pool.allocate(prefixBytes + length);
-    frame[0] = 0;
-    frame.writeUInt32BE(length, 1);
-    const message = frame.subarray(prefixBytes);
-    frames.set(message, frame);
+    const whole = pool.allocate(prefixBytes + length);
+    whole[0] = 0;
+    whole.writeUInt32BE(length, 1);
+    const message = whole.subarray(prefixBytes);
+    prefixed.set(message, whole);
     return message;
   },
   release(message) {
-    const frame = frames.get(message);
-    if (frame !== undefined) pool.release(frame);
+    const whole = prefixed.get(message);
+    if (whole !== undefined) pool.release(whole);
   },
 };
 
 /**
  * Members of grpc-js 1.14.7 that this file uses although they are not in its API.
- * request-frames.test.ts fails when they change.
+ * request-memory.test.ts fails when they change.
  */
 interface Internals {
   readonly internalChannel: {
@@ -52,11 +52,11 @@ export function createClient(target: string, credentials: ChannelCredentials, op
   if (options['grpc.enable_retries'] !== 0) return new Client(target, credentials, options);
   // Even without retries, their buffer would end a write while grpc-js still needs its bytes.
   const client = new Client(target, credentials, { ...options, 'grpc.retry_buffer_size': 0 });
-  sendFramesInPlace(client);
+  sendWithoutCopy(client);
   return client;
 }
 
-function sendFramesInPlace(client: Client): void {
+function sendWithoutCopy(client: Client): void {
   const [factory] = (client.getChannel() as unknown as Internals).internalChannel.filterStackFactory.factories;
   const createFilter = factory.createFilter.bind(factory);
   factory.createFilter = () => {
@@ -64,7 +64,7 @@ function sendFramesInPlace(client: Client): void {
     const { sendCompression } = filter;
     const copy = sendCompression.writeMessage.bind(sendCompression);
     sendCompression.writeMessage = (message, isCompressed) =>
-      (isCompressed ? undefined : frames.get(message)) ?? copy(message, isCompressed);
+      (isCompressed ? undefined : prefixed.get(message)) ?? copy(message, isCompressed);
     return filter;
   };
 }
