@@ -34,6 +34,12 @@ export const protocolNumbers = {
   sharedGroups: 10,
   /** Frames without JSON for an append and its acknowledgement. */
   shortFrames: 11,
+  /** Deleted logs that are sealed in their Raft group. */
+  seals: 12,
+  /** Nodes that recognise an older copy of a data directory. */
+  olderCopies: 12,
+  /** Checksums of replicas, and stopped logs that continue from one replica. */
+  logRecovery: 12,
 } as const;
 
 /** The protocol numbers that this release knows, both included. */
