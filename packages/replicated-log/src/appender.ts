@@ -4,7 +4,7 @@ import { indexOf, plainLengthOf } from '@commitlog/record';
 import type { AppendTurns } from './append-turns.js';
 import type { BatchFormat } from './batch-format.js';
 import { encodeMetadata, encodeRegistration, encodeTrim } from './control-batches.js';
-import { closed, frozen, notLeader, outcomeError, ReplicatedLogError, removed } from './errors.js';
+import { closed, frozen, metadataMismatch, notLeader, outcomeError, ReplicatedLogError, removed } from './errors.js';
 import { type BatchPosition, InFlight } from './in-flight.js';
 import { type AppendedLog, Leadership } from './leadership.js';
 import type { LogState } from './log-state.js';
@@ -15,6 +15,7 @@ export interface DataToAppend {
   readonly batch: Buffer;
   readonly subject: string;
   readonly expectedOffset: number | undefined;
+  readonly expectedMetadata: string | undefined;
   /** The batch contains an HTTP request. */
   readonly isRequest?: boolean;
 }
@@ -358,7 +359,8 @@ function judgementOf({ log, wanted }: Waiting, reign: Reign): Judgement {
 function judgementByContent(log: AppendedLog, wanted: Wanted, reign: Reign): Judgement {
   if (wanted.kind === 'open') return reign.judgeOpening(wanted.owner);
   if (wanted.kind !== 'data') return { kind: 'propose' };
-  const { batch, subject, expectedOffset, isRequest } = wanted;
+  const { batch, subject, expectedOffset, expectedMetadata = log.state.metadata, isRequest } = wanted;
+  if (expectedMetadata !== log.state.metadata) return { kind: 'refuse', error: metadataMismatch() };
   return bounded(log, batch, isRequest ? reign.judgeRequest(batch) : reign.judge(batch, subject, expectedOffset));
 }
 

@@ -36,6 +36,8 @@ export type ReplicatedLogErrorCode =
    * read the new records first.
    */
   | 'offset-mismatch'
+  /** The log does not have the expected metadata. Nothing was appended: read the metadata again. */
+  | 'metadata-mismatch'
   /** The log was closed, and ends at `end`. Nothing was appended, and nothing ever will be. */
   | 'log-closed'
   /**
@@ -130,6 +132,11 @@ export function notLeader(leader: MemberId | null): ReplicatedLogError {
 export function frozen(): ReplicatedLogError {
   const message = 'the log moves to another Raft group, so nothing was appended: try again in a moment';
   return new ReplicatedLogError('not-leader', message, { leader: null });
+}
+
+export function metadataMismatch(): ReplicatedLogError {
+  const message = 'the metadata of the log has changed, so nothing was appended: try again';
+  return new ReplicatedLogError('metadata-mismatch', message);
 }
 
 export function removed(end: number): ReplicatedLogError {

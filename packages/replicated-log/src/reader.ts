@@ -209,6 +209,8 @@ export class Reader {
       const message = 'no leader has confirmed the end of the log: try again, or read without this confirmation';
       throw new ReplicatedLogError('unconfirmed', message, { cause });
     }
+    // The entries that were applied meanwhile may have removed the log.
+    this.#requireOpen();
   }
 
   #requireOpen(): void {

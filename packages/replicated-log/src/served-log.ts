@@ -26,6 +26,11 @@ export interface AppendOptions {
    * retry of a batch that is in the log is answered regardless of this option.
    */
   readonly expectedOffset?: number;
+  /**
+   * The metadata on which the caller has based the append. Nothing is appended if the leader has
+   * applied another one. That includes every change that was answered before the call.
+   */
+  readonly expectedMetadata?: string | undefined;
   /** The subject that appends, for which the batch's producer was opened. Default: empty. */
   readonly subject?: string;
   /** Stops waiting when it is aborted. A batch that was already proposed may still be appended. */
@@ -208,11 +213,11 @@ export class ServedLog {
    */
   async append(batch: Buffer, options: AppendOptions = {}): Promise<AppendResult> {
     requireOptions(options);
-    const { expectedOffset, subject = '', signal } = options;
+    const { expectedOffset, expectedMetadata, subject = '', signal } = options;
     if (!Buffer.isBuffer(batch))
       throw new ReplicatedLogError('invalid', 'expected a batch in a Buffer: make one with encodeBatch');
     if (expectedOffset !== undefined) requireWhole('expectedOffset', expectedOffset);
-    const appended = await this.#with.appender.append({ batch, subject, expectedOffset }, signal);
+    const appended = await this.#with.appender.append({ batch, subject, expectedOffset, expectedMetadata }, signal);
     const { baseOffset, term, appendTime, isDuplicate } = appended;
     return { baseOffset, term, appendTime, isDuplicate, offset: baseOffset, time: appendTime };
   }
@@ -224,8 +229,11 @@ export class ServedLog {
    * @param batch from `encodeRequest`. The log owns it from now on
    * @throws BatchError, ReplicatedLogError as `append` does
    */
-  async appendRequest(batch: Buffer, { signal }: Pick<AppendOptions, 'signal'> = {}): Promise<RequestResult> {
-    const wanted = { batch, subject: '', expectedOffset: undefined, isRequest: true };
+  async appendRequest(
+    batch: Buffer,
+    { expectedMetadata, signal }: Pick<AppendOptions, 'expectedMetadata' | 'signal'> = {},
+  ): Promise<RequestResult> {
+    const wanted = { batch, subject: '', expectedOffset: undefined, expectedMetadata, isRequest: true };
     try {
       const { baseOffset } = await this.#with.appender.append(wanted, signal);
       return { outcome: 'appended', end: baseOffset + countOf(batch), isClosed: changeOf(batch)?.close ?? false };

@@ -33,6 +33,7 @@ export function toApiError(error: unknown, leaderHint: (node: string) => LeaderH
       return notLeader(leader, leader === undefined ? retryAfterMs : undefined);
     }
     case 'not-applied':
+    case 'metadata-mismatch':
     case 'unconfirmed':
       return new ApiError('NO_LEADER', message, { ...values, retryAfterMs });
     case 'no-space':
