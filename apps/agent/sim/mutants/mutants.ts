@@ -92,9 +92,9 @@ export const mutants: readonly Mutant[] = [
     trap: 'the data of a deleted log is not kept for a day',
     patches: [
       {
-        file: 'apps/agent/src/logs/placer.ts',
-        find: "return log.state === 'deleted' && nowMs - (log.deletedMs ?? nowMs) >= this.#init.keepDeletedMs;",
-        replace: "return log.state === 'deleted';",
+        file: 'apps/agent/src/logs/purges.ts',
+        find: 'deletedMs + this.#init.keepDeletedMs',
+        replace: 'deletedMs',
       },
     ],
   },
@@ -103,14 +103,9 @@ export const mutants: readonly Mutant[] = [
     trap: 'a purged log disappears from the catalog, and a node that was down keeps its data',
     patches: [
       {
-        file: 'apps/agent/src/logs/placer.ts',
-        find: "if (log.state === 'purged') return isStoredNowhere(entry) || abandoned(replicas, nodes).length > 0;",
-        replace: "if (log.state === 'purged') return true;",
-      },
-      {
-        file: 'apps/agent/src/logs/placer.ts',
-        find: 'if (!isStoredNowhere(entry)) return { result: undefined };',
-        replace: '',
+        file: 'apps/agent/src/logs/purges.ts',
+        find: 'return replicas.length === 0 && log.carrier === undefined;',
+        replace: "return log.state === 'purged' || (replicas.length === 0 && log.carrier === undefined);",
       },
     ],
   },
@@ -119,8 +114,8 @@ export const mutants: readonly Mutant[] = [
     trap: 'a log that is undeleted at the same time is purged, or two changes of its replicas overlap',
     patches: [
       {
-        file: 'apps/agent/src/logs/placer.ts',
-        find: '      if: [\n        { key, modRevision: revision },\n        ...replicas.map(({ replica, revision: modRevision }) => ({ key: keys.replica(replica), modRevision })),\n      ],\n',
+        file: 'apps/agent/src/logs/catalog-records.ts',
+        find: '    if: [\n      { key, modRevision: revision },\n      ...replicas.map(({ replica, revision: modRevision }) => ({ key: keys.replica(replica), modRevision })),\n    ],\n',
         replace: '',
       },
     ],
@@ -176,8 +171,8 @@ export const mutants: readonly Mutant[] = [
     patches: [
       {
         file: 'apps/agent/src/logs/catalog.ts',
-        find: 'from ??= revision + 1;',
-        replace: 'from ??= revision + 5;',
+        find: 'from ??= page.revision + 1;',
+        replace: 'from ??= page.revision + 5;',
       },
     ],
   },

@@ -21,10 +21,7 @@ import {
 import type { LogIndex } from './log-index.js';
 import { Office } from './office.js';
 
-/**
- * Maximum number of groups and cursors. Each takes at most 640 bytes, so all of them stay below
- * half of the store's limit, and logs can always be created and deleted.
- */
+/** Maximum number of groups and cursors. They fit their share of the store (`budgets.ts`). */
 export const cursorsMax = 200_000;
 const recountMs = 10_000;
 /**

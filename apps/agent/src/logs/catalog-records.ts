@@ -1,5 +1,5 @@
 import { isLogName } from '@commitlog/api';
-import type { KeyValue, Operation, ReadOptions } from '@commitlog/kv';
+import type { KeyValue, Operation, ReadOptions, Transaction } from '@commitlog/kv';
 import { type MemberId, memberId } from '@commitlog/raft';
 import { bufferOf } from '@commitlog/runtime';
 import * as z from 'zod';
@@ -49,6 +49,8 @@ const logRecord = z.looseObject({
   name: z.string(),
   group: z.string(),
   carrier: z.string().exactOptional(),
+  formerCarrier: z.string().exactOptional(),
+  isUrgent: z.boolean().exactOptional(),
   isCarrier: z.boolean().exactOptional(),
   settings: z.looseObject({
     replicas: z.union([z.literal(1), z.literal(3), z.literal(5)]),
@@ -101,6 +103,22 @@ export function encodeReplica({ id: _id, log: _log, ...record }: CatalogReplica)
 
 export function putReplica(replica: CatalogReplica): Operation {
   return { kind: 'put', key: keys.replica(replica), value: encodeReplica(replica) };
+}
+
+/**
+ * Changes a log only if neither it nor one of its replicas has changed. The log's record is always
+ * written, so that of two changes that add or remove replicas only one takes effect.
+ */
+export function entryChange({ log, revision, replicas }: StoredEntry, operations: readonly Operation[]): Transaction {
+  const key = keys.log(log.id);
+  const isWritten = operations.some((operation) => 'key' in operation && operation.key === key);
+  return {
+    if: [
+      { key, modRevision: revision },
+      ...replicas.map(({ replica, revision: modRevision }) => ({ key: keys.replica(replica), modRevision })),
+    ],
+    do: isWritten ? operations : [...operations, { kind: 'put', key, value: encodeLog(log) }],
+  };
 }
 
 export function decodeLog({ key, value }: KeyValue): CatalogLog {

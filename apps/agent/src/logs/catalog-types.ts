@@ -47,6 +47,10 @@ export interface CatalogLog {
    * founders too, it is about to move to them. They serve it once this field is gone.
    */
   readonly carrier?: string;
+  /** The id of the carrier that the log has left. Its files may still contain the first records. */
+  readonly formerCarrier?: string;
+  /** The log was purged on request, so its carrier erases the records at once, not within a day. */
+  readonly isUrgent?: boolean;
   /** A hidden log without records, whose Raft group stores small logs. Clients cannot name it. */
   readonly isCarrier?: boolean;
   readonly settings: LogSettings;
@@ -177,6 +181,11 @@ export interface Catalog {
   /** @param as another name, if the old one is taken */
   undelete(id: string, as?: string, options?: Cancellation): Promise<CatalogLog>;
   /**
+   * Makes the nodes erase a deleted log now. Fails with `not-found` if it is purged already, and
+   * with `exists` if it is not deleted under this name.
+   */
+  purge(log: Pick<CatalogLog, 'id' | 'name'>, options?: Cancellation): Promise<CatalogLog>;
+  /**
    * Chooses the replicas of a log, if it has none yet. Called by the first append.
    *
    * @param first the node that should lead at first, if it stores the log. Default: any
@@ -184,7 +193,7 @@ export interface Catalog {
   activate(id: string, first?: string): Promise<CatalogEntry>;
   /**
    * Every log except `default`, and every carrier, with the replicas that serve it, as this node's
-   * copy has them.
+   * copy has them. Deleted logs are included only if they have replicas of their own.
    */
   entries(): AsyncIterable<CatalogEntry>;
   /**

@@ -1,6 +1,6 @@
 import { defaultLog } from '@commitlog/api';
 import { defaultContentType } from '@commitlog/http';
-import { type Change, KvError, type Operation, type ReadOptions, type Transaction } from '@commitlog/kv';
+import { type Change, KvError, type Operation, type Transaction } from '@commitlog/kv';
 import { sleep } from '@commitlog/runtime';
 import { newId } from '../identity/data-directory.js';
 import { pagesOf } from '../system/pages.js';
@@ -46,11 +46,14 @@ import {
   settingsText,
 } from './log-settings.js';
 import { findPartitions, partitionNames } from './partitions.js';
+import { urgentPurge } from './purges.js';
 import { type Plan, transact } from './transact.js';
 
 export interface SystemCatalogComponents extends ActivationComponents {
   /** Describes `default`, which every cluster has, and which is not in the store. */
   readonly defaultEntry: () => CatalogEntry;
+  /** Pass the same one to all catalogs of a node. Default: one of its own. */
+  readonly count?: LogCount;
 }
 
 type ListOptions = Parameters<Catalog['list']>[0];
@@ -72,7 +75,7 @@ export class SystemCatalog implements Catalog {
   constructor(components: SystemCatalogComponents) {
     this.#with = components;
     this.#store = components.store;
-    this.#count = new LogCount(components);
+    this.#count = components.count ?? new LogCount({}, components);
     this.#activation = new Activation(components);
   }
 
@@ -230,6 +233,7 @@ export class SystemCatalog implements Catalog {
         const message = `"${log.name}" expired at ${new Date(expiresAtMs).toISOString()}, so it cannot be undeleted`;
         throw new CatalogError('invalid', message, { field: 'log' });
       }
+      await this.#count.requireRoomAgain(name);
       const undeleted: CatalogLog = { ...log, name, state: isPlaced(log) ? 'active' : 'created' };
       return {
         result: undeleted,
@@ -245,6 +249,22 @@ export class SystemCatalog implements Catalog {
           ],
         },
       };
+    });
+  }
+
+  async purge({ id, name }: Pick<CatalogLog, 'id' | 'name'>, options: Cancellation = {}): Promise<CatalogLog> {
+    return await this.#transact(options, async () => {
+      const found = await this.#read(id);
+      if (found === undefined || found.log.state === 'purged') {
+        throw new CatalogError('not-found', `there is no deleted log with the id "${id}": it may be purged already`);
+      }
+      if (found.log.state !== 'deleted' || found.log.name !== name) {
+        throw new CatalogError(
+          'exists',
+          `the log with the id "${id}" is not a deleted log "${name}": it was not purged`,
+        );
+      }
+      return { result: found.log, transaction: urgentPurge(found) };
     });
   }
 
@@ -274,9 +294,10 @@ export class SystemCatalog implements Catalog {
     const options = { ...ownCopy, ...(signal && { signal }) };
     for (;;) {
       let from: number | undefined;
-      yield* this.#all(options, (revision) => {
-        from ??= revision + 1;
-      });
+      for await (const page of pagesOf({ prefix: prefixes.logs, ...options }, this.#with)) {
+        from ??= page.revision + 1;
+        yield* this.#entries(page.entries.map(({ key }) => key.slice(prefixes.logs.length)));
+      }
       try {
         for await (const { events } of this.#store.watch({ from: from!, ...(signal && { signal }) })) {
           yield* this.#changed(events);
@@ -302,18 +323,14 @@ export class SystemCatalog implements Catalog {
   }
 
   async *entries(): AsyncGenerator<CatalogEntry, void, undefined> {
-    for await (const entry of this.#all(ownCopy)) yield await servedEntry(this.#store, entry);
-  }
-
-  /** @param onPage called with the revision of each page, before its logs */
-  async *#all(
-    options: ReadOptions,
-    onPage?: (revision: number) => void,
-  ): AsyncGenerator<CatalogEntry, void, undefined> {
-    for await (const page of pagesOf({ prefix: prefixes.logs, ...options }, this.#with)) {
-      onPage?.(page.revision);
-      yield* this.#entries(page.entries.map(({ key }) => key.slice(prefixes.logs.length)));
+    // Most deleted logs have neither a name nor replicas, so their number does not matter here.
+    const ids = new Set<string>();
+    for (const prefix of [prefixes.names, prefixes.replicas]) {
+      for await (const { entries } of pagesOf({ prefix, ...ownCopy }, this.#with)) {
+        for (const { key, value } of entries) ids.add(logOf(key) ?? textOf(value));
+      }
     }
+    for await (const entry of this.#entries(ids)) yield await servedEntry(this.#store, entry);
   }
 
   async *#entries(ids: Iterable<string>): AsyncGenerator<CatalogEntry, void, undefined> {

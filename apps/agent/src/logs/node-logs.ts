@@ -13,6 +13,7 @@ import type { Catalog, CatalogEntry, LogSettings } from './catalog-types.js';
 import { type DrainProgress, drainProgress } from './drain-progress.js';
 import type { HostedLogInit } from './hosted-log.js';
 import { LogChanges } from './log-changes.js';
+import { LogCount } from './log-count.js';
 import { LogLoads } from './log-loads.js';
 import { healthOf, type LogRisk, type LogsHealth, onlyCopiesOn, riskOf } from './logs-health.js';
 import { NodeRecords } from './node-records.js';
@@ -111,7 +112,8 @@ export class NodeLogs {
     const defaultEntry = () => entryOfDefault(log, defaultRetention);
     const protocol = (): number => decodeClusterState(log.metadata)?.protocol ?? 1;
     const isSharing = (): boolean => (init.smallBytesMax ?? 0) > 0 && protocol() >= protocolNumbers.sharedGroups;
-    const ofCatalog = { store, clock, random, nodes, zones, isSharing, defaultEntry };
+    const count = new LogCount({}, { store, clock });
+    const ofCatalog = { store, count, clock, random, nodes, zones, isSharing, defaultEntry };
     const catalog = new SystemCatalog(ofCatalog);
     this.catalog = catalog;
     this.nodeRecords = new NodeRecords({ store });

@@ -5,12 +5,22 @@ import type { Logger } from '../observability/logger.js';
 import type { LastUses } from '../system/last-uses.js';
 import type { SystemStore } from '../system/system-store.js';
 import { balancingMoves, changeOf, type LeaderChange, leaderChanges } from './balance.js';
-import { encodeLog, entryOf, keys, memberOf, putReplica, readEntry, type StoredEntry } from './catalog-records.js';
+import {
+  encodeLog,
+  entryChange,
+  entryOf,
+  keys,
+  memberOf,
+  putReplica,
+  readEntry,
+  type StoredEntry,
+} from './catalog-records.js';
 import type { Catalog, CatalogEntry, CatalogReplica } from './catalog-types.js';
 import { CopyLimit } from './copy-limit.js';
 import { Expiry } from './expiry.js';
 import { founding } from './founding.js';
 import { isAtRest, type Nodes, nextChange, type PlacementChange, type Zones } from './placement.js';
+import { Purges } from './purges.js';
 import { type Plan, transact } from './transact.js';
 
 export interface PlacerInit {
@@ -68,8 +78,9 @@ export class Placer {
   readonly #init: PlacerInit;
   readonly #with: PlacerComponents;
   readonly #expiry: Expiry;
+  readonly #purges: Purges;
   readonly #stopped = new AbortController();
-  /** All logs, while this node leads. */
+  /** All logs, while this node leads, except deleted ones without replicas of their own. */
   readonly #entries: Map<string, CatalogEntry> = new Map();
   #watching: AbortController | undefined;
   #balanceDueMs = 0;
@@ -79,6 +90,7 @@ export class Placer {
     this.#init = init;
     this.#with = components;
     this.#expiry = new Expiry(components);
+    this.#purges = new Purges(init, components);
   }
 
   start(): void {
@@ -102,7 +114,7 @@ export class Placer {
     }
     this.#watch();
     await this.#expiry.check(this.#entries.values());
-    const nowMs = clock.wallMs();
+    await this.#purges.check(clock.wallMs());
     const limit = new CopyLimit(this.#entries.values(), current);
     const isCalm = [...current.values()].every((state) => state === 'up' || state === 'down');
     let changes = 0;
@@ -110,7 +122,7 @@ export class Placer {
       // Most checks end here for most logs.
       if (isCalm && this.#zones.size === 0 && isComplete(entry)) continue;
       if (changes === changesMax || this.#stopped.signal.aborted) return;
-      if (!this.#isDue(entry, limit.nodes, nowMs)) continue;
+      if (!this.#isDue(entry, limit.nodes)) continue;
       changes += 1;
       const added = await this.#settle(entry, (stored) => this.#plan(stored, limit.nodes));
       for (const node of added) limit.add(node);
@@ -175,23 +187,28 @@ export class Placer {
   }
 
   async #follow(signal: AbortSignal): Promise<void> {
-    for await (const entry of this.#with.catalog.watch({ signal })) this.#entries.set(entry.log.id, entry);
+    for await (const entry of this.#with.catalog.watch({ signal })) this.#note(entry);
+  }
+
+  #note(entry: CatalogEntry): void {
+    const { id, state } = entry.log;
+    const isDeleted = state === 'deleted' || state === 'purged';
+    // A log that is undeleted gets its whole time to live again.
+    if (isDeleted || this.#purges.has(id)) this.#with.uses.forget(id);
+    this.#purges.note(entry);
+    if (isDeleted && entry.replicas.length === 0) this.#entries.delete(id);
+    else this.#entries.set(id, entry);
   }
 
   #unwatch(): void {
     this.#watching?.abort(new Error('this node does not lead the system group'));
     this.#watching = undefined;
     this.#entries.clear();
+    this.#purges.clear();
   }
 
-  #isDue(entry: CatalogEntry, nodes: Nodes, nowMs: number): boolean {
-    const { log, replicas } = entry;
-    if (log.state === 'purged') return isStoredNowhere(entry) || abandoned(replicas, nodes).length > 0;
-    return (
-      this.#isExpired(entry, nowMs) ||
-      abandoned(replicas, nodes).length > 0 ||
-      nextChange(entry, nodes, this.#zones) !== undefined
-    );
+  #isDue(entry: CatalogEntry, nodes: Nodes): boolean {
+    return abandoned(entry.replicas, nodes).length > 0 || nextChange(entry, nodes, this.#zones) !== undefined;
   }
 
   get #isUpgraded(): boolean {
@@ -200,10 +217,6 @@ export class Placer {
 
   get #zones(): Zones {
     return this.#with.zones?.() ?? new Map();
-  }
-
-  #isExpired({ log }: CatalogEntry, nowMs: number): boolean {
-    return log.state === 'deleted' && nowMs - (log.deletedMs ?? nowMs) >= this.#init.keepDeletedMs;
   }
 
   /**
@@ -241,7 +254,6 @@ export class Placer {
   }
 
   #plan(stored: StoredEntry, known: Nodes): Plan<Outcome | undefined> {
-    const { clock } = this.#with;
     const { log } = stored;
     const entry = entryOf(stored);
     const left = abandoned(entry.replicas, known);
@@ -250,19 +262,6 @@ export class Placer {
       return changed(stored, {
         message,
         operations: left.map((each) => ({ kind: 'delete', key: keys.replica(each) })),
-      });
-    }
-    if (log.state === 'purged') {
-      if (!isStoredNowhere(entry)) return { result: undefined };
-      return removal(stored, `"${log.name}" is deleted completely`);
-    }
-    if (this.#isExpired(entry, clock.wallMs())) {
-      if (isStoredNowhere(entry)) return removal(stored, `"${log.name}" is deleted completely`);
-      const operations = entry.replicas.map((each) => putReplica({ ...each, state: 'left' }));
-      const purged = { kind: 'put', key: keys.log(log.id), value: encodeLog({ ...log, state: 'purged' }) } as const;
-      return changed(stored, {
-        message: `the data of "${log.name}" is deleted`,
-        operations: [...operations, purged, { kind: 'delete', key: keys.deleted(log) }],
       });
     }
     if (wasNeverFounded(entry, known)) {
@@ -291,18 +290,10 @@ export class Placer {
   }
 }
 
-function isStoredNowhere({ log, replicas }: CatalogEntry): boolean {
-  return replicas.length === 0 && log.carrier === undefined;
-}
-
 /** Whether a log needs no change as long as no node is gone or removed. */
 function isComplete({ log, replicas }: CatalogEntry): boolean {
   if (log.state === 'created' || (log.state === 'active' && log.carrier !== undefined)) return true;
-  return (
-    log.state === 'active' &&
-    replicas.length === log.settings.replicas &&
-    replicas.every(({ state }) => state === 'wanted')
-  );
+  return replicas.length === log.settings.replicas && replicas.every(({ state }) => state === 'wanted');
 }
 
 /**
@@ -324,26 +315,11 @@ function abandoned(replicas: readonly CatalogReplica[], nodes: Nodes): readonly 
   return replicas.filter(({ state, node }) => state === 'left' && nodes.get(node) === 'removed');
 }
 
-/**
- * Changes a log only if neither it nor one of its replicas has changed. The log's record is always
- * written, so that of two changes that add or remove replicas only one takes effect.
- */
 function changed(
-  { log, revision, replicas }: StoredEntry,
+  stored: StoredEntry,
   { operations, ...result }: Outcome & { readonly operations: readonly Operation[] },
 ): Plan<Outcome> {
-  const key = keys.log(log.id);
-  const isWritten = operations.some((operation) => 'key' in operation && operation.key === key);
-  return {
-    result,
-    transaction: {
-      if: [
-        { key, modRevision: revision },
-        ...replicas.map(({ replica, revision: modRevision }) => ({ key: keys.replica(replica), modRevision })),
-      ],
-      do: isWritten ? operations : [...operations, { kind: 'put', key, value: encodeLog(log) }],
-    },
-  };
+  return { result, transaction: entryChange(stored, operations) };
 }
 
 function lead(stored: StoredEntry, { leader }: LeaderChange): Plan<Outcome | undefined> {
@@ -352,15 +328,4 @@ function lead(stored: StoredEntry, { leader }: LeaderChange): Plan<Outcome | und
   if (found === undefined) return { result: undefined };
   const operation = { kind: 'put', key: keys.log(log.id), value: encodeLog({ ...log, leader }) } as const;
   return changed(stored, { message: `"${found.replica.node}" should lead`, operations: [operation] });
-}
-
-/** Removes a log without replicas from the catalog. */
-function removal(stored: StoredEntry, message: string): Plan<Outcome> {
-  return changed(stored, {
-    message,
-    operations: [
-      { kind: 'delete', key: keys.log(stored.log.id) },
-      { kind: 'delete', key: keys.deleted(stored.log) },
-    ],
-  });
 }

@@ -64,7 +64,11 @@ export class ReplicaRegister {
         return { result: undefined };
       }
       const key = keys.log(log.id);
-      const put = { kind: 'put', key, value: encodeLog({ ...log, founders: [], leader: leader.id }) } as const;
+      const put = {
+        kind: 'put',
+        key,
+        value: encodeLog({ ...log, formerCarrier: carrier, founders: [], leader: leader.id }),
+      } as const;
       return { result: undefined, transaction: { if: [{ key, modRevision: stored.revision }], do: [put] } };
     });
   }

@@ -23,6 +23,8 @@ import { type Plan, transact } from './transact.js';
 export interface StreamCatalogComponents extends ActivationComponents {
   /** Describes `default`, which is not in the store. */
   readonly defaultEntry: () => CatalogEntry;
+  /** Pass the same one to all catalogs of a node. Default: one of its own. */
+  readonly count?: LogCount;
   /** The id of this node. */
   readonly self: string;
 }
@@ -52,7 +54,7 @@ export class StreamCatalog {
 
   constructor(components: StreamCatalogComponents) {
     this.#with = components;
-    this.#count = new LogCount(components);
+    this.#count = components.count ?? new LogCount({}, components);
     this.#activation = new Activation(components);
   }
 

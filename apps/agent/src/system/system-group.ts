@@ -8,6 +8,7 @@ import { Reconciler, type ReconcilerComponents, type ReconcilerInit } from '../c
 import { groupKeys } from '../groups/group-records.js';
 import type { DataDirectory, Identity } from '../identity/data-directory.js';
 import type { Logger } from '../observability/logger.js';
+import { storeBytesMax } from './budgets.js';
 import { LastUses } from './last-uses.js';
 import { SystemClient } from './system-client.js';
 import { CurrentSystemLeader, type SystemPeers } from './system-leader.js';
@@ -226,6 +227,7 @@ export class SystemGroup {
     const { clusterId, nodeId, storageId } = identity;
     return {
       ...{ id: systemId, node: nodeId, dir: this.#with.directory.systemPath, cluster: clusterId, storageId, raft },
+      stateBytesMax: storeBytesMax,
       // Cursors change every second, and would displace the changes of the catalog.
       unwatchedPrefixes: [groupKeys.prefix],
     };

@@ -61,6 +61,10 @@ export class MemoryCatalog implements Catalog {
     return this.#replace(log, { state: 'active', ...(as !== undefined && { name: as }) });
   }
 
+  async purge({ id }: Pick<CatalogLog, 'id'>): Promise<CatalogLog> {
+    return this.#replace(this.#logs.find((each) => each.id === id)!, { state: 'purged' });
+  }
+
   async activate(id: string): Promise<CatalogEntry> {
     return this.#entryOf(this.#replace(this.#logs.find((each) => each.id === id)!, { state: 'active' }));
   }

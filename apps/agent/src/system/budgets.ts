@@ -1,0 +1,25 @@
+/*
+ * How the space in the store of the system group is divided. A full store would refuse to mark a
+ * log as deleted or purged. So each kind of key has a budget, which is checked when a log or cursor
+ * is created, and the store is larger than all budgets together.
+ */
+
+const mebibyte = 2 ** 20;
+
+/** In bytes, as the store counts them. */
+export const budgets = {
+  /** 20,000 logs with the longest names and five replicas. */
+  logs: 96 * mebibyte,
+  /** 100,000 small logs with names of 100 characters. */
+  deletedLogs: 96 * mebibyte,
+  /** 200,000 consumer groups and cursors of at most 640 bytes. */
+  groups: 128 * mebibyte,
+  /**
+   * For what is never refused: up to 16 replicas for each existing log, the marks of deletions,
+   * records of nodes, and sessions.
+   */
+  reserve: 192 * mebibyte,
+} as const;
+
+/** Maximum size of the store. The value of its leader applies to all nodes. */
+export const storeBytesMax: number = Object.values(budgets).reduce((sum, bytes) => sum + bytes);
