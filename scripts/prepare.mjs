@@ -97,11 +97,29 @@ async function buildPrograms() {
     metafile: true,
     logLevel: 'warning',
   });
+  checkDynamicImports(metafile);
   // Names of chunks contain a hash, so those of earlier builds would stay.
   for (const name of readdirSync(join(root, 'dist/chunks'))) {
     if (!Object.hasOwn(metafile.outputs, `dist/chunks/${name}`)) rmSync(join(root, 'dist/chunks', name));
   }
   writeFileSync(join(root, 'dist/third-party-licenses.txt'), licensesOf(Object.keys(metafile.inputs)));
+}
+
+/**
+ * In a bundle with chunks, `import()` of a CommonJS module returns only `default`. Node.js and the
+ * types offer the named exports, too, so such code would fail only in the installed program.
+ *
+ * @param {import('esbuild').Metafile} metafile
+ */
+function checkDynamicImports({ inputs }) {
+  for (const [importer, { imports }] of Object.entries(inputs)) {
+    const found = imports.find(({ kind, path }) => kind === 'dynamic-import' && inputs[path]?.format === 'cjs');
+    if (found === undefined) continue;
+    throw new Error(
+      `${importer}: expected an ES module in import(), found the CommonJS module "${found.original}". ` +
+        'Import it statically in a file of its own, and pass that file to import().',
+    );
+  }
 }
 
 /**

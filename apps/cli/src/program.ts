@@ -55,7 +55,7 @@ export async function run(args: readonly string[], world: World): Promise<number
       for (const warning of misspelledVariables(world.environment)) err.write(`commitlog: warning: ${warning}\n`);
     }
     invocation.format = formatOf(program.opts<GlobalOptions>(), world);
-    if (invocation.format === 'yaml') toYaml = (await import('yaml')).stringify;
+    if (invocation.format === 'yaml') toYaml = (await import('./presentation/yaml.js')).toYaml;
   });
   // After a power loss, the cluster waits for its nodes to load.
   if (args[0] === 'agent') agentCommand(program, invocation);

@@ -19,8 +19,8 @@ export interface Result {
   readonly err: string;
 }
 
-/** The bundled program, which runs as a separate process. */
-export const program = 'dist/main.js';
+/** The program that users install, relative to `packageDirectory`. */
+export const program = '../../dist/lib/main.js';
 
 /** Runs the real command as a separate process. */
 export function commitlog(args: readonly string[], environment: Record<string, string> = {}): Promise<Result> {

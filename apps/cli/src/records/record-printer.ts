@@ -29,8 +29,8 @@ export async function printerOf(output: Format, options: PrintingOptions): Promi
   });
   if (format === 'ndjson') return lines((record, log) => `${JSON.stringify({ log, ...recordJson(record) })}\n`);
   if (format === 'yaml') {
-    const { stringify } = await import('yaml');
-    return lines((record, log) => stringify([{ ...(log !== undefined && { log }), ...recordJson(record) }]));
+    const { toYaml } = await import('../presentation/yaml.js');
+    return lines((record, log) => toYaml([{ ...(log !== undefined && { log }), ...recordJson(record) }]));
   }
   if (format === 'json') {
     let between = '';
