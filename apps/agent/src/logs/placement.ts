@@ -33,17 +33,33 @@ export interface PlacementChange {
 /** Limits what a log without a quorum, whose old replicas cannot leave, takes in the catalog. */
 const replicasMax = 16;
 
+/** The smallest group that keeps its records if a disk is lost. */
+const safeVoters = 3;
+
+/** The largest odd number of voters that a log's settings and the members, up or down, allow. */
+export function promisedVoters(replicas: number, nodes: Nodes): number {
+  return oddUpTo(Math.min(replicas, nodes.size - nodesIn(nodes, 'removed').length));
+}
+
+/** An even number of voters tolerates no more failures than the odd number below it. */
+function oddUpTo(count: number): number {
+  return count % 2 === 0 ? count - 1 : count;
+}
+
 /**
  * Chooses the nodes that found a log's group: an odd number, up to the requested one. Nodes that
  * are down for a short time count too, and so do those that are drained or full. Otherwise, a log
- * that is created during a restart would begin with fewer copies than requested.
+ * that is created during a restart would begin with fewer copies than requested. Nodes that are
+ * gone fill a group up to three voters, so that no append is acknowledged by a single disk.
  */
 export function chooseFounders(replicas: number, nodes: Nodes, zones: Zones = noZones): readonly string[] {
   const usable = (['up', 'down', 'draining', 'full'] as const).map((state) => nodesIn(nodes, state));
-  const most = Math.min(replicas, usable.flat().length);
-  const count = most - (most % 2 === 0 ? 1 : 0);
+  if (usable.flat().length === 0) return [];
+  const count = Math.min(promisedVoters(replicas, nodes), Math.max(oddUpTo(usable.flat().length), safeVoters));
   const chosen: string[] = [];
-  for (const candidates of usable) chosen.push(...spread(candidates, count - chosen.length, chosen, zones));
+  for (const candidates of [...usable, nodesIn(nodes, 'gone')]) {
+    chosen.push(...spread(candidates, count - chosen.length, chosen, zones));
+  }
   return chosen;
 }
 
