@@ -13,6 +13,7 @@ import {
 import { membershipV1, raftV1, requestsV1, systemV1 } from '@commitlog/api/peer';
 import type { Address, Clock, Datagrams, Files, Random } from '@commitlog/runtime';
 import { Closing } from './closing.js';
+import { Alarms } from './cluster/alarms.js';
 import type { HostNames } from './cluster/gossip-address.js';
 import { ClusterNode } from './cluster-node.js';
 import { addressText } from './configuration/kinds.js';
@@ -203,6 +204,7 @@ export class Agent {
     const { nodeId } = this.#security;
     this.#closing.add('security', () => this.#security!.stop());
     const activity = new LogActivity(clock);
+    const alarms = new Alarms();
     const metrics = new Metrics(
       { node: nodeId, version },
       {
@@ -216,6 +218,7 @@ export class Agent {
         tls: this.#security.tls,
         audit: this.#security.audit,
         isReady: () => this.#notReady === undefined,
+        alarms: () => this.#node && alarms.current,
         traceViewers: () => this.#trace.viewers,
         logs: () => activity.observe(this.#node?.logSamples() ?? []),
         groupLags: async () => (await this.#node?.groupLags()) ?? [],
@@ -244,6 +247,7 @@ export class Agent {
       security: this.#security.security,
       keyring: this.#keyring,
       metrics,
+      alarms,
       onFailed: (error) => this.#failed(error),
     });
     this.#closing.add('the node', () => this.#node!.close());

@@ -143,6 +143,7 @@ export class ClusterNode implements ClientServices {
       admin: {
         ...{ clusterId, nodeId, version, removals, wakeup, gossipKeys, upgrade: this.#upgrade },
         catchUp: this.#catchUp,
+        alarms: components.alarms,
         system: () => system.opened,
         logs: routing.logs,
       },

@@ -4,6 +4,7 @@ import type { Tokens } from '@commitlog/auth/server';
 import { memberId, type Problem, RaftHost } from '@commitlog/raft';
 import { ReplicatedLog, ScrubPace, type ScrubProblem } from '@commitlog/replicated-log';
 import type { Clock, Datagrams, Files, Random } from '@commitlog/runtime';
+import type { Alarms } from './cluster/alarms.js';
 import { decodeClusterState } from './cluster/cluster-state.js';
 import { Gossip } from './cluster/gossip.js';
 import type { HostNames } from './cluster/gossip-address.js';
@@ -47,6 +48,7 @@ export interface ClusterNodeComponents {
   readonly security: Security;
   readonly keyring: KeyringFile | undefined;
   readonly metrics: Metrics;
+  readonly alarms: Alarms;
   /** Called when the disk or the protocol has failed permanently. */
   readonly onFailed: (error: unknown) => void;
 }

@@ -8,6 +8,15 @@ export interface VoterStanding {
   readonly isDataLost?: boolean;
 }
 
+/** A state of a node that an operator must know about. */
+export interface NodeAlarm {
+  readonly nodeId: string;
+  readonly kind: string;
+  readonly message: string;
+  /** Whether the cluster still counts as healthy. */
+  readonly isWarning: boolean;
+}
+
 /** The health of a cluster, and how many failures it tolerates. */
 export interface Standing {
   readonly voters: number;
@@ -26,8 +35,8 @@ export interface Standing {
   /** Number of voters that the cluster lacks. */
   readonly votersMissing: number;
   /**
-   * There is a leader, no voter is missing or down, all nodes have caught up, no disk is full, and
-   * no log is at risk.
+   * There is a leader, no voter is missing or down, all nodes have caught up, no disk is full, no
+   * log is at risk, and all alarms are warnings.
    */
   readonly isWell: boolean;
   /** The summary for people. */
@@ -52,6 +61,9 @@ export interface StandingInit {
   readonly changing?: readonly VoterStanding[] | undefined;
   /** Running nodes that have not caught up since their start. */
   readonly catchingUp?: readonly string[];
+  /** Learners that gossip sees alive, but that do not answer. They may vote for other logs. */
+  readonly silent?: readonly string[];
+  readonly alarms?: readonly NodeAlarm[];
   /** Running nodes on which some replicas fail repeatedly. */
   readonly failing?: readonly string[];
   /** Whether the leader refuses appends for lack of disk space. */
@@ -60,9 +72,13 @@ export interface StandingInit {
   readonly store?: { readonly leaderId: string; readonly voters: number; readonly votersUp: number } | undefined;
   /**
    * Number of logs besides `default`, and of those that accept no appends: now, or if one more node
-   * fails.
+   * fails. `underReplicated`: those with fewer replicas than they should have.
    */
-  readonly logs?: { readonly logs: number; readonly stopped: number; readonly fragile: number } | undefined;
+  readonly logs?:
+    | { readonly logs: number; readonly stopped: number; readonly fragile: number; readonly underReplicated?: number }
+    | undefined;
+  /** Whether `logs` is missing or outdated, although the cluster has a catalog. */
+  readonly areLogsUnknown?: boolean;
 }
 
 export function standingOf(init: StandingInit): Standing {
@@ -75,10 +91,11 @@ export function standingOf(init: StandingInit): Standing {
     changing = [],
     catchingUp = [],
     failing = [],
-    store,
+    silent = [],
+    alarms = [],
     logs,
   } = init;
-  const atRisk = [...aboutLogs(logs), ...aboutFailing(failing)];
+  const atRisk = [...aboutLogs(logs), ...aboutFailing(failing), ...silent.map((node) => `${node} does not answer.`)];
   const down = voters.filter(({ health }) => health !== 'alive');
   const [all, up] = [voters.length, voters.length - down.length];
   const quorum = Math.floor(all / 2) + 1;
@@ -98,7 +115,7 @@ export function standingOf(init: StandingInit): Standing {
         ? `${runningOf(voters, down)}. ${aboutSpace(fullDisks, isRefusingAppends)}`
         : `${runningOf(voters, down)}: ${outlook({ hasLeader, all, up, quorum, lost, changing })}.`;
   // The sentence about the nodes says enough while one of them is missing or down.
-  const catalog = votersMissing > 0 || down.length > 0 ? [] : aboutCatalog(store, votersWanted);
+  const catalog = votersMissing > 0 || down.length > 0 ? [] : aboutCatalog(init);
   const missing = all === 0 ? [] : aboutMissing(votersMissing, votersWanted, learners);
   const behind = catchingUp.length === 0 ? [] : [`Stop no other node yet: ${catchingUp.join(' and ')} must catch up.`];
   return {
@@ -117,11 +134,12 @@ export function standingOf(init: StandingInit): Standing {
       !isFull &&
       catchingUp.length === 0 &&
       catalog.length === 0 &&
-      atRisk.length === 0,
+      atRisk.length === 0 &&
+      alarms.every(({ isWarning }) => isWarning),
     sentence:
       removedId !== undefined && !hasLeader
         ? `${removedId} was removed from the cluster, so it does not know the current state: ask another node.`
-        : [state, ...missing, ...behind, ...catalog, ...atRisk].join(' '),
+        : [state, ...missing, ...behind, ...catalog, ...atRisk, ...alarms.map(aboutAlarm)].join(' '),
   };
 }
 
@@ -142,19 +160,31 @@ function aboutFailing(nodes: readonly string[]): string[] {
   return [`Stop no other node: some replicas on ${nodes.join(' and ')} keep failing. The node's log names the cause.`];
 }
 
-function aboutCatalog(store: StandingInit['store'], wanted: number): string[] {
-  if (store === undefined) return [];
-  if (store.leaderId === '') return ['The catalog of logs has no leader: logs cannot be created or changed.'];
-  const up = Math.min(store.voters, store.votersUp);
-  return up >= wanted ? [] : [`The catalog of logs has ${up} of ${wanted} voters: the others are copying it.`];
+function aboutAlarm({ nodeId, message, isWarning }: NodeAlarm): string {
+  return `${isWarning ? 'Warning' : 'Alarm'} of ${nodeId}: ${message}${message.endsWith('.') ? '' : '.'}`;
 }
 
-function aboutLogs({ logs, stopped, fragile }: StandingInit['logs'] = { logs: 0, stopped: 0, fragile: 0 }): string[] {
+function aboutCatalog({ store, votersWanted: wanted, areLogsUnknown }: StandingInit): string[] {
+  const unknown = areLogsUnknown
+    ? ['The state of the logs is unknown: this node has no current copy of the catalog.']
+    : [];
+  if (store === undefined) return unknown;
+  if (store.leaderId === '') return ['The catalog of logs has no leader: logs cannot be created or changed.'];
+  const up = Math.min(store.voters, store.votersUp);
+  return up >= wanted ? unknown : [`The catalog of logs has ${up} of ${wanted} voters: the others are copying it.`];
+}
+
+function aboutLogs(
+  { logs, stopped, fragile, underReplicated = 0 }: StandingInit['logs'] = { logs: 0, stopped: 0, fragile: 0 },
+): string[] {
   const of = (count: number): string =>
     `${count.toLocaleString('en-US')} of ${logs.toLocaleString('en-US')} ${logs === 1 ? 'log' : 'logs'}`;
   return [
     ...(stopped > 0 ? [`${of(stopped)} cannot take appends: most of their nodes are down.`] : []),
     ...(fragile > 0 ? [`${of(fragile)} ${fragile === 1 ? 'is' : 'are'} one failure away from stopping.`] : []),
+    ...(underReplicated > 0
+      ? [`Stop no node: ${of(underReplicated)} ${underReplicated === 1 ? 'has' : 'have'} too few replicas.`]
+      : []),
   ];
 }
 

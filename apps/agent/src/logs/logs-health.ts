@@ -1,5 +1,5 @@
-import type { CatalogEntry } from './catalog-types.js';
-import { isInService, type Nodes } from './placement.js';
+import type { CatalogEntry, CatalogReplica } from './catalog-types.js';
+import { isInService, type Nodes, promisedVoters } from './placement.js';
 
 /** How many logs accept appends, and how many would stop after one more failure. */
 export interface LogsHealth {
@@ -9,45 +9,69 @@ export interface LogsHealth {
   readonly stopped: number;
   /** Number of logs with several replicas that stop if one more node fails. */
   readonly fragile: number;
-  /** Names of stopped and fragile logs, the stopped ones first. */
+  /** Number of logs with fewer voters than they should have. They may be stopped or fragile. */
+  readonly underReplicated: number;
+  /** Number of logs with any of these risks. */
+  readonly atRisk: number;
+  /** Names of the logs at risk, the stopped ones first. */
   readonly examples: readonly string[];
 }
 
-/** `stopped`: the log accepts no appends. `fragile`: it stops if one more node fails. */
-export type LogRisk = 'stopped' | 'fragile';
+/**
+ * `stopped`: the log accepts no appends. `fragile`: it stops if one more node fails.
+ * `under-replicated`: it has fewer voters than it should have.
+ */
+export type LogRisk = 'stopped' | 'fragile' | 'under-replicated';
 
 /** Maximum number of names in an answer. */
 export const examplesMax = 20;
 
 export async function healthOf(entries: AsyncIterable<CatalogEntry>, nodes: Nodes): Promise<LogsHealth> {
-  let logs = 0;
-  const [stopped, fragile]: [string[], string[]] = [[], []];
+  let [logs, underReplicated] = [0, 0];
+  const names: Record<LogRisk, string[]> = { stopped: [], fragile: [], 'under-replicated': [] };
   for await (const entry of entries) {
     if (entry.log.state !== 'active' || entry.log.isCarrier) continue;
     logs += 1;
+    if (isUnderReplicated(entry, nodes)) underReplicated += 1;
     const risk = riskOf(entry, nodes);
-    if (risk === 'stopped') stopped.push(entry.log.name);
-    if (risk === 'fragile') fragile.push(entry.log.name);
+    if (risk !== undefined) names[risk].push(entry.log.name);
   }
-  const examples = [...stopped, ...fragile].slice(0, examplesMax);
-  return { logs, stopped: stopped.length, fragile: fragile.length, examples };
+  const all = Object.values(names).flat();
+  return {
+    ...{ logs, stopped: names.stopped.length, fragile: names.fragile.length, underReplicated },
+    ...{ atRisk: all.length, examples: all.slice(0, examplesMax) },
+  };
 }
 
-/** The risk of a log that has records; `undefined` if it can bear a failure. */
+/** The greatest risk of a log that has records; `undefined` if it has none. */
 export function riskOf(entry: CatalogEntry, nodes: Nodes): LogRisk | undefined {
   if (entry.log.state !== 'active') return undefined;
   const spare = spareVoters(entry, nodes);
   if (spare < 0) return 'stopped';
-  // The user has chosen a single replica. There are two while it moves.
+  // A log with a single replica has two while it moves.
   const isSingle = entry.replicas.filter(({ state }) => state === 'wanted').length <= 1;
-  return spare === 0 && !isSingle ? 'fragile' : undefined;
+  if (spare === 0 && !isSingle) return 'fragile';
+  return isUnderReplicated(entry, nodes) ? 'under-replicated' : undefined;
+}
+
+/** Whether a log has fewer voters than its settings and the members, up or down, allow. */
+export function isUnderReplicated({ log, replicas }: CatalogEntry, nodes: Nodes): boolean {
+  const voters = replicas.filter((replica) => isVoting(replica) && nodes.get(replica.node) !== 'removed');
+  // The founders of a log that leaves its carrier may take over at any moment.
+  const next = (log.carrier === undefined ? undefined : log.founders) ?? voters;
+  return Math.min(voters.length, next.length) < promisedVoters(log.settings.replicas, nodes);
+}
+
+/** Whether a replica votes, and has not lost its data. */
+export function isVoting({ state, isJoining }: CatalogReplica): boolean {
+  return (state === 'wanted' || state === 'leaving') && !isJoining;
 }
 
 /** The names of the logs whose records only one node has. */
 export async function onlyCopiesOn(node: string, entries: AsyncIterable<CatalogEntry>): Promise<readonly string[]> {
   const names: string[] = [];
   for await (const { log, replicas } of entries) {
-    const copies = replicas.filter(({ state, isJoining }) => (state === 'wanted' || state === 'leaving') && !isJoining);
+    const copies = replicas.filter(isVoting);
     const isOnlyThere = copies.length > 0 && copies.every((replica) => replica.node === node);
     if (log.state === 'active' && !log.isCarrier && isOnlyThere) names.push(log.name);
   }

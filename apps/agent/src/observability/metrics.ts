@@ -6,6 +6,7 @@ import type { Member as GossipMember, Membership } from '@commitlog/membership';
 import type { ReplicatedLog, ScrubProgress } from '@commitlog/replicated-log';
 import type { Clock } from '@commitlog/runtime';
 import { Counter, Gauge, Registry } from 'prom-client';
+import type { Alarm } from '../cluster/alarms.js';
 import type { GroupLag } from '../groups/group-lag.js';
 import type { LogValues } from './log-activity.js';
 import { registerLogMetrics } from './log-metrics.js';
@@ -37,6 +38,7 @@ export interface MetricsComponents {
   readonly tls: ServerTls | undefined;
   readonly audit: AuditTrail | undefined;
   readonly isReady: () => boolean;
+  readonly alarms: () => readonly Alarm[] | undefined;
   readonly traceViewers: () => number;
   /** The busiest logs of this node, and the others together. */
   readonly logs: () => readonly LogValues[];
@@ -83,6 +85,16 @@ export class Metrics {
     });
     this.#gauge('commitlog_ready', '1 while this node serves requests and has caught up since its start.', () =>
       Number(components.isReady()),
+    );
+    this.#gauge(
+      'commitlog_alarms',
+      'Number of alarms of this node that make `commitlog cluster status` fail.',
+      () => components.alarms()?.filter(({ isWarning }) => !isWarning).length,
+    );
+    this.#gauge(
+      'commitlog_warnings',
+      'Number of warnings of this node in `commitlog cluster status`.',
+      () => components.alarms()?.filter(({ isWarning }) => isWarning).length,
     );
     this.#gauge('commitlog_trace_viewers', 'Number of open trace streams.', components.traceViewers);
     this.#gauge(

@@ -11,6 +11,7 @@ import { protocolNumbers } from '@commitlog/api/peer';
 import type { MemberStatus } from '@commitlog/membership';
 import { isJoint, nodeOf, storageOf } from '@commitlog/raft';
 import type { ServedLog } from '@commitlog/replicated-log';
+import type { Alarms } from '../cluster/alarms.js';
 import type { CatchUp } from '../cluster/catch-up.js';
 import { decodeClusterState } from '../cluster/cluster-state.js';
 import type { GossipKeys } from '../cluster/gossip-keys.js';
@@ -52,6 +53,7 @@ export interface AdminServiceComponents {
   readonly gossipKeys: GossipKeys;
   readonly upgrade: Pick<ProtocolUpgrade, 'heldBackBy'>;
   readonly catchUp: Pick<CatchUp, 'isDone'>;
+  readonly alarms: Pick<Alarms, 'current'>;
 }
 
 const { Role, Health } = adminV1;
@@ -78,7 +80,7 @@ export class AdminService implements Handlers<Definition> {
   }
 
   getClusterStatus(): adminV1.GetClusterStatusResponse {
-    const { clusterId, nodeId, version, log, logs, system, view, upgrade, catchUp } = this.#with;
+    const { clusterId, nodeId, version, log, logs, system, view, upgrade, catchUp, alarms } = this.#with;
     const { leader, term, commitIndex, configuration, isStorageRefusing, isRefusingData } = log.member.status;
     const { voters, learners } = configuration.configuration;
     const state = decodeClusterState(log.metadata);
@@ -102,6 +104,7 @@ export class AdminService implements Handlers<Definition> {
       store: this.#storeStatus(system()),
       isCatchingUp: !catchUp.isDone,
       unavailableReplicas: logs()?.replicas.unavailable ?? 0,
+      alarms: alarms.current.map((alarm) => ({ isWarning: false, ...alarm })),
     };
   }
 
@@ -161,8 +164,7 @@ export class AdminService implements Handlers<Definition> {
 
   async getLogsHealth(): Promise<adminV1.GetLogsHealthResponse> {
     const health = await withCatalog(async () => await this.#with.logs()?.health());
-    const { logs, stopped, fragile, examples } = health ?? { logs: 0, stopped: 0, fragile: 0, examples: [] };
-    return { logs, stopped, fragile, examples: [...examples] };
+    return adminV1.GetLogsHealthResponse.fromPartial({ ...health, examples: [...(health?.examples ?? [])] });
   }
 
   async transferLeadership(

@@ -34,6 +34,7 @@ async function idleNode() {
   const admin = new AdminService({
     ...{ log, view: {}, system: () => undefined, upgrade: { heldBackBy: [] }, catchUp: { isDone: true } },
     logs: () => undefined,
+    alarms: { current: [] },
   } as unknown as AdminServiceComponents);
   return { disk, pass, admin, [Symbol.asyncDispose]: () => log.close().then(() => host.stop()) };
 }

@@ -13,6 +13,7 @@ const starting: MetricsComponents = {
   tls: undefined,
   audit: undefined,
   isReady: () => false,
+  alarms: () => undefined,
   traceViewers: () => 0,
   logs: () => [],
   groupLags: async () => [],

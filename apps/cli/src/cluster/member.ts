@@ -1,4 +1,4 @@
-import { adminV1 } from '@commitlog/api';
+import { adminV1, healthName } from '@commitlog/api';
 
 /** A node, as commands print it. */
 export interface ShownMember {
@@ -28,7 +28,7 @@ export function shownMember(member: adminV1.Member): ShownMember {
     nodeId,
     address,
     role: roleOf(role),
-    health: healthOf(health),
+    health: healthName(health),
     isLeader,
     isDataLost,
     storageId,
@@ -37,7 +37,7 @@ export function shownMember(member: adminV1.Member): ShownMember {
   };
 }
 
-const { Role, Health } = adminV1;
+const { Role } = adminV1;
 
 function roleOf(role: adminV1.Role): ShownMember['role'] {
   switch (role) {
@@ -50,21 +50,5 @@ function roleOf(role: adminV1.Role): ShownMember['role'] {
     case Role.UNSPECIFIED:
     case Role.UNRECOGNIZED:
       return 'none';
-  }
-}
-
-function healthOf(health: adminV1.Health): ShownMember['health'] {
-  switch (health) {
-    case Health.ALIVE:
-      return 'alive';
-    case Health.SUSPECT:
-      return 'suspect';
-    case Health.FAILED:
-      return 'failed';
-    case Health.LEFT:
-      return 'left';
-    case Health.UNSPECIFIED:
-    case Health.UNRECOGNIZED:
-      return 'unknown';
   }
 }

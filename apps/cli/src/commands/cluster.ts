@@ -1,4 +1,4 @@
-import { ApiError, type adminV1, standingOf } from '@commitlog/api';
+import { ApiError, type adminV1, surveyCluster } from '@commitlog/api';
 import { batchBytesMaxDefault } from '@commitlog/record';
 import { sleep } from '@commitlog/runtime';
 import { Argument, type Command, Option } from 'commander';
@@ -239,35 +239,9 @@ async function statusOf(admin: Admin, invocation: Invocation) {
   const nodes = listed.map(shownMember);
   const voters = nodes.filter(({ role }) => role === 'voter');
   const learning = nodes.filter(({ role }) => role === 'learner');
-  // Each node knows its own disk, and whether it has caught up. For a client outside, a node
-  // without an external address has no address.
-  const running = [...voters, ...learning].filter(({ health, address }) => health === 'alive' && address !== '');
-  const answers = await Promise.all(
-    running.map(async ({ nodeId, address }) => [nodeId, await admin.one(address)] as const),
+  const { standing, alarms } = await surveyCluster({ cluster, members: listed, logs }, ({ address }) =>
+    admin.one(address),
   );
-  const answerOf = new Map(answers);
-  const isRefusing = answers.some(([, answer]) => answer?.isRefusingAppends);
-  // Gossip needs seconds to notice that a node has stopped. If no node answers at its own address,
-  // this client connects in another way, such as a forwarded port. Then only gossip counts.
-  const reachesNodes = answers.some(([, answer]) => answer !== undefined);
-  const withDisks = voters.map((voter) => {
-    const answer = answerOf.get(voter.nodeId);
-    const isSilent = reachesNodes && voter.health === 'alive' && voter.address !== '' && answer === undefined;
-    return { ...voter, health: isSilent ? 'suspect' : voter.health, isDiskFull: answer?.isDiskFull === true };
-  });
-  const standing = standingOf({
-    voters: withDisks,
-    leaderId: cluster.leaderId,
-    removedId: nodes.find(({ nodeId, role }) => nodeId === cluster.nodeId && role === 'removed')?.nodeId,
-    votersWanted: cluster.targetVoters,
-    changing: cluster.isChanging ? [...voters, ...learning] : undefined,
-    learners: learning.filter(({ health }) => health === 'alive').map(({ nodeId }) => nodeId),
-    catchingUp: answers.flatMap(([nodeId, answer]) => (answer?.isCatchingUp ? [nodeId] : [])),
-    failing: answers.flatMap(([nodeId, answer]) => (answer?.unavailableReplicas ? [nodeId] : [])),
-    isRefusingAppends: isRefusing,
-    store: cluster.store,
-    logs,
-  });
   const { clusterId, nodeId, leaderId, leaderAddress, targetVoters, learners, isChanging, version } = cluster;
   const [term, commitIndex] = [Number(cluster.term), Number(cluster.commitIndex)];
   const { protocol = 1, upgradeHeldBackBy, recordBytesMax = batchBytesMaxDefault, store } = cluster;
@@ -303,6 +277,7 @@ async function statusOf(admin: Admin, invocation: Invocation) {
     upgradeHeldBackBy,
     store: store ?? null,
     logs: logs ?? null,
+    alarms,
     ...figures,
     sentence,
   };
@@ -310,8 +285,13 @@ async function statusOf(admin: Admin, invocation: Invocation) {
 }
 
 /** The logs that need attention. */
-function atRisk({ stopped, fragile, examples }: adminV1.GetLogsHealthResponse): string {
-  const others = stopped + fragile - examples.length;
+function atRisk({
+  stopped,
+  fragile,
+  atRisk: all = stopped + fragile,
+  examples,
+}: adminV1.GetLogsHealthResponse): string {
+  const others = all - examples.length;
   return `${examples.join(', ')}${others > 0 ? ` and ${count(others)} more` : ''}`;
 }
 

@@ -1,4 +1,4 @@
-import { ApiError, adminV1, standingOf } from '@commitlog/api';
+import { ApiError, adminV1, healthName, surveyCluster } from '@commitlog/api';
 import type { NodesAnswer, ShownNode } from '@commitlog/timeline';
 import { addressText, isLoopback, isWildcard } from '../../configuration/kinds.js';
 import type { ConsoleRequest } from './request.js';
@@ -12,12 +12,6 @@ const roles: Partial<Record<adminV1.Role, ShownNode['role']>> = {
   [adminV1.Role.VOTER]: 'voter',
   [adminV1.Role.LEARNER]: 'learner',
   [adminV1.Role.REMOVED]: 'removed',
-};
-const healths: Partial<Record<adminV1.Health, ShownNode['health']>> = {
-  [adminV1.Health.ALIVE]: 'alive',
-  [adminV1.Health.SUSPECT]: 'suspect',
-  [adminV1.Health.FAILED]: 'failed',
-  [adminV1.Health.LEFT]: 'left',
 };
 
 /**
@@ -42,35 +36,21 @@ export async function nodesOf(request: ConsoleRequest): Promise<NodesAnswer> {
   /** Each node knows its own disk, and whether it has caught up. */
   const ownStatus = async (node: string): Promise<Status | undefined> =>
     node === status.nodeId ? status : await askStatus(node, limited).catch(() => undefined);
-  const answered = await Promise.all(
-    members.map(async ({ nodeId: id, address, role, health, isLeader, isDataLost }) => {
-      const node: ShownNode = {
-        ...{ id, address, isLeader, isDataLost },
-        role: roles[role] ?? 'not a member',
-        health: healths[health] ?? 'unknown',
-      };
-      const isMember = node.role === 'voter' || node.role === 'learner';
-      const own = isMember && node.health === 'alive' ? await ownStatus(id) : undefined;
-      return { node: own === undefined ? node : { ...node, isDiskFull: own.isDiskFull }, own };
-    }),
+  const { standing, answers } = await surveyCluster({ cluster: status, members, logs }, ({ nodeId }) =>
+    ownStatus(nodeId),
   );
-  const nodes = answered.map(({ node }) => node);
-  const standings = nodes.map(({ id, ...member }) => ({ nodeId: id, ...member }));
-  const { sentence, isWell } = standingOf({
-    voters: standings.filter(({ role }) => role === 'voter'),
-    changing: status.isChanging ? standings.filter(({ role }) => role === 'voter' || role === 'learner') : undefined,
-    leaderId: status.leaderId,
-    removedId: nodes.find(({ id, role }) => id === status.nodeId && role === 'removed')?.id,
-    votersWanted: status.targetVoters,
-    learners: nodes.filter(({ role, health }) => role === 'learner' && health === 'alive').map(({ id }) => id),
-    catchingUp: answered.flatMap(({ node, own }) => (own?.isCatchingUp ? [node.id] : [])),
-    failing: answered.flatMap(({ node, own }) => (own?.unavailableReplicas ? [node.id] : [])),
-    isRefusingAppends: answered.some(({ own }) => own?.isRefusingAppends === true),
-    store: status.store,
-    logs,
+  const { sentence, isWell } = standing;
+  const nodes = members.map(({ nodeId: id, address, role, health, isLeader, isDataLost }): ShownNode => {
+    const own = isDataLost ? undefined : answers.get(id);
+    return {
+      ...{ id, address, isLeader, isDataLost },
+      role: roles[role] ?? 'not a member',
+      health: healthName(health),
+      ...(own && { isDiskFull: own.isDiskFull }),
+    };
   });
   const url = timelineUrl(host, timeline);
-  const atRisk = logs === undefined ? {} : { atRisk: { logs: logs.examples, count: logs.stopped + logs.fragile } };
+  const atRisk = logs === undefined ? {} : { atRisk: { logs: logs.examples, count: logs.atRisk ?? 0 } };
   return { sentence, isWell, nodes, ...atRisk, ...(url !== undefined && { timeline: url }) };
 }
 

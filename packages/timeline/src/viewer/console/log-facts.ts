@@ -12,6 +12,7 @@ const everyMs = 3000;
 const risks: Readonly<Record<NonNullable<LogAnswer['risk']>, string>> = {
   stopped: 'This log cannot take appends: most of its nodes are down. What this node has can be read.',
   fragile: 'This log is one failure away from stopping: some of its nodes are down.',
+  'under-replicated': 'This log has fewer replicas than its settings ask for.',
 };
 
 /** Size, settings and readers of a log, and what the visitor can change. */

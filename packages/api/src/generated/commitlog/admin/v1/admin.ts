@@ -87,13 +87,27 @@ export interface GetClusterStatusResponse {
   store:
     | StoreStatus
     | undefined;
-  /** Whether this node has not caught up with the leaders of its logs since its start. */
+  /**
+   * Whether this node has not caught up with the leaders of its logs since its start, or waits
+   * until its lost replicas are replaced.
+   */
   isCatchingUp: boolean;
   /**
    * Number of replicas that this node should run, but that fail repeatedly. Small logs that share a
    * Raft group count as one.
    */
   unavailableReplicas: number;
+  /** What an operator must know about this node. */
+  alarms: Alarm[];
+}
+
+export interface Alarm {
+  /** A fixed name, such as `clock-ahead`. */
+  kind: string;
+  /** What was found, and what to do. */
+  message: string;
+  /** Whether the cluster still counts as healthy. */
+  isWarning: boolean;
 }
 
 export interface StoreStatus {
@@ -190,8 +204,22 @@ export interface GetLogsHealthResponse {
   stopped: number;
   /** Number of logs with several replicas that accept no appends if one more node fails. */
   fragile: number;
-  /** Names of stopped and fragile logs, the stopped ones first: at most 20. */
+  /** Names of the logs at risk, the stopped ones first: at most 20. */
   examples: string[];
+  /**
+   * Number of logs with fewer voters than the largest odd number that their settings and the
+   * cluster's members, up or down, allow. Such a log may be stopped or fragile, too.
+   */
+  underReplicated: number;
+  /** Number of logs that are stopped, fragile or under-replicated. Absent: `stopped` plus `fragile`. */
+  atRisk?:
+    | number
+    | undefined;
+  /**
+   * Whether the leader of the catalog has not confirmed this server's copy, so that the numbers may
+   * be too low.
+   */
+  isOutdated: boolean;
 }
 
 export interface TransferLeadershipRequest {
@@ -382,6 +410,7 @@ function createBaseGetClusterStatusResponse(): GetClusterStatusResponse {
     store: undefined,
     isCatchingUp: false,
     unavailableReplicas: 0,
+    alarms: [],
   };
 }
 
@@ -449,6 +478,9 @@ export const GetClusterStatusResponse: MessageFns<GetClusterStatusResponse> = {
     }
     if (message.unavailableReplicas !== 0) {
       writer.uint32(152).uint32(message.unavailableReplicas);
+    }
+    for (const v of message.alarms) {
+      Alarm.encode(v!, writer.uint32(162).fork()).join();
     }
     return writer;
   },
@@ -618,6 +650,14 @@ export const GetClusterStatusResponse: MessageFns<GetClusterStatusResponse> = {
             message.unavailableReplicas = reader.uint32();
             continue;
           }
+          case 20: {
+            if (tag !== 162) {
+              break;
+            }
+
+            message.alarms.push(Alarm.decode(reader, reader.uint32()));
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -658,6 +698,86 @@ export const GetClusterStatusResponse: MessageFns<GetClusterStatusResponse> = {
       : undefined;
     message.isCatchingUp = object.isCatchingUp ?? false;
     message.unavailableReplicas = object.unavailableReplicas ?? 0;
+    message.alarms = object.alarms?.map((e) => Alarm.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseAlarm(): Alarm {
+  return { kind: "", message: "", isWarning: false };
+}
+
+export const Alarm: MessageFns<Alarm> = {
+  encode(message: Alarm, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.kind !== "") {
+      writer.uint32(10).string(message.kind);
+    }
+    if (message.message !== "") {
+      writer.uint32(18).string(message.message);
+    }
+    if (message.isWarning !== false) {
+      writer.uint32(24).bool(message.isWarning);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Alarm {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseAlarm();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.kind = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.message = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.isWarning = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<Alarm>, I>>(base?: I): Alarm {
+    return Alarm.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<Alarm>, I>>(object: I): Alarm {
+    const message = createBaseAlarm();
+    message.kind = object.kind ?? "";
+    message.message = object.message ?? "";
+    message.isWarning = object.isWarning ?? false;
     return message;
   },
 };
@@ -1465,7 +1585,7 @@ export const GetLogsHealthRequest: MessageFns<GetLogsHealthRequest> = {
 };
 
 function createBaseGetLogsHealthResponse(): GetLogsHealthResponse {
-  return { logs: 0, stopped: 0, fragile: 0, examples: [] };
+  return { logs: 0, stopped: 0, fragile: 0, examples: [], underReplicated: 0, atRisk: undefined, isOutdated: false };
 }
 
 export const GetLogsHealthResponse: MessageFns<GetLogsHealthResponse> = {
@@ -1481,6 +1601,15 @@ export const GetLogsHealthResponse: MessageFns<GetLogsHealthResponse> = {
     }
     for (const v of message.examples) {
       writer.uint32(34).string(v!);
+    }
+    if (message.underReplicated !== 0) {
+      writer.uint32(40).uint32(message.underReplicated);
+    }
+    if (message.atRisk !== undefined) {
+      writer.uint32(48).uint32(message.atRisk);
+    }
+    if (message.isOutdated !== false) {
+      writer.uint32(56).bool(message.isOutdated);
     }
     return writer;
   },
@@ -1530,6 +1659,30 @@ export const GetLogsHealthResponse: MessageFns<GetLogsHealthResponse> = {
             message.examples.push(reader.string());
             continue;
           }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.underReplicated = reader.uint32();
+            continue;
+          }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.atRisk = reader.uint32();
+            continue;
+          }
+          case 7: {
+            if (tag !== 56) {
+              break;
+            }
+
+            message.isOutdated = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1551,6 +1704,9 @@ export const GetLogsHealthResponse: MessageFns<GetLogsHealthResponse> = {
     message.stopped = object.stopped ?? 0;
     message.fragile = object.fragile ?? 0;
     message.examples = object.examples?.map((e) => e) || [];
+    message.underReplicated = object.underReplicated ?? 0;
+    message.atRisk = object.atRisk ?? undefined;
+    message.isOutdated = object.isOutdated ?? false;
     return message;
   },
 };
