@@ -7,6 +7,7 @@
 export {
   bootstrapEntry,
   type Configuration,
+  ConflictError,
   /** @deprecated Import it from `@commitlog/raft/core`. */
   type CoreSettings,
   type CoreStatus,
@@ -56,6 +57,7 @@ export {
   type Role,
   type SnapshotMeta,
   type StoredState,
+  stampsMax,
   storageOf,
   type Term,
   type TraceEvent,

@@ -4,6 +4,7 @@ import type { Entry, EntryFormat, EntryType, Index, Term } from '@commitlog/raft
 import {
   type AdmitOptions,
   admitBatch,
+  appendTimeOf,
   BatchError,
   type BatchLimits,
   batchTypes,
@@ -138,6 +139,11 @@ export class BatchFormat implements EntryFormat {
       throw new BatchError('type', `expected a batch for a ${type} entry, found one for ${entryTypeOf(batch)}`);
     }
     return type === 'data' ? batch : batch.subarray(headerBytes);
+  }
+
+  /** The time at which the term's leader was elected. */
+  stampOf({ type, data }: Entry): number | undefined {
+    return type === 'noop' ? appendTimeOf(bufferOf(data)) : undefined;
   }
 
   appended({ data }: Entry): void {

@@ -36,7 +36,7 @@ import {
   type SnapshotsSettings,
 } from './snapshots.js';
 import { StagedSnapshot } from './staged-snapshot.js';
-import { termRuns } from './term-runs.js';
+import { termRuns, termStamps } from './term-runs.js';
 
 type Persist = Extract<StorageOperation, { kind: 'persist' }>;
 
@@ -260,6 +260,7 @@ export class LogStorage implements RaftStorage {
   async load(): Promise<StoredState> {
     const { hardState, start, durable } = this.log;
     const runs = await termRuns(this.log);
+    const stamps = await termStamps(this.log, runs, this.format);
     // Remove staged parts of a previous process, whose memory is gone.
     await this.#staged.clear();
     this.format.replaced();
@@ -274,6 +275,7 @@ export class LogStorage implements RaftStorage {
       start: { index: start.index, term: start.term },
       lastIndex: durable.index,
       terms: runs,
+      ...(stamps.size > 0 && { stamps }),
       configurations: this.#configurations.within(runs, durable.index),
       unreadable: this.#unreadable(start.index + 1, durable.index),
     };

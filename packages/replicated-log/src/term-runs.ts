@@ -1,5 +1,6 @@
 import { type Log, LogError } from '@commitlog/log';
-import { type Index, RaftError, type Term } from '@commitlog/raft';
+import { type EntryFormat, type Index, RaftError, stampsMax, type Term } from '@commitlog/raft';
+import { entriesOf } from './entries.js';
 
 export interface TermRun {
   readonly first: Index;
@@ -95,4 +96,20 @@ function hidden(before: Index, after: Index): RaftError {
     'ERR_RAFT_STORAGE',
     `damage hides the terms of entries ${before + 1} to ${after - 1}: they cannot be compared with those of another replica. Nothing was changed. Rebuild this replica from its peers under a new storage id`,
   );
+}
+
+/** The stamps of the newest terms that begin in this log, as far as they can be read. */
+export async function termStamps(log: Log, runs: readonly TermRun[], format: EntryFormat): Promise<Map<Term, number>> {
+  const stamps = new Map<Term, number>();
+  for (const { first, term } of runs.slice(-stampsMax)) {
+    if (term === log.start.term) continue;
+    try {
+      const [entry] = entriesOf((await log.read({ from: { index: first }, maxBytes: 1, throughIndex: first })).bytes);
+      const stamp = entry && format.stampOf?.(entry);
+      if (stamp !== undefined) stamps.set(term, stamp);
+    } catch (error) {
+      if (!(error instanceof LogError) || error.damage === undefined) throw error;
+    }
+  }
+  return stamps;
 }

@@ -34,7 +34,7 @@ export function shortFrameOf({ group, message }: Envelope, route: Route): Uint8A
   if (message.kind === 'append-accepted') {
     return [headOf([kinds.accepted, message.id, message.term, message.match, message.permit ?? 0])];
   }
-  if (message.kind !== 'append' || message.entries.length !== 1) return undefined;
+  if (message.kind !== 'append' || message.entries.length !== 1 || message.prevStamp !== undefined) return undefined;
   const { id, term, prevIndex, prevTerm, commit } = message;
   const entry = message.entries[0]!;
   if (entry.type !== 'data' || entry.term !== term || entry.index !== prevIndex + 1) return undefined;
@@ -60,7 +60,7 @@ export function decodeShortFrame(frame: Buffer, { from, to }: Route): Message {
       id,
       from,
       to,
-    } satisfies Whole<'append'>;
+    } satisfies Omit<Whole<'append'>, 'prevStamp'>;
   }
   if (kind === kinds.accepted && frame.length === at(5)) {
     const permit = numberIn(frame, 4);

@@ -2,6 +2,7 @@ import { mayCopy } from './copy-rate.js';
 import { type Entry, entryBytes } from './entry.js';
 import { invariant } from './invariant.js';
 import type { MemberId } from './member.js';
+import type { Append, Unaddressed } from './message.js';
 import type { Progress } from './progress.js';
 import type { Raft } from './raft.js';
 import { sendSnapshot } from './snapshot-source.js';
@@ -64,10 +65,21 @@ function sendAppend(raft: Raft, member: MemberId, progress: Progress, entries: r
   const prevTerm = raft.terms.at(prevIndex);
   invariant(prevTerm !== undefined, () => `the entry before ${progress.next} is in the log`);
   const commit = raft.commitIndex;
-  raft.send({ kind: 'append', term: raft.term, prevIndex, prevTerm, entries, commit }, member);
+  raft.send(appendAfter(raft, { prevIndex, prevTerm, entries }, progress), member);
   progress.commitSent = Math.max(progress.commitSent, Math.min(commit, prevIndex + entries.length));
   progress.inflight.isCatchingUp = progress.next < raft.tail.first;
   progress.sent(prevIndex + entries.length, bytesOf(entries));
+}
+
+/** An append for a member. Until its log is known to match, the member also gets the stamp. */
+export function appendAfter(
+  raft: Raft,
+  { prevIndex, prevTerm, entries }: Pick<Append, 'prevIndex' | 'prevTerm' | 'entries'>,
+  progress: Progress,
+): Unaddressed<Append> {
+  const append = { kind: 'append', term: raft.term, prevIndex, prevTerm, entries, commit: raft.commitIndex } as const;
+  const prevStamp = progress.state === 'probe' ? raft.evidence.stampOf(prevTerm) : undefined;
+  return prevStamp === undefined ? append : { prevStamp, ...append };
 }
 
 /** Sends entries that were read from storage, if the member still needs them. */

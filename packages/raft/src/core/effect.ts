@@ -221,6 +221,10 @@ export interface StoredState {
   readonly configurations: readonly PlacedConfiguration[];
   /** Entries whose term is known, but whose bytes cannot be read. */
   readonly unreadable: readonly Index[];
+  /** The stamps of up to `stampsMax` terms: see `EntryFormat.stampOf`. */
+  readonly stamps?: ReadonlyMap<Term, number>;
+  /** An entry that was committed in its own term. The log need not contain it. */
+  readonly committed?: { readonly index: Index; readonly term: Term } | undefined;
 }
 
 /** An empty disk. */

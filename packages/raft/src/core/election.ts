@@ -101,6 +101,7 @@ export function voteForSelf(raft: Raft): void {
  * committed.
  */
 function isUpToDate(raft: Raft, message: RequestPreVote | RequestVote): boolean {
+  if (raft.evidence.mayLackLost(message)) return false;
   const { lastTerm } = raft.terms;
   return message.lastTerm > lastTerm || (message.lastTerm === lastTerm && message.lastIndex >= raft.lastIndex);
 }

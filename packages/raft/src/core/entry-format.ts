@@ -46,6 +46,13 @@ export interface EntryFormat {
   payloadOf(entry: Entry): Uint8Array;
 
   /**
+   * Returns the stamp of a term from its first entry: a whole number that another leader of the
+   * same term would not repeat, such as the time. A term has two leaders only if a member has
+   * forgotten its vote. Without stamps, their entries cannot be told apart.
+   */
+  stampOf?(first: Entry): number | undefined;
+
+  /**
    * This entry is now the last one of the log. It comes from this leader or from another one, and
    * may be neither committed nor on disk.
    */
@@ -60,6 +67,9 @@ export interface EntryFormat {
   /** The log now ends with this snapshot. Discard everything derived from entries. */
   replaced?(snapshot: SnapshotMeta): void;
 }
+
+/** Number of terms whose stamps a member keeps. */
+export const stampsMax = 16;
 
 /** The bytes of an entry are the bytes that were proposed. */
 export const plainFormat: EntryFormat = {

@@ -1,4 +1,4 @@
-import { maybeSendAppend } from './appends.js';
+import { appendAfter, maybeSendAppend } from './appends.js';
 import { hasQuorum } from './configuration.js';
 import type { Index } from './entry.js';
 import type { MemberId } from './member.js';
@@ -13,6 +13,7 @@ import { maybeResendChunk } from './snapshot-source.js';
 export function handleHeartbeat(raft: Raft, message: Heartbeat): void {
   const hasLostEntries = showsLoss(raft, message);
   if (!hasLostEntries) raft.commitTo(message.commit, 'heartbeat');
+  else raft.evidence.noteLoss(message.commit, raft.term);
   const permit = nextPermit(raft, message.from, !hasLostEntries && isFollowerIdle(raft));
   const { term } = raft;
   const { round } = message;
@@ -82,7 +83,7 @@ function maybeProbeAgain(raft: Raft, member: MemberId, progress: Progress): void
 function askFor(raft: Raft, member: MemberId, progress: Progress, prevIndex: Index): void {
   const prevTerm = raft.terms.at(prevIndex);
   if (prevTerm !== undefined) {
-    raft.send({ kind: 'append', term: raft.term, prevIndex, prevTerm, entries: [], commit: raft.commitIndex }, member);
+    raft.send(appendAfter(raft, { prevIndex, prevTerm, entries: [] }, progress), member);
     return;
   }
   // The log no longer contains the entries that were sent.

@@ -20,3 +20,16 @@ export class InvariantError extends Error {
 export function invariant(condition: boolean, what: string | (() => string)): asserts condition {
   if (!condition) throw new InvariantError(typeof what === 'string' ? what : what());
 }
+
+/**
+ * Thrown when a leader contradicts entries that this member must keep. Some member has forgotten
+ * votes or entries, for example because it started from an older copy of its disk. The log is
+ * unchanged.
+ */
+export class ConflictError extends InvariantError {
+  constructor(what: string) {
+    super(what);
+    this.name = 'ConflictError';
+    this.message = what;
+  }
+}

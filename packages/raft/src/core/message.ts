@@ -57,6 +57,8 @@ export interface Append extends Header {
   readonly kind: 'append';
   readonly prevIndex: Index;
   readonly prevTerm: Term;
+  /** The stamp of `prevTerm` (`EntryFormat.stampOf`). A transport may drop it. */
+  readonly prevStamp?: number | undefined;
   readonly entries: readonly Entry[];
   readonly commit: Index;
 }

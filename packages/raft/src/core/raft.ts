@@ -3,6 +3,7 @@ import { type Configuration, ConfigurationHistory, decodeConfiguration, isVoter 
 import type { Effect, HardState, Role, StoredState } from './effect.js';
 import type { Entry, EntryType, Index, Term } from './entry.js';
 import type { EntryFormat } from './entry-format.js';
+import { Evidence } from './evidence.js';
 import { Fetching } from './fetching.js';
 import { Holes } from './holes.js';
 import { invariant } from './invariant.js';
@@ -53,6 +54,7 @@ export class Raft {
    * start, that is any stored entry.
    */
   acknowledgedIndex: Index;
+  readonly evidence: Evidence;
 
   // State for elections.
   electionTimeoutMs = 0;
@@ -167,6 +169,7 @@ export class Raft {
       base?.index ?? 0,
       Math.min(stored.hardState.commit, stored.lastIndex),
     );
+    this.evidence = new Evidence(stored, this.terms);
     this.fetching = new Fetching(settings);
     this.holes = new Holes(stored.unreadable.filter((index) => index > stored.start.index));
     this.readRequestBase = randomBelow(random, 2 ** 32) * 2 ** 20;
@@ -224,6 +227,7 @@ export class Raft {
    * on disk.
    */
   get isPromotable(): boolean {
+    if (this.evidence.mayLackLost(this.terms)) return false;
     return this.isNeeded && this.holes.size === 0 && !this.isLogUnwritten && !this.isDiskStalled;
   }
 
@@ -302,6 +306,7 @@ export class Raft {
 
   appendEntry(entry: Entry): void {
     invariant(entry.term <= this.term, () => `entry ${entry.index} is of term ${entry.term}, above ${this.term}`);
+    if (entry.term !== this.terms.lastTerm) this.evidence.noteStamp(entry.term, this.format.stampOf?.(entry));
     this.terms.append(entry.index, entry.term);
     this.tail.append(entry);
     this.outbox.entries.push(entry);
@@ -393,15 +398,10 @@ export class Raft {
 
   /** Checks the invariants that hold between steps. */
   check(): void {
-    invariant(
-      this.commitIndex <= this.lastIndex,
-      () => `commit ${this.commitIndex} is past the log's end ${this.lastIndex}`,
-    );
+    const { commitIndex, lastIndex, terms, term } = this;
+    invariant(commitIndex <= lastIndex, () => `commit ${commitIndex} is past the log's end ${lastIndex}`);
     invariant(this.commitIndex >= this.terms.start.index, 'compacted entries are committed');
-    invariant(
-      this.terms.lastTerm <= this.term,
-      () => `the log's last term ${this.terms.lastTerm} is above ${this.term}`,
-    );
+    invariant(terms.lastTerm <= term, () => `the log's last term ${terms.lastTerm} is above ${term}`);
     invariant(this.writes.durableIndex <= this.lastIndex, 'the disk has no entries after the end of the log');
     const stored = Math.max(this.writes.durableIndex, this.terms.start.index);
     invariant(this.tail.first <= stored + 1, 'entries that are not on disk are in memory');

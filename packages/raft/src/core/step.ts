@@ -1,4 +1,5 @@
 import { handleAppend } from './acceptance.js';
+import { requireSameHistory } from './conflict.js';
 import {
   handlePreVoteGranted,
   handlePreVoteRefused,
@@ -8,7 +9,6 @@ import {
   handleVoteAnswer,
 } from './election.js';
 import { handleCommitNotice, handleHeartbeat, handleHeartbeatAck } from './heartbeat.js';
-import { invariant } from './invariant.js';
 import { isFromLeader, type LeaderMessage, type Message, type PreVoteRefused } from './message.js';
 import type { Raft } from './raft.js';
 import { handleReadAnswer, handleReadRequest } from './reads.js';
@@ -88,11 +88,7 @@ function answerStale(raft: Raft, message: Message): void {
 }
 
 function stepLeaderMessage(raft: Raft, message: LeaderMessage): void {
-  invariant(!raft.isLeader, () => `two leaders in term ${raft.term}: ${raft.self} and ${message.from}`);
-  invariant(
-    raft.leader === null || raft.leader === message.from,
-    () => `two leaders in term ${raft.term}: ${raft.leader} and ${message.from}`,
-  );
+  requireSameHistory(raft, message);
   if (raft.role !== 'follower' || raft.leader === null || raft.isElectionUrgent) {
     becomeFollower(raft, raft.term, message.from, `${message.from} leads this term`);
   }

@@ -8,6 +8,7 @@ import {
   type Term,
   type TraceSink,
 } from '../core/index.js';
+import type { CommitHints } from './commit-hints.js';
 import { isMemberId } from './inbox.js';
 import type { StateMachine } from './machine.js';
 import type { ProblemSink } from './problem.js';
@@ -44,6 +45,8 @@ export interface GroupComponents {
    * one.
    */
   readonly format?: EntryFormat;
+  /** Default: those of the host. */
+  readonly commits?: CommitHints | undefined;
   /** Receives every event from the first one on. `RaftGroup.watch` starts later, and can end. */
   readonly trace?: TraceSink;
   /** Called when role, term or leader changed. */

@@ -149,7 +149,8 @@ export class RaftGroup {
     const { snapshotEvery: _every, trailing: _trailing, idleCheckMs: _idle, ...settings } = init;
     const stored = await components.storage.load();
     const { random, format } = components;
-    const core = new RaftCore(withDefaults(settings), stored, { random, format });
+    const committed = components.commits?.get(id, init.self);
+    const core = new RaftCore(withDefaults(settings), { committed, ...stored }, { random, format });
     const group = new RaftGroup(id, init, core, links, components);
     await group.#applier.start(stored.snapshot, stored.start.index);
     group.#space.start();
@@ -464,6 +465,7 @@ export class RaftGroup {
         if (effect.message.kind === 'heartbeat-ack' && effect.message.hasLostEntries === true) this.#reportLoss();
         break;
       case 'commit':
+        this.#hintCommit(effect.upTo);
         this.#placed.settle();
         this.#applier.kick();
         break;
@@ -499,6 +501,12 @@ export class RaftGroup {
       }
       default:
     }
+  }
+
+  /** After a crash, this member may be in an earlier term, whose leader may lack older entries. */
+  #hintCommit(index: Index): void {
+    const { term } = this.#core;
+    if (this.#core.termAt(index) === term) this.#components.commits?.set(this.id, this.self, { index, term });
   }
 
   async #read({ read, first, last, bytesMax }: Extract<Effect, { kind: 'read' }>): Promise<void> {

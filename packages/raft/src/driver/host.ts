@@ -1,6 +1,7 @@
 import type { Clock, Random, Timer } from '@commitlog/runtime';
 import { defaultSettings, type MemberId, type Message, nodeOf } from '../core/index.js';
 import { AwakeGroups } from './awake-groups.js';
+import type { CommitHints } from './commit-hints.js';
 import { EarlyVotes } from './early-votes.js';
 import { RaftError } from './errors.js';
 import { RaftGroup } from './group.js';
@@ -55,6 +56,8 @@ export interface HostComponents {
    * With this, groups without work exchange no messages. The transport must have `sendHeartbeat`.
    */
   readonly sleep?: SleepComponents;
+  /** With this, members also protect the entries that were committed just before a restart. */
+  readonly commits?: CommitHints | undefined;
   /** Called for problems that stop nothing, in the host or in a group without its own listener. */
   readonly onProblem?: ProblemSink;
 }
@@ -81,6 +84,7 @@ export class RaftHost {
   readonly #transport: RaftTransport;
   readonly #clock: Clock;
   readonly #report: ProblemSink;
+  readonly #commits: CommitHints | undefined;
   readonly #sleep: SleepComponents | undefined;
   readonly #electionTimeoutMs: number;
   /** Missing while no group may sleep. */
@@ -115,6 +119,7 @@ export class RaftHost {
     this.#packets = new Packets(packetBytesMax);
     this.#transport = components.transport;
     this.#clock = components.clock;
+    this.#commits = components.commits;
     this.#sleep = components.transport.sendHeartbeat === undefined ? undefined : components.sleep;
     this.#electionTimeoutMs = electionTimeoutMs;
     this.#awake = new AwakeGroups({
@@ -196,6 +201,7 @@ export class RaftHost {
     };
     const opening = RaftGroup.load(id, init, links, {
       onProblem: this.#report,
+      commits: this.#commits,
       ...components,
       clock: this.#clock,
     });

@@ -79,6 +79,7 @@ const fields: { readonly [Kind in Message['kind']]: readonly (readonly [string, 
   append: [
     ['prevIndex', isCount],
     ['prevTerm', isCount],
+    ['prevStamp', isMaybeCount],
     ['commit', isCount],
     ['entries', isEntries],
   ],
@@ -163,7 +164,7 @@ const termsMissedMax = 2 ** 32;
 export function falseClaim(message: Message, core: RaftCore): string | null {
   if (message.term > core.term + termsMissedMax)
     return `${message.kind}: no election ever reached term ${message.term}`;
-  if (isSnapshotPart(message)) return otherThanCommitted(message.snapshot, core);
+  if (message.kind === 'fetched-snapshot') return otherThanCommitted(message.snapshot, core);
   if (message.kind !== 'append-accepted' || !core.isLeader || message.term !== core.term) return null;
   const isPastEnd = message.match > core.commitIndex && core.termAt(message.match) === undefined;
   return isPastEnd ? `append-accepted: entry ${message.match} was never sent` : null;

@@ -1,4 +1,5 @@
 export type { PlacedProposal } from './batch.js';
+export type { CommitHint, CommitHints } from './commit-hints.js';
 export { NoSpaceError, RaftError, type RaftErrorCode, UnreadableError } from './errors.js';
 export { RaftGroup } from './group.js';
 export type { GroupComponents, GroupInit } from './group-init.js';

@@ -1,5 +1,12 @@
 import { describe, expect, test } from 'vitest';
-import { MemoryStorage, type Problem, type RaftGroup } from '../../src/index.js';
+import {
+  type CommitHint,
+  ConflictError,
+  MemoryStorage,
+  type Problem,
+  plainFormat,
+  type RaftGroup,
+} from '../../src/index.js';
 import { DriverRig, ListMachine, text } from './rig.js';
 
 async function copyOf(storage: MemoryStorage): Promise<MemoryStorage> {
@@ -108,6 +115,77 @@ describe('a follower that starts from an older copy of its storage', () => {
     await rig.pass(2000);
     expect(rig.machines[at]!.texts).toEqual(['a', 'b']);
     expect(rig.problems).toEqual([]);
+    await rig.stop();
+  });
+});
+
+describe('a group in which an older copy votes', () => {
+  async function stored(storage: MemoryStorage): Promise<string[]> {
+    const entries = await storage.read(1, (await storage.load()).lastIndex, Number.POSITIVE_INFINITY);
+    return entries.filter(({ type }) => type === 'data').map(({ data }) => Buffer.from(data).toString());
+  }
+
+  /** Commits entries on the leader and one follower, and stops the third member before that. */
+  async function withoutThird(rig: DriverRig) {
+    const leader = await rig.leader();
+    await rig.pass(500);
+    const keeper = rig.groups.indexOf(leader);
+    const [copied, away] = [(keeper + 1) % 3, (keeper + 2) % 3];
+    const copy = await copyOf(rig.storages[copied]!);
+    await rig.hosts[away]!.close('g');
+    await append(rig, leader, ['a', 'b', 'c']);
+    return { keeper, copied, away, copy };
+  }
+
+  test.each([0, 3, 6])('a restarted member keeps its committed entries against %i others', async (count) => {
+    const hints = new Map<string, CommitHint>();
+    const rig = await new DriverRig(
+      {},
+      { commits: { get: (_, member) => hints.get(member), set: (_, member, hint) => hints.set(member, hint) } },
+    ).open();
+    const { keeper, copied, away, copy } = await withoutThird(rig);
+    await rig.hosts[keeper]!.close('g');
+    await restart(rig, copied, copy);
+    await restart(rig, away, rig.storages[away]!);
+    await append(rig, await rig.leader(), Array(count).fill('later'));
+    await restart(rig, keeper, rig.storages[keeper]!);
+    await rig.pass(2000);
+    expect(rig.failures).toEqual([expect.any(ConflictError)]);
+    expect(rig.groups[keeper]!.state).toBe('failed');
+    expect(await stored(rig.storages[keeper]!)).toEqual(['a', 'b', 'c']);
+    await rig.stop();
+  });
+
+  test('a copy that has learned of its loss elects no leader that lacks the entries', async () => {
+    const rig = await new DriverRig().open();
+    const { keeper, copied, away, copy } = await withoutThird(rig);
+    rig.network.onPacket = (packet) => {
+      if (packet.some(({ message }) => 'hasLostEntries' in message)) void rig.groups[keeper]!.stop();
+    };
+    await restart(rig, copied, copy);
+    await rig.until('the loss is known', () => rig.problems.length > 0);
+    await restart(rig, away, rig.storages[away]!);
+    await rig.pass(3000);
+    expect(rig.groups.filter(({ isLeader }) => isLeader)).toEqual([]);
+    await restart(rig, keeper, rig.storages[keeper]!);
+    await rig.until('all have the entries', () => rig.machines.every(({ texts }) => texts.join('') === 'abc'));
+    await rig.stop();
+  });
+
+  test.each([
+    [7, []],
+    [8, [expect.any(ConflictError)]],
+  ])('compares the stamp 7 of a term with the stamp %i of its leader', async (prevStamp, failures) => {
+    const rig = await new DriverRig({}, { format: { ...plainFormat, stampOf: () => 7 } }).open();
+    const leader = await rig.leader();
+    await append(rig, leader, ['a']);
+    const follower = rig.groups.find((group) => group !== leader)!;
+    const { term, lastIndex } = leader.status;
+    follower.receive({
+      ...{ kind: 'append', id: 1, from: leader.self, to: follower.self, term },
+      ...{ prevIndex: lastIndex, prevTerm: term, prevStamp, entries: [], commit: lastIndex },
+    });
+    expect(rig.failures).toEqual(failures);
     await rig.stop();
   });
 });

@@ -1,5 +1,6 @@
 import { SeededRandom, SimulatedClock } from '@commitlog/simulation';
 import {
+  type CommitHints,
   type Entry,
   type EntryFormat,
   type GroupInit,
@@ -62,13 +63,17 @@ export class DriverRig {
   /** Called when a group has no work. */
   onIdle: (() => void) | undefined;
   readonly #init: Partial<GroupInit>;
-  readonly #components: { readonly format?: EntryFormat };
+  readonly #components: { readonly format?: EntryFormat; readonly commits?: CommitHints };
   readonly #isUnderstood: (() => boolean) | undefined;
 
   /** @param components.isSleepUnderstood with it, groups without work may sleep while it is true */
   constructor(
     init: Partial<GroupInit> = {},
-    components: { readonly format?: EntryFormat; readonly isSleepUnderstood?: () => boolean } = {},
+    components: {
+      readonly format?: EntryFormat;
+      readonly commits?: CommitHints;
+      readonly isSleepUnderstood?: () => boolean;
+    } = {},
   ) {
     const { isSleepUnderstood, ...others } = components;
     this.#init = init;
