@@ -15,6 +15,8 @@ export const advice: Readonly<Record<ApiErrorCode, string>> = {
     'Use a log that `commitlog log list` shows, or create this one with `commitlog log create`. `default` always exists.',
   LOG_EXISTS:
     'Use the log as it is, or change it with `commitlog log change`. `commitlog log describe` shows its settings.',
+  DELETION_PENDING:
+    'Start the nodes that `commitlog cluster status` reports as down, and try again. If they are gone for good, add `--force`.',
   GROUP_NOT_FOUND: 'Use a group that `commitlog group list` shows. The first member of a group creates it.',
   GROUP_IN_USE: 'Stop the members that `commitlog group describe` shows, and try again.',
   MEMBER_NOT_FOUND:

@@ -29,6 +29,7 @@ export type ApiErrorCode =
   | 'OFFSET_OUT_OF_RANGE'
   | 'LOG_NOT_FOUND'
   | 'LOG_EXISTS'
+  | 'DELETION_PENDING'
   | 'GROUP_NOT_FOUND'
   | 'GROUP_IN_USE'
   | 'MEMBER_NOT_FOUND'
@@ -77,6 +78,11 @@ export const errorTable: Readonly<Record<ApiErrorCode, ErrorKind>> = {
   ),
   LOG_NOT_FOUND: kind('NOT_FOUND', 'no', 'the log does not exist; `log` names it'),
   LOG_EXISTS: kind('ALREADY_EXISTS', 'no', 'there is a log with this name and other settings; `log` names it'),
+  DELETION_PENDING: kind(
+    'FAILED_PRECONDITION',
+    'no',
+    'a deleted log with this name has no quorum, so the name is not free yet; `log` names it',
+  ),
   GROUP_NOT_FOUND: kind('NOT_FOUND', 'no', 'the consumer group does not exist; `group` names it'),
   GROUP_IN_USE: kind('FAILED_PRECONDITION', 'no', 'the consumer group has members; `group` names it'),
   MEMBER_NOT_FOUND: kind('NOT_FOUND', 'no', 'the node is unknown; `node` names it'),

@@ -20,6 +20,7 @@ import type { CatalogLog } from '../logs/catalog-types.js';
 import { contentTypeOf } from '../logs/deletion.js';
 import type { LocalLeader, LogBounds, LogRequests } from '../logs/log-requests.js';
 import type { LogRouter } from '../logs/log-router.js';
+import { isSealed, mayLackSeal } from '../logs/seal.js';
 import { isSameType, isVisible, requireSame, wantedStream } from './new-stream.js';
 import { streamErrorOf, withStreamErrors } from './stream-errors.js';
 import { emptyBounds, type StreamLogs, StreamReader } from './stream-reader.js';
@@ -101,10 +102,15 @@ export class ClusterStreams implements StreamStore {
       const replica = recent && this.#leaderOf(recent, append);
       let appended: Promise<AppendResult> | undefined;
       if (recent !== undefined && replica !== undefined) {
-        // The leader of the catalog confirms the name while the record is written. A log that was
-        // deleted may get one more record, but its clients get 404, as they do on all nodes.
+        // The leader of the catalog confirms the name while the record is written. A deleted log
+        // without a seal may get one more record, but its clients get 404, as they do on all nodes.
         const isNamed = streams.isNamed(recent);
-        appended = this.#append(recent, append, context, { replica, isNamed });
+        appended = this.#append(recent, append, context, {
+          replica,
+
+          expectedMetadata: replica.metadata,
+          isNamed,
+        });
         appended.catch(() => {});
         if (await isNamed) return await appended;
       }
@@ -179,7 +185,8 @@ export class ClusterStreams implements StreamStore {
     // Closing cannot be undone, so it waits until the name is confirmed.
     if (append.close || isOtherType(append, log)) return undefined;
     const replica = this.#logs.replicas.leaderOf(log);
-    return replica?.isMoving === false && isVisible(log, replica) ? replica : undefined;
+    if (replica === undefined || isSealed(log, replica.metadata) || mayLackSeal(log, replica)) return undefined;
+    return !replica.isMoving && isVisible(log, replica) ? replica : undefined;
   }
 
   async #append(

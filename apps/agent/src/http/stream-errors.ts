@@ -24,6 +24,7 @@ const passing: ReadonlySet<ApiErrorCode> = new Set([
   'NO_SPACE',
   'OUTCOME_UNKNOWN',
   'DEADLINE_EXCEEDED',
+  'DELETION_PENDING',
   // A node still runs an older release.
   'FAILED_PRECONDITION',
 ]);

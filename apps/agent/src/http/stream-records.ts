@@ -84,6 +84,8 @@ export async function* slicesFrom(
 ): AsyncGenerator<Required<StreamSlice>, void, undefined> {
   const request = {
     ...{ log, logId, follow, responseBytesMax: bytesMax, consistency: logV1.Consistency.LINEARIZABLE },
+    // It may be the deleted source of a fork. The gateway checks the name of its stream itself.
+    forkSource: !follow,
     from: from === 0 ? ({ $case: 'start', value: true } as const) : ({ $case: 'offset', value: BigInt(from) } as const),
   };
   let last: Required<StreamSlice> = { values: [], next: from, end: from, isClosed: false };

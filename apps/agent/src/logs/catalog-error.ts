@@ -4,6 +4,8 @@ export type CatalogErrorCode =
   | 'not-found'
   /** The name belongs to another log, or the log has other settings. */
   | 'exists'
+  /** A deleted log with the name is not sealed yet. */
+  | 'unsealed'
   /** The log has changed since the revision that the caller has given. */
   | 'changed'
   /** A name or setting is invalid: see `field`. */

@@ -59,6 +59,7 @@ const logRecord = z.looseObject({
   state: z.enum(['created', 'active', 'deleted', 'purged']),
   createdMs: z.number(),
   deletedMs: z.number().exactOptional(),
+  sealRevision: z.number().exactOptional(),
   founders: z.array(z.custom<MemberId>((value) => typeof value === 'string')).exactOptional(),
   leader: z.string().exactOptional(),
   load: z.number().exactOptional(),
@@ -84,6 +85,11 @@ const logRecord = z.looseObject({
 /** Whether a log was deleted, and is kept only because forks read it. */
 export function isForksOnly({ stream }: CatalogLog): boolean {
   return stream?.forksOnlyMs !== undefined;
+}
+
+/** Whether a log is past its expiry time. It counts as deleted, also before the catalog says so. */
+export function isExpired({ stream }: CatalogLog, nowMs: number): boolean {
+  return stream?.expiresAtMs !== undefined && nowMs >= stream.expiresAtMs;
 }
 
 const replicaRecord = z.looseObject({

@@ -64,6 +64,11 @@ export interface CatalogLog {
   readonly createdMs: number;
   readonly deletedMs?: number;
   /**
+   * Identifies the last deletion that has sealed the log: a revision of the catalog above that of
+   * all earlier records. It stays after `undelete`, and lets requests pass the seal (`seal.ts`).
+   */
+  readonly sealRevision?: number;
+  /**
    * Chosen when the log becomes active, and again only if the nodes of most founders fail before
    * they create their replicas. Only these members may found the log's group. Empty after a move
    * out of a carrier's group: a replica that is created later learns the log from others.
@@ -115,6 +120,18 @@ export interface Cancellation {
   readonly signal?: AbortSignal;
 }
 
+/** Options of a call that gives a name to a log. */
+export interface NameOptions extends Cancellation {
+  /** Takes the name even if a deleted log with it is not sealed yet. Default: false. */
+  readonly isForced?: boolean | undefined;
+}
+
+/** A log that was just deleted. */
+export interface DeletedLog extends CatalogLog {
+  /** Its Raft group has not confirmed the seal in time, and may still accept appends. */
+  readonly isSealPending?: boolean;
+}
+
 /** Keeps a delayed request from undoing later ones. */
 export interface ChangeOptions extends Cancellation {
   /**
@@ -131,8 +148,8 @@ export interface ChangeOptions extends Cancellation {
 export interface Catalog {
   /**
    * A log by its name. `isCurrent`: contains every change that was answered before the call;
-   * otherwise this node's copy, which may be a little older. `hasForksOnly`: also a deleted log
-   * that forks still read.
+   * otherwise this node's copy, which may be a little older. `hasForksOnly`: also a deleted or
+   * expired log that forks may still read.
    */
   find(
     name: string,
@@ -158,7 +175,7 @@ export interface Catalog {
     name: string,
     settings: Partial<LogSettings>,
     purpose?: LogPurpose,
-    options?: Cancellation,
+    options?: NameOptions,
   ): Promise<CatalogLog>;
   /**
    * Opens the logs `<name>/0`, `<name>/1` and so on, or creates all of them if there are none.
@@ -166,7 +183,7 @@ export interface Catalog {
    */
   openPartitions(
     name: string,
-    options: Cancellation & {
+    options: NameOptions & {
       readonly count: number;
       readonly settings: Partial<LogSettings>;
       /** Called before the logs are created. Throws an error if that is not allowed. */
@@ -177,9 +194,10 @@ export interface Catalog {
   revision(): Promise<number>;
   /** Replaces the given settings, `retention` as a whole. */
   change(name: string, settings: Partial<LogSettings>, options?: ChangeOptions): Promise<CatalogLog>;
-  delete(name: string, options?: ChangeOptions): Promise<CatalogLog>;
+  /** Records the deletion, and then waits a few seconds for the seal. */
+  delete(name: string, options?: ChangeOptions): Promise<DeletedLog>;
   /** @param as another name, if the old one is taken */
-  undelete(id: string, as?: string, options?: Cancellation): Promise<CatalogLog>;
+  undelete(id: string, as?: string, options?: NameOptions): Promise<CatalogLog>;
   /**
    * Makes the nodes erase a deleted log now. Fails with `not-found` if it is purged already, and
    * with `exists` if it is not deleted under this name.

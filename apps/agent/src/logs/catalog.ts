@@ -1,6 +1,6 @@
 import { defaultLog } from '@commitlog/api';
 import { defaultContentType } from '@commitlog/http';
-import { type Change, KvError, type Operation, type Transaction } from '@commitlog/kv';
+import { type Change, KvError } from '@commitlog/kv';
 import { sleep } from '@commitlog/runtime';
 import { newId } from '../identity/data-directory.js';
 import { pagesOf } from '../system/pages.js';
@@ -13,6 +13,7 @@ import {
   encodeLog,
   entryOf,
   findStored,
+  isExpired,
   isForksOnly,
   isPlaced,
   keys,
@@ -30,11 +31,14 @@ import type {
   CatalogEntry,
   CatalogLog,
   ChangeOptions,
+  DeletedLog,
   LogPurpose,
   LogSettings,
+  NameOptions,
 } from './catalog-types.js';
 import { deletion } from './deletion.js';
 import { LogCount } from './log-count.js';
+import { LogNames, type LogNamesComponents } from './log-names.js';
 import {
   defaultSettings,
   hasPurpose,
@@ -49,7 +53,7 @@ import { findPartitions, partitionNames } from './partitions.js';
 import { urgentPurge } from './purges.js';
 import { type Plan, transact } from './transact.js';
 
-export interface SystemCatalogComponents extends ActivationComponents {
+export interface SystemCatalogComponents extends ActivationComponents, LogNamesComponents {
   /** Describes `default`, which every cluster has, and which is not in the store. */
   readonly defaultEntry: () => CatalogEntry;
   /** Pass the same one to all catalogs of a node. Default: one of its own. */
@@ -71,12 +75,14 @@ export class SystemCatalog implements Catalog {
   readonly #store: SystemStore;
   readonly #count: LogCount;
   readonly #activation: Activation;
+  readonly #names: LogNames;
 
   constructor(components: SystemCatalogComponents) {
     this.#with = components;
     this.#store = components.store;
     this.#count = components.count ?? new LogCount({}, components);
     this.#activation = new Activation(components);
+    this.#names = new LogNames(components);
   }
 
   async find(
@@ -85,20 +91,13 @@ export class SystemCatalog implements Catalog {
   ): Promise<CatalogEntry | undefined> {
     if (name === defaultLog) return this.#with.defaultEntry();
     const entry = await findStored(this.#store, name, { isCurrent });
-    if (entry === undefined || (isForksOnly(entry.log) && !hasForksOnly)) return undefined;
+    if (entry === undefined || (this.#isHidden(entry.log) && !hasForksOnly)) return undefined;
     return await servedEntry(this.#store, entryOf(entry));
   }
 
-  async list({
-    prefix = '',
-    after,
-    limit = pageDefault,
-    isDeleted = false,
-    hasForksOnly = false,
-  }: ListOptions = {}): Promise<{
-    readonly logs: readonly CatalogLog[];
-    readonly hasMore: boolean;
-  }> {
+  /** @param afterKey the last key of a page whose logs were all left out */
+  async list(options: ListOptions = {}, afterKey?: string): ReturnType<Catalog['list']> {
+    const { prefix = '', after, limit = pageDefault, isDeleted = false, hasForksOnly = false } = options;
     if (!(Number.isSafeInteger(limit) && limit >= 1 && limit <= pageMax)) {
       throw new CatalogError('invalid', `limit: expected 1 to ${pageMax}, got ${limit}`, { field: 'limit' });
     }
@@ -109,6 +108,7 @@ export class SystemCatalog implements Catalog {
     const { entries, hasMore } = await this.#store.range({
       ...{ prefix: `${kind}${prefix}`, limit },
       ...(last !== undefined && { after: `${kind}${last}` }),
+      ...(afterKey !== undefined && { after: afterKey }),
     });
     const logs: CatalogLog[] = [];
     for (const [at, { key, value }] of entries.entries()) {
@@ -117,9 +117,11 @@ export class SystemCatalog implements Catalog {
       const found = await this.#store.get(keys.log(id), ownCopy);
       const log = found && decodeLog(found);
       // It may have been deleted, undeleted or purged since its name was read.
-      if (log === undefined || log.state === 'purged' || (isForksOnly(log) && !hasForksOnly)) continue;
+      if (log === undefined || log.state === 'purged' || (!isDeleted && this.#isHidden(log) && !hasForksOnly)) continue;
       if ((log.state === 'deleted') === isDeleted) logs.push(log);
     }
+    // Callers continue after the last log of a page, so it must have one.
+    if (logs.length === 0 && hasMore) return await this.list(options, entries.at(-1)!.key);
     if (isDeleted || !defaultLog.startsWith(prefix) || (after !== undefined && after >= defaultLog)) {
       return { logs, hasMore };
     }
@@ -133,14 +135,14 @@ export class SystemCatalog implements Catalog {
     name: string,
     settings: Partial<LogSettings>,
     purpose: LogPurpose = {},
-    options: Cancellation = {},
+    options: NameOptions = {},
   ): Promise<CatalogLog> {
     requireSettings(settings);
     requirePurpose(purpose);
     if (name === defaultLog) return existing(this.#with.defaultEntry().log, settings, purpose);
     requireName(name);
     return await this.#transact(options, async () => {
-      const found = await findStored(this.#store, name, { isCurrent: true });
+      const found = await this.#names.ownerOf(name, { isCurrent: true });
       if (found !== undefined) return { result: existing(found.log, settings, purpose) };
       const { deadLettersOf, ...stream } = purpose;
       const log: CatalogLog = {
@@ -148,7 +150,7 @@ export class SystemCatalog implements Catalog {
         ...(Object.keys(stream).length > 0 && { stream: { contentType: defaultContentType, ...stream } }),
         ...(deadLettersOf !== undefined && { deadLettersOf }),
       };
-      return { result: log, transaction: creation([log]) };
+      return { result: log, transaction: await this.#names.creation([log], options) };
     });
   }
 
@@ -160,12 +162,12 @@ export class SystemCatalog implements Catalog {
     const names = partitionNames(name, count);
     requireName(names.at(-1)!);
     return await this.#transact(options, async () => {
-      const found = await findPartitions(this.#store, { name, count });
+      const found = await findPartitions(this.#names, { name, count });
       if (found.length > 0) return { result: found.map((log) => existing(log, settings, {})) };
       onCreate();
       const logs: CatalogLog[] = [];
       for (const each of names) logs.push(await this.#newLog(each, settings));
-      return { result: logs, transaction: creation(logs) };
+      return { result: logs, transaction: await this.#names.creation(logs, options) };
     });
   }
 
@@ -196,17 +198,19 @@ export class SystemCatalog implements Catalog {
     });
   }
 
-  async delete(name: string, options: ChangeOptions = {}): Promise<CatalogLog> {
+  async delete(name: string, options: ChangeOptions = {}): Promise<DeletedLog> {
     refuseDefault(name, 'it cannot be deleted. Trim it to remove its records');
-    return await this.#transact(options, async () => {
+    const { log, seal } = await this.#transact(options, async () => {
       const stored = await this.#require(name);
       if (isChanged(stored, options)) throw conflict(name, options);
-      const { log, conditions, operations } = await deletion(this.#store, stored, this.#with.clock.wallMs());
-      return { result: log, transaction: { if: conditions, do: operations } };
+      const { conditions, operations, ...result } = await deletion(stored, this.#with);
+      return { result, transaction: { if: conditions, do: operations } };
     });
+    const isComplete = seal === undefined || (await this.#with.completeSeal?.(seal));
+    return isComplete ? log : { ...log, isSealPending: true };
   }
 
-  async undelete(id: string, as?: string, options: Cancellation = {}): Promise<CatalogLog> {
+  async undelete(id: string, as?: string, options: NameOptions = {}): Promise<CatalogLog> {
     if (as !== undefined) requireName(as);
     return await this.#transact(options, async () => {
       const found = await this.#read(id);
@@ -220,7 +224,7 @@ export class SystemCatalog implements Catalog {
         if (log.name === name) return { result: log };
         throw new CatalogError('exists', `the log is not deleted: its name is "${log.name}"`);
       }
-      if (name === defaultLog || (await this.#store.get(keys.name(name))) !== undefined) {
+      if (name === defaultLog || (await this.#names.ownerOf(name, { isCurrent: true })) !== undefined) {
         throw new CatalogError('exists', `there is another log "${name}" now: undelete this one under another name`);
       }
       const source = log.stream?.fork?.source;
@@ -235,15 +239,13 @@ export class SystemCatalog implements Catalog {
       }
       await this.#count.requireRoomAgain(name);
       const undeleted: CatalogLog = { ...log, name, state: isPlaced(log) ? 'active' : 'created' };
+      const naming = await this.#names.naming(undeleted, options);
       return {
         result: undeleted,
         transaction: {
-          if: [
-            { key: keys.log(id), modRevision: found.revision },
-            { key: keys.name(name), modRevision: 0 },
-          ],
+          if: [{ key: keys.log(id), modRevision: found.revision }, ...naming.conditions],
           do: [
-            { kind: 'put', key: keys.name(name), value: Buffer.from(id) },
+            ...naming.operations,
             { kind: 'delete', key: keys.deleted(log) },
             { kind: 'put', key: keys.log(id), value: encodeLog(undeleted) },
           ],
@@ -370,9 +372,14 @@ export class SystemCatalog implements Catalog {
     return transact(this.#store, plan, options);
   }
 
+  /** Whether a log still has its name, but is gone for clients. */
+  #isHidden(log: CatalogLog): boolean {
+    return isForksOnly(log) || isExpired(log, this.#with.clock.wallMs());
+  }
+
   async #require(name: string): Promise<StoredEntry> {
     const found = await findStored(this.#store, name, { isCurrent: true });
-    if (found === undefined || isForksOnly(found.log)) throw notFound(`"${name.slice(0, 512)}"`);
+    if (found === undefined || this.#isHidden(found.log)) throw notFound(`"${name.slice(0, 512)}"`);
     return found;
   }
 }
@@ -384,17 +391,6 @@ function isChanged({ revision }: StoredEntry, { unchangedSince }: ChangeOptions)
 function conflict(name: string, { unchangedSince }: ChangeOptions): CatalogError {
   const message = `the log "${name}" has changed since revision ${unchangedSince}, so the call had no effect: try again with the current revision`;
   return new CatalogError('changed', message);
-}
-
-/** Writes new logs, unless one of the names is taken. */
-function creation(logs: readonly CatalogLog[]): Transaction {
-  return {
-    if: logs.map(({ name }) => ({ key: keys.name(name), modRevision: 0 })),
-    do: logs.flatMap((log): Operation[] => [
-      { kind: 'put', key: keys.name(log.name), value: Buffer.from(log.id) },
-      { kind: 'put', key: keys.log(log.id), value: encodeLog(log) },
-    ]),
-  };
 }
 
 /** The id of the log that a key belongs to. */

@@ -1,13 +1,24 @@
 import { defaultContentType } from '@commitlog/http';
 import type { Condition, Operation } from '@commitlog/kv';
+import type { Clock } from '@commitlog/runtime';
 import type { SystemStore } from '../system/system-store.js';
-import { encodeLog, keys, ownCopy, readEntry, type StoredEntry } from './catalog-records.js';
+import { encodeLog, isPlaced, keys, ownCopy, readEntry, type StoredEntry } from './catalog-records.js';
 import type { CatalogLog } from './catalog-types.js';
+import { type PendingSeal, putSeal, sealKey } from './pending-seals.js';
+
+export interface DeletionComponents {
+  readonly store: SystemStore;
+  readonly clock: Clock;
+  /** Whether all nodes know seals. Default: false. */
+  readonly isSealing?: () => boolean;
+}
 
 /** What a change of the catalog expects and does. */
 export interface Deletion {
   /** The log afterwards. */
   readonly log: CatalogLog;
+  /** Absent if no Raft group has the log. */
+  readonly seal: PendingSeal | undefined;
   readonly conditions: readonly Condition[];
   readonly operations: readonly Operation[];
 }
@@ -18,12 +29,17 @@ export interface Deletion {
  *
  * @param stored as this node's copy of the catalog has it
  */
-export async function deletion(store: SystemStore, stored: StoredEntry, nowMs: number): Promise<Deletion> {
+export async function deletion(
+  stored: StoredEntry,
+  { store, clock, isSealing }: DeletionComponents,
+): Promise<Deletion> {
+  const nowMs = clock.wallMs();
+  const seal = isPlaced(stored.log) && isSealing?.() === true ? sealOf(stored) : undefined;
   const conditions: Condition[] = [];
-  const operations: Operation[] = [];
-  let result = stored.log;
+  const operations: Operation[] = seal === undefined ? [] : [putSeal(seal)];
+  let result: CatalogLog = { ...stored.log, ...(seal && { sealRevision: seal.revision }) };
   let fork: string | undefined;
-  for (let next: StoredEntry | undefined = stored; next !== undefined; ) {
+  for (let next: StoredEntry | undefined = { ...stored, log: result }; next !== undefined; ) {
     const { log, revision }: StoredEntry = next;
     const key = keys.log(log.id);
     const { entries } = await store.range({ prefix: keys.fork(log.id, ''), limit: 2, ...ownCopy });
@@ -46,7 +62,12 @@ export async function deletion(store: SystemStore, stored: StoredEntry, nowMs: n
     fork = log.id;
     next = await readEntry(store, source, { isCurrent: false });
   }
-  return { log: result, conditions, operations };
+  return { log: result, seal, conditions, operations };
+}
+
+function sealOf({ log, revision }: StoredEntry): PendingSeal {
+  // The revisions of a restored catalog begin again.
+  return { key: sealKey(log.name), log: log.id, revision: Math.max(revision, log.sealRevision ?? 0) + 1 };
 }
 
 function deleted(log: CatalogLog, deletedMs: number): CatalogLog {

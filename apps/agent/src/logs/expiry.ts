@@ -1,14 +1,10 @@
-import type { Clock } from '@commitlog/runtime';
 import type { LastUses } from '../system/last-uses.js';
-import type { SystemStore } from '../system/system-store.js';
-import { isForksOnly, readEntry } from './catalog-records.js';
+import { isExpired, isForksOnly, readEntry } from './catalog-records.js';
 import type { CatalogEntry, CatalogLog } from './catalog-types.js';
-import { deletion } from './deletion.js';
+import { type DeletionComponents, deletion } from './deletion.js';
 import { transact } from './transact.js';
 
-export interface ExpiryComponents {
-  readonly store: SystemStore;
-  readonly clock: Clock;
+export interface ExpiryComponents extends DeletionComponents {
   readonly uses: LastUses;
 }
 
@@ -47,17 +43,17 @@ export class Expiry {
     const { clock, uses } = this.#with;
     const { stream, state, id } = log;
     if (stream === undefined || isForksOnly(log) || (state !== 'created' && state !== 'active')) return false;
-    if (stream.expiresAtMs !== undefined && clock.wallMs() >= stream.expiresAtMs) return true;
+    if (isExpired(log, clock.wallMs())) return true;
     return stream.ttlSeconds !== undefined && uses.idleMs(id) >= stream.ttlSeconds * 1000 * (1 + reportDelay);
   }
 
   async #delete(id: string): Promise<void> {
-    const { store, clock, uses } = this.#with;
+    const { store, uses } = this.#with;
     await transact(store, async () => {
       const stored = await readEntry(store, id, { isCurrent: true });
       // A client may have used it meanwhile, or this node may have lost its leadership.
       if (stored === undefined || !this.#isOver(stored.log)) return { result: undefined };
-      const { conditions, operations } = await deletion(store, stored, clock.wallMs());
+      const { conditions, operations } = await deletion(stored, this.#with);
       return { result: undefined, transaction: { if: conditions, do: operations } };
     });
     uses.forget(id);

@@ -2,21 +2,15 @@ import { ApiError, type ApiErrorCode, type CallContext } from '@commitlog/api';
 import { protocolNumbers, requestsV1 } from '@commitlog/api/peer';
 import { subjectOf } from '@commitlog/auth/server';
 import { BatchError, batchBytesMaxLargest } from '@commitlog/record';
-import {
-  encodeRequest,
-  type LogRequest,
-  type RequestProducer,
-  type RequestResult,
-  type ServedLog,
-} from '@commitlog/replicated-log';
+import { encodeRequest, type LogRequest, type RequestProducer, type RequestResult } from '@commitlog/replicated-log';
 import { type Clock, type Random, untilAborted } from '@commitlog/runtime';
 import type { Wakeup } from '../cluster/wakeup.js';
-import type { Forwarding } from '../peers/forwarding.js';
+import { type Forwarding, ofThisNode } from '../peers/forwarding.js';
 import { RequestStream } from '../peers/request-stream.js';
 import { needsUpgrade, toApiError } from '../service/errors.js';
 import { startOf } from './catalog-records.js';
 import { GatewayProducers, isGatewayProducer } from './gateway-producers.js';
-import type { LogRouter, WantedLog } from './log-router.js';
+import type { LocalAppender, LogRouter, WantedLog } from './log-router.js';
 
 export interface LogRequestsComponents {
   readonly router: LogRouter;
@@ -46,8 +40,7 @@ export interface NamedLog {
 }
 
 /** The replica that leads a log, on this node. */
-export interface LocalLeader {
-  readonly replica: ServedLog;
+export interface LocalLeader extends Omit<LocalAppender, 'log'> {
   /** Whether the log still has its name. */
   readonly isNamed: Promise<boolean>;
 }
@@ -132,7 +125,7 @@ export class LogRequests {
     const { router } = this.#with;
     // The replicas of a new log may take longer than the client waits. Nothing is appended before.
     const appender = await untilAborted(router.appenderOf(log, context, { logId }), context.signal);
-    if (appender.replica !== undefined) return await this.#appendHere(appender.replica, batch, context);
+    if (appender.replica !== undefined) return await this.#appendHere(appender, batch, context);
     router.requireForwardable(context);
     const timesForwarded = context.timesForwarded + 1;
     const answer = this.#streamTo(appender.node).append({ log, logId, batch, timesForwarded }, context.signal);
@@ -164,7 +157,7 @@ export class LogRequests {
       const batch = encoded(request);
       const first = local;
       local = undefined;
-      if (first !== undefined) return await this.#appendHere(first.replica, batch, limited);
+      if (first !== undefined) return await this.#appendHere(first, batch, limited);
       // The caller appends again if the name is not confirmed.
       if (leader !== undefined && !(await leader.isNamed)) {
         throw new ApiError('LOG_NOT_FOUND', `there is no log "${log.name}" any more`, { metadata: { log: log.name } });
@@ -186,8 +179,12 @@ export class LogRequests {
     return answer;
   }
 
-  async #appendHere(replica: ServedLog, batch: Buffer, { signal }: CallContext): Promise<RequestResult> {
-    return await this.#told(replica.appendRequest(batch, { signal }));
+  async #appendHere(
+    { replica, expectedMetadata }: Omit<LocalAppender, 'log'>,
+    batch: Buffer,
+    { signal }: CallContext,
+  ): Promise<RequestResult> {
+    return await this.#told(replica.appendRequest(batch, { expectedMetadata, signal }));
   }
 
   /**
@@ -238,6 +235,7 @@ export class LogRequests {
   #streamTo(node: string): RequestStream {
     const open = this.#streams.get(node);
     if (open !== undefined && !open.isOver) return open;
+    // All requests to another node share a stream, which does not end with one of them.
     const stream = new RequestStream(this.#with.forwarding.open(node, ofThisNode));
     this.#streams.set(node, stream);
     return stream;
@@ -256,17 +254,6 @@ export class LogRequests {
     if (this.#with.protocol() < protocolNumbers.requests) throw needsUpgrade('HTTP requests to logs');
   }
 }
-
-/** All requests to another node share a stream, which does not end with one of them. */
-const ofThisNode: CallContext = {
-  method: 'http',
-  principal: { kind: 'client', subject: '' },
-  peer: '',
-  deadlineMs: Number.POSITIVE_INFINITY,
-  signal: new AbortController().signal,
-  mayUse: () => true,
-  timesForwarded: 0,
-};
 
 /** Whether the result of a request with a producer of this node shows that the log forgot it. */
 function isForgotten({ outcome }: RequestResult): boolean {

@@ -17,6 +17,7 @@ import type { Catalog, CatalogEntry, CatalogLog, CatalogReplica } from './catalo
 import type { LogChanges } from './log-changes.js';
 import { missingLog } from './missing-log.js';
 import { NameWatch } from './name-watch.js';
+import { isSealed, mayLackSeal } from './seal.js';
 
 /** All logs of the cluster, besides `default`. */
 export interface Logs {
@@ -71,10 +72,16 @@ export interface Target {
   readonly nodes: readonly string[];
 }
 
+/** The replica on this node that gets the appends to a log. */
+export interface LocalAppender {
+  readonly replica: ServedLog;
+  readonly log: CatalogLog;
+  /** Pass it with the append. A new leader may apply a seal only after the log was found. */
+  readonly expectedMetadata: string;
+}
+
 /** The replica on this node, or another node. */
-export type Appender =
-  | { readonly replica: ServedLog; readonly log: CatalogLog; readonly node?: undefined }
-  | (Target & { readonly replica?: undefined });
+export type Appender = (LocalAppender & { readonly node?: undefined }) | (Target & { readonly replica?: undefined });
 
 /**
  * Which log with a name is meant. This node's copy of the catalog may still have a deleted one
@@ -179,11 +186,14 @@ export class LogRouter {
    */
   async appenderOf(name: string, context: CallContext, wanted?: WantedLog): Promise<Appender> {
     try {
-      const mayBeOld = this.#with.logs()?.isCatchingUp === true && wanted?.isCurrent !== true;
+      const isCatchingUp = this.#with.logs()?.isCatchingUp === true;
       const appender = await this.#findAppender(name, context, wanted);
       // The next node checks the name itself. This one may never catch up, if its disk is full.
-      if (!mayBeOld || appender.replica === undefined) return appender;
-      // Otherwise, a log that was deleted hours ago could acknowledge the append.
+      if (appender.replica === undefined || wanted?.isCurrent === true) return appender;
+      const { log, replica, expectedMetadata } = appender;
+      if (isSealed(log, expectedMetadata)) await this.names.catchUp(name);
+      else if (!isCatchingUp && !mayLackSeal(log, replica)) return appender;
+      // Otherwise, a deleted log could acknowledge the append.
       return await this.#findAppender(name, context, { ...wanted, isCurrent: true });
     } catch (error) {
       throw wanted?.logId === undefined ? this.appendError(error, name, context) : error;
@@ -395,7 +405,8 @@ export class LogRouter {
     if (replica !== undefined) {
       const { leader, self } = replica.member;
       const isElsewhere = leader !== null && leader !== self && timesForwarded < forwardsMax;
-      return isElsewhere ? { node: nodeOf(leader), follower: replica.member, nodes } : { replica, log };
+      if (isElsewhere) return { node: nodeOf(leader), follower: replica.member, nodes };
+      return { replica, log, expectedMetadata: replica.metadata };
     }
     const [node] = this.#inTurn(nodes);
     if (node === undefined) throw unstored(log.name);

@@ -1,9 +1,11 @@
 import { ApiError, type CallContext } from '@commitlog/api';
-import type { Clock, Timer } from '@commitlog/runtime';
+import type { ServedLog } from '@commitlog/replicated-log';
+import { type Clock, type Timer, untilAborted } from '@commitlog/runtime';
 import { withCatalog } from '../service/catalog-errors.js';
 import { isForksOnly } from './catalog-records.js';
 import type { Catalog, CatalogLog } from './catalog-types.js';
 import type { LogChanges } from './log-changes.js';
+import { isSealed, mayLackSeal } from './seal.js';
 
 export interface NameWatchComponents {
   /** `undefined` until every node knows more than one log. */
@@ -15,13 +17,50 @@ export interface NameWatchComponents {
 const emptyCheckMs = 10_000;
 /** Interval at which a read that follows a log checks whether the log still has its name. */
 const nameCheckMs = 5000;
+/** A node that has missed a deletion may be cut off from the catalog. Its clients try another one. */
+const catchUpMsMax = 1000;
+const retryAfterMs = 100;
 
-/** Watches the catalog for readers that wait, and ends their reads when a log loses its name. */
+/** Finds out when a log has lost its name: for readers that wait, and for requests that meet a seal. */
 export class NameWatch {
   readonly #with: NameWatchComponents;
 
   constructor(components: NameWatchComponents) {
     this.#with = components;
+  }
+
+  /**
+   * Waits until this node's copy of the catalog has the deletion that a seal tells of.
+   *
+   * @throws ApiError `NO_LEADER` if that takes long
+   */
+  async catchUp(name: string): Promise<void> {
+    const { logs, clock } = this.#with;
+    const late = new AbortController();
+    const message = `a log "${name}" was deleted, and this node cannot reach the catalog of logs: try another node`;
+    const timer = clock.after(catchUpMsMax, () => late.abort(new ApiError('NO_LEADER', message, { retryAfterMs })));
+    const found = withCatalog(() => logs()!.catalog.find(name, { isCurrent: true }));
+    await untilAborted(found, late.signal).finally(() => timer.cancel());
+  }
+
+  /**
+   * Checks that no deletion of a log was answered before a linearizable read began. Call this once
+   * the log's leader has confirmed the read: then the replica has the seal.
+   *
+   * @param hasForksOnly whether the log may be deleted as long as forks read it
+   * @throws ApiError `LOG_NOT_FOUND`; `NO_LEADER` if another attempt may find a log with the name
+   */
+  async confirm(log: CatalogLog, replica: ServedLog, hasForksOnly: boolean): Promise<void> {
+    const { id, name } = log;
+    // A read that was passed on finds such a log, because earlier releases read sources that way.
+    if (isForksOnly(log) && log.sealRevision !== undefined && !hasForksOnly) throw lostName(name);
+    if (isSealed(log, replica.metadata)) await this.catchUp(name);
+    else if (!mayLackSeal(log, replica)) return;
+    const options = { isCurrent: true, hasForksOnly: hasForksOnly || isForksOnly(log) };
+    const current = await withCatalog(() => this.#with.logs()!.catalog.find(name, options));
+    if (current === undefined) throw lostName(name);
+    if (current.log.id === id) return;
+    throw new ApiError('NO_LEADER', `the log "${name}" was deleted and created again: try again`, { retryAfterMs });
   }
 
   /**

@@ -1,7 +1,6 @@
-import type { SystemStore } from '../system/system-store.js';
 import { CatalogError } from './catalog-error.js';
-import { findStored } from './catalog-records.js';
 import type { CatalogLog } from './catalog-types.js';
+import type { LogNames } from './log-names.js';
 
 /** Maximum number of partitions. One transaction of the catalog creates all of them. */
 const partitionsMax = 256;
@@ -27,12 +26,12 @@ export function partitionNames(name: string, count: number): readonly string[] {
  * @throws CatalogError `exists` if there is another number of them: a key would select another log
  */
 export async function findPartitions(
-  store: SystemStore,
+  names: LogNames,
   { name, count }: { readonly name: string; readonly count: number },
 ): Promise<readonly CatalogLog[]> {
-  let logs = await readPartitions(store, name, count);
+  let logs = await readPartitions(names, name, count);
   // Another call may have created all partitions after the first one was read.
-  if (logs.length > 0 && logs[0]!.name !== partitionName(name, 0)) logs = await readPartitions(store, name, count);
+  if (logs.length > 0 && logs[0]!.name !== partitionName(name, 0)) logs = await readPartitions(names, name, count);
   const missing = logs.findIndex((log, at) => log.name !== partitionName(name, at));
   if (missing !== -1) {
     const message = `"${partitionName(name, missing)}" is missing among the partitions of "${name}": undelete it, or delete the others, too`;
@@ -45,10 +44,10 @@ export async function findPartitions(
 }
 
 /** Reads the first `count` partitions and those that follow without a gap, one after the other. */
-async function readPartitions(store: SystemStore, name: string, count: number): Promise<readonly CatalogLog[]> {
+async function readPartitions(names: LogNames, name: string, count: number): Promise<readonly CatalogLog[]> {
   const logs: CatalogLog[] = [];
   for (let at = 0, isOver = false; at < count || (!isOver && at <= partitionsMax); at += 1) {
-    const found = await findStored(store, partitionName(name, at), { isCurrent: at === 0 });
+    const found = await names.ownerOf(partitionName(name, at), { isCurrent: at === 0 });
     isOver = found === undefined;
     if (found !== undefined) logs.push(found.log);
   }

@@ -8,6 +8,7 @@ import {
   encodeLog,
   entryOf,
   findStored,
+  isExpired,
   isForksOnly,
   keys,
   readEntry,
@@ -15,12 +16,12 @@ import {
   servedEntry,
 } from './catalog-records.js';
 import type { CatalogEntry, CatalogLog, LogStream } from './catalog-types.js';
-import { deletion } from './deletion.js';
 import { LogCount } from './log-count.js';
+import { LogNames, type LogNamesComponents } from './log-names.js';
 import { defaultSettings, requireName } from './log-settings.js';
 import { type Plan, transact } from './transact.js';
 
-export interface StreamCatalogComponents extends ActivationComponents {
+export interface StreamCatalogComponents extends ActivationComponents, LogNamesComponents {
   /** Describes `default`, which is not in the store. */
   readonly defaultEntry: () => CatalogEntry;
   /** Pass the same one to all catalogs of a node. Default: one of its own. */
@@ -47,6 +48,7 @@ export class StreamCatalog {
   readonly #with: StreamCatalogComponents;
   readonly #count: LogCount;
   readonly #activation: Activation;
+  readonly #names: LogNames;
   /** When the leader of the catalog last confirmed a read. */
   #confirmedMs = Number.NEGATIVE_INFINITY;
   /** The logs that were found last, by name. */
@@ -56,6 +58,7 @@ export class StreamCatalog {
     this.#with = components;
     this.#count = components.count ?? new LogCount({}, components);
     this.#activation = new Activation(components);
+    this.#names = new LogNames(components);
   }
 
   /**
@@ -105,8 +108,8 @@ export class StreamCatalog {
    * Creates a log. One with content also gets its replicas, because it is appended to at once. An
    * existing log is returned as it is.
    *
-   * @throws CatalogError `invalid`, `too-many-logs`, `unavailable`; `not-found` if the source of a
-   * fork was deleted meanwhile
+   * @throws CatalogError `invalid`, `too-many-logs`, `unavailable`, `unsealed`; `not-found` if the
+   * source of a fork was deleted meanwhile
    */
   async create(name: string, stream: LogStream): Promise<CreatedStream> {
     if (name === defaultLog) return { entry: this.#with.defaultEntry(), isNew: false };
@@ -116,9 +119,9 @@ export class StreamCatalog {
     let isCurrent = false;
     return await transact(store, async (): Promise<Plan<CreatedStream>> => {
       const found =
-        (await findStored(store, name, { isCurrent })) && (await findStored(store, name, { isCurrent: true }));
+        (await findStored(store, name, { isCurrent })) && (await this.#names.ownerOf(name, { isCurrent: true }));
       isCurrent = true;
-      if (found !== undefined && !this.#isExpired(found.log)) {
+      if (found !== undefined) {
         return { result: { entry: await servedEntry(store, entryOf(found)), isNew: false } };
       }
       await this.#count.requireRoom(name);
@@ -131,22 +134,13 @@ export class StreamCatalog {
         stream.hasContent === true
           ? await this.#activation.plan(log, self)
           : { entry: { log, replicas: [] }, operations: [put(log)] };
-      const replaced = found && (await deletion(store, found, clock.wallMs()));
-      if (replaced !== undefined && isForksOnly(replaced.log)) {
-        return { result: { entry: { log: replaced.log, replicas: [] }, isNew: false } };
-      }
+      const naming = await this.#names.naming(log);
       const forked = stream.fork && (await this.#forked(stream.fork.source, log.id));
       return {
         result: { entry, isNew: true },
         transaction: {
-          if: [...(replaced?.conditions ?? [{ key: keys.name(name), modRevision: 0 }]), ...(forked?.conditions ?? [])],
-          do: [
-            // A transaction changes each key once.
-            ...(replaced?.operations.filter((each) => !('key' in each && each.key === keys.name(name))) ?? []),
-            { kind: 'put', key: keys.name(name), value: Buffer.from(log.id) },
-            ...operations,
-            ...(forked?.operations ?? []),
-          ],
+          if: [...naming.conditions, ...(forked?.conditions ?? [])],
+          do: [...naming.operations, ...operations, ...(forked?.operations ?? [])],
         },
       };
     });
@@ -188,8 +182,8 @@ export class StreamCatalog {
     this.#recent.set(log.name, { log, revision });
   }
 
-  #isExpired({ stream }: CatalogLog): boolean {
-    return stream?.expiresAtMs !== undefined && this.#with.clock.wallMs() >= stream.expiresAtMs;
+  #isExpired(log: CatalogLog): boolean {
+    return isExpired(log, this.#with.clock.wallMs());
   }
 }
 

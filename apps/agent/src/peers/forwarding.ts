@@ -24,6 +24,17 @@ interface Connection {
   calls: number;
 }
 
+/** For a call that belongs to no single client. */
+export const ofThisNode: CallContext = {
+  method: '',
+  principal: { kind: 'client', subject: '' },
+  peer: '',
+  deadlineMs: Number.POSITIVE_INFINITY,
+  signal: new AbortController().signal,
+  mayUse: () => true,
+  timesForwarded: 0,
+};
+
 /** Number of calls per connection, below the limit of a server. */
 const callsMax = 100;
 

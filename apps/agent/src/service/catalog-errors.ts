@@ -5,6 +5,7 @@ import { CatalogError, type CatalogErrorCode } from '../logs/catalog-error.js';
 const codes: Readonly<Record<CatalogErrorCode, ApiErrorCode>> = {
   'not-found': 'LOG_NOT_FOUND',
   exists: 'LOG_EXISTS',
+  unsealed: 'DELETION_PENDING',
   changed: 'ABORTED',
   invalid: 'INVALID_REQUEST',
   'default-log': 'INVALID_REQUEST',
@@ -34,7 +35,7 @@ export async function withCatalog<T>(work: () => Promise<T>, log?: string): Prom
   } catch (error) {
     if (error instanceof CatalogError) {
       const { code, field, message } = error;
-      const isAboutLog = code === 'exists' || code === 'not-found';
+      const isAboutLog = code === 'exists' || code === 'unsealed' || code === 'not-found';
       const metadata = { ...(field !== undefined && { field }), ...(isAboutLog && log !== undefined && { log }) };
       throw new ApiError(codes[code], message, { metadata, cause: error });
     }

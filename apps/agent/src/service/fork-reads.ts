@@ -133,7 +133,9 @@ export class ForkRead {
   ): Promise<void> {
     const enough = new AbortController();
     const signal = AbortSignal.any([this.#context.signal, enough.signal]);
-    const request = { ...this.#request, ...options, log, logId, forkSource: true, follow: false };
+    // Only its sources may be deleted.
+    const forkSource = log !== this.#request.log;
+    const request = { ...this.#request, ...options, log, logId, forkSource, follow: false };
     const write = async (response: logV1.ReadResponse): Promise<void> => {
       if (!enough.signal.aborted && !(await onResponse(response))) enough.abort();
     };

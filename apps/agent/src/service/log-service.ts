@@ -21,7 +21,7 @@ import {
   producerIdOf,
   type RecordView,
 } from '@commitlog/record';
-import { producerBatchesMax, type ReadFrom, type ServedLog } from '@commitlog/replicated-log';
+import { type AppendOptions, producerBatchesMax, type ReadFrom, type ServedLog } from '@commitlog/replicated-log';
 import { bufferOf, type Clock } from '@commitlog/runtime';
 import { toApiError } from './errors.js';
 import { pipeline } from './pipeline.js';
@@ -80,7 +80,7 @@ export class LogService implements Handlers<LogDefinition> {
   }
 
   async produce(request: logV1.ProduceRequest, context: CallContext): Promise<logV1.ProduceResponse> {
-    return { offset: BigInt(await this.answerProduce(request, context, context.signal)) };
+    return { offset: BigInt(await this.answerProduce(request, context, { signal: context.signal })) };
   }
 
   async produceStream(
@@ -198,20 +198,20 @@ export class LogService implements Handlers<LogDefinition> {
   /**
    * Appends a record.
    *
-   * @param signal aborts a unary call's append; appends of a stream are not aborted one by one
+   * @param options `signal` aborts a unary call's append; those of a stream are not aborted one by one
    * @returns its offset
    */
   async answerProduce(
     { log: name, record }: logV1.ProduceRequest,
     { principal }: CallContext,
-    signal?: AbortSignal,
+    options: Pick<AppendOptions, 'signal' | 'expectedMetadata'> = {},
   ): Promise<number> {
     const log = this.#log(name);
     if (record === undefined) {
       throw new ApiError('INVALID_REQUEST', 'expected a record, got none', { metadata: { field: 'record' } });
     }
     const { baseOffset: offset } = await this.#told(async () =>
-      log.append(batchOf(record), { subject: subjectOf(principal), ...(signal && { signal }) }),
+      log.append(batchOf(record), { subject: subjectOf(principal), ...options }),
     );
     return offset;
   }
@@ -220,7 +220,11 @@ export class LogService implements Handlers<LogDefinition> {
    * Appends a batch. Returns the error of a refused batch as its response, so that the stream
    * continues.
    */
-  async answerAppend(request: logV1.AppendRequest, { principal, signal }: CallContext): Promise<logV1.AppendResponse> {
+  async answerAppend(
+    request: logV1.AppendRequest,
+    { principal, signal }: CallContext,
+    expectedMetadata?: string,
+  ): Promise<logV1.AppendResponse> {
     // The log stamps the batch in place and keeps it until it is written. Nothing else uses the
     // message's memory.
     const batch = bufferOf(request.batch);
@@ -230,6 +234,7 @@ export class LogService implements Handlers<LogDefinition> {
       const { baseOffset, term, appendTime, isDuplicate } = await this.#told(() =>
         log.append(batch, {
           subject: ownerOf(request.group, principal),
+          expectedMetadata,
           ...(expectedOffset !== undefined && { expectedOffset: requireOffset(expectedOffset) }),
         }),
       );

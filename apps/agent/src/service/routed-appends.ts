@@ -54,7 +54,7 @@ export class RoutedAppends {
       if (appender.replica !== undefined) {
         requireContentType(appender.log, () => valuesOf(request.batch));
         uses.use(appender.log);
-        return await serviceOf(appender.replica).answerAppend(request, this.#context);
+        return await serviceOf(appender.replica).answerAppend(request, this.#context, appender.expectedMetadata);
       }
       return this.#translated(request.log, await this.#passOn(request, appender));
     } catch (error) {

@@ -18,6 +18,7 @@ import {
 import { protocolNumbers } from '@commitlog/api/peer';
 import { subjectOf } from '@commitlog/auth/server';
 import { isCompressed } from '@commitlog/record';
+import type { ServedLog } from '@commitlog/replicated-log';
 import { bufferOf, type Clock } from '@commitlog/runtime';
 import { startOf } from '../logs/catalog-records.js';
 import type { CatalogLog } from '../logs/catalog-types.js';
@@ -28,6 +29,7 @@ import { needsUpgrade } from './errors.js';
 import { ForkRead, type ForkReadsComponents } from './fork-reads.js';
 import { requireContentType } from './json-records.js';
 import { inFlightMax, type LogService } from './log-service.js';
+import { readNamed } from './named-read.js';
 import { OpenAttempts } from './open-attempts.js';
 import { pipeline } from './pipeline.js';
 import { answerProduceStream } from './produce-stream.js';
@@ -66,7 +68,8 @@ export class RoutedLogService implements Handlers<Definition> {
     if (appender.replica !== undefined) {
       requireContentType(appender.log, () => (request.record === undefined ? [] : [request.record.value]));
       this.#with.uses.use(appender.log);
-      return await this.#with.serviceOf(appender.replica).produce(request, context);
+      const options = { expectedMetadata: appender.expectedMetadata, signal: context.signal };
+      return { offset: BigInt(await this.#with.serviceOf(appender.replica).answerProduce(request, context, options)) };
     }
     return await this.#passOnAppend(request.log, appender.node, context, (client, settings) =>
       client.produce(request, settings),
@@ -104,7 +107,7 @@ export class RoutedLogService implements Handlers<Definition> {
   ): Promise<void> {
     if (isDefault(request.log)) return await this.#with.main.consumeStream(request, context, responses);
     await this.#stream(request.log, context, responses, {
-      here: (service, limited) => service.consumeStream(request, limited, responses),
+      here: (replica, limited) => this.#with.serviceOf(replica).consumeStream(request, limited, responses),
       there: (client, settings) => client.consumeStream(request, settings),
       empty: async (log) => {
         requireStart(requireOffset(request.offset), startOf(log));
@@ -248,7 +251,7 @@ export class RoutedLogService implements Handlers<Definition> {
     await this.#stream(request.log, context, responses, {
       hasForksOnly: request.forkSource ?? false,
       logId: request.logId,
-      here: (service, limited, log) => service.read(request, limited, withLogId(responses, log)),
+      here: (replica, limited, log) => readNamed(request, limited, responses, { ...this.#with, replica, log }),
       there: (client, settings) => client.read(request, settings),
       empty: (log) => this.#readEmpty(request, context, responses, { isRepeated, found: log }),
     });
@@ -338,7 +341,7 @@ export class RoutedLogService implements Handlers<Definition> {
     responses: Pick<Outgoing<Response>, 'write'>,
     answers: WantedLog & {
       /** The signal of this context also ends the call when the log is deleted or renamed. */
-      readonly here: (service: LogService, limited: CallContext, log: CatalogLog) => Promise<void>;
+      readonly here: (replica: ServedLog, limited: CallContext, log: CatalogLog) => Promise<void>;
       readonly there: (client: Client, settings: CallSettings) => Responses<Response>;
       readonly empty: (log: CatalogLog) => Promise<void>;
     },
@@ -347,11 +350,10 @@ export class RoutedLogService implements Handlers<Definition> {
       hasForksOnly: answers.hasForksOnly ?? false,
       logId: answers.logId,
       here: async (replica, found) => {
-        const service = this.#with.serviceOf(replica);
         await this.#with.router.names.whileNamed(
           found,
           context,
-          (limited) => answers.here(service, limited, found),
+          (limited) => answers.here(replica, limited, found),
           answers,
         );
         return undefined;
@@ -376,11 +378,6 @@ export class RoutedLogService implements Handlers<Definition> {
     });
     if (interrupted !== undefined) throw this.#with.router.translated(interrupted.error);
   }
-}
-
-/** Tells the client which log it reads, so that it does not continue in another one. */
-function withLogId(responses: ReadResponses, { id: logId }: CatalogLog): ReadResponses {
-  return { write: (response) => responses.write({ ...response, logId }) };
 }
 
 function clientOf(node: ApiChannel): Client {

@@ -88,7 +88,11 @@ it('repeats a request that a leader on this node did not answer only if the log 
   const gone = { appendRequest: () => Promise.reject(unknown) } as unknown as ReplicatedLog;
   const next = { appendRequest: async () => appended } as unknown as ReplicatedLog;
   const appendWhile = (isNamed: boolean): Promise<RequestResult> =>
-    requestsTo(next).append(chat, request, context, { replica: gone, isNamed: Promise.resolve(isNamed) });
+    requestsTo(next).append(chat, request, context, {
+      replica: gone,
+      expectedMetadata: '',
+      isNamed: Promise.resolve(isNamed),
+    });
   expect(await appendWhile(true)).toEqual(appended);
   await expect(appendWhile(false)).rejects.toMatchObject({ code: 'OUTCOME_UNKNOWN' });
 });

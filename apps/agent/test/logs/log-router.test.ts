@@ -73,7 +73,7 @@ it('a trim reaches the log that has the name now, also if this node still knows 
   const find = catalog.find.bind(catalog);
   catalog.find = async (name: string, options?: { readonly isCurrent?: boolean }) =>
     options?.isCurrent ? await find(name) : earlier;
-  const replica = { member: { leader: 'n1@disk', self: 'n1@disk' } };
+  const replica = { metadata: '', member: { leader: 'n1@disk', self: 'n1@disk' } };
   const { router } = routerOf(catalog, replica as unknown as ServedLog);
   const reached = await router.lead('orders', context, {
     here: async (_, { id }) => id,
@@ -89,7 +89,7 @@ it('after a start, an append to a deleted log fails, also if this node still kno
   const find = catalog.find.bind(catalog);
   catalog.find = async (name: string, options?: { readonly isCurrent?: boolean }) =>
     options?.isCurrent ? await find(name) : old;
-  const leader = { member: { self: 'n1@a', leader: 'n1@a' } } as unknown as ServedLog;
+  const leader = { metadata: '', member: { self: 'n1@a', leader: 'n1@a' } } as unknown as ServedLog;
   const { router } = routerOf(catalog, leader, false, true);
   await expect(router.appenderOf('orders', context)).rejects.toMatchObject({ code: 'LOG_NOT_FOUND' });
 });
@@ -101,7 +101,7 @@ it('a node that cannot catch up with the catalog passes appends on to the leader
     if (options?.isCurrent) throw new Error('the disk is too full for the changes of the catalog');
     return known;
   };
-  const follower = { member: { self: 'n1@a', leader: 'n2@b' } } as unknown as ServedLog;
+  const follower = { metadata: '', member: { self: 'n1@a', leader: 'n2@b' } } as unknown as ServedLog;
   const { router } = routerOf(catalog, follower, false, true);
   expect(await router.appenderOf('orders', context)).toMatchObject({ node: 'n2' });
 });
@@ -109,7 +109,7 @@ it('a node that cannot catch up with the catalog passes appends on to the leader
 it('an append waits for a move, also long after an earlier attempt to move has failed', async () => {
   const catalog = new MemoryCatalog(['n1']);
   await catalog.activate((await catalog.create('orders', {})).id);
-  const replica = { isMoving: false, member: { leader: 'n1@disk', self: 'n1@disk', appliedIndex: 1 } };
+  const replica = { metadata: '', isMoving: false, member: { leader: 'n1@disk', self: 'n1@disk', appliedIndex: 1 } };
   const { router, pass } = routerOf(catalog, replica as unknown as ServedLog);
   for (const attempt of ['first', 'second']) {
     replica.isMoving = true;

@@ -57,7 +57,7 @@ async function setUp({ isStoring = true } = {}) {
   };
   const components = {
     ...{ self: 'n1', forwarding, clock, wakeup: new Wakeup({ clock }), random: new SeededRandom('n1') },
-    logs: () => ({ catalog, replicas: { replicaOf: async () => (isStoring ? { member } : undefined) } }),
+    logs: () => ({ catalog, replicas: { replicaOf: async () => (isStoring ? { metadata: '', member } : undefined) } }),
     gossip: { member: () => undefined },
     isSilent: (node: string) => silent.has(node),
     protocol: () => protocolNumbers.compression,

@@ -1,0 +1,40 @@
+import type { Condition, KeyValue, Operation } from '@commitlog/kv';
+import { textOf } from './catalog-records.js';
+
+/** A seal that a log's Raft group may not have yet. The transaction of the deletion writes it. */
+export interface PendingSeal {
+  readonly key: string;
+  /** The id of the log. */
+  readonly log: string;
+  readonly revision: number;
+}
+
+export const sealsPrefix = 'seals/';
+
+/** The key of the pending seal that keeps a name from being used again. */
+export function sealKey(name: string): string {
+  return `${sealsPrefix}${name}`;
+}
+
+export function decodeSeal({ key, value }: KeyValue): PendingSeal {
+  const [log, revision] = textOf(value).split(' ') as [string, string];
+  return { key, log, revision: Number(revision) };
+}
+
+export function putSeal(seal: PendingSeal): Operation {
+  return { kind: 'put', key: seal.key, value: encodeSeal(seal) };
+}
+
+/** Holds until the seal is completed, or has released its name. */
+export function isPending(seal: PendingSeal): Condition {
+  return { key: seal.key, value: encodeSeal(seal) };
+}
+
+/** Frees the name. The seal stays pending, under a key that belongs to no name. */
+export function releaseName(seal: PendingSeal): readonly Operation[] {
+  return [{ kind: 'delete', key: seal.key }, putSeal({ ...seal, key: `${sealsPrefix} ${seal.log}` })];
+}
+
+function encodeSeal({ log, revision }: PendingSeal): Uint8Array {
+  return Buffer.from(`${log} ${revision}`);
+}
