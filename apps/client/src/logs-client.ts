@@ -130,6 +130,21 @@ export class LogsClient implements Logs {
     );
   }
 
+  async purge(name: string, options: { readonly id?: string } = {}): Promise<readonly string[]> {
+    requireOptions(options);
+    const log = named(name);
+    const { id, ...others } = options;
+    // A misspelled option would erase all logs with the name.
+    if ((id !== undefined && typeof id !== 'string') || (id === undefined && Object.keys(others).length > 0)) {
+      throw invalid(`options: expected { id } with the id of a deleted log, got ${inspect(options)}`);
+    }
+    const purged: string[] = [];
+    for (const logId of id === undefined ? await this.#deletedIds(log) : [id]) {
+      if (await this.#purge({ log, logId })) purged.push(logId);
+    }
+    return purged;
+  }
+
   async createToken(settings: TokenSettings): Promise<Token> {
     requireSettings(settings, "{ logs: 'chat/*', allow: 'consume' }");
     requireTokenSettings(settings);
@@ -137,6 +152,33 @@ export class LogsClient implements Logs {
     const request = { logs: [logs].flat(), actions: [allow].flat(), ttlMs: BigInt(msOf('ttl', ttl)) };
     const { token, expireTimeMs } = await this.#call((client, how) => client.createToken(request, how));
     return { token, expireTimeMs: Number(expireTimeMs) };
+  }
+
+  async #deletedIds(name: string): Promise<readonly string[]> {
+    const ids: string[] = [];
+    for await (const log of this.list({ prefix: name, deleted: true })) {
+      // Logs with exactly this name come first.
+      if (log.name !== name) break;
+      ids.push(log.id);
+    }
+    return ids;
+  }
+
+  /** @returns false if the log was gone before */
+  async #purge(request: logsV1.PurgeLogRequest): Promise<boolean> {
+    let attempts = 0;
+    const attempt: Call<unknown> = (client, how) => {
+      attempts += 1;
+      return client.purgeLog(request, how);
+    };
+    try {
+      await this.#call(attempt, { feature: 'purge logs' });
+      return true;
+    } catch (error) {
+      // The answer to an earlier attempt may have been lost.
+      if (error instanceof CommitlogError && error.code === 'LOG_NOT_FOUND') return attempts > 1;
+      throw error;
+    }
   }
 
   /** Describes a log for each attempt of a call, and refuses a new log with the same name. */

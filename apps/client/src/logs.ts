@@ -125,6 +125,15 @@ export interface Logs {
   /** @param options `as`: a new name, for example because the old one is taken */
   undelete(name: string, options?: { readonly as?: string }): Promise<LogDescription>;
   /**
+   * Erases the deleted logs with a name now, instead of after 24 hours. They cannot be undeleted
+   * afterwards. A log that has the name at present is not affected.
+   *
+   * @param options `id`: erase only the deleted log with this id
+   * @returns the ids of the erased logs. Empty if there was none, or it was erased already
+   * @throws CommitlogError `LOG_EXISTS` if the log with the id is not deleted, or had another name
+   */
+  purge(name: string, options?: { readonly id?: string }): Promise<readonly string[]>;
+  /**
    * Creates a token for HTTP requests, for example for a browser. It allows the given actions as
    * long as this client has the permissions for them.
    *

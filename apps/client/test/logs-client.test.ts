@@ -47,7 +47,7 @@ async function serve(answer: () => { log: logsV1.LogDescription }, onDescribe = 
   server.serve(logsV1.LogsDefinition, {
     ...{ listLogs: none, describeLog, changeLog: none, undeleteLog: none },
     ...{ createLog: answer, deleteLog: answer },
-    ...{ createToken: none, trimLog: none, openPartitions: none },
+    ...{ createToken: none, trimLog: none, purgeLog: none, openPartitions: none },
   });
   server.serve(logV1.LogDefinition, {
     ...{ produce: none, produceStream: none, consume: none, consumeStream: none, append: none, read: none },

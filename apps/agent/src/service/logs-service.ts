@@ -41,6 +41,7 @@ const stateOf = {
 
 /** Number of logs in a response, by default and at most. */
 const pageLogs = { default: 100, max: 1000 };
+const idPattern = /^[\w-]{1,64}$/;
 
 /** The gRPC service `log.v1.Logs`, which creates, lists and changes logs. */
 export class LogsService implements Handlers<typeof logsV1.LogsDefinition> {
@@ -119,11 +120,7 @@ export class LogsService implements Handlers<typeof logsV1.LogsDefinition> {
     }
     const catalog = this.#catalog;
     return await withCatalog(async () => {
-      // Logs with exactly this name come first.
-      const { logs } = await catalog.list({ prefix: name, isDeleted: true, limit: pageLogs.max });
-      const [latest] = logs
-        .filter((deleted) => deleted.name === name)
-        .sort((a, b) => (b.deletedMs ?? 0) - (a.deletedMs ?? 0));
+      const latest = await lastDeleted(name, catalog);
       if (latest !== undefined) return { log: described(await catalog.undelete(latest.id, other, { signal })) };
       const named = await catalog.find(name, { isCurrent: true, hasForksOnly: true });
       const message =
@@ -132,6 +129,20 @@ export class LogsService implements Handlers<typeof logsV1.LogsDefinition> {
           : `no log "${name}" was deleted within the last 24 hours`;
       throw new ApiError('LOG_NOT_FOUND', message, { metadata: { log: name } });
     }, other ?? name);
+  }
+
+  async purgeLog(
+    { log, logId: id }: logsV1.PurgeLogRequest,
+    { signal }: CallContext,
+  ): Promise<logsV1.PurgeLogResponse> {
+    const name = requireLogName(log);
+    if (!idPattern.test(id)) {
+      const message = `log_id: expected the id of a deleted log, got ${JSON.stringify(id.slice(0, 64))}: list the deleted logs`;
+      throw new ApiError('INVALID_REQUEST', message, { metadata: { field: 'log_id' } });
+    }
+    // An older node would leave the records of a small log in the shared files.
+    if (this.#with.protocol() < protocolNumbers.seals) throw needsUpgrade('purges of deleted logs');
+    return { log: described(await withCatalog(() => this.#catalog.purge({ id, name }, { signal }), name)) };
   }
 
   async trimLog(request: logsV1.TrimLogRequest, context: CallContext): Promise<logsV1.TrimLogResponse> {
@@ -258,6 +269,21 @@ function settingsOf({
       },
     }),
   };
+}
+
+/** The log with this name that was deleted last. */
+async function lastDeleted(name: string, catalog: Catalog): Promise<CatalogLog | undefined> {
+  let latest: CatalogLog | undefined;
+  for (let from: { readonly after?: string } = {}; ; ) {
+    const { logs, hasMore } = await catalog.list({ prefix: name, isDeleted: true, ...from });
+    for (const log of logs) {
+      // Logs with exactly this name come first.
+      if (log.name !== name) return latest;
+      if ((log.deletedMs ?? 0) > (latest?.deletedMs ?? -1)) latest = log;
+    }
+    if (!hasMore || logs.length === 0) return latest;
+    from = { after: placeOf(logs.at(-1)!) };
+  }
 }
 
 /** Where a list continues after a log. Deleted logs may share a name. */

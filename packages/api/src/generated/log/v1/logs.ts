@@ -199,6 +199,17 @@ export interface UndeleteLogResponse {
   log: LogDescription | undefined;
 }
 
+export interface PurgeLogRequest {
+  /** The name that the log had. */
+  log: string;
+  /** Its id, from DeleteLog or ListLogs. Required, because deleted logs may share a name. */
+  logId: string;
+}
+
+export interface PurgeLogResponse {
+  log: LogDescription | undefined;
+}
+
 export interface TrimLogRequest {
   log: string;
   /** The new start, from 0 to the end of the log. A value below the current start changes nothing. */
@@ -1595,6 +1606,130 @@ export const UndeleteLogResponse: MessageFns<UndeleteLogResponse> = {
   },
 };
 
+function createBasePurgeLogRequest(): PurgeLogRequest {
+  return { log: "", logId: "" };
+}
+
+export const PurgeLogRequest: MessageFns<PurgeLogRequest> = {
+  encode(message: PurgeLogRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.log !== "") {
+      writer.uint32(82).string(message.log);
+    }
+    if (message.logId !== "") {
+      writer.uint32(90).string(message.logId);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): PurgeLogRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBasePurgeLogRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.log = reader.string();
+            continue;
+          }
+          case 11: {
+            if (tag !== 90) {
+              break;
+            }
+
+            message.logId = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<PurgeLogRequest>, I>>(base?: I): PurgeLogRequest {
+    return PurgeLogRequest.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<PurgeLogRequest>, I>>(object: I): PurgeLogRequest {
+    const message = createBasePurgeLogRequest();
+    message.log = object.log ?? "";
+    message.logId = object.logId ?? "";
+    return message;
+  },
+};
+
+function createBasePurgeLogResponse(): PurgeLogResponse {
+  return { log: undefined };
+}
+
+export const PurgeLogResponse: MessageFns<PurgeLogResponse> = {
+  encode(message: PurgeLogResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.log !== undefined) {
+      LogDescription.encode(message.log, writer.uint32(82).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): PurgeLogResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBasePurgeLogResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.log = LogDescription.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<PurgeLogResponse>, I>>(base?: I): PurgeLogResponse {
+    return PurgeLogResponse.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<PurgeLogResponse>, I>>(object: I): PurgeLogResponse {
+    const message = createBasePurgeLogResponse();
+    message.log = (object.log !== undefined && object.log !== null)
+      ? LogDescription.fromPartial(object.log)
+      : undefined;
+    return message;
+  },
+};
+
 function createBaseTrimLogRequest(): TrimLogRequest {
   return { log: "", beforeOffset: 0n, logId: undefined };
 }
@@ -2111,6 +2246,19 @@ export const LogsDefinition = {
       requestType: UndeleteLogRequest as typeof UndeleteLogRequest,
       requestStream: false,
       responseType: UndeleteLogResponse as typeof UndeleteLogResponse,
+      responseStream: false,
+      options: { _unknownFields: { 407290: [new Uint8Array([5, 97, 100, 109, 105, 110]) as Uint8Array] } },
+    },
+    /**
+     * Erases a deleted log now, instead of after 24 hours. Returns when it can no longer be
+     * undeleted. The nodes then delete its data. Fails with LOG_NOT_FOUND if it is purged already,
+     * and with LOG_EXISTS if the id does not belong to a deleted log with this name.
+     */
+    purgeLog: {
+      name: "PurgeLog",
+      requestType: PurgeLogRequest as typeof PurgeLogRequest,
+      requestStream: false,
+      responseType: PurgeLogResponse as typeof PurgeLogResponse,
       responseStream: false,
       options: { _unknownFields: { 407290: [new Uint8Array([5, 97, 100, 109, 105, 110]) as Uint8Array] } },
     },

@@ -18,7 +18,11 @@ export interface IdentifyResponse {
     | string
     | undefined;
   /** The node creates a cluster if no other node belongs to one. Only from a node without a cluster. */
-  mayCreateCluster?: boolean | undefined;
+  mayCreateCluster?:
+    | boolean
+    | undefined;
+  /** The node's clock, in ms since 1970. Absent from earlier releases, and without a cluster. */
+  timeMs?: number | undefined;
 }
 
 export interface GossipRequest {
@@ -133,7 +137,7 @@ export const IdentifyRequest: MessageFns<IdentifyRequest> = {
 };
 
 function createBaseIdentifyResponse(): IdentifyResponse {
-  return { handshake: undefined, address: undefined, mayCreateCluster: undefined };
+  return { handshake: undefined, address: undefined, mayCreateCluster: undefined, timeMs: undefined };
 }
 
 export const IdentifyResponse: MessageFns<IdentifyResponse> = {
@@ -146,6 +150,9 @@ export const IdentifyResponse: MessageFns<IdentifyResponse> = {
     }
     if (message.mayCreateCluster !== undefined) {
       writer.uint32(24).bool(message.mayCreateCluster);
+    }
+    if (message.timeMs !== undefined) {
+      writer.uint32(80).int64(message.timeMs);
     }
     return writer;
   },
@@ -187,6 +194,14 @@ export const IdentifyResponse: MessageFns<IdentifyResponse> = {
             message.mayCreateCluster = reader.bool();
             continue;
           }
+          case 10: {
+            if (tag !== 80) {
+              break;
+            }
+
+            message.timeMs = longToNumber(reader.int64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -209,6 +224,7 @@ export const IdentifyResponse: MessageFns<IdentifyResponse> = {
       : undefined;
     message.address = object.address ?? undefined;
     message.mayCreateCluster = object.mayCreateCluster ?? undefined;
+    message.timeMs = object.timeMs ?? undefined;
     return message;
   },
 };
@@ -724,6 +740,17 @@ type DeepPartial<T> = T extends Builtin ? T
 type KeysOfUnion<T> = T extends T ? keyof T : never;
 type Exact<P, I extends P> = P extends Builtin ? P
   : P & { [K in keyof P]: Exact<P[K], I[K]> } & { [K in Exclude<keyof I, KeysOfUnion<P>>]: never };
+
+function longToNumber(int64: { toString(): string }): number {
+  const num = globalThis.Number(int64.toString());
+  if (num > globalThis.Number.MAX_SAFE_INTEGER) {
+    throw new globalThis.Error("Value is larger than Number.MAX_SAFE_INTEGER");
+  }
+  if (num < globalThis.Number.MIN_SAFE_INTEGER) {
+    throw new globalThis.Error("Value is smaller than Number.MIN_SAFE_INTEGER");
+  }
+  return num;
+}
 
 interface MessageFns<T> {
   encode(message: T, writer?: BinaryWriter): BinaryWriter;
