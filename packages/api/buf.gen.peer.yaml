@@ -8,6 +8,7 @@ inputs:
         proto/commitlog/membership,
         proto/commitlog/system,
         proto/commitlog/requests,
+        proto/commitlog/inspection,
         proto/commitlog/peer,
       ]
 plugins:

@@ -26,6 +26,7 @@ export {
   offsetOutOfRange,
 } from './errors.js';
 export * as adminV1 from './generated/commitlog/admin/v1/admin.js';
+export * as replicasV1 from './generated/commitlog/admin/v1/replicas.js';
 export * as rpc from './generated/google/rpc/status.js';
 export * as groupsV1 from './generated/log/v1/groups.js';
 export * as logV1 from './generated/log/v1/log.js';

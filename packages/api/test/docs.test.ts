@@ -14,8 +14,9 @@ import {
   type MethodDefinition,
   manyLogsV1,
   permissionOf,
+  replicasV1,
 } from '../src/index.js';
-import { membershipV1, raftV1, requestsV1, systemV1 } from '../src/peer.js';
+import { inspectionV1, membershipV1, raftV1, requestsV1, systemV1 } from '../src/peer.js';
 import { TestCa } from './certificates.js';
 
 const packageDirectory = fileURLToPath(new URL('..', import.meta.url));
@@ -75,11 +76,12 @@ describe('docs/reference/api.md', () => {
       membershipV1.MembershipServiceDefinition,
       systemV1.SystemServiceDefinition,
       requestsV1.RequestServiceDefinition,
+      inspectionV1.InspectionServiceDefinition,
     ];
     const kindOf = ({ requestStream, responseStream }: MethodDefinition): string =>
       requestStream ? 'two-way stream' : responseStream ? 'server stream' : 'unary';
     const ofClients = [LogDefinition, ManyLogsDefinition, LogsDefinition, GroupsDefinition, AdminServiceDefinition];
-    const rows = [...ofClients, ...peers].flatMap(({ fullName, methods }) =>
+    const rows = [...ofClients, replicasV1.ReplicasServiceDefinition, ...peers].flatMap(({ fullName, methods }) =>
       Object.values<MethodDefinition>(methods).map(
         (method) => `| \`${fullName}/${method.name}\` | ${kindOf(method)} | \`${permissionOf(method)}\` |`,
       ),

@@ -13,10 +13,11 @@ import {
   logV1,
   manyLogsV1,
   permissionOf,
+  replicasV1,
   requirementOf,
   type ServiceDefinition,
 } from '../src/index.js';
-import { membershipV1, raftV1, requestsV1, systemV1 } from '../src/peer.js';
+import { inspectionV1, membershipV1, raftV1, requestsV1, systemV1 } from '../src/peer.js';
 import { permissionField } from '../src/service.js';
 
 const files = fileDescriptors().map((bytes) => fromBinary(FileDescriptorProtoSchema, bytes));
@@ -26,6 +27,8 @@ const definitions: readonly ServiceDefinition[] = [
   logsV1.LogsDefinition,
   groupsV1.GroupsDefinition,
   adminV1.AdminServiceDefinition,
+  replicasV1.ReplicasServiceDefinition,
+  inspectionV1.InspectionServiceDefinition,
   raftV1.RaftServiceDefinition,
   membershipV1.MembershipServiceDefinition,
   systemV1.SystemServiceDefinition,
