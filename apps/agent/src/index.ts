@@ -43,9 +43,9 @@ export {
 export { type CommandSurroundings, readConfiguration } from './configuration/read-configuration.js';
 export type { Configuration, Setting, SettingPath } from './configuration/settings.js';
 export { AgentError, type AgentErrorCode } from './errors.js';
+export type { GroupToRestore } from './groups/restored-cursors.js';
 export { type Identity, readIdentity } from './identity/data-directory.js';
 export {
-  type GroupToRestore,
   type LogToRestore,
   type RecordsToRestore,
   type RestoredDirectory,

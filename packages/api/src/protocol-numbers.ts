@@ -40,6 +40,8 @@ export const protocolNumbers = {
   olderCopies: 12,
   /** Checksums of replicas, and stopped logs that continue from one replica. */
   logRecovery: 12,
+  /** Small logs that a restore has written into a shared group. */
+  restoredSmallLogs: 12,
 } as const;
 
 /** The protocol numbers that this release knows, both included. */

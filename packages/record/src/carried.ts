@@ -3,6 +3,8 @@ import { batchTypes, countOf, headerBytes, typeOf } from './header.js';
 
 /** The first byte of the body of a batch of type `carried` that appends to the other log. */
 export const carriedAppend = 1;
+/** The same for a batch that keeps its position from a former cluster. */
+export const carriedRestoration = 8;
 
 /**
  * Number of records that a batch adds: its own, or those of the batch of another log that it
@@ -10,7 +12,8 @@ export const carriedAppend = 1;
  */
 export function addedCountOf(buffer: Buffer, at = 0): number {
   const body = at + headerBytes;
-  if (typeOf(buffer, at) !== batchTypes.carried || buffer[body] !== carriedAppend) return countOf(buffer, at);
+  const isAdding = buffer[body] === carriedAppend || buffer[body] === carriedRestoration;
+  if (typeOf(buffer, at) !== batchTypes.carried || !isAdding) return countOf(buffer, at);
   const inner = body + 2 + (buffer[body + 1] ?? 0);
   return inner + headerBytes <= buffer.length ? countOf(buffer, inner) : 0;
 }

@@ -60,9 +60,41 @@ export function replayedHeaders(headers: readonly RecordHeader[]): readonly Reco
  * which offset of the input log the results are there.
  *
  * @param epoch the epoch of the group's assignment
+ * @param writer the names of the group and of the output log. A restore needs them, because it
+ *   keeps no producers
  */
-export function sourceHeaderOf(logId: string, nextOffset: number, epoch: number): RecordHeader {
-  return { key: sourceHeader, value: Buffer.from(`${logId} ${nextOffset} ${epoch}`) };
+export function sourceHeaderOf(
+  logId: string,
+  nextOffset: number,
+  epoch: number,
+  writer?: ResultSource['writer'],
+): RecordHeader {
+  const names = writer === undefined ? '' : ` ${writer.group} ${writer.log}`;
+  return { key: sourceHeader, value: Buffer.from(`${logId} ${nextOffset} ${epoch}${names}`) };
+}
+
+/** The content of the header that {@link sourceHeaderOf} creates. */
+export interface ResultSource {
+  /** The id of the input log. */
+  readonly logId: string;
+  readonly nextOffset: number;
+  readonly epoch: number;
+  /**
+   * Absent from results of earlier releases. In a log with another name, the record is only a copy
+   * of a result, such as a dead letter.
+   */
+  readonly writer?: { readonly group: string; readonly log: string };
+}
+
+/** @returns `undefined` if a record has no valid source header */
+export function resultSourceOf(headers: readonly RecordHeader[]): ResultSource | undefined {
+  const value = headers.findLast(({ key }) => key === sourceHeader)?.value;
+  if (value === undefined) return undefined;
+  const [logId = '', offsetText, epochText, group, log] = Buffer.from(value).toString().split(' ');
+  const [nextOffset, epoch] = [Number(offsetText), Number(epochText)];
+  const isValid = Number.isSafeInteger(nextOffset) && nextOffset >= 0 && epoch === epoch >>> 0;
+  if (!isValid) return undefined;
+  return { logId, nextOffset, epoch, ...(group !== undefined && log !== undefined && { writer: { group, log } }) };
 }
 
 /**
@@ -73,7 +105,6 @@ export function inputOffsetAfter(
   headers: readonly RecordHeader[],
   { logId, resetEpoch }: { readonly logId: string; readonly resetEpoch: number },
 ): number {
-  const source = headers.findLast(({ key }) => key === sourceHeader)?.value ?? [];
-  const [id, offset, epoch] = Buffer.from(source).toString().split(' ');
-  return id === logId && Number(epoch) >= resetEpoch ? Number(offset) : 0;
+  const source = resultSourceOf(headers);
+  return source?.logId === logId && source.epoch >= resetEpoch ? source.nextOffset : 0;
 }

@@ -17,7 +17,7 @@ export { type AdmitOptions, admitBatch } from './admit.js';
 export { type Crc32, useCrc32 } from './body-crc.js';
 export { type EncodeOptions, encodeBatch, encodeControlBatch } from './build.js';
 export { BatchBuilder, type BuilderLimits } from './builder.js';
-export { addedCountOf, carriedAppend } from './carried.js';
+export { addedCountOf, carriedAppend, carriedRestoration } from './carried.js';
 export { checkBatch, checkHeader } from './check.js';
 export { compressBatch, decompressBatch, plainLengthOf } from './compression.js';
 export { BatchError, type BatchErrorCode, type BatchErrorValues } from './errors.js';
@@ -26,8 +26,10 @@ export {
   inputOffsetAfter,
   isDeadLetterOf,
   originalHeaders,
+  type ResultSource,
   replayedHeaders,
   replayGroupOf,
+  resultSourceOf,
   sourceHeaderOf,
 } from './group-headers.js';
 export {

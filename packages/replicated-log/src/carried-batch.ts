@@ -3,6 +3,7 @@ import {
   type BatchLimits,
   batchTypes,
   carriedAppend,
+  carriedRestoration,
   encodeControlBatch,
   headerBytes,
   lengthOf,
@@ -14,13 +15,13 @@ import {
  *
  * | bytes | meaning |
  * |---|---|
- * | 1 | kind: 1 append, 2 copy, 3 removal, 4 freezing, 5 release |
+ * | 1 | kind: 1 append, 2 copy, 3 removal, 4 freezing, 5 release, 8 restoration |
  * | 1 | length of the carried log's id |
  * | … | the id, in ASCII |
- * | … | the batch of an append or a copy |
+ * | … | the batch of an append, a copy or a restoration |
  *
  * The batch of an append is unstamped. Its position follows from the order of the group's log, so
- * that no leader can assign a position twice or leave a gap. That of a copy is stamped.
+ * that no leader can assign a position twice or leave a gap. The other batches are stamped.
  */
 
 /** What a batch of type `carried` does to a carried log. */
@@ -29,6 +30,8 @@ export type CarriedRecord =
   | { readonly kind: 'append'; readonly log: string; readonly batch: Buffer }
   /** Repeats a batch that is in the log, so that the earlier entry can be trimmed. */
   | { readonly kind: 'copy'; readonly log: string; readonly batch: Buffer }
+  /** Appends a batch of a former cluster, which keeps its offset, term and append time. */
+  | { readonly kind: 'restoration'; readonly log: string; readonly batch: Buffer }
   /** Removes the log with all of its batches. */
   | { readonly kind: CarriedStep; readonly log: string };
 
@@ -38,7 +41,14 @@ export type CarriedRecord =
  */
 export type CarriedStep = 'freezing' | 'release' | 'removal';
 
-const kinds = { append: carriedAppend, copy: 2, removal: 3, freezing: 4, release: 5 } as const;
+const kinds = {
+  append: carriedAppend,
+  copy: 2,
+  removal: 3,
+  freezing: 4,
+  release: 5,
+  restoration: carriedRestoration,
+} as const;
 const idBytesMax = 255;
 
 /** Maximum number of bytes that an entry has in addition to the batch of the carried log. */
@@ -85,6 +95,8 @@ export function decodeCarried(batch: Buffer): CarriedRecord {
       return { kind: 'append', log, batch: batch.subarray(end, length) };
     case kinds.copy:
       return { kind: 'copy', log, batch: batch.subarray(end, length) };
+    case kinds.restoration:
+      return { kind: 'restoration', log, batch: batch.subarray(end, length) };
     case kinds.removal:
       return { kind: 'removal', log };
     case kinds.freezing:
@@ -92,6 +104,8 @@ export function decodeCarried(batch: Buffer): CarriedRecord {
     case kinds.release:
       return { kind: 'release', log };
     default:
-      throw new TypeError(`expected a carried batch of kind 1 to 5, found ${kind}: a later release wrote it. Upgrade`);
+      throw new TypeError(
+        `expected a carried batch of kind 1 to 5 or 8, found ${kind}: a later release wrote it. Upgrade`,
+      );
   }
 }

@@ -105,6 +105,16 @@ export class CarriedLogState {
     this.#dropTrimmed();
   }
 
+  /** Applies the next batch, which has its position already. The log starts before the first. */
+  restored(batch: Buffer, entry: Index, written: number): void {
+    this.#forgetEncoded();
+    const after = positionAfter(batch);
+    if (this.isNew) this.state.resume(stateFrom({ ...after, index: after.index - 1, nextOffset: baseOffsetOf(batch) }));
+    const place = { before: this.state.applied, isCopied: true, written, at: this.#parts.length };
+    this.#add(carriedBatch(after, entry, batch.length), place);
+    this.state.apply(batch, after);
+  }
+
   /** Another entry contains a batch, too. The batch may have been trimmed meanwhile. */
   copied(batch: Buffer, entry: Index, written: number): void {
     const after = positionAfter(batch);
@@ -316,6 +326,7 @@ export class CarriedLogs implements CarriedState {
     const { kind, log: id } = record;
     const firstOffset = this.#logs.get(id)?.state.start.nextOffset ?? 0;
     if (kind === 'append') this.of(id).append(record.batch, entry, this.#written);
+    else if (kind === 'restoration') this.of(id).restored(record.batch, entry.index, this.#written);
     // A log that was removed stays removed.
     else if (kind === 'copy') this.#logs.get(id)?.copied(record.batch, entry.index, this.#written);
     else if (kind === 'release') this.of(id).release();

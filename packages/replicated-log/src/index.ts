@@ -45,7 +45,7 @@ export {
   type ReplicatedLogSettings,
 } from './replicated-log.js';
 export { Reserve, type ReserveOptions } from './reserve.js';
-export { type RestoreSettings, restoreLog } from './restored-log.js';
+export { RestoredCarrier, type RestoredRecords, type RestoreSettings, restoreLog } from './restored-log.js';
 export type { RetentionSettings } from './retention.js';
 export { ScrubPace, type ScrubProblem, type ScrubProgress, type ScrubSettings } from './scrub.js';
 export type {

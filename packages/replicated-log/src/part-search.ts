@@ -48,8 +48,9 @@ export class PartSearch {
 
   /** @returns `undefined` if this part has no batch in the entry */
   next({ entry, record }: CarriedEntry): CarriedBatch | undefined {
-    const isWanted = record.kind === (this.#isCopied ? 'copy' : 'append') && indexOf(entry) >= this.#firstEntry;
-    if (!isWanted || this.isDone) return undefined;
+    if (!('batch' in record) || this.isDone) return undefined;
+    const isStamped = record.kind !== 'append';
+    if (isStamped !== this.#isCopied || indexOf(entry) < this.#firstEntry) return undefined;
     const { batch } = record;
     if (this.#isCopied) {
       if (indexOf(batch) !== this.#before.index + 1) return undefined;

@@ -168,7 +168,10 @@ class Replay {
         this.#skipped += Math.min(page.next - page.records.length, endOffset) - cursor;
         const { letters, next } = this.#batchOf(page, endOffset);
         if (letters.length > 0) {
-          const source = sourceHeaderOf(assigned.logId, next, assigned.epoch);
+          const source = sourceHeaderOf(assigned.logId, next, assigned.epoch, {
+            group: this.#group,
+            log: this.#init.to,
+          });
           await this.#append(letters, { ...producer, sequence: replayed }, source);
         }
         replayed += letters.length;

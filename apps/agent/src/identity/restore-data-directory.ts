@@ -1,16 +1,16 @@
 import { defaultLog } from '@commitlog/api';
 import { peerProtocol } from '@commitlog/api/peer';
 import type { LogPosition } from '@commitlog/log';
-import { batchBytesMaxLargest } from '@commitlog/record';
-import { restoreLog } from '@commitlog/replicated-log';
 import type { Clock, Files, Random } from '@commitlog/runtime';
 import { AgentError } from '../errors.js';
-import { encodeCursor, encodeGroup, firstCursor, groupKeys } from '../groups/group-records.js';
-import { encodeLog, encodeReplica, keys, memberOf } from '../logs/catalog-records.js';
-import type { CatalogLog, CatalogReplica, LogSettings, LogStream } from '../logs/catalog-types.js';
+import { encodeCursor, encodeGroup, groupKeys } from '../groups/group-records.js';
+import { type GroupToRestore, type Input, RestoredCursors } from '../groups/restored-cursors.js';
+import { encodeLog, encodeReplica, keys } from '../logs/catalog-records.js';
+import type { CatalogEntry, CatalogLog, LogSettings, LogStream } from '../logs/catalog-types.js';
 import { restoreStore, type StoreContent } from '../system/restored-store.js';
 import { systemId } from '../system/system-group.js';
-import { DataDirectory, type Identity, newId } from './data-directory.js';
+import { DataDirectory, newId } from './data-directory.js';
+import { RestoredReplicas } from './restored-replicas.js';
 
 /** The records of a log. */
 export interface RecordsToRestore {
@@ -20,6 +20,11 @@ export interface RecordsToRestore {
   readonly emptyAt?: { readonly nextOffset: number; readonly term: number };
   /** Whether nothing can be appended to the log. Default: false. */
   readonly isClosed?: boolean;
+  /**
+   * Whether the records may be older than the cursors. Then a group that writes results to this
+   * log moves back to its last result. Default: false.
+   */
+  readonly mayLackResults?: boolean;
 }
 
 /**
@@ -36,14 +41,6 @@ export interface LogToRestore extends RecordsToRestore {
   readonly stream?: LogStream;
   /** For a dead-letter log: the former id of the log that its records come from. */
   readonly deadLettersOf?: string;
-}
-
-export interface GroupToRestore {
-  readonly name: string;
-  /** In ms since 1970. */
-  readonly createdMs: number;
-  /** The next offset to process in each log, by the former id of the log. */
-  readonly cursors: ReadonlyMap<string, number>;
 }
 
 export interface RestoreInit extends RecordsToRestore {
@@ -70,6 +67,8 @@ export interface RestoredLog {
 export interface RestoredDirectory extends RestoredLog {
   /** Logs without records and `emptyAt` are not listed. */
   readonly others: ReadonlyMap<string, RestoredLog>;
+  /** Where a consumer group does not continue with exactly one result for each record. */
+  readonly warnings: readonly string[];
 }
 
 interface Components {
@@ -87,10 +86,10 @@ interface Components {
  *   invalid records. An incomplete directory cannot be started
  */
 export async function restoreDataDirectory(
-  { dir, nodeId, clusterName, logs = [], groups = [], ...records }: RestoreInit,
+  { dir, nodeId, clusterName, ...source }: RestoreInit,
   components: Components,
 ): Promise<RestoredDirectory | undefined> {
-  const { files, clock, random } = components;
+  const { files, random } = components;
   const directory = await DataDirectory.open(dir, { files });
   try {
     if (directory.identity !== undefined) {
@@ -101,21 +100,10 @@ export async function restoreDataDirectory(
     }
     const [clusterId, storageId] = [newId(random), newId(random)];
     const identity = { clusterId, clusterName, nodeId, storageId, state: 'whole', protocol: peerProtocol.max } as const;
-    const replica = { ...records, dir: directory.logPath(defaultLog), storageId };
-    const end = await restoreReplica(replica, identity, components);
-    if (end === undefined) return undefined;
-    const content: StoreContent[number][] = [];
-    const others = new Map<string, RestoredLog>();
-    const ids = new NewIds(random);
-    const ends = new Map<string, number>([[defaultLog, end.nextOffset]]);
-    for await (const log of logs) {
-      const restored = await restoreOther(log, ids, identity, directory, components);
-      content.push(...restored.content);
-      ends.set(log.id, restored.end?.nextOffset ?? log.stream?.fork?.offset ?? 0);
-      if (restored.end !== undefined) others.set(log.name, endOf(restored.end));
-    }
-    // After the logs: a group reads logs that are newer from their start.
-    for (const group of groups) content.push(...contentOf(group, { ids, ends, nowMs: clock.wallMs() }));
+    const replicas = new RestoredReplicas(identity, { ...components, directory });
+    const written = await restoreLogs(source, replicas, components).finally(() => replicas.close());
+    if (written === undefined) return undefined;
+    const { content, restored } = written;
     const hasSystem = content.length > 0;
     if (hasSystem) {
       const store = { id: systemId, node: nodeId, dir: directory.systemPath, cluster: clusterId, storageId };
@@ -123,10 +111,46 @@ export async function restoreDataDirectory(
     }
     // Last, so that a node refuses to start on an incomplete directory.
     await directory.save({ ...identity, ...(hasSystem && { hasSystem }) });
-    return { ...endOf(end), others };
+    return restored;
   } finally {
     await directory.close();
   }
+}
+
+/** Writes the records of all logs, and returns the content of the store. */
+async function restoreLogs(
+  { logs = [], groups = [], ...first }: Omit<RestoreInit, 'dir' | 'nodeId' | 'clusterName'>,
+  replicas: RestoredReplicas,
+  { clock, random }: Components,
+): Promise<{ readonly content: StoreContent; readonly restored: RestoredDirectory } | undefined> {
+  const cursors = new RestoredCursors(groups);
+  const observed = (
+    name: string,
+    { batches, emptyAt, isClosed = false, mayLackResults }: RecordsToRestore,
+  ): RecordsToRestore => {
+    return { batches: cursors.observe({ name, mayLackResults }, batches), isClosed, ...(emptyAt && { emptyAt }) };
+  };
+  const firstEnd = await replicas.addDefault(observed(defaultLog, first));
+  if (firstEnd === undefined) return undefined;
+  const ids = new NewIds(random);
+  const others = new Map<string, RestoredLog>();
+  const inputs = new Map<string, Input>([[defaultLog, { name: defaultLog, nextOffset: firstEnd.nextOffset }]]);
+  for await (const log of logs) {
+    const { id, name, stream } = log;
+    const end = await replicas.add(createdLog(log, ids, random), observed(name, log));
+    inputs.set(id, { name, nextOffset: end?.nextOffset ?? stream?.fork?.offset ?? 0 });
+    if (end !== undefined) others.set(name, endOf(end));
+  }
+  await replicas.finish();
+  const content = replicas.entries.flatMap(contentOf);
+  // After the logs: a group reads logs that are newer from their start.
+  for (const group of groups) {
+    content.push([groupKeys.group(group.name), encodeGroup({ createdMs: group.createdMs })]);
+    for (const [log, cursor] of cursors.of(group, inputs, clock.wallMs())) {
+      content.push([groupKeys.cursor(group.name, ids.of(log)), encodeCursor(cursor)]);
+    }
+  }
+  return { content, restored: { ...endOf(firstEnd), others, warnings: cursors.warnings } };
 }
 
 /**
@@ -149,67 +173,30 @@ class NewIds {
   }
 }
 
-interface RestoredLogs {
-  readonly ids: NewIds;
-  /** The offsets after their last records, by their former ids. */
-  readonly ends: ReadonlyMap<string, number>;
-  readonly nowMs: number;
-}
-
-function contentOf({ name, createdMs, cursors }: GroupToRestore, { ids, ends, nowMs }: RestoredLogs): StoreContent {
-  return [
-    [groupKeys.group(name), encodeGroup({ createdMs })],
-    ...[...cursors].flatMap(([log, cursor]) => {
-      const end = ends.get(log);
-      if (end === undefined) return [];
-      // Higher epochs than before the backup, which restored logs may remember.
-      const stored = { ...firstCursor({ createdMs: nowMs }), cursor: Math.min(cursor, end) };
-      return [[groupKeys.cursor(name, ids.of(log)), encodeCursor(stored)] as const];
-    }),
-  ];
-}
-
-/** Restores one log, and returns its part of the catalog. */
-async function restoreOther(
-  { id: former, name, settings, createdMs, stream, deadLettersOf, ...records }: LogToRestore,
+function createdLog(
+  { id, name, settings, createdMs, stream, deadLettersOf }: LogToRestore,
   ids: NewIds,
-  identity: Identity,
-  directory: DataDirectory,
-  components: Components,
-): Promise<{ readonly end: LogPosition | undefined; readonly content: StoreContent }> {
-  const { random } = components;
-  const id = ids.of(former);
-  const replica: CatalogReplica = {
-    ...{ log: id, id: newId(random), node: identity.nodeId },
-    ...{ state: 'wanted', disk: identity.storageId },
-  };
-  const dir = directory.logPath(replica.id);
-  const end = await restoreReplica({ ...records, dir, storageId: replica.id }, identity, components);
+  random: Random,
+): CatalogLog {
   const fork = stream?.fork && { ...stream.fork, source: ids.of(stream.fork.source) };
-  const created: CatalogLog = {
-    ...{ id, name, group: newId(random), settings, state: 'created', createdMs },
+  return {
+    ...{ id: ids.of(id), name, group: newId(random), settings, state: 'created', createdMs },
     ...(stream && { stream: { ...stream, ...(fork && { fork }) } }),
     ...(deadLettersOf && { deadLettersOf: ids.of(deadLettersOf) }),
   };
-  const log: CatalogLog = end === undefined ? created : { ...created, state: 'active', founders: [memberOf(replica)] };
-  const content: StoreContent = [
-    [keys.name(name), Buffer.from(id)],
-    [keys.log(id), encodeLog(log)],
-    ...(fork === undefined ? [] : [[keys.fork(fork.source, id), Buffer.alloc(0)] as const]),
-    ...(end === undefined ? [] : [[keys.replica(replica), encodeReplica(replica)] as const]),
+}
+
+/** A log's part of the catalog. */
+function contentOf({ log, replicas }: CatalogEntry): StoreContent {
+  const fork = log.stream?.fork;
+  return [
+    ...(log.isCarrier ? [] : [[keys.name(log.name), Buffer.from(log.id)] as const]),
+    [keys.log(log.id), encodeLog(log)],
+    ...(fork === undefined ? [] : [[keys.fork(fork.source, log.id), Buffer.alloc(0)] as const]),
+    ...replicas.map((replica) => [keys.replica(replica), encodeReplica(replica)] as const),
   ];
-  return { end, content };
 }
 
 function endOf({ nextOffset, term, appendTime }: LogPosition): RestoredLog {
   return { nextOffset, lastTerm: term, lastAppendTimeMs: appendTime };
-}
-
-function restoreReplica(
-  replica: RecordsToRestore & { readonly dir: string; readonly storageId: string },
-  { clusterId, nodeId }: Identity,
-  { files, clock }: Components,
-): ReturnType<typeof restoreLog> {
-  const settings = { cluster: clusterId, node: nodeId, batchBytesMax: batchBytesMaxLargest };
-  return restoreLog({ ...replica, ...settings }, { files, clock });
 }

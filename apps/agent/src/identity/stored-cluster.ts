@@ -4,10 +4,11 @@ import { LogError } from '@commitlog/log';
 import { type StoredCarriedLog, StoredCarrier, type StoredCopy, storedCopy } from '@commitlog/replicated-log';
 import { type Clock, type Files, hasErrorCode } from '@commitlog/runtime';
 import { CursorScan, decodeGroup, groupKeys, parseGroupKey } from '../groups/group-records.js';
+import type { GroupToRestore } from '../groups/restored-cursors.js';
 import { decodeLog, decodeReplica, prefixes } from '../logs/catalog-records.js';
 import type { CatalogLog, CatalogReplica } from '../logs/catalog-types.js';
 import type { Identity } from './data-directory.js';
-import type { GroupToRestore, RecordsToRestore } from './restore-data-directory.js';
+import type { RecordsToRestore } from './restore-data-directory.js';
 
 /** A log that the catalog of a stopped node lists. */
 export interface StoredLog

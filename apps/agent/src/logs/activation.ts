@@ -74,23 +74,35 @@ export class Activation {
   /** Creates the carrier if there is none yet: on the node at this place, and the next ones. */
   async #carrierAt(place: number, names: readonly string[], known: Nodes): Promise<CatalogEntry> {
     const { store, clock, random, zones } = this.#with;
-    const id = `carrier-${place + 1}`;
+    const id = carrierIdAt(place);
     let isCurrent = false;
     return await transact(store, async () => {
       const found = await readEntry(store, id, { isCurrent });
       isCurrent = true;
       if (found !== undefined) return { result: entryOf(found) };
-      const carrier: CatalogLog = {
-        // Names of logs have no spaces.
-        ...{ id, name: `small logs ${place + 1}`, isCarrier: true, group: newId(random) },
-        ...{ settings: defaultSettings, state: 'created', createdMs: clock.wallMs() },
-      };
+      const carrier = newCarrier(place, { clock, random });
       const inTurn = [...names.slice(place), ...names.slice(0, place)];
       const nodes: Nodes = new Map(inTurn.map((node) => [node, known.get(node)!]));
       const { entry, operations } = founding(carrier, { random, nodes, zones: zones?.(), first: names[place] });
       return { result: entry, transaction: { if: [{ key: keys.log(id), modRevision: 0 }], do: operations } };
     });
   }
+}
+
+/** The carrier for the node at a place in the order of names, before it has replicas. */
+export function newCarrier(
+  place: number,
+  { clock, random }: Pick<ActivationComponents, 'clock' | 'random'>,
+): CatalogLog {
+  return {
+    // Names of logs have no spaces.
+    ...{ id: carrierIdAt(place), name: `small logs ${place + 1}`, isCarrier: true, group: newId(random) },
+    ...{ settings: defaultSettings, state: 'created', createdMs: clock.wallMs() },
+  };
+}
+
+function carrierIdAt(place: number): string {
+  return `carrier-${place + 1}`;
 }
 
 /** A carrier has the default number of replicas, and its logs begin at offset 0. */

@@ -4,7 +4,7 @@ import type { CarriedIndex } from './carried-index.js';
 import type { CatalogLog } from './catalog-types.js';
 
 /** A carrier frees space in whole segments, and saves the state of all its logs with each. */
-const carrierSegmentBytesMax = 16 * 1024 * 1024;
+export const carrierSegmentBytesMax: number = 16 * 1024 * 1024;
 
 /**
  * The settings that all replicas of a log have in common.

@@ -79,7 +79,7 @@ export class GroupOutput {
    */
   async write(records: readonly RecordInput[], nextOffset: number): Promise<boolean> {
     const { logId, epoch } = this.#worker.assigned;
-    const source = sourceHeaderOf(logId, nextOffset, epoch);
+    const source = sourceHeaderOf(logId, nextOffset, epoch, this.#init);
     const last = records.at(-1)!;
     const batch = [...records.slice(0, -1), { ...last, headers: [...(last.headers ?? []), source] }];
     let attempt: Attempt | undefined;
