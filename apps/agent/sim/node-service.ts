@@ -16,6 +16,7 @@ import { DataDirectory, type Identity, newId } from '../src/identity/data-direct
 import type { CatalogLog } from '../src/logs/catalog-types.js';
 import { type Appender, LogRouter } from '../src/logs/log-router.js';
 import { NodeLogs } from '../src/logs/node-logs.js';
+import type { SendSeal } from '../src/logs/seal-delivery.js';
 import type { Logger } from '../src/observability/logger.js';
 import { memberHandshake } from '../src/peers/handshake.js';
 import { trimLog } from '../src/service/trim-log.js';
@@ -40,6 +41,7 @@ export interface NodeServiceComponents extends Pick<RosterComponents, 'gossip' |
   readonly logger: Logger;
   /** Reaches the key-value store of other nodes. */
   readonly peers: SystemPeers;
+  readonly sendSeal: SendSeal;
   readonly announceDisk: (isFull: boolean) => void;
   /** Called when the node's own groups have failed, so that the process has to end. */
   readonly onFailed: (error: unknown) => void;
@@ -154,6 +156,7 @@ export class NodeService implements Service {
       },
       {
         ...{ ...shared, log, system, onLeader: () => wakeup.ring() },
+        isSealing: () => true,
         metrics: { problem: () => {} },
         isUp: (other) => other === node || gossipOf(other)?.status === 'alive',
         isFull: (other) => isDiskFull(gossipOf(other)),
@@ -180,6 +183,10 @@ export class NodeService implements Service {
 
   get system(): SystemGroup {
     return this.#parts.system;
+  }
+
+  get router(): LogRouter {
+    return this.#router;
   }
 
   get logs(): NodeLogs {
@@ -243,7 +250,7 @@ export class NodeService implements Service {
   }
 }
 
-function contextOf(signal: AbortSignal): CallContext {
+export function contextOf(signal: AbortSignal): CallContext {
   return {
     ...{ signal, method: '', peer: '', deadlineMs: Number.POSITIVE_INFINITY, timesForwarded: 0 },
     principal: { kind: 'node', cluster: 'simulated', nodeId: 'client' },

@@ -91,6 +91,8 @@ export class SimulatedNode extends SimulatedMember<NodeService, Plan> {
           if (identity === undefined || identity instanceof KvError) throw new Error(`${other} does not answer`);
           return identity;
         },
+        sendSeal: async (other, request) =>
+          (await calls.call(caller, other, ({ logs }) => logs.seals.deliver(request), isKvError)) === true,
         peers: { of: (other) => peerOn(other, caller, calls), close: () => {} },
       },
     ).then((opened) => {

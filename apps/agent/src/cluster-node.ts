@@ -27,7 +27,6 @@ import type { Identity } from './identity/data-directory.js';
 import type { NodeLogs } from './logs/node-logs.js';
 import { type ClusterNodeComponents, logName, type NodeParts, openParts } from './node-parts.js';
 import type { LogSample } from './observability/log-activity.js';
-import { Forwarding } from './peers/forwarding.js';
 import { type ClientServices, clientServices, routerWith } from './service/client-services.js';
 import { ClusterView } from './service/cluster-view.js';
 import { toApiError } from './service/errors.js';
@@ -63,7 +62,6 @@ export class ClusterNode implements ClientServices {
   readonly #connections: PeerConnections;
   readonly #upgrade: ProtocolUpgrade;
   readonly #catchUp: CatchUp;
-  readonly #forwarding: Forwarding;
   readonly #groups: GroupCoordinator;
   readonly #uses: StreamUses;
 
@@ -110,12 +108,8 @@ export class ClusterNode implements ClientServices {
       gossipOf: (node) => gossip.member(node),
       prove: parts.prove,
     });
-    this.#forwarding = new Forwarding({
-      ...{ credentials: peers.ofAnyNode, clock },
-      addressOf: (node) => roster.addressOf(node),
-    });
     const routing = {
-      ...{ self: nodeId, forwarding: this.#forwarding, gossip, wakeup, clock },
+      ...{ self: nodeId, forwarding: parts.forwarding, gossip, wakeup, clock },
       logs: () => (self.protocolMin < protocolNumbers.system ? undefined : logs),
       isSilent: (node: string) => parts.host.isSilent(node),
       createsLogs: configuration['auto-create'],
@@ -162,7 +156,7 @@ export class ClusterNode implements ClientServices {
     this.raftService = transport.handlers;
     this.raftFrames = (frames, principal) => transport.serveFrames(frames, principal);
     this.systemService = system.service;
-    this.requestService = requestService(services.requests);
+    this.requestService = requestService(services.requests, logs.seals);
     this.membershipService = membershipService({
       self,
       gossip: gossip.exchanges.gossip,
@@ -203,7 +197,7 @@ export class ClusterNode implements ClientServices {
 
   /** Asks another node for its view of the cluster, for a client of this one. */
   async statusOf(node: string, context: CallContext): Promise<adminV1.GetClusterStatusResponse> {
-    const { channel, settings, release } = this.#forwarding.open(node, context);
+    const { channel, settings, release } = this.#parts.forwarding.open(node, context);
     try {
       return await channel.client(adminV1.AdminServiceDefinition).getClusterStatus({}, settings);
     } finally {
@@ -297,7 +291,7 @@ export class ClusterNode implements ClientServices {
     this.#catchUp.stop();
     this.#groups.close();
     this.#uses.stop();
-    this.#forwarding.close();
+    this.#parts.forwarding.close();
     await gossip.stop();
     const others = await Promise.allSettled([logs.close(), system.close()]);
     const [main] = await Promise.allSettled([log.close()]);

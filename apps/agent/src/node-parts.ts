@@ -25,11 +25,13 @@ import type { DataDirectory, Identity } from './identity/data-directory.js';
 import { NodeLogs } from './logs/node-logs.js';
 import type { Logger } from './observability/logger.js';
 import type { Metrics } from './observability/metrics.js';
+import { Forwarding } from './peers/forwarding.js';
 import { memberHandshake } from './peers/handshake.js';
 import { identify } from './peers/identify.js';
 import type { KeyringFile } from './peers/keyring-file.js';
 import type { PeerCredentials } from './peers/peer-credentials.js';
 import { GrpcTransport } from './peers/raft-transport.js';
+import { sealSender } from './peers/send-seal.js';
 import { GrpcSystemPeers } from './system/grpc-system-peers.js';
 import { SystemGroup } from './system/system-group.js';
 
@@ -64,6 +66,7 @@ export interface NodeParts {
   readonly prove: (node: string, address: string) => Promise<peerV1.Handshake>;
   readonly wakeup: Wakeup;
   readonly transport: GrpcTransport;
+  readonly forwarding: Forwarding;
   readonly host: RaftHost;
   readonly log: ReplicatedLog;
   readonly system: SystemGroup;
@@ -168,6 +171,11 @@ export async function openParts(
   ).catch(closeAndThrow);
   const { nodeId: node, storageId: disk } = identity;
   const founding = foundingState(configuration, identity);
+  const forwarding = new Forwarding({
+    credentials: peers.ofAnyNode,
+    clock,
+    addressOf: (node) => roster.addressOf(node),
+  });
   const logs = new NodeLogs(
     {
       ...{ node, disk, dir: directory.logsPath },
@@ -185,11 +193,14 @@ export async function openParts(
       ...{ host, log, system, scrubPace, onProblem, onLeader: () => wakeup.ring() },
       isUp: (other) => other === node || gossip.member(other)?.status === 'alive',
       isFull: (other) => isDiskFull(gossip.member(other)),
+      isSealing: () => protocol() >= protocolNumbers.seals,
+      sendSeal: sealSender(forwarding),
       announceDisk: (isFull) => gossip.announceDisk(isFull),
     },
   );
   known = logs;
-  return { identity, self, gossip, roster, wakeup, transport, host, log, system, logs, prove };
+  components.alarms.watch(() => logs.sealer.alarms);
+  return { identity, self, gossip, roster, wakeup, transport, forwarding, host, log, system, logs, prove };
 }
 
 /** Makes a handshake with a node. Rejects if its certificate belongs to another node. */

@@ -18,9 +18,12 @@ import { LogLoads } from './log-loads.js';
 import { healthOf, type LogRisk, type LogsHealth, onlyCopiesOn, riskOf } from './logs-health.js';
 import { NodeRecords } from './node-records.js';
 import { NodeStates } from './node-states.js';
+import type { PendingSeal } from './pending-seals.js';
 import type { Nodes } from './placement.js';
 import { Placer } from './placer.js';
 import { Replicas, type ReplicasComponents } from './replicas.js';
+import { SealDelivery, type SendSeal } from './seal-delivery.js';
+import { Sealer } from './sealer.js';
 import { StreamCatalog } from './stream-catalog.js';
 
 export interface NodeLogsInit extends HostedLogInit {
@@ -42,6 +45,9 @@ export interface NodeLogsComponents extends Omit<ReplicasComponents, 'store' | '
   readonly isFull: (node: string) => boolean;
   /** Called every second, to tell all nodes whether this node's disk is full. */
   readonly announceDisk: (isFull: boolean) => void;
+  /** Whether all nodes know seals. */
+  readonly isSealing: () => boolean;
+  readonly sendSeal: SendSeal;
 }
 
 /** How often the leader of the catalog checks whether replicas have to be replaced. */
@@ -59,6 +65,9 @@ export class NodeLogs {
   readonly streams: StreamCatalog;
   readonly replicas: Replicas;
   readonly changes: LogChanges;
+  /** Takes the seals that other nodes send. */
+  readonly seals: SealDelivery;
+  readonly sealer: Sealer;
   /** What the catalog knows about the nodes. */
   readonly nodeRecords: NodeRecords;
   readonly #nodes: () => Nodes;
@@ -113,7 +122,15 @@ export class NodeLogs {
     const protocol = (): number => decodeClusterState(log.metadata)?.protocol ?? 1;
     const isSharing = (): boolean => (init.smallBytesMax ?? 0) > 0 && protocol() >= protocolNumbers.sharedGroups;
     const count = new LogCount({}, { store, clock });
-    const ofCatalog = { store, count, clock, random, nodes, zones, isSharing, defaultEntry };
+    const { isSealing, sendSeal } = components;
+    this.seals = new SealDelivery({ sendSeal, groupOf: (id) => this.replicas.groupOf(id) });
+    this.sealer = new Sealer({
+      ...{ self: init.node, store, delivery: this.seals, sendSeal, clock, logger },
+      nodes: () => nodes().keys(),
+      isLeader: () => system.isLeader,
+    });
+    const completeSeal = (seal: PendingSeal) => this.sealer.complete(seal);
+    const ofCatalog = { isSealing, completeSeal, store, count, clock, random, nodes, zones, isSharing, defaultEntry };
     const catalog = new SystemCatalog(ofCatalog);
     this.catalog = catalog;
     this.nodeRecords = new NodeRecords({ store });
@@ -129,6 +146,7 @@ export class NodeLogs {
       {
         ...{ store, catalog, nodes, zones, clock, random, logger },
         uses: system.uses,
+        isSealing,
         goneAmong: (absent) => states.goneAmong(absent),
         isLeader: () => system.isLeader,
         isUpgraded: () => protocol() >= protocolNumbers.joiningReplicas,
@@ -150,6 +168,7 @@ export class NodeLogs {
     this.replicas.start();
     this.#placer.start();
     this.#loads.start();
+    this.sealer.start();
     this.#checkRegularly();
   }
 
@@ -199,6 +218,7 @@ export class NodeLogs {
     this.#timer?.cancel();
     this.#placer.stop();
     this.#loads.stop();
+    this.sealer.stop();
     await this.replicas.close();
   }
 

@@ -10,10 +10,17 @@ export interface PendingSeal {
 }
 
 export const sealsPrefix = 'seals/';
+/** Begins the keys of seals that have released their name. No name has a space. */
+const releasedPrefix = `${sealsPrefix} `;
 
 /** The key of the pending seal that keeps a name from being used again. */
 export function sealKey(name: string): string {
   return `${sealsPrefix}${name}`;
+}
+
+/** The name that a seal keeps, if any. */
+export function nameOf({ key }: PendingSeal): string | undefined {
+  return key.startsWith(releasedPrefix) ? undefined : key.slice(sealsPrefix.length);
 }
 
 export function decodeSeal({ key, value }: KeyValue): PendingSeal {
@@ -32,7 +39,7 @@ export function isPending(seal: PendingSeal): Condition {
 
 /** Frees the name. The seal stays pending, under a key that belongs to no name. */
 export function releaseName(seal: PendingSeal): readonly Operation[] {
-  return [{ kind: 'delete', key: seal.key }, putSeal({ ...seal, key: `${sealsPrefix} ${seal.log}` })];
+  return [{ kind: 'delete', key: seal.key }, putSeal({ ...seal, key: `${releasedPrefix}${seal.log}` })];
 }
 
 function encodeSeal({ log, revision }: PendingSeal): Uint8Array {

@@ -51,6 +51,8 @@ export interface PlacerComponents {
    * does not remove it. Default: true.
    */
   readonly isUpgraded?: () => boolean;
+  /** Whether expired logs are sealed. Default: false. */
+  readonly isSealing?: () => boolean;
   readonly uses: LastUses;
   readonly clock: Clock;
   readonly random: Random;

@@ -72,7 +72,7 @@ export class Replicas {
       store: this.#with.store,
       register: new ReplicaRegister(this.#with),
       carried: this.#carried,
-      carrierOf: (id) => this.#logs.get(id)?.log,
+      carrierOf: (id) => this.groupOf(id),
       moves: {
         hasMoved: async (id) => (await this.#read(id, true))?.log.carrier === undefined,
         successorOf: (id) => this.#successorOf(id),
@@ -89,6 +89,11 @@ export class Replicas {
       this.#repeat(pruneEveryMs, () => this.#pruneCarried()),
       this.#repeat(closeForgottenEveryMs, () => this.#closeForgotten()),
     ]);
+  }
+
+  /** This node's member in the own Raft group of a log or carrier, if it is open. */
+  groupOf(id: string): ReplicatedLog | undefined {
+    return this.#logs.get(id)?.log;
   }
 
   /** The replica on this node if it is open already. */

@@ -1,11 +1,12 @@
 import type { Clock } from '@commitlog/runtime';
+import type { Alarm } from '../cluster/alarms.js';
 import { Wakeup } from '../cluster/wakeup.js';
 import type { Logger } from '../observability/logger.js';
 import { pagesOf } from '../system/pages.js';
 import type { SystemStore } from '../system/system-store.js';
 import { entryOf, ownCopy, readEntry, servedEntry } from './catalog-records.js';
 import type { CatalogEntry } from './catalog-types.js';
-import { decodeSeal, isPending, type PendingSeal, sealsPrefix } from './pending-seals.js';
+import { decodeSeal, isPending, nameOf, type PendingSeal, sealsPrefix } from './pending-seals.js';
 import type { SealDelivery, SendSeal } from './seal-delivery.js';
 
 export interface SealerComponents {
@@ -37,10 +38,20 @@ const parallelMax = 50;
 export class Sealer {
   readonly #with: SealerComponents;
   readonly #stopped = new AbortController();
+  /** The names that the last sweep could not free. */
+  #held: readonly string[] = [];
   #sweeping: Promise<void> | undefined;
 
   constructor(components: SealerComponents) {
     this.#with = components;
+  }
+
+  get alarms(): readonly Alarm[] {
+    const [first, ...others] = this.#held;
+    if (first === undefined) return [];
+    const names = others.length === 0 ? `"${first}"` : `"${first}" and ${others.length} more`;
+    const message = `The deletion of ${names} waits for a majority of the replicas. Until then, a new log with such a name needs --force.`;
+    return [{ kind: 'deletion-pending', message, isWarning: true }];
   }
 
   start(): void {
@@ -118,22 +129,31 @@ export class Sealer {
     const { signal } = this.#stopped;
     const wakeup = new Wakeup(this.#with);
     while (!signal.aborted) {
-      if (isLeader())
-        await this.#sweep().catch((error: unknown) => logger.debug({ error }, 'could not read the seals'));
+      try {
+        this.#held = isLeader() ? await this.#sweep() : [];
+      } catch (error) {
+        logger.debug({ error }, 'could not read the pending seals: trying again');
+      }
       await wakeup.next(sweepEveryMs, signal);
     }
   }
 
-  async #sweep(): Promise<void> {
+  /** @returns the names whose seals are still pending */
+  async #sweep(): Promise<readonly string[]> {
+    const held: string[] = [];
     // A carrier without a quorum may have thousands of deleted logs. They must not delay the others.
     const silent = new Set<string>();
     const complete = async (seal: PendingSeal): Promise<void> => {
       const owner = (await this.#entryOf(seal))?.carrier?.id ?? seal.log;
-      if (!silent.has(owner) && !(await this.complete(seal))) silent.add(owner);
+      if (!silent.has(owner) && (await this.complete(seal))) return;
+      silent.add(owner);
+      const name = nameOf(seal);
+      if (name !== undefined) held.push(name);
     };
     for await (const { entries } of pagesOf({ prefix: sealsPrefix, limit: parallelMax, ...ownCopy }, this.#with)) {
-      if (this.#stopped.signal.aborted || !this.#with.isLeader()) return;
+      if (this.#stopped.signal.aborted || !this.#with.isLeader()) break;
       await Promise.all(entries.map(decodeSeal).map(complete));
     }
+    return held;
   }
 }

@@ -3,11 +3,12 @@ import { ApiError, type CallContext, type Handlers, type Outgoing, toStatus } fr
 import type { requestsV1 } from '@commitlog/api/peer';
 import { bufferOf } from '@commitlog/runtime';
 import type { LogRequests } from '../logs/log-requests.js';
+import type { SealDelivery } from '../logs/seal-delivery.js';
 
 type Definition = typeof requestsV1.RequestServiceDefinition;
 
-/** HTTP requests that other nodes pass on. */
-export function requestService(requests: LogRequests): Handlers<Definition> {
+/** HTTP requests and seals that other nodes pass on. */
+export function requestService(requests: LogRequests, seals: Pick<SealDelivery, 'deliver'>): Handlers<Definition> {
   return {
     append: async (messages, context, responses) => {
       // Each request listens until it is answered, and all requests of a node share this stream.
@@ -20,6 +21,7 @@ export function requestService(requests: LogRequests): Handlers<Definition> {
       await Promise.all(pending);
     },
     getBounds: ({ log, logId }, context) => requests.bounds(log, context, { logId }),
+    seal: async (request) => ({ isSealed: await seals.deliver(request) }),
   };
 }
 

@@ -77,7 +77,7 @@ class Front {
     server.serve(manyLogsV1.ManyLogsDefinition, services.manyLogsService);
     server.serve(logsV1.LogsDefinition, services.logsService);
     server.serve(adminV1.AdminServiceDefinition, services.adminService);
-    server.serve(requestsV1.RequestServiceDefinition, requestService(services.requests));
+    server.serve(requestsV1.RequestServiceDefinition, requestService(services.requests, {} as never));
     await server.start();
     addresses.set(name, `127.0.0.1:${server.port}`);
     return new Front(server, forwarding, services.requests);

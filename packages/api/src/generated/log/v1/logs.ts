@@ -101,7 +101,14 @@ export interface CreateLogRequest {
     | string
     | undefined;
   /** As in LogDescription: a multiple of 1,000. */
-  ttlMs?: bigint | undefined;
+  ttlMs?:
+    | bigint
+    | undefined;
+  /**
+   * Takes the name instead of returning DELETION_PENDING. If the deleted log regains a quorum, it
+   * may acknowledge appends that are meant for the new one.
+   */
+  force?: boolean | undefined;
 }
 
 export interface CreateLogResponse {
@@ -179,7 +186,14 @@ export interface DeleteLogRequest {
 }
 
 export interface DeleteLogResponse {
-  log: LogDescription | undefined;
+  log:
+    | LogDescription
+    | undefined;
+  /**
+   * No quorum of the log's replicas has confirmed the deletion yet. Until then, they may accept
+   * appends, and a new log with the name is refused with DELETION_PENDING.
+   */
+  isPending?: boolean | undefined;
 }
 
 export interface UndeleteLogRequest {
@@ -193,6 +207,8 @@ export interface UndeleteLogRequest {
    * Empty: the old name.
    */
   newName: string;
+  /** As in CreateLogRequest. */
+  force?: boolean | undefined;
 }
 
 export interface UndeleteLogResponse {
@@ -230,7 +246,11 @@ export interface OpenPartitionsRequest {
   partitions: number;
   /** Settings of each log, as in CreateLogRequest. */
   replicas?: number | undefined;
-  retention: Retention | undefined;
+  retention:
+    | Retention
+    | undefined;
+  /** As in CreateLogRequest. */
+  force?: boolean | undefined;
 }
 
 export interface OpenPartitionsResponse {
@@ -723,7 +743,14 @@ export const LogReplica: MessageFns<LogReplica> = {
 };
 
 function createBaseCreateLogRequest(): CreateLogRequest {
-  return { log: "", replicas: undefined, retention: undefined, contentType: undefined, ttlMs: undefined };
+  return {
+    log: "",
+    replicas: undefined,
+    retention: undefined,
+    contentType: undefined,
+    ttlMs: undefined,
+    force: undefined,
+  };
 }
 
 export const CreateLogRequest: MessageFns<CreateLogRequest> = {
@@ -745,6 +772,9 @@ export const CreateLogRequest: MessageFns<CreateLogRequest> = {
         throw new globalThis.Error("value provided for field message.ttlMs of type uint64 too large");
       }
       writer.uint32(112).uint64(message.ttlMs);
+    }
+    if (message.force !== undefined) {
+      writer.uint32(120).bool(message.force);
     }
     return writer;
   },
@@ -802,6 +832,14 @@ export const CreateLogRequest: MessageFns<CreateLogRequest> = {
             message.ttlMs = reader.uint64() as bigint;
             continue;
           }
+          case 15: {
+            if (tag !== 120) {
+              break;
+            }
+
+            message.force = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -826,6 +864,7 @@ export const CreateLogRequest: MessageFns<CreateLogRequest> = {
       : undefined;
     message.contentType = object.contentType ?? undefined;
     message.ttlMs = (object.ttlMs !== undefined && object.ttlMs !== null) ? BigInt(object.ttlMs) : undefined;
+    message.force = object.force ?? undefined;
     return message;
   },
 };
@@ -1426,13 +1465,16 @@ export const DeleteLogRequest: MessageFns<DeleteLogRequest> = {
 };
 
 function createBaseDeleteLogResponse(): DeleteLogResponse {
-  return { log: undefined };
+  return { log: undefined, isPending: undefined };
 }
 
 export const DeleteLogResponse: MessageFns<DeleteLogResponse> = {
   encode(message: DeleteLogResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.log !== undefined) {
       LogDescription.encode(message.log, writer.uint32(82).fork()).join();
+    }
+    if (message.isPending !== undefined) {
+      writer.uint32(88).bool(message.isPending);
     }
     return writer;
   },
@@ -1458,6 +1500,14 @@ export const DeleteLogResponse: MessageFns<DeleteLogResponse> = {
             message.log = LogDescription.decode(reader, reader.uint32());
             continue;
           }
+          case 11: {
+            if (tag !== 88) {
+              break;
+            }
+
+            message.isPending = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1478,12 +1528,13 @@ export const DeleteLogResponse: MessageFns<DeleteLogResponse> = {
     message.log = (object.log !== undefined && object.log !== null)
       ? LogDescription.fromPartial(object.log)
       : undefined;
+    message.isPending = object.isPending ?? undefined;
     return message;
   },
 };
 
 function createBaseUndeleteLogRequest(): UndeleteLogRequest {
-  return { log: "", newName: "" };
+  return { log: "", newName: "", force: undefined };
 }
 
 export const UndeleteLogRequest: MessageFns<UndeleteLogRequest> = {
@@ -1493,6 +1544,9 @@ export const UndeleteLogRequest: MessageFns<UndeleteLogRequest> = {
     }
     if (message.newName !== "") {
       writer.uint32(90).string(message.newName);
+    }
+    if (message.force !== undefined) {
+      writer.uint32(96).bool(message.force);
     }
     return writer;
   },
@@ -1526,6 +1580,14 @@ export const UndeleteLogRequest: MessageFns<UndeleteLogRequest> = {
             message.newName = reader.string();
             continue;
           }
+          case 12: {
+            if (tag !== 96) {
+              break;
+            }
+
+            message.force = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1545,6 +1607,7 @@ export const UndeleteLogRequest: MessageFns<UndeleteLogRequest> = {
     const message = createBaseUndeleteLogRequest();
     message.log = object.log ?? "";
     message.newName = object.newName ?? "";
+    message.force = object.force ?? undefined;
     return message;
   },
 };
@@ -1875,7 +1938,7 @@ export const TrimLogResponse: MessageFns<TrimLogResponse> = {
 };
 
 function createBaseOpenPartitionsRequest(): OpenPartitionsRequest {
-  return { name: "", partitions: 0, replicas: undefined, retention: undefined };
+  return { name: "", partitions: 0, replicas: undefined, retention: undefined, force: undefined };
 }
 
 export const OpenPartitionsRequest: MessageFns<OpenPartitionsRequest> = {
@@ -1891,6 +1954,9 @@ export const OpenPartitionsRequest: MessageFns<OpenPartitionsRequest> = {
     }
     if (message.retention !== undefined) {
       Retention.encode(message.retention, writer.uint32(106).fork()).join();
+    }
+    if (message.force !== undefined) {
+      writer.uint32(112).bool(message.force);
     }
     return writer;
   },
@@ -1940,6 +2006,14 @@ export const OpenPartitionsRequest: MessageFns<OpenPartitionsRequest> = {
             message.retention = Retention.decode(reader, reader.uint32());
             continue;
           }
+          case 14: {
+            if (tag !== 112) {
+              break;
+            }
+
+            message.force = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1963,6 +2037,7 @@ export const OpenPartitionsRequest: MessageFns<OpenPartitionsRequest> = {
     message.retention = (object.retention !== undefined && object.retention !== null)
       ? Retention.fromPartial(object.retention)
       : undefined;
+    message.force = object.force ?? undefined;
     return message;
   },
 };
@@ -2229,8 +2304,8 @@ export const LogsDefinition = {
       options: { _unknownFields: { 407290: [new Uint8Array([5, 97, 100, 109, 105, 110]) as Uint8Array] } },
     },
     /**
-     * Deletes a log. Its name is free at once. Its records are kept for 24 hours, during which
-     * UndeleteLog brings it back.
+     * Deletes a log, and waits up to 5 seconds until a quorum of its replicas refuses appends. Then
+     * its name is free. Its records are kept for 24 hours, during which UndeleteLog brings it back.
      */
     deleteLog: {
       name: "DeleteLog",

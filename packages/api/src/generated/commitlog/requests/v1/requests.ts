@@ -52,6 +52,27 @@ export interface GetBoundsResponse {
   isClosed: boolean;
 }
 
+export interface SealRequest {
+  logId: string;
+  /** The id of the log's carrier, if it has one. */
+  carrier?:
+    | string
+    | undefined;
+  /** The Raft group of the carrier, or else of the log. */
+  group: string;
+  /** The revision of the catalog that identifies the deletion. */
+  revision: number;
+  /** A node with a replica, for a receiver that has none. */
+  replicaNode: string;
+  /** How often the request was passed on. */
+  timesForwarded: number;
+}
+
+export interface SealResponse {
+  /** False if the leader was not reached, or has no quorum. The request can be repeated. */
+  isSealed: boolean;
+}
+
 function createBaseAppendRequest(): AppendRequest {
   return { number: 0, log: "", batch: new Uint8Array(0), timesForwarded: 0, logId: undefined };
 }
@@ -529,6 +550,176 @@ export const GetBoundsResponse: MessageFns<GetBoundsResponse> = {
   },
 };
 
+function createBaseSealRequest(): SealRequest {
+  return { logId: "", carrier: undefined, group: "", revision: 0, replicaNode: "", timesForwarded: 0 };
+}
+
+export const SealRequest: MessageFns<SealRequest> = {
+  encode(message: SealRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.logId !== "") {
+      writer.uint32(10).string(message.logId);
+    }
+    if (message.carrier !== undefined) {
+      writer.uint32(18).string(message.carrier);
+    }
+    if (message.group !== "") {
+      writer.uint32(26).string(message.group);
+    }
+    if (message.revision !== 0) {
+      writer.uint32(32).uint64(message.revision);
+    }
+    if (message.replicaNode !== "") {
+      writer.uint32(42).string(message.replicaNode);
+    }
+    if (message.timesForwarded !== 0) {
+      writer.uint32(48).uint32(message.timesForwarded);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SealRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSealRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.logId = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.carrier = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.group = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.revision = longToNumber(reader.uint64());
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.replicaNode = reader.string();
+            continue;
+          }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.timesForwarded = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<SealRequest>, I>>(base?: I): SealRequest {
+    return SealRequest.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<SealRequest>, I>>(object: I): SealRequest {
+    const message = createBaseSealRequest();
+    message.logId = object.logId ?? "";
+    message.carrier = object.carrier ?? undefined;
+    message.group = object.group ?? "";
+    message.revision = object.revision ?? 0;
+    message.replicaNode = object.replicaNode ?? "";
+    message.timesForwarded = object.timesForwarded ?? 0;
+    return message;
+  },
+};
+
+function createBaseSealResponse(): SealResponse {
+  return { isSealed: false };
+}
+
+export const SealResponse: MessageFns<SealResponse> = {
+  encode(message: SealResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.isSealed !== false) {
+      writer.uint32(8).bool(message.isSealed);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SealResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSealResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.isSealed = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<SealResponse>, I>>(base?: I): SealResponse {
+    return SealResponse.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<SealResponse>, I>>(object: I): SealResponse {
+    const message = createBaseSealResponse();
+    message.isSealed = object.isSealed ?? false;
+    return message;
+  },
+};
+
 export type RequestServiceDefinition = typeof RequestServiceDefinition;
 export const RequestServiceDefinition = {
   name: "RequestService",
@@ -552,6 +743,15 @@ export const RequestServiceDefinition = {
       requestType: GetBoundsRequest as typeof GetBoundsRequest,
       requestStream: false,
       responseType: GetBoundsResponse as typeof GetBoundsResponse,
+      responseStream: false,
+      options: { _unknownFields: { 407290: [new Uint8Array([4, 110, 111, 100, 101]) as Uint8Array] } },
+    },
+    /** Seals a deleted log in its Raft group. Needs protocol number 12. */
+    seal: {
+      name: "Seal",
+      requestType: SealRequest as typeof SealRequest,
+      requestStream: false,
+      responseType: SealResponse as typeof SealResponse,
       responseStream: false,
       options: { _unknownFields: { 407290: [new Uint8Array([4, 110, 111, 100, 101]) as Uint8Array] } },
     },
