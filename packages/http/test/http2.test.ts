@@ -1,8 +1,11 @@
+import { execFile } from 'node:child_process';
 import { EventEmitter, once } from 'node:events';
 import { type ClientHttp2Stream, connect } from 'node:http2';
 import { connect as connectTcp } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
 import type { Clock } from '@commitlog/runtime';
 import { nodeClock } from '@commitlog/runtime/node';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -76,6 +79,13 @@ it.each(queries)('ends an unread response to %s with an error after some minutes
   expire();
   await expect.poll(isOpen, { timeout: 10_000 }).toBe(false);
   await expect(text(request)).rejects.toMatchObject({ code: 'ERR_HTTP2_STREAM_ERROR' });
+});
+
+it('goes on when it loses a connection with unsent responses', async () => {
+  const limits = new URL('../../../scripts/process-limits.mjs', import.meta.url).href;
+  const args = ['--conditions=@commitlog/source', '--import', limits, '--import', 'tsx', 'lost-connection.ts'];
+  const cwd = fileURLToPath(new URL('.', import.meta.url));
+  expect(await promisify(execFile)(process.execPath, args, { cwd })).toMatchObject({ stdout: 'done\n' });
 });
 
 const ways = ['cancels', 'resets without an error', 'ends its session', 'loses its connection'] as const;

@@ -3,6 +3,7 @@ import { type ServerInterceptingCallInterface, status as statusCodes } from '@gr
 import { ApiError } from '../errors.js';
 import { type GrpcCodeName, grpcCodeName } from '../grpc-code.js';
 import type { LargeMessages } from './large-messages.js';
+import { guardServerStream } from './stream-resets.js';
 import { fromTrailer, type Trailer, toTrailer, withDetails } from './trailer.js';
 
 /**
@@ -58,9 +59,7 @@ export function takeBaseCall(
     }
     send(trailer);
   };
-  // If a client resets a stream without an error, Node.js waits until all received data was read,
-  // possibly without end.
-  base.stream.once('aborted', () => base.stream.destroy());
+  guardServerStream(base.stream);
   const { session } = base.stream;
   return {
     end: (trailer) => base.sendStatus(trailer),

@@ -3,6 +3,7 @@ import type { Socket } from 'node:net';
 import { type Client, experimental } from '@grpc/grpc-js';
 import { dial } from './dial.js';
 import { checkRegularly } from './regular-checks.js';
+import { guardClientStreams } from './stream-resets.js';
 import { explained, tlsRequired, usesTls } from './tls-handshake-error.js';
 
 /** Time limit for the TLS and HTTP/2 handshakes. Both take under 1 s, even on a busy machine. */
@@ -122,6 +123,7 @@ class BoundedConnector {
     });
     try {
       const transport = await Promise.race([attempt.connect(...args), late]);
+      guardClientStreams(transport.session);
       closeWhenSilent(transport, silentMsMax);
       errors.delete(address);
       return transport;
