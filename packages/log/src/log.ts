@@ -129,6 +129,14 @@ export interface Log {
   positionAt(index: number): Promise<LogPosition>;
 
   /**
+   * Returns the size in bytes of the batches after one index, up to and including another one. Both
+   * are in the range of `termAt`.
+   *
+   * @throws LogError as `positionAt` does
+   */
+  sizeOf(after: number, through: number): Promise<number>;
+
+  /**
    * Starts a new segment, unless the active one is empty. Trimming frees whole segments only.
    *
    * @throws LogError `no-space`, `read-only`, `permission`, `too-many-files`, `io`: nothing is
@@ -169,7 +177,7 @@ export interface Log {
 
   /**
    * Repairs a damaged segment: fetches the missing batches and replaces the segment. An active
-   * segment is sealed first.
+   * segment is sealed first. The new segment has no trimmed batches, so this also frees their space.
    *
    * @param segmentId see {@link Damage}
    * @throws LogError `mend` if the fetched batches do not fill the holes, or the segment is no

@@ -1,6 +1,7 @@
 import { inspect } from 'node:util';
 import type { CachePolicy } from './cache-policy.js';
 import { LogError } from './errors.js';
+import { segmentHeaderBytes } from './format/segment-header.js';
 import { Generation } from './generation.js';
 import type { ScanPoint } from './scan.js';
 import { isIntact, type Segment, type SegmentSlice, type Target } from './segment.js';
@@ -147,6 +148,19 @@ export class Reader {
       } catch (error) {
         if (this.#segments.all.includes(segment)) throw error;
       }
+    }
+  }
+
+  /** Returns the size of the batches between two points; see {@link pointAfter} for the range. */
+  async sizeOf(after: number, through: number): Promise<number> {
+    for (;;) {
+      const [from, to] = [await this.pointAfter(after), await this.pointAfter(through)];
+      const { all } = this.#segments;
+      const [first, last] = [all.indexOf(from.segment), all.indexOf(to.segment)];
+      // A segment was replaced meanwhile.
+      if (first < 0 || last < 0) continue;
+      const between = all.slice(first, last).reduce((sum, { bytes }) => sum + bytes - segmentHeaderBytes, 0);
+      return after < through ? between + to.point.position - from.point.position : 0;
     }
   }
 

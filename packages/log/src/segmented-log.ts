@@ -182,6 +182,11 @@ export class SegmentedLog implements Log {
     return positionOf((await this.#reader.pointAfter(index)).point.previous);
   }
 
+  async sizeOf(after: number, through: number): Promise<number> {
+    this.#requireOpen();
+    return await this.#reader.sizeOf(after, through);
+  }
+
   async seal(): Promise<void> {
     this.#requireWritable();
     await this.#parts.writer.sealActive();

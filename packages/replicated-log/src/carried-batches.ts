@@ -21,7 +21,7 @@ const maxBytesDefault = 1 << 20;
 const singlesMax = 8;
 
 /** The part of `Log` that reads. */
-export type ReadableLog = Pick<Log, 'start' | 'durable' | 'read' | 'slices' | 'positionAt'> & {
+export type ReadableLog = Pick<Log, 'start' | 'durable' | 'read' | 'slices' | 'positionAt' | 'sizeOf'> & {
   readonly segments: readonly LogPart[];
 };
 
@@ -100,6 +100,18 @@ export class CarriedBatches implements ReadableLog {
     return part.end.index === index
       ? part.end
       : positionAfter((await this.read({ from: { index }, maxBytes: 1 })).bytes);
+  }
+
+  async sizeOf(after: Index, through: Index): Promise<number> {
+    const parts = this.#with.carried.parts.filter(({ base, end }) => end.index > after && base.index < through);
+    const sizes = parts.map(async (part) => {
+      const [from, to] = [Math.max(after, part.base.index), Math.min(through, part.end.index)];
+      if (from === part.base.index && to === part.end.index) return part.bytes;
+      const batches = await this.#batchesOf(part, undefined);
+      if (batches.length === 0) throw this.#outOfRange(from);
+      return batches.reduce((sum, { index, bytes }) => (index > from && index <= to ? sum + bytes : sum), 0);
+    });
+    return (await Promise.all(sizes)).reduce((sum, bytes) => sum + bytes, 0);
   }
 
   /** The log gets no more copies. A read whose entries are missing fails with this error. */

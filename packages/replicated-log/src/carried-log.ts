@@ -1,6 +1,5 @@
-import { checkRetention, type Log, type RetentionPolicy, retentionStart, Watermark } from '@commitlog/log';
-import type { Index, RaftGroup } from '@commitlog/raft';
-import { appendTimeOf, indexOf } from '@commitlog/record';
+import { checkRetention, type Log, type RetentionPolicy, Watermark } from '@commitlog/log';
+import type { RaftGroup } from '@commitlog/raft';
 import { Administration, type LogDescription } from './administration.js';
 import type { Appender } from './appender.js';
 import type { CarriedStep } from './carried-batch.js';
@@ -13,6 +12,7 @@ import { LogAppender } from './log-appender.js';
 import { encodeRequest } from './log-request.js';
 import { type MovedLog, MoveSource } from './move-source.js';
 import { Reader, type ReadOptions } from './reader.js';
+import { RetainedStart } from './retained-start.js';
 import { ServedLog } from './served-log.js';
 
 /** Knows where logs are that leave a shared Raft group for one of their own. */
@@ -78,8 +78,8 @@ export class CarriedLog extends ServedLog {
   /** Number of removals that this member has proposed, except those that failed. */
   #removals = 0;
   #isEnded = false;
-  /** The append time of the first batch, while the log has this start. */
-  #oldest: { readonly start: Index; readonly appendTime: number } | undefined;
+  /** Only for a log with limits. */
+  #retained: RetainedStart | undefined;
 
   constructor(components: CarriedLogComponents) {
     const { carried, entryOf, bytesMax, group, groupLog, applied, reportDamage } = components;
@@ -200,18 +200,10 @@ export class CarriedLog extends ServedLog {
    */
   async retain(policy: RetentionPolicy, nowMs: number, isCurrent?: () => Promise<boolean>): Promise<void> {
     checkRetention(policy, nowMs);
-    const { ageMsMax, bytesMax } = policy;
     if (this.isFrozen) return;
-    const { segments, start: present } = this.#log;
-    // The last part is not removed for its size.
-    const first = Math.max(
-      ageMsMax === undefined ? 0 : await this.#firstSince(nowMs - ageMsMax),
-      bytesMax === undefined ? 0 : retentionStart(segments, { bytesMax }, nowMs),
-    );
-    if (first - 1 <= present.index) return;
-    const start = await this.#log.positionAt(first - 1);
-    // A trim appends a batch, so trim only if that removes records.
-    if (start.nextOffset <= this.firstOffset) return;
+    this.#retained ??= new RetainedStart({ log: this.#log, state: this.#with.carried.state });
+    const start = await this.#retained.find(policy, nowMs);
+    if (start === undefined) return;
     if (isCurrent === undefined || ((await isCurrent()) && !this.isFrozen)) await this.#appender.trim(start);
   }
 
@@ -321,19 +313,6 @@ export class CarriedLog extends ServedLog {
       if (!this.hasMoved) this.#move = { stage: 'none' };
       throw error;
     }
-  }
-
-  /** The index of the first batch that was appended at this time or later. */
-  async #firstSince(time: number): Promise<Index> {
-    const { start, durable } = this.#log;
-    if (durable.appendTime < time || durable.index === start.index) return durable.index + 1;
-    if (this.#oldest?.start !== start.index) {
-      const { bytes } = await this.#log.read({ from: { index: start.index + 1 }, maxBytes: 1 });
-      this.#oldest = { start: start.index, appendTime: appendTimeOf(bytes) };
-    }
-    if (this.#oldest.appendTime >= time) return start.index + 1;
-    const { bytes } = await this.#log.read({ from: { time }, maxBytes: 1, throughIndex: durable.index });
-    return bytes.length > 0 ? indexOf(bytes) : start.index + 1;
   }
 
   async #commit(step: CarriedStep): Promise<void> {

@@ -1,11 +1,11 @@
 import type { RetentionPolicy } from '@commitlog/log';
 import type { RaftGroup } from '@commitlog/raft';
-import type { Clock } from '@commitlog/runtime';
 import type { CarriedLog } from './carried-log.js';
 
 export interface CarriedRetentionComponents {
   readonly group: Pick<RaftGroup, 'isLeader'>;
-  readonly clock: Pick<Clock, 'wallMs'>;
+  /** The time from which ages are counted. */
+  readonly nowMs: () => number;
   /** The logs that share the group, by their ids. */
   readonly carried: Iterable<readonly [string, unknown]> & { has(id: string): boolean };
   readonly logOf: (id: string) => Pick<CarriedLog, 'retain'>;
@@ -14,29 +14,37 @@ export interface CarriedRetentionComponents {
   readonly isCurrent: (policy: RetentionPolicy, id: string) => Promise<boolean>;
 }
 
+/** Trims at the same time share a sync, so that a check of thousands of logs takes seconds. */
+const parallelMax = 64;
+
 /**
  * Applies the policy of each log that shares a group. Ends early if this member does not lead, or
  * if `isCurrent` rejects, because each further question may wait for the same timeout.
  */
 export async function retainCarried(components: CarriedRetentionComponents): Promise<void> {
-  const { group, clock, carried, logOf, policyOf, isCurrent } = components;
+  const { group, nowMs, carried, logOf, policyOf, isCurrent } = components;
   let isAnswered = true;
   const retain = async (id: string): Promise<void> => {
     const policy = policyOf(id);
     if (policy.ageMsMax === undefined && policy.bytesMax === undefined) return;
-    await logOf(id).retain(policy, clock.wallMs(), () =>
+    await logOf(id).retain(policy, nowMs(), () =>
       isCurrent(policy, id).catch(() => {
         isAnswered = false;
         return false;
       }),
     );
   };
-  for (const [id] of [...carried]) {
-    if (!group.isLeader || !isAnswered) return;
-    // The log may have been removed meanwhile. Asking for it would create it again.
-    if (!carried.has(id)) continue;
-    // A damaged batch or an invalid policy must not hold up the other logs. The next check tries
-    // again.
-    await retain(id).catch(() => {});
-  }
+  const ids = Array.from(carried, ([id]) => id);
+  const waiting = ids.values();
+  const work = async (): Promise<void> => {
+    for (const id of waiting) {
+      if (!group.isLeader || !isAnswered) return;
+      // The log may have been removed meanwhile. Asking for it would create it again.
+      if (!carried.has(id)) continue;
+      // A damaged batch or an invalid policy must not hold up the other logs. The next check tries
+      // again.
+      await retain(id).catch(() => {});
+    }
+  };
+  await Promise.all(Array.from({ length: Math.min(parallelMax, ids.length) }, work));
 }

@@ -2,7 +2,7 @@ import { type Log, LogError, type LogPosition } from '@commitlog/log';
 import type { Index, ProposalOutcome, RaftGroup } from '@commitlog/raft';
 import { type Clock, sleep } from '@commitlog/runtime';
 import type { BatchFormat } from './batch-format.js';
-import type { CarriedLogs } from './carried-logs.js';
+import type { CarriedLogState, CarriedLogs } from './carried-logs.js';
 import type { LogState } from './log-state.js';
 import { carriedEntries, PartSearch, placedBatch } from './part-search.js';
 
@@ -28,20 +28,50 @@ const copiedBytesMax = 256 * 1024;
 const pauseMs = 50;
 /** Records that were removed from a log stay on the disks for at most about this time. */
 const erasedAfterMs = 86_400_000;
+/** A run on request begins this long after the previous run, so that many requests share it. */
+const restMsMin = 2000;
 
 /**
  * Copies the batches that carried logs still need from the oldest segments of the group's log to
  * its end. Then retention removes these segments. This happens while more than half of the log is
  * not needed, so that each copied byte frees at least another one. And once a day, everything is
- * copied if records were removed, so that they do not stay on the disks.
+ * copied if records were removed, so that they do not stay on the disks. `erase` does that at once.
  */
 export class Compaction {
   readonly #with: CompactionComponents;
   /** All members have begun a new segment after this entry. */
   #sealedAfter: Index = 0;
+  /** Records that the entries up to this one have removed must leave the disks now. */
+  #urgent: Index = 0;
+  #isRunning = false;
+  #restsUntilMs = 0;
 
   constructor(components: CompactionComponents) {
     this.#with = components;
+  }
+
+  /** Begins a run, unless one is in progress. */
+  start(): void {
+    const { clock } = this.#with;
+    if (this.#isRunning) return;
+    this.#isRunning = true;
+    const beganMs = clock.monotonicMs();
+    void this.run()
+      .catch(() => {})
+      .finally(() => {
+        const nowMs = clock.monotonicMs();
+        this.#restsUntilMs = nowMs + Math.max(restMsMin, nowMs - beganMs);
+        this.#isRunning = false;
+      });
+  }
+
+  /** See `ReplicatedLog.eraseRemoved`. */
+  erase(through: Index): boolean {
+    const { state, group, clock } = this.#with;
+    if (state.start.index >= through) return true;
+    this.#urgent = Math.max(this.#urgent, through);
+    if (group.isLeader && clock.monotonicMs() >= this.#restsUntilMs) this.start();
+    return false;
   }
 
   /**
@@ -49,9 +79,9 @@ export class Compaction {
    */
   async run(): Promise<void> {
     const { log, state, carried, group, clock } = this.#with;
-    const isOld = clock.wallMs() - state.start.appendTime >= erasedAfterMs;
+    const isDue = this.#urgent > state.start.index || clock.wallMs() - state.start.appendTime >= erasedAfterMs;
     const hasOwnRecords = state.applied.nextOffset > state.start.nextOffset;
-    if (isOld && !hasOwnRecords && carried.lastDropped > state.start.index && (await this.#erase())) return;
+    if (isDue && !hasOwnRecords && carried.lastDropped > state.start.index && (await this.#erase())) return;
     const { segments } = log;
     const { neededBytes } = carried;
     if (segments.length < segmentsMin || neededBytes === 0) return;
@@ -66,7 +96,9 @@ export class Compaction {
   /** Copies all batches to new segments, and removes the others. @returns whether that is done */
   async #erase(): Promise<boolean> {
     const { log, state, carried, group, trim } = this.#with;
-    if (this.#sealedAfter <= state.start.index) {
+    // A slow disk may have begun its segment before an earlier entry.
+    const isSealed = log.segments.at(-1)!.base.index >= this.#sealedAfter;
+    if (this.#sealedAfter <= state.start.index || !isSealed) {
       const { index } = state.applied;
       await trim(state.start);
       this.#sealedAfter = index;
@@ -94,11 +126,11 @@ export class Compaction {
   /** Copies the parts of all logs that begin in the entries up to `upTo`. */
   async #copy(upTo: Index): Promise<boolean> {
     const { log, carried, group, format } = this.#with;
-    const searches = new Map<string, { readonly state: LogState; readonly parts: readonly PartSearch[] }>();
+    const searches = new Map<string, { readonly log: CarriedLogState; readonly parts: readonly PartSearch[] }>();
     let [first, last] = [Number.POSITIVE_INFINITY, 0];
-    for (const [id, { state, parts }] of carried) {
-      const needed = parts.filter(({ firstEntry }) => firstEntry <= upTo);
-      if (needed.length > 0) searches.set(id, { state, parts: needed.map((part) => new PartSearch(part)) });
+    for (const [id, each] of carried) {
+      const needed = each.parts.filter(({ firstEntry }) => firstEntry <= upTo);
+      if (needed.length > 0) searches.set(id, { log: each, parts: needed.map((part) => new PartSearch(part)) });
       for (const { firstEntry, lastEntry } of needed) {
         [first, last] = [Math.min(first, firstEntry), Math.max(last, lastEntry)];
       }
@@ -110,7 +142,8 @@ export class Compaction {
       const found = searches.get(id);
       // At most one part contains the batch, but each must see all entries.
       const place = found?.parts.map((part) => part.next(each)).find((batch) => batch !== undefined);
-      if (found !== undefined && place !== undefined && place.index > found.state.start.index) {
+      // The batch may have been trimmed or released meanwhile.
+      if (place !== undefined && found?.log.partOf(place.index) !== undefined) {
         copies.push(group.propose(format.carry({ kind: 'copy', log: id, batch: placedBatch(each, place) })));
         copiedBytes += place.bytes;
       }

@@ -4,6 +4,7 @@ import type { Entry, EntryType } from '@commitlog/raft';
 import { appendTimeOf, batches, batchTypes, indexOf, nextOffsetOf, termOf, typeOf } from '@commitlog/record';
 import { bufferOf } from '@commitlog/runtime';
 import { decodeCarried } from './carried-batch.js';
+import { controlRecordOf } from './control-batches.js';
 
 /** Type of a batch for Raft. All types that Raft does not create itself are data. */
 export function entryTypeOf(batch: Buffer): EntryType {
@@ -32,9 +33,11 @@ export function isEssential(batch: Buffer): boolean {
   return record.kind !== 'copy';
 }
 
-/** Whether an entry moves the log's logical start. */
-export function isTrim({ data }: Entry): boolean {
-  return typeOf(bufferOf(data)) === batchTypes.trim;
+/** The index to which an entry moves the log's logical start; `undefined` for other entries. */
+export function trimmedThrough({ data }: Entry): number | undefined {
+  const batch = bufferOf(data);
+  const record = typeOf(batch) === batchTypes.trim ? controlRecordOf(batch) : undefined;
+  return record?.kind === 'trim' ? record.start.index : undefined;
 }
 
 /** Converts a stamped batch to an entry of Raft with the same bytes. */

@@ -20,7 +20,7 @@ import { BatchFormat } from './batch-format.js';
 import { beginAfter } from './beginning.js';
 import { CarriedLogs } from './carried-logs.js';
 import { Configurations } from './configurations.js';
-import { entriesOf, entryOf, isTrim } from './entries.js';
+import { entriesOf, entryOf, trimmedThrough } from './entries.js';
 import { foundingBatch } from './founding.js';
 import { LogState } from './log-state.js';
 import { Repairs } from './repairs.js';
@@ -73,8 +73,7 @@ export interface LogStorageSettings extends Omit<LogSettings, 'checkpoint'> {
   readonly carriesLogs?: boolean;
   /**
    * Size of the ranges of the group's log in which reads search for the batches of such a log.
-   * Retention removes all of its batches in a range together. Must be the same on each member.
-   * Default: 1 MiB.
+   * Must be the same on each member. Default: 1 MiB.
    */
   readonly carriedRangeBytes?: number;
 }
@@ -151,6 +150,7 @@ export class LogStorage implements RaftStorage {
   readonly #staged: StagedSnapshot;
   readonly #clock: Clock;
   readonly #roomBytes: number;
+  readonly #carriesLogs: boolean;
   /** Whether the last write or check found no space. */
   #isFull = false;
   #snapshotProblem: RaftError | undefined;
@@ -162,6 +162,7 @@ export class LogStorage implements RaftStorage {
     this.carried = parts.carried;
     this.#clock = parts.clock;
     this.#roomBytes = settings.roomBytes;
+    this.#carriesLogs = settings.carriesLogs;
     this.#configurations = parts.configurations;
     this.#repairs = parts.repairs;
     this.#reserve = parts.reserve;
@@ -297,9 +298,7 @@ export class LogStorage implements RaftStorage {
           await this.#change(operation);
         }
         const entries = operation.kind === 'persist' ? operation.entries : [];
-        if (entries.some(isTrim)) {
-          // The log frees whole segments, so the entries that this one removes must not share a
-          // segment with it.
+        if (entries.some((entry) => this.#beginsSegment(entry))) {
           await appends.flush();
           await this.#reserve.spend(() => this.log.seal());
         }
@@ -376,6 +375,15 @@ export class LogStorage implements RaftStorage {
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
+  }
+
+  /**
+   * The log frees whole segments, so the entries that a trim removes must not share a segment with
+   * it. A log that carries others also uses a trim to begin a segment on all members.
+   */
+  #beginsSegment(entry: Entry): boolean {
+    const index = trimmedThrough(entry);
+    return index !== undefined && (this.#carriesLogs || index > this.log.segments.at(-1)!.base.index);
   }
 
   #growReserve(): Promise<void> {

@@ -125,6 +125,8 @@ export class Repairs {
     try {
       await this.#log.mend(segmentId, fetch);
     } catch (error) {
+      // The segment was replaced by a copy without its trimmed batches.
+      if (!this.#log.fencedBy && !this.#log.segments.some(({ id }) => id === segmentId)) return;
       // A new hole was found, whose batches must be fetched too.
       const isNewHole = this.#holes(segmentId).some((hole) => !this.#covers(hole));
       if (error instanceof LogError && (error.code === 'mend' || error.code === 'damaged') && isNewHole) return;

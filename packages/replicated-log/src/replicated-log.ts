@@ -29,6 +29,7 @@ import { Reader } from './reader.js';
 import { Retention, type RetentionSettings } from './retention.js';
 import { Scrub, ScrubPace, type ScrubProblem, type ScrubProgress, type ScrubSettings } from './scrub.js';
 import { ServedLog } from './served-log.js';
+import { TrimmedSpace } from './trimmed-space.js';
 
 /**
  * Settings of a member of a replicated log. They should be the same on each member, except `dir`,
@@ -86,6 +87,8 @@ export interface ReplicatedLogComponents extends LogStorageComponents {
    * @param carriedId the log that the policy is for, if it shares this log's Raft group
    */
   readonly isRetentionCurrent?: (policy: RetentionPolicy, carriedId?: string) => Promise<boolean>;
+  /** While this returns false, retention removes nothing for its age. Default: always true. */
+  readonly isClockTrusted?: () => boolean;
   /** Called when a log that shares this log's Raft group has changed. It must not throw. */
   readonly onCarried?: (id: string) => void;
   /** Called when the role, term or leader changed. */
@@ -135,6 +138,8 @@ export class ReplicatedLog extends ServedLog {
   readonly #appender: Appender;
   readonly #reader: Reader;
   readonly #retention: Retention;
+  readonly #space: TrimmedSpace;
+  readonly #compaction: Compaction;
   readonly #scrub: Scrub;
   readonly #committed: Watermark;
   /** The carried logs that are in use. */
@@ -148,18 +153,10 @@ export class ReplicatedLog extends ServedLog {
     storage: LogStorage,
     group: RaftGroup,
     settings: ReplicatedLogSettings,
-    {
-      host,
-      clock,
-      random,
-      turns,
-      scrubPace,
-      moves,
-      isRetentionCurrent = async () => true,
-      onCarried = () => {},
-      onProblem = () => {},
-    }: ReplicatedLogComponents,
+    components: ReplicatedLogComponents,
   ) {
+    const { host, files, clock, random, turns, scrubPace, moves, isClockTrusted = () => true } = components;
+    const { isRetentionCurrent = async () => true, onCarried = () => {}, onProblem = () => {} } = components;
     const { log, state, format } = storage;
     const { pendingBytesMax = pendingBytesMaxDefault, retention = {}, scrub = { bytesPerSecond: 0 } } = settings;
     const { batchBytesMax = batchBytesMaxDefault, appendBytesMax = () => batchBytesMax } = settings;
@@ -193,19 +190,24 @@ export class ReplicatedLog extends ServedLog {
     const pace = scrubPace ?? new ScrubPace();
     this.#scrub = new Scrub(scrub, { log, state, group, clock, pace, reportDamage, onProblem });
     const { carried } = storage;
-    const compaction = new Compaction({ log, state, carried, group, format, clock, trim, reportDamage });
+    this.#compaction = new Compaction({ log, state, carried, group, format, clock, trim, reportDamage });
+    this.#space = new TrimmedSpace(settings, { log, state, group, files, pace, clock, onProblem });
+    // No record is too old at the time 0.
+    const nowMs = (): number => (isClockTrusted() ? clock.wallMs() : 0);
     this.#retention = new Retention(retention, {
-      ...{ log, state, group, clock, trim, onProblem },
+      ...{ log, state, group, clock, nowMs, trim },
       firstNeeded: () => carried.firstNeeded,
       isCurrent: (policy) => isRetentionCurrent(policy).catch(() => false),
       beforeCheck: async () => {
+        this.#space.check();
         if (!group.isLeader) return;
         await retainCarried({
-          ...{ group, clock, carried, isCurrent: isRetentionCurrent },
+          ...{ group, nowMs, carried, isCurrent: isRetentionCurrent },
           logOf: (id) => this.carried(id),
           policyOf: (id) => settings.carriedRetention?.(id) ?? {},
         });
-        await compaction.run();
+        // Copying can take minutes, and must not delay the next check.
+        this.#compaction.start();
       },
     });
     this.#scrub.start();
@@ -319,6 +321,22 @@ export class ReplicatedLog extends ServedLog {
     return [...this.#storage.carried].filter(([, { stage }]) => stage !== 'open').map(([id]) => id);
   }
 
+  /** The index of the last entry that has removed records of a log in this log's Raft group. */
+  get lastRemoval(): number {
+    return this.#storage.carried.lastDropped;
+  }
+
+  /**
+   * Erases removed records from the group's files now, instead of within a day. That copies the
+   * records of all its logs. Call this on the leader from time to time, until it returns true.
+   *
+   * @param through a value of `lastRemoval`
+   * @returns whether the group has decided to delete the files. Each member then does that
+   */
+  eraseRemoved(through: number): boolean {
+    return this.#compaction.erase(through);
+  }
+
   /**
    * Moves the log's start, as `ServedLog.trim` describes. Not possible if other logs share the
    * group: retention removes what none of them needs.
@@ -360,7 +378,7 @@ export class ReplicatedLog extends ServedLog {
     this.#appender.onApplied(this.#own);
     this.#committed.set(this.#storage.state.applied.index);
     for (const id of this.#storage.carried.takeChanged()) this.#changed(id);
-    this.#retention.drop();
+    this.#space.drop();
   }
 
   /** The log has no work: releases what the next call opens or derives again. */
@@ -384,6 +402,7 @@ export class ReplicatedLog extends ServedLog {
 
   #end(error: ReplicatedLogError): void {
     this.#retention.stop();
+    this.#space.stop();
     void this.#scrub.stop();
     this.#ended ??= error;
     this.#appender.end(error);

@@ -1,13 +1,16 @@
-import { type Log, type LogPosition, type RetentionPolicy, retentionStart } from '@commitlog/log';
-import type { Index, ProblemSink, RaftGroup } from '@commitlog/raft';
+import { checkRetention, type Log, type LogPosition, type RetentionPolicy, retentionStart } from '@commitlog/log';
+import type { Index, RaftGroup } from '@commitlog/raft';
 import type { Clock, Timer } from '@commitlog/runtime';
 import type { LogState } from './log-state.js';
+import { RetainedStart } from './retained-start.js';
 
 export interface RetentionComponents {
   readonly log: Log;
   readonly state: LogState;
   readonly group: RaftGroup;
   readonly clock: Clock;
+  /** The time from which ages are counted. */
+  readonly nowMs: () => number;
   /** Moves the logical start, on every member. */
   readonly trim: (start: LogPosition) => Promise<void>;
   /** The first index that must be kept, regardless of the policy. */
@@ -16,34 +19,32 @@ export interface RetentionComponents {
   readonly beforeCheck: () => Promise<void>;
   /** Whether a policy still holds. Asked before it removes records. */
   readonly isCurrent: (policy: RetentionPolicy) => Promise<boolean>;
-  readonly onProblem: ProblemSink;
 }
 
-/** Default interval between checks. */
-const checkMsDefault = 60_000;
+/** Default interval between checks. A record is removed within a minute, also by a slow check. */
+const checkMsDefault = 30_000;
 /** Delay of the check after a change of the policy. Changes in quick succession share one check. */
 const changedMs = 1000;
 
 /**
- * Removes old segments. The leader decides, by its settings and its clock, and tells the others
- * through the log. Removed records are not served as soon as this decision is applied. The segments
- * are deleted afterwards.
+ * Removes old batches. The leader decides, by its settings and its clock, and tells the others
+ * through the log. Removed records are not served as soon as this decision is applied.
+ * `TrimmedSpace` frees their space afterwards.
  */
 export class Retention {
   #policy: RetentionPolicy;
   readonly #checkMs: number;
   readonly #with: RetentionComponents;
+  readonly #retained: RetainedStart;
   #timer: Timer | undefined;
   #isChecking = false;
   /** Whether the policy has changed since the last check began. */
   #isChanged = false;
-  #isDropping = false;
-  /** The start whose snapshot has failed. A large one is too expensive to repeat for each entry. */
-  #failedStart: Index | undefined;
   #isStopped = false;
 
   constructor({ checkMs = checkMsDefault, ...policy }: RetentionSettings, components: RetentionComponents) {
     this.#with = components;
+    this.#retained = new RetainedStart(components);
     this.#policy = this.#checked(policy);
     this.#checkMs = checkMs;
     this.#arm();
@@ -62,25 +63,6 @@ export class Retention {
     this.#arm();
   }
 
-  /** The logical start may have moved: delete the segments before it. */
-  drop(): void {
-    const { log, state, group, onProblem } = this.#with;
-    const { index } = state.start;
-    if (this.#isDropping || this.#isStopped || log.start.index >= index || this.#failedStart === index) return;
-    this.#isDropping = true;
-    group
-      .snapshot()
-      .catch((error: unknown) => {
-        // The next check tries again.
-        this.#failedStart = index;
-        if (!this.#isStopped) onProblem({ group: group.id, kind: 'snapshot-failed', error });
-      })
-      .finally(() => {
-        this.#isDropping = false;
-        if (state.start.index > index) this.drop();
-      });
-  }
-
   stop(): void {
     this.#isStopped = true;
     this.#timer?.cancel();
@@ -88,7 +70,7 @@ export class Retention {
 
   /** Checks the settings now, not when data is to be deleted. */
   #checked(policy: RetentionPolicy): RetentionPolicy {
-    retentionStart(this.#with.log.segments, policy, 0);
+    checkRetention(policy, 0);
     return policy;
   }
 
@@ -107,22 +89,25 @@ export class Retention {
   }
 
   async #check(): Promise<void> {
-    this.#failedStart = undefined;
-    this.drop();
     // Leadership may change meanwhile. Then the new leader continues.
     await this.#with.beforeCheck().catch(() => {});
-    const start = this.#decided();
-    if (start === undefined || !(await this.#with.isCurrent(this.#policy)) || this.#isStopped) return;
+    const policy = this.#policy;
+    // The log may be trimmed or closed during the search. The next check tries again.
+    const start = await this.#decided(policy).catch(() => undefined);
+    if (start === undefined || !(await this.#with.isCurrent(policy)) || this.#isStopped) return;
     // Leadership may have changed meanwhile. Then the new leader decides.
     await this.#with.trim(start).catch(() => {});
   }
 
   /** The new start of the log, if it is later than the present one. */
-  #decided(): LogPosition | undefined {
-    const { log, state, group, clock, firstNeeded } = this.#with;
+  async #decided(policy: RetentionPolicy): Promise<LogPosition | undefined> {
+    const { log, state, group, nowMs, firstNeeded } = this.#with;
     if (!group.isLeader) return undefined;
+    const hasRecords = state.applied.nextOffset > state.start.nextOffset;
+    if (hasRecords && !Number.isFinite(firstNeeded())) return await this.#retained.find(policy, nowMs());
+    // Other entries only take space, so they are removed in whole segments.
     const { segments } = log;
-    const first = Math.min(retentionStart(segments, this.#policy, clock.wallMs()), firstNeeded());
+    const first = Math.min(retentionStart(segments, policy, nowMs()), firstNeeded());
     const last = Math.min(first - 1, state.applied.index);
     const base = segments.findLast((segment) => segment.base.index <= last)?.base;
     return base !== undefined && base.index > state.start.index ? base : undefined;
@@ -133,6 +118,6 @@ export class Retention {
  * What to keep; see `RetentionPolicy`. Members may differ, but those that can lead should agree.
  */
 export interface RetentionSettings extends RetentionPolicy {
-  /** Interval between checks in ms. Default: 60,000. */
+  /** Interval between checks in ms. Default: 30,000. */
   readonly checkMs?: number;
 }

@@ -39,6 +39,17 @@ export interface ScrubProblem {
 /** Lets the searches of several logs share one rate. Without it, each reads at the full rate. */
 export class ScrubPace {
   #busyUntilMs = Number.NEGATIVE_INFINITY;
+  #lastWork: Promise<void> = Promise.resolve();
+
+  /**
+   * Runs other background work on the disk, after that of other logs.
+   *
+   * @internal
+   */
+  inTurn(work: () => Promise<void>): Promise<void> {
+    this.#lastWork = this.#lastWork.then(work, work);
+    return this.#lastWork;
+  }
 
   /**
    * Adds a pause after those that other logs have asked for.

@@ -190,19 +190,63 @@ test('keeps its records when a limit is replaced at once by a higher one', async
   await logs.stop();
 });
 
-test('frees its only segment by a trim of all records, and not by a size limit', async () => {
-  const settings = { segmentBytes: 1 << 20, retention: { bytesMax: 1000, checkMs: 200 } };
-  const logs = await new Logs('one segment', settings).startAll();
+test.each([
+  { limit: { bytesMax: 3500 }, first: 17 },
+  { limit: { bytesMax: 1 }, first: 19 },
+  { limit: { ageMsMax: 2000 }, first: 20 },
+])('applies $limit to the only segment of a quiet log, and frees the space', async ({ limit, first }) => {
+  const logs = await new Logs('one segment', { segmentBytes: 1 << 20, retention: { checkMs: 500 } }).startAll();
   await append(logs, 0, 20);
-  await logs.pass(1000);
-  expect(Math.min(...sizes(logs))).toBeGreaterThan(20_000);
+  for (const log of logs.logs) log!.changeRetention(limit);
+  await logs.until('free space', () => Math.max(...sizes(logs)) < (20 - first) * 1100 + 1000);
+  // The entries of trims must not displace records.
+  await logs.pass(10_000);
+  const { lastIndex } = (await logs.leading()).member.status;
+  await logs.pass(5000);
+  expect((await logs.leading()).member.status.lastIndex).toBe(lastIndex);
+  await logs.cutPower(0);
+  await logs.startAll();
+  await logs.settle();
+  expect(starts(logs)).toEqual([first, first, first]);
+  expect(await valuesIn(logs.logs[0]!)).toHaveLength(20 - first);
+  expect(logs.failures).toEqual([]);
+  await logs.stop();
+});
+
+test('frees its only segment by a trim of all records', async () => {
+  const logs = await new Logs('all records', { segmentBytes: 1 << 20 }).startAll();
+  await append(logs, 0, 20);
   await logs.settled((await logs.leading()).trim(20));
   await logs.until('free space', () => Math.max(...sizes(logs)) < 1000);
   await logs.stop();
 });
 
+test('applies a size limit to the only part of a carried log', async () => {
+  const settings = { carriesLogs: true, retention: { checkMs: 5000 }, carriedRetention: () => ({ bytesMax: 3500 }) };
+  const logs = await new Logs('one part', settings).startAll();
+  const log = (await logs.leading()).carried('small');
+  await logs.settled(Promise.all(Array.from({ length: 20 }, () => log.append(batchOf(['.'.repeat(1000)])))));
+  await logs.pass(30_000);
+  expect(logs.logs.map((each) => each!.carried('small').firstOffset)).toEqual([17, 17, 17]);
+  await logs.stop();
+});
+
+test('does not begin a segment with each trim of a busy log', async () => {
+  const logs = await new Logs('busy', {
+    segmentBytes: 1 << 20,
+    retention: { ageMsMax: 10_000, checkMs: 500 },
+  }).startAll();
+  for (let at = 0; at < 60; at += 1) {
+    await append(logs, at, at + 1);
+    await logs.pass(500);
+    for (const log of logs.logs) expect(log!.describe().segments).toBeLessThan(4);
+  }
+  expect(Math.min(...starts(logs))).toBeGreaterThan(38);
+  await logs.stop();
+});
+
 test('does not apply the whole log at a start if each segment was sealed by a trim', async () => {
-  const settings = { retention: { bytesMax: 60_000, checkMs: 1000 }, segmentBytes: 2 ** 30, segmentBatches: 10 };
+  const settings = { retention: { ageMsMax: 10_000, checkMs: 1000 }, segmentBytes: 2 ** 30 };
   const logs = await new Logs('steady', settings).startAll();
   for (let second = 0; second < 60; second += 1) {
     await append(logs, 4 * second, 4 * second + 4);
