@@ -8,13 +8,15 @@ import type { World } from './world.js';
  */
 export async function confirmName(
   name: string,
-  what: 'log' | 'group',
+  what: 'log' | 'group' | 'prefix',
   world: Pick<World, 'in' | 'err'>,
 ): Promise<void> {
   if (!world.in.isTerminal) {
     throw new CommandError('usage', `deleting "${name}" needs a terminal to ask you, or the flag --yes`);
   }
-  world.err.write(`Type the name of the ${what} to delete it: `);
+  world.err.write(
+    what === 'prefix' ? 'Type the prefix to delete them: ' : `Type the name of the ${what} to delete it: `,
+  );
   let typed = '';
   for await (const chunk of world.in.chunks()) {
     typed += Buffer.from(chunk).toString();

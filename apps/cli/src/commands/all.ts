@@ -19,6 +19,7 @@ import { importCommand } from './import.js';
 import { inspectCommand } from './inspect.js';
 import { keyringCommands } from './keyring.js';
 import { logInfoCommand, logTrimCommand } from './log-online.js';
+import { logPurgeCommand } from './log-purge.js';
 import { logsCommands } from './logs.js';
 import { produceCommand } from './produce.js';
 import { restoreCommand } from './restore.js';
@@ -47,6 +48,7 @@ export function addCommands(program: Command, invocation: Invocation): void {
     .helpCommand(false)
     .description('create, list, inspect and delete logs; inspect a log on the disk of a stopped node');
   logsCommands(log, invocation);
+  logPurgeCommand(log, invocation);
   logInfoCommand(log, invocation);
   logTrimCommand(log, invocation);
   inspectCommand(log, invocation);

@@ -1,0 +1,70 @@
+import type { LogDescription, Logs } from '@commitlog/client';
+import { type Command, Option } from 'commander';
+import { confirmName } from '../confirmation.js';
+import { type ConnectionOptions, withConnection } from '../connection.js';
+import { CommandError } from '../errors.js';
+import type { Invocation } from '../invocation.js';
+import { nonEmpty } from '../kinds.js';
+import { withClient } from '../log-client.js';
+import { awaitChange } from '../pause.js';
+import { some } from '../presentation/quantity.js';
+
+interface Selection {
+  readonly id?: string;
+  readonly prefix?: boolean;
+}
+
+interface PurgeOptions extends ConnectionOptions, Selection {
+  readonly yes?: boolean;
+}
+
+type DeletedLog = Pick<LogDescription, 'name' | 'id'>;
+
+/** Number of logs that are purged at the same time. */
+const parallelMax = 100;
+
+export function logPurgeCommand(parent: Command, invocation: Invocation): void {
+  const { print, world } = invocation;
+  withConnection(parent.command('purge'))
+    .description('erase a deleted log now, after you have typed its name; it cannot be undeleted afterwards')
+    .argument('<name>', 'name that the log had; all deleted logs with this name are erased', nonEmpty)
+    .option('--id <id>', 'erase only the deleted log with this id', nonEmpty)
+    .addOption(new Option('--prefix', 'erase all deleted logs whose names begin with <name>').conflicts('id'))
+    .option('-y, --yes', 'erase without asking')
+    .addHelpText('after', '\nExamples:\n  commitlog log purge orders\n  commitlog log purge --prefix runs/')
+    .action((name: string, { yes = false, ...options }: PurgeOptions) =>
+      withClient(options, invocation, async ({ logs }, signal) => {
+        const choose = async (): Promise<readonly DeletedLog[]> => {
+          const found = await deletedLogs(logs, name, options);
+          if (found.length === 0) throw nothingToPurge(name, options);
+          if (yes) return found;
+          world.err.write(`This erases ${some(found.length, 'deleted log')} for good.\n`);
+          await confirmName(name, options.prefix ? 'prefix' : 'log', world);
+          return found;
+        };
+        const chosen = await awaitChange(choose(), signal, 'nothing was purged');
+        for (let at = 0; at < chosen.length; at += parallelMax) {
+          const purges = chosen.slice(at, at + parallelMax).map((log) => logs.purge(log.name, { id: log.id }));
+          await awaitChange(Promise.all(purges), signal, `at least ${at} of ${chosen.length} logs were purged`);
+        }
+        const text = `purged ${some(chosen.length, 'deleted log')}. The nodes erase the records now\n`;
+        print({ json: { logs: chosen }, text });
+      }),
+    );
+}
+
+async function deletedLogs(logs: Logs, wanted: string, selection: Selection): Promise<readonly DeletedLog[]> {
+  const found: DeletedLog[] = [];
+  for await (const { name, id } of logs.list({ prefix: wanted, deleted: true })) {
+    // Logs with exactly this name come first.
+    if (name !== wanted && !selection.prefix) break;
+    if (id === (selection.id ?? id)) found.push({ name, id });
+  }
+  return found;
+}
+
+function nothingToPurge(name: string, { id, prefix }: Selection): CommandError {
+  const which = `${prefix ? 'whose name begins with ' : ''}${JSON.stringify(name)}${id ? ' with this id' : ''}`;
+  const advice = 'delete the log and its forks first, or see `commitlog log list --deleted`';
+  return new CommandError('usage', `there is no deleted log ${which}: ${advice}`);
+}
