@@ -29,6 +29,7 @@ import { Reader } from './reader.js';
 import { Retention, type RetentionSettings } from './retention.js';
 import { Scrub, ScrubPace, type ScrubProblem, type ScrubProgress, type ScrubSettings } from './scrub.js';
 import { ServedLog } from './served-log.js';
+import { type SurvivingEnds, survivingEnds } from './survivor.js';
 import { TrimmedSpace } from './trimmed-space.js';
 
 /**
@@ -314,6 +315,16 @@ export class ReplicatedLog extends ServedLog {
     const { state, parts } = carried.of(id);
     const bytes = parts.reduce((sum, part) => sum + part.bytes, 0);
     return { endOffset: state.applied.nextOffset, bytes, parts: parts.length };
+  }
+
+  /**
+   * Where the logs of this Raft group would end after `continueAlone` on this member.
+   *
+   * @param carriesLogs whether to find the ends of the logs that share the group, too
+   * @throws ReplicatedLogError `damaged` if this member lacks entries; LogError
+   */
+  survivingEnds(carriesLogs: boolean): Promise<SurvivingEnds> {
+    return survivingEnds(this.#storage, carriesLogs);
   }
 
   /** The ids of the frozen logs in this log's Raft group, also of those that are released. */
