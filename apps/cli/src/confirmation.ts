@@ -1,8 +1,13 @@
 import { CommandError } from './errors.js';
 import type { World } from './world.js';
 
+const verbs = {
+  delete: { doing: 'deleting', done: 'deleted' },
+  recover: { doing: 'recovering', done: 'changed' },
+} as const;
+
 /**
- * Asks the user to type a name before something is deleted.
+ * Asks the user to type a name before a change that may lose records.
  *
  * @throws CommandError `usage` if another text is typed, or no person can answer
  */
@@ -10,12 +15,14 @@ export async function confirmName(
   name: string,
   what: 'log' | 'group' | 'prefix',
   world: Pick<World, 'in' | 'err'>,
+  verb: keyof typeof verbs = 'delete',
 ): Promise<void> {
+  const { doing, done } = verbs[verb];
   if (!world.in.isTerminal) {
-    throw new CommandError('usage', `deleting "${name}" needs a terminal to ask you, or the flag --yes`);
+    throw new CommandError('usage', `${doing} "${name}" needs a terminal to ask you, or the flag --yes`);
   }
   world.err.write(
-    what === 'prefix' ? 'Type the prefix to delete them: ' : `Type the name of the ${what} to delete it: `,
+    what === 'prefix' ? 'Type the prefix to delete them: ' : `Type the name of the ${what} to ${verb} it: `,
   );
   let typed = '';
   for await (const chunk of world.in.chunks()) {
@@ -23,5 +30,5 @@ export async function confirmName(
     if (typed.includes('\n')) break;
   }
   if (typed.trim() === name) return;
-  throw new CommandError('usage', `that is not "${name}": nothing was deleted`);
+  throw new CommandError('usage', `that is not "${name}": nothing was ${done}`);
 }

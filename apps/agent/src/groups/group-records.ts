@@ -73,6 +73,13 @@ export function firstCursor({ createdMs }: StoredGroup): StoredCursor {
   return { owner: '', epoch, cursor: 0, skipped: 0, skippedBefore: 0, resetEpoch: epoch };
 }
 
+/** A cursor after a reset. It has a new epoch, so its owner starts again from there. */
+export function resetCursor(stored: StoredCursor, cursor: number): StoredCursor {
+  const epoch = stored.epoch + 1;
+  const skippedBefore = stored.skippedBefore + stored.skipped;
+  return { ...stored, cursor, epoch, resetEpoch: epoch, skipped: 0, skippedBefore };
+}
+
 // Unknown fields are kept, because a later release may have written them.
 const groupRecord = z.looseObject({ createdMs: z.number() });
 const cursorRecord = z.looseObject({

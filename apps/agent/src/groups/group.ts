@@ -1,5 +1,5 @@
 import { assign, type Candidate } from './assignment.js';
-import { firstCursor, type LatestCursors, latestOf, type StoredCursor } from './group-records.js';
+import { firstCursor, type LatestCursors, latestOf, resetCursor, type StoredCursor } from './group-records.js';
 
 /** How long a member keeps its logs after a request, in ms. */
 export const leaseMs = 3000;
@@ -273,10 +273,7 @@ export class Group {
    */
   reset(log: string, cursor: number, revision: number): void {
     this.#resets.set(log, { revision: Math.max(this.#resets.get(log)?.revision ?? 0, revision), cursor });
-    const stored = this.#cursors.get(log) ?? firstCursor(this);
-    const epoch = stored.epoch + 1;
-    const skippedBefore = stored.skippedBefore + stored.skipped;
-    this.#change(log, { ...stored, cursor, epoch, resetEpoch: epoch, skipped: 0, skippedBefore });
+    this.#change(log, resetCursor(this.#cursors.get(log) ?? firstCursor(this), cursor));
     this.#checked.add(log);
   }
 

@@ -62,6 +62,8 @@ const logRecord = z.looseObject({
   sealRevision: z.number().exactOptional(),
   founders: z.array(z.custom<MemberId>((value) => typeof value === 'string')).exactOptional(),
   leader: z.string().exactOptional(),
+  recovery: z.string().exactOptional(),
+  survivor: z.string().exactOptional(),
   load: z.number().exactOptional(),
   stream: z
     .looseObject({

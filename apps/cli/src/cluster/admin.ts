@@ -7,6 +7,7 @@ import {
   logV1,
   pemFiles,
   type ServiceClient,
+  type ServiceDefinition,
   TlsHandshakeError,
 } from '@commitlog/api';
 import { type Clock, sleep } from '@commitlog/runtime';
@@ -78,7 +79,16 @@ export class Admin {
    * Like {@link anyone}, but prefers a server that knows a leader. A server that was removed from
    * the cluster still answers, with an outdated view.
    */
-  async informed<T>(ask: (client: AdminClient, timeoutMs: number) => Promise<T>): Promise<T> {
+  informed<T>(ask: (client: AdminClient, timeoutMs: number) => Promise<T>): Promise<T> {
+    return this.#informedServer((server, timeoutMs) => ask(this.#client(server), timeoutMs));
+  }
+
+  /** Another service of the server that {@link informed} would ask. Its calls have no deadline. */
+  service<S extends ServiceDefinition>(definition: S): Promise<ServiceClient<S>> {
+    return this.#informedServer(async (server) => this.#channel(server).client(definition));
+  }
+
+  async #informedServer<T>(ask: (server: string, timeoutMs: number) => Promise<T>): Promise<T> {
     const { servers } = this.#connection;
     const [answering, { leaderId }] = await this.#anyServer(
       async (server, timeoutMs) => [servers.indexOf(server), await this.#leaderKnownTo(server, timeoutMs)] as const,
@@ -88,7 +98,7 @@ export class Admin {
     const views = await Promise.all(others.map((server) => this.one(server)));
     const better = others.find((_, at) => views[at]?.leaderId);
     const first = better === undefined ? answering : servers.indexOf(better);
-    return await this.#anyServer((server, timeoutMs) => ask(this.#client(server), timeoutMs), first);
+    return await this.#anyServer(ask, first);
   }
 
   /** The id of the cluster; `undefined` from a server of an earlier release. */
