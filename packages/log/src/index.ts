@@ -28,6 +28,7 @@ export { type ReadOnlyLog, readLog } from './offline/read.js';
 export { type Finding, type Verification, type VerifySettings, verifyLog } from './offline/verify.js';
 export { type LogComponents, openLog } from './open.js';
 export { type LogPosition, origin } from './position.js';
+export { slicesAndDamage } from './readable.js';
 export type { Cursor, ReadFrom, ReadRequest, Slice } from './reader.js';
 export { checkRetention, type LogPart, type RetentionPolicy, retentionStart } from './retention.js';
 export type { Target } from './segment.js';

@@ -66,7 +66,9 @@ export {
   type StoredCarrierSettings,
   type StoredCopy,
   type StoredEnd,
+  type StoredExtent,
   storedCarriedLogs,
   storedCopy,
+  storedExtent,
 } from './stored-log.js';
 export { mayContain } from './term-runs.js';

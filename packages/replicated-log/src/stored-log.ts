@@ -1,16 +1,25 @@
 import { Buffer } from 'node:buffer';
-import { type Log, openLog } from '@commitlog/log';
-import { batchBytesMaxLargest, batches, batchTypes, typeOf } from '@commitlog/record';
+import { type Log, type LogPosition, openLog } from '@commitlog/log';
+import { batchBytesMaxLargest, batchTypes, typeOf } from '@commitlog/record';
+import { decodeCarried } from './carried-batch.js';
 import { type CarriedLogState, CarriedLogs } from './carried-logs.js';
+import type { CarriedPart } from './carried-part.js';
+import { salvagedEntries } from './damaged-entries.js';
 import { encodeState } from './derived-state.js';
 import { LogState } from './log-state.js';
 import type { LogStorageComponents, LogStorageSettings } from './log-storage.js';
-import { carriedEntries, PartSearch, placedBatch } from './part-search.js';
+import { type CarriedEntry, PartSearch, placedBatch } from './part-search.js';
 import { newestState, stateAtStart } from './saved-state.js';
 import { SnapshotFile } from './snapshot-file.js';
 
 /** The directory of a member that is not running. */
-export type StoredMember = Pick<LogStorageSettings, 'dir' | 'cluster'>;
+export interface StoredMember extends Pick<LogStorageSettings, 'dir' | 'cluster'> {
+  /**
+   * Leaves out damaged batches instead of failing. `ids` are those of all logs that the group may
+   * carry. They must be random, because they identify the log of a damaged entry.
+   */
+  readonly salvage?: { readonly ids: readonly string[] } | undefined;
+}
 
 /** The end of a log on disk. */
 export interface StoredEnd {
@@ -32,6 +41,17 @@ export interface StoredCopy extends StoredEnd {
   readonly isStateLost?: true;
 }
 
+/** What is needed to compare the copies of a log. */
+export interface StoredExtent extends Omit<StoredCopy, 'term'> {
+  readonly firstOffset: number;
+  /** The entry of the Raft group up to which the log is known. */
+  readonly known: Pick<LogPosition, 'term' | 'index'>;
+  /** The group's last entry. It is after `known` if damage hides where the log ends. */
+  readonly last: Pick<LogPosition, 'term' | 'index'>;
+  /** Whether a damaged entry may have closed or trimmed the log. */
+  readonly isDamaged: boolean;
+}
+
 /** A log in the stored log of a carrier. */
 export interface StoredCarriedLog extends StoredCopy {
   /** Of a `released` log, only `nextOffset` and `term` remain. */
@@ -43,7 +63,15 @@ export interface StoredCarrierSettings extends StoredMember {
   readonly readAheadBytes?: number;
 }
 
-interface StoredState {
+/** What damage has done to the state of a group. The key `undefined` stands for all of its logs. */
+interface StateDamage {
+  /** The logs that have a damaged entry. */
+  readonly damaged: Set<string | undefined>;
+  /** The last entry that was applied to each log whose later offsets are unknown. */
+  readonly knownUntil: Map<string | undefined, LogPosition>;
+}
+
+interface StoredState extends StateDamage {
   readonly log: Log;
   readonly state: LogState;
   readonly carried: CarriedLogs;
@@ -72,10 +100,24 @@ export async function isStoredClosed(member: StoredMember, components: LogStorag
  * @throws LogError if the log cannot be read
  */
 export async function storedCopy(member: StoredMember, components: LogStorageComponents): Promise<StoredCopy> {
+  const { nextOffset, last, isClosed, isPartial, isStateLost } = await storedExtent(member, components);
+  return { nextOffset, term: last.term, isClosed, isPartial, ...(isStateLost && { isStateLost }) };
+}
+
+/**
+ * Like {@link storedCopy}, with more details.
+ *
+ * @throws LogError if the log cannot be read
+ */
+export async function storedExtent(member: StoredMember, components: LogStorageComponents): Promise<StoredExtent> {
   const { log, state, isPartial, isStateLost } = await openStored(member, components);
-  const { nextOffset, term } = log.tail;
+  const { start, tail, damage } = log;
   await log.close();
-  return { nextOffset, term, isClosed: state.requests.isClosed, isPartial, ...(isStateLost && { isStateLost }) };
+  return {
+    ...{ firstOffset: start.nextOffset, nextOffset: tail.nextOffset, known: tail, last: tail },
+    ...{ isClosed: state.requests.isClosed, isPartial, isDamaged: damage.length > 0 },
+    ...(isStateLost && { isStateLost }),
+  };
 }
 
 /**
@@ -120,16 +162,15 @@ export class StoredCarrier {
    */
   readonly isStateLost: boolean;
   readonly #settings: StoredCarrierSettings;
+  readonly #stored: StoredState;
   readonly #with: LogStorageComponents;
   /** The logs whose batches are all on disk, sorted by id. */
   readonly #readable: readonly CarriedLogState[];
   #readAhead: Map<string, Buffer[]> = new Map();
 
-  private constructor(
-    settings: StoredCarrierSettings,
-    { log, carried, isStateLost }: StoredState,
-    components: LogStorageComponents,
-  ) {
+  private constructor(settings: StoredCarrierSettings, stored: StoredState, components: LogStorageComponents) {
+    const { log, carried, isStateLost } = stored;
+    this.#stored = stored;
     this.#settings = settings;
     this.#with = components;
     this.isStateLost = isStateLost;
@@ -155,6 +196,23 @@ export class StoredCarrier {
     } finally {
       await stored.log.close();
     }
+  }
+
+  /** An unknown log is empty. */
+  extentOf(id: string): StoredExtent {
+    const { log, carried, damaged, knownUntil } = this.#stored;
+    const { nextOffset = 0, isClosed = false, isPartial = this.isStateLost, stage = 'open' } = this.logs.get(id) ?? {};
+    const firstOffset = carried.has(id) ? carried.of(id).state.start.nextOffset : 0;
+    const hidden = stage === 'open' && !isClosed ? (knownUntil.get(id) ?? knownUntil.get(undefined)) : undefined;
+    return {
+      firstOffset,
+      nextOffset,
+      known: hidden ?? log.tail,
+      last: log.tail,
+      isClosed,
+      isPartial,
+      isDamaged: damaged.has(id),
+    };
   }
 
   /**
@@ -193,11 +251,9 @@ export class StoredCarrier {
 
   /** Reads all batches of these logs in one pass. */
   async #collect(logs: readonly CarriedLogState[]): Promise<Map<string, Buffer[]>> {
-    const searches = new Map(
-      logs.map(({ id, state, parts }) => {
-        const inParts = parts.map((part) => ({ search: new PartSearch(part), found: [] as Buffer[] }));
-        return [id, { start: state.start.index, inParts }];
-      }),
+    const { dir, salvage } = this.#settings;
+    const collectors = new Map(
+      logs.map(({ id, state, parts }) => [id, parts.map((part) => new PartCollector(part, state.start))]),
     );
     const parts = logs.flatMap((log) => log.parts);
     if (parts.length > 0) {
@@ -205,28 +261,64 @@ export class StoredCarrier {
       const last = parts.reduce((max, part) => Math.max(max, part.lastEntry), 0);
       const groupLog = await openStoredLog(this.#settings, this.#with);
       try {
-        for await (const each of carriedEntries(groupLog, { first, last })) {
-          const wanted = searches.get(each.record.log);
-          if (wanted === undefined) continue;
-          for (const { search, found } of wanted.inParts) {
-            const place = search.next(each);
-            // Copy the batch, because it is a view of a much larger slice.
-            if (place !== undefined && place.index > wanted.start) found.push(Buffer.from(placedBatch(each, place)));
-          }
+        let lastUnknown = 0;
+        const range = { dir: `${dir}/log`, ids: salvage?.ids, first, last };
+        for await (const found of salvagedEntries(groupLog, range, this.#with.files)) {
+          if (found.kind === 'unknown') lastUnknown = found.index;
+          if (found.kind === 'unknown' || typeOf(found.entry) !== batchTypes.carried) continue;
+          const each = { entry: found.entry, record: decodeCarried(found.entry) };
+          for (const part of collectors.get(each.record.log) ?? [])
+            part.next(each, found.kind === 'intact', lastUnknown);
         }
       } finally {
         await groupLog.close();
       }
     }
     const collected = new Map<string, Buffer[]>();
-    for (const [id, { inParts }] of searches) {
-      if (inParts.some(({ search }) => !search.isDone)) {
-        throw new Error(`${this.#settings.dir} does not contain all batches of the log "${id}"`);
+    for (const [id, inParts] of collectors) {
+      if (salvage === undefined && inParts.some(({ isDone }) => !isDone)) {
+        throw new Error(`${dir} does not contain all batches of the log "${id}"`);
       }
-      const inOrder = inParts.flatMap(({ found }) => found);
+      const inOrder = inParts.flatMap(({ batches }) => batches);
       collected.set(id, inOrder);
     }
     return collected;
+  }
+}
+
+/** Collects the batches of a part whose offsets are certain. */
+class PartCollector {
+  readonly #part: CarriedPart;
+  readonly #start: LogPosition;
+  readonly #search: PartSearch;
+  readonly #found: Buffer[] = [];
+  #certain = 0;
+
+  /** @param start of the part's log */
+  constructor(part: CarriedPart, start: LogPosition) {
+    this.#part = part;
+    this.#start = start;
+    this.#search = new PartSearch(part);
+  }
+
+  get isDone(): boolean {
+    return this.#search.isDone;
+  }
+
+  get batches(): readonly Buffer[] {
+    return this.#found.slice(0, this.#certain);
+  }
+
+  /** @param lastUnknown the index of the last damaged entry without a stand-in */
+  next(each: CarriedEntry, isIntact: boolean, lastUnknown: number): void {
+    const place = this.#search.next(each);
+    if (place === undefined) return;
+    // Copy the batch, because it is a view of a much larger slice.
+    if (isIntact && place.index > this.#start.index) this.#found.push(Buffer.from(placedBatch(each, place)));
+    const { firstEntry, lastEntry, isCopied } = this.#part;
+    // If the part ends where it should, no damaged entry has belonged to it.
+    const isWhole = this.isDone && place.entry === lastEntry;
+    if (lastUnknown < firstEntry || isCopied || isWhole) this.#certain = this.#found.length;
   }
 }
 
@@ -246,17 +338,33 @@ async function openStored(member: StoredMember, components: LogStorageComponents
     const derived = isSnapshotOld ? await stateAtStart(log, newest?.data) : undefined;
     const saved = await newestState(log, derived === undefined ? newest?.data : encodeState(derived));
     state.resume(saved);
-    const from = { index: Math.max(state.applied.index, log.start.index) + 1 };
-    if (from.index <= log.tail.index) {
-      for await (const { bytes } of log.slices({ from })) {
-        for (const batch of batches(bytes, { isChecked: true, batchBytesMax: batchBytesMaxLargest }))
-          state.apply(batch);
-      }
-    }
+    const damage = await replay(log, state, member, components);
     const isPartial = log.tail.index === 0 || log.tail.index < saved.derived.index;
-    return { log, state, carried, isPartial, isStateLost: saved.derived.index < log.start.index };
+    return { ...damage, log, state, carried, isPartial, isStateLost: saved.derived.index < log.start.index };
   } catch (error) {
     await log.close();
     throw error;
   }
+}
+
+/** Applies the entries that a saved state lacks. */
+async function replay(
+  log: Log,
+  state: LogState,
+  { dir, salvage }: StoredMember,
+  { files }: LogStorageComponents,
+): Promise<StateDamage> {
+  const { damaged, knownUntil }: StateDamage = { damaged: new Set(), knownUntil: new Map() };
+  const first = Math.max(state.applied.index, log.start.index) + 1;
+  const range = { dir: `${dir}/log`, ids: salvage?.ids, first, last: log.tail.index };
+  for await (const found of salvagedEntries(log, range, files)) {
+    if (found.kind === 'unknown') {
+      if (!knownUntil.has(found.log) && !knownUntil.has(undefined)) knownUntil.set(found.log, state.applied);
+      continue;
+    }
+    const id = typeOf(found.entry) === batchTypes.carried ? decodeCarried(found.entry).log : undefined;
+    if (found.kind === 'stand-in') damaged.add(id);
+    if (id === undefined || !(knownUntil.has(id) || knownUntil.has(undefined))) state.apply(found.entry);
+  }
+  return { damaged, knownUntil };
 }

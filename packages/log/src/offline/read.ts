@@ -4,6 +4,7 @@ import { fileError, LogError } from '../errors.js';
 import { FilePool } from '../file-pool.js';
 import { HardStateFile } from '../hard-state-file.js';
 import { type LogPosition, positionOf } from '../position.js';
+import { damageFrom } from '../readable.js';
 import { findSegments, readManifest } from '../recovery.js';
 import type { ScanPoint } from '../scan.js';
 import type { Segment } from '../segment.js';
@@ -13,16 +14,19 @@ import { whileUnchanged } from './files-of-log.js';
 
 /** A log as {@link readLog} found it. It keeps no files open. */
 export interface ReadOnlyLog {
+  /** The point before the first batch. */
+  readonly start: LogPosition;
   /** The point after the last batch. An incomplete write is not part of the log. */
   readonly end: LogPosition;
   /**
    * Reads from the log's start to `end`. Each buffer has whole, verified batches, and is owned by
    * the caller.
    *
+   * @param options with `skipsDamage`, unreadable batches are left out. Default: false
    * @throws LogError `damaged`, also if another process has removed or replaced batches
    * meanwhile; `io`. Replaced batches may be returned before the error
    */
-  slices(): AsyncGenerator<Buffer, void, undefined>;
+  slices(options?: { readonly skipsDamage?: boolean }): AsyncGenerator<Buffer, void, undefined>;
 }
 
 const sliceBytes = 1 << 20;
@@ -49,27 +53,49 @@ export async function readLog(
       const manifest = await readManifest(home);
       await HardStateFile.read(directory);
       const segments = await findSegments(home, manifest);
-      return { end: positionOf(segments.at(-1)!.end), slices: () => slicesOf(segments, manifest.start) };
+      return {
+        start: positionOf(manifest.start),
+        end: positionOf(segments.at(-1)!.end),
+        slices: ({ skipsDamage = false } = {}) => slicesOf(segments, manifest.start, skipsDamage),
+      };
     } catch (error) {
       throw fileError(error, 'read the log', directory.path);
     }
   });
 }
 
-async function* slicesOf(segments: readonly Segment[], start: LogPosition): AsyncGenerator<Buffer, void, undefined> {
+async function* slicesOf(
+  segments: readonly Segment[],
+  start: LogPosition,
+  skipsDamage: boolean,
+): AsyncGenerator<Buffer, void, undefined> {
   for (const segment of segments) {
-    const index = Math.max(start.index, segment.base.index) + 1;
+    let index = Math.max(start.index, segment.base.index) + 1;
     if (index > segment.end.index) continue;
     // Build the index in memory. Otherwise `locate` would write the index file if it is missing.
     if (start.index > segment.base.index) await segment.survey();
-    let point = await segment.locate({ index });
-    while (point.position < segment.bytes && point.previous.index < segment.end.index) {
-      const { bytes, next } = await segment.read(point, sliceBytes, segment.end.index);
-      yield bytes;
-      point = next;
+    let end: ScanPoint | undefined;
+    while (end === undefined && index <= segment.end.index) {
+      try {
+        end = yield* slicesFrom(segment, index);
+      } catch (error) {
+        if (!skipsDamage) throw error;
+        index = damageFrom(index, error).lastIndex + 1;
+      }
     }
-    requireEnd(segment, point);
+    if (end !== undefined) requireEnd(segment, end);
   }
+}
+
+/** @returns the point after the last batch */
+async function* slicesFrom(segment: Segment, index: number): AsyncGenerator<Buffer, ScanPoint, undefined> {
+  let point = await segment.locate({ index });
+  while (point.position < segment.bytes && point.previous.index < segment.end.index) {
+    const { bytes, next } = await segment.read(point, sliceBytes, segment.end.index);
+    yield bytes;
+    point = next;
+  }
+  return point;
 }
 
 /**
