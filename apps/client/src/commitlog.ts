@@ -2,7 +2,7 @@ import type { Cluster } from './cluster/directory.js';
 import type { Codec } from './codec.js';
 import type { Consumer, ConsumerSettings } from './consumer.js';
 import type { Groups } from './groups.js';
-import type { LogSettings, Logs } from './logs.js';
+import type { LogSettings, Logs, NameOptions } from './logs.js';
 import type { Producer, ProducerSettings } from './producer.js';
 import type { Reading, ReadOptions } from './reading.js';
 import type { Appended, AppendedBatch, LogRecord, NewRecord, Position, RecordOptions } from './record.js';
@@ -117,7 +117,7 @@ export interface Commitlog<T = Uint8Array> {
    * @throws CommitlogError `LOG_EXISTS` if there is another number of partitions, or if they have
    * other settings
    */
-  partitioned(name: string, partitions: number, settings?: LogSettings): Promise<PartitionedLog<T>>;
+  partitioned(name: string, partitions: number, settings?: LogSettings & NameOptions): Promise<PartitionedLog<T>>;
 
   /**
    * Joins a consumer group: the cluster stores how far it is in each log, and shares its logs among

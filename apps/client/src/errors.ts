@@ -19,6 +19,8 @@ export type CommitlogErrorCode =
   | 'LOG_NOT_FOUND'
   /** There is a log with this name and other settings, or the name of a deleted log is taken. */
   | 'LOG_EXISTS'
+  /** A deleted log with this name has no quorum, so the name is not free yet. */
+  | 'DELETION_PENDING'
   | 'GROUP_NOT_FOUND'
   /** The consumer group has members: stop them first. */
   | 'GROUP_IN_USE'

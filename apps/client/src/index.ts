@@ -45,6 +45,7 @@ export type {
   ResetOptions,
 } from './groups.js';
 export type {
+  DeletedLog,
   ListOptions,
   LogDescription,
   LogDetails,
@@ -52,6 +53,7 @@ export type {
   LogSettings,
   LogState,
   Logs,
+  NameOptions,
   NewLogSettings,
   Retention,
 } from './logs.js';

@@ -13,7 +13,7 @@ import { consumersOf } from './group/consumers.js';
 import { requireGroupName, wireFrom } from './group/settings.js';
 import type { Groups } from './groups.js';
 import { GroupsClient } from './groups-client.js';
-import type { LogSettings, Logs } from './logs.js';
+import type { LogSettings, Logs, NameOptions } from './logs.js';
 import { LogsClient } from './logs-client.js';
 import { optionsCheck } from './options.js';
 import { Partitions } from './partitioned-log.js';
@@ -201,7 +201,11 @@ export class LogHandle<T> implements Commitlog<T> {
     return new LogHandle(this.#session.of(name), this.#codec);
   }
 
-  async partitioned(name: string, partitions: number, settings: LogSettings = {}): Promise<PartitionedLog<T>> {
+  async partitioned(
+    name: string,
+    partitions: number,
+    settings: LogSettings & NameOptions = {},
+  ): Promise<PartitionedLog<T>> {
     const names = await new LogsClient(this.#session).openPartitions(name, partitions, settings);
     return new Partitions(
       name,

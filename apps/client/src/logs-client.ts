@@ -3,6 +3,7 @@ import { isLogName, logNameProblem, logsV1, type ServiceClient } from '@commitlo
 import { type AnyServerOptions, askAnyServer, type CallTimeout, type Condition } from './any-server.js';
 import { CommitlogError } from './errors.js';
 import type {
+  DeletedLog,
   ListOptions,
   LogDescription,
   LogDetails,
@@ -10,6 +11,7 @@ import type {
   LogSettings,
   LogState,
   Logs,
+  NameOptions,
   NewLogSettings,
   Retention,
 } from './logs.js';
@@ -40,7 +42,7 @@ export class LogsClient implements Logs {
     requireNewLogSettings(settings);
     const { contentType, ttl } = settings;
     const ttlMs = ttl === undefined ? undefined : BigInt(msOf('ttl', ttl));
-    const request = { log: named(name), ...wireSettings(settings), contentType, ttlMs };
+    const request = { log: named(name), ...wireSettings(settings), contentType, ttlMs, force: forceOf(settings) };
     const { log } = await this.#call((client, how) => client.createLog(request, how));
     if (log?.contentType === undefined && (contentType !== undefined || ttl !== undefined)) {
       const message = `the servers run an earlier release, which has created "${name}" without type and time to live: upgrade them`;
@@ -50,11 +52,15 @@ export class LogsClient implements Logs {
   }
 
   /** @returns the names of the partitions */
-  async openPartitions(name: string, partitions: number, settings: LogSettings): Promise<readonly string[]> {
+  async openPartitions(
+    name: string,
+    partitions: number,
+    settings: LogSettings & NameOptions,
+  ): Promise<readonly string[]> {
     if (!(Number.isSafeInteger(partitions) && partitions >= 1 && partitions <= partitionsMax)) {
       throw invalid(`partitions: expected a whole number from 1 to ${partitionsMax}, got ${String(partitions)}`);
     }
-    const request = { name: named(name), partitions, ...wireSettings(settings) };
+    const request = { name: named(name), partitions, ...wireSettings(settings), force: forceOf(settings) };
     const options = { feature: 'open partitioned logs' };
     const { logs } = await this.#call((client, how) => client.openPartitions(request, how), options);
     return logs.map(({ log }) => log);
@@ -111,20 +117,23 @@ export class LogsClient implements Logs {
     return Number(startOffset);
   }
 
-  async delete(name: string): Promise<LogDescription> {
+  async delete(name: string): Promise<DeletedLog> {
     const request = { log: named(name) };
     const describe = this.#describer(name);
-    const { log } = await this.#call((client, how, condition) => client.deleteLog({ ...request, ...condition }, how), {
-      isRepeatable: false,
-      readCondition: async (how) => ({ unchangedSince: (await describe(how)).revision }),
-    });
-    return described(log);
+    const { log, isPending } = await this.#call(
+      (client, how, condition) => client.deleteLog({ ...request, ...condition }, how),
+      {
+        isRepeatable: false,
+        readCondition: async (how) => ({ unchangedSince: (await describe(how)).revision }),
+      },
+    );
+    return { ...described(log), ...(isPending && { isPending }) };
   }
 
-  async undelete(name: string, options: { readonly as?: string } = {}): Promise<LogDescription> {
+  async undelete(name: string, options: NameOptions & { readonly as?: string } = {}): Promise<LogDescription> {
     requireOptions(options);
     const { as } = options;
-    const request = { log: named(name), newName: as === undefined ? '' : named(as) };
+    const request = { log: named(name), newName: as === undefined ? '' : named(as), force: forceOf(options) };
     return described(
       (await this.#call((client, how) => client.undeleteLog(request, how), { isRepeatable: false })).log,
     );
@@ -206,6 +215,12 @@ export class LogsClient implements Logs {
 function named(name: string): string {
   if (typeof name === 'string' && isLogName(name)) return name;
   throw invalid(logNameProblem(String(name)));
+}
+
+/** The text `'false'` must not skip a guard. */
+function forceOf({ force }: NameOptions): boolean | undefined {
+  if (force === undefined || typeof force === 'boolean') return force;
+  throw invalid(`force: expected true or false, got ${inspect(force)}`);
 }
 
 /** Checks the result of a function. Its `maxAge` replaces a `maxAgeMs` copied from the log. */

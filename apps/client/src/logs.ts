@@ -19,8 +19,17 @@ export interface LogFork {
   readonly requested: { readonly offset: number; readonly subOffset: number };
 }
 
+/** Options of a call that gives a name to a log. */
+export interface NameOptions {
+  /**
+   * Takes the name of a deleted log without a quorum, instead of failing with `DELETION_PENDING`.
+   * If its servers return, it may acknowledge appends that are meant for the new log. Default: false.
+   */
+  readonly force?: boolean;
+}
+
 /** Settings of a new log, some of which cannot be changed. */
-export interface NewLogSettings extends LogSettings {
+export interface NewLogSettings extends LogSettings, NameOptions {
   /**
    * MIME type of the values, for HTTP clients. With `application/json`, the log accepts only JSON.
    * Default: `application/octet-stream`.
@@ -71,6 +80,15 @@ export interface LogDescription {
   readonly deadLettersOf?: string;
 }
 
+/** A log that was just deleted. */
+export interface DeletedLog extends LogDescription {
+  /**
+   * Present if no quorum of its servers has confirmed the deletion yet. Until then, they may accept
+   * appends, and the name is not free.
+   */
+  readonly isPending?: true;
+}
+
 /** A log, and the servers that store it. */
 export interface LogDetails extends LogDescription {
   /** Ids of the servers; none until the first append. */
@@ -95,7 +113,7 @@ export interface Logs {
   /**
    * Creates a log. Succeeds if there is one with the same settings.
    *
-   * @throws CommitlogError `LOG_EXISTS` if there is one with other settings
+   * @throws CommitlogError `LOG_EXISTS` if there is one with other settings; `DELETION_PENDING`
    */
   create(name: string, settings?: NewLogSettings): Promise<LogDescription>;
   /** The logs that this client may append to, read or manage, ordered by name. */
@@ -121,9 +139,9 @@ export interface Logs {
    * Deletes a log. Its records are kept for 24 hours, during which `undelete` brings it back,
    * unless it is a fork, still has forks, or its `expireTimeMs` has passed.
    */
-  delete(name: string): Promise<LogDescription>;
+  delete(name: string): Promise<DeletedLog>;
   /** @param options `as`: a new name, for example because the old one is taken */
-  undelete(name: string, options?: { readonly as?: string }): Promise<LogDescription>;
+  undelete(name: string, options?: NameOptions & { readonly as?: string }): Promise<LogDescription>;
   /**
    * Erases the deleted logs with a name now, instead of after 24 hours. They cannot be undeleted
    * afterwards. A log that has the name at present is not affected.

@@ -57,7 +57,7 @@ export class LogsService implements Handlers<typeof logsV1.LogsDefinition> {
     // Older nodes would accept records of another type.
     const isUpgraded = this.#with.protocol() >= protocolNumbers.requests;
     if (Object.keys(purpose).length > 0 && !isUpgraded) throw needsUpgrade('types and times to live of logs');
-    const create = () => this.#catalog.create(name, settingsOf(request), purpose, { signal });
+    const create = () => this.#catalog.create(name, settingsOf(request), purpose, { signal, isForced: request.force });
     return { log: described(await withCatalog(create, name)) };
   }
 
@@ -105,11 +105,12 @@ export class LogsService implements Handlers<typeof logsV1.LogsDefinition> {
   async deleteLog(request: logsV1.DeleteLogRequest, context: CallContext): Promise<logsV1.DeleteLogResponse> {
     const options = { unchangedSince: request.unchangedSince, signal: context.signal };
     const remove = (catalog: Catalog, known: string) => catalog.delete(known, options);
-    return { log: described(await this.#withLog(request.log, context, remove)) };
+    const deleted = await this.#withLog(request.log, context, remove);
+    return { log: described(deleted), isPending: deleted.isSealPending };
   }
 
   async undeleteLog(
-    { log, newName }: logsV1.UndeleteLogRequest,
+    { log, newName, force: isForced }: logsV1.UndeleteLogRequest,
     { principal, mayUse, signal }: CallContext,
   ): Promise<logsV1.UndeleteLogResponse> {
     const name = requireLogName(log);
@@ -121,7 +122,8 @@ export class LogsService implements Handlers<typeof logsV1.LogsDefinition> {
     const catalog = this.#catalog;
     return await withCatalog(async () => {
       const latest = await lastDeleted(name, catalog);
-      if (latest !== undefined) return { log: described(await catalog.undelete(latest.id, other, { signal })) };
+      if (latest !== undefined)
+        return { log: described(await catalog.undelete(latest.id, other, { signal, isForced })) };
       const named = await catalog.find(name, { isCurrent: true, hasForksOnly: true });
       const message =
         named !== undefined && isForksOnly(named.log)
@@ -170,7 +172,7 @@ export class LogsService implements Handlers<typeof logsV1.LogsDefinition> {
         const refused = names.find((log) => !mayUse(log, ['admin']));
         if (refused !== undefined) refuse(refused, 'create');
       };
-      const options = { count: names.length, settings: settingsOf(request), onCreate, signal };
+      const options = { count: names.length, settings: settingsOf(request), onCreate, signal, isForced: request.force };
       return { logs: (await this.#catalog.openPartitions(name, options)).map(described) };
     }, name);
   }

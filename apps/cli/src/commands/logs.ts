@@ -1,4 +1,12 @@
-import type { Commitlog, LogDescription, LogDetails, LogSettings, Logs, Retention } from '@commitlog/client';
+import type {
+  Commitlog,
+  LogDescription,
+  LogDetails,
+  LogSettings,
+  Logs,
+  NameOptions,
+  Retention,
+} from '@commitlog/client';
 import { untilAborted } from '@commitlog/runtime';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { confirmName } from '../confirmation.js';
@@ -21,7 +29,7 @@ interface SettingsOptions extends ConnectionOptions {
   readonly maxBytes?: number;
 }
 
-interface CreateOptions extends SettingsOptions {
+interface CreateOptions extends SettingsOptions, NameOptions {
   readonly contentType?: string;
   /** In ms. */
   readonly ttl?: number;
@@ -36,9 +44,12 @@ interface DeleteOptions extends ConnectionOptions {
   readonly yes?: boolean;
 }
 
-interface UndeleteOptions extends ConnectionOptions {
+interface UndeleteOptions extends ConnectionOptions, NameOptions {
   readonly as?: string;
 }
+
+const forceHelp =
+  'take the name of a deleted log that has no quorum; if its nodes return, it may get appends that are meant for this log';
 
 export function logsCommands(parent: Command, invocation: Invocation): void {
   const { print } = invocation;
@@ -60,6 +71,7 @@ export function logsCommands(parent: Command, invocation: Invocation): void {
         .argParser(integer(1))
         .conflicts(['contentType', 'ttl']),
     )
+    .option('--force', forceHelp)
     .addHelpText(
       'after',
       `
@@ -68,9 +80,9 @@ Examples:
   commitlog log create orders --retention 30d
   commitlog log create chat/42 --content-type application/json --ttl 7d`,
     )
-    .action((name: string, { contentType, ttl, partitions, ...options }: CreateOptions) =>
+    .action((name: string, { contentType, ttl, partitions, force = false, ...options }: CreateOptions) =>
       withChange(options, invocation, async (client) => {
-        const settings = settingsOf(options, {});
+        const settings = { ...settingsOf(options, {}), force };
         if (partitions !== undefined) return await createPartitions(client, { name, partitions, settings }, invocation);
         const log = await client.logs.create(name, {
           ...settings,
@@ -124,16 +136,23 @@ Examples:
       await withClient(options, invocation, async ({ logs }, signal) => {
         const log = await awaitChange(logs.delete(name), signal);
         const advice = await undeleteAdvice(log, logs, signal);
-        print({ json: shown(log), text: `deleted the log "${name}". ${advice}\n` });
+        const pending = log.isPending
+          ? 'A majority of its replicas has not confirmed this yet. Until then, they may accept appends, and the name is not free.\n'
+          : '';
+        print({
+          json: { ...shown(log), ...(log.isPending && { isPending: true }) },
+          text: `deleted the log "${name}". ${advice}\n${pending}`,
+        });
       });
     });
   withConnection(parent.command('undelete'))
     .description('bring back a deleted log with its records')
     .argument('<name>', 'name that the log had', nonEmpty)
     .option('--as <name>', 'new name, for example because the old one is taken', nonEmpty)
-    .action((name: string, { as, ...options }: UndeleteOptions) =>
+    .option('--force', forceHelp)
+    .action((name: string, { as, force = false, ...options }: UndeleteOptions) =>
       withChange(options, invocation, async ({ logs }) => {
-        const log = await logs.undelete(name, as === undefined ? {} : { as });
+        const log = await logs.undelete(name, as === undefined ? { force } : { as, force });
         print({ json: shown(log), text: `the log "${log.name}" is back\n` });
       }),
     );
@@ -170,7 +189,7 @@ async function createPartitions(
     name,
     partitions,
     settings,
-  }: { readonly name: string; readonly partitions: number; readonly settings: LogSettings },
+  }: { readonly name: string; readonly partitions: number; readonly settings: LogSettings & NameOptions },
   { print }: Invocation,
 ): Promise<void> {
   const logs = (await client.partitioned(name, partitions, settings)).partitions.map((log) => log.name);

@@ -169,7 +169,7 @@ export interface ActionResults {
     /** Offset of the oldest record that is left. */
     readonly start: number;
   };
-  readonly 'delete-log': object;
+  readonly 'delete-log': { readonly isPending?: boolean };
   readonly 'reset-group': { readonly logs: readonly MovedCursor[] };
   readonly 'replay-group': {
     /** Number of dead letters that this request has replayed. */

@@ -35,8 +35,11 @@ export const actions: Actions = {
     return { start: Number(startOffset) };
   },
   'delete-log': async (request) => {
-    await whileUnchanged(request, (condition) => request.services.logsService.deleteLog(condition, request.context));
-    return {};
+    const { services, context } = request;
+    const { isPending } = await whileUnchanged(request, (condition) =>
+      services.logsService.deleteLog(condition, context),
+    );
+    return isPending ? { isPending } : {};
   },
   'reset-group': async (request) => {
     const { parameters, context, services } = request;
@@ -74,10 +77,10 @@ export const actions: Actions = {
  * Makes a conditional call, and repeats it after a conflict. So it neither undoes a concurrent
  * change, nor affects a new log with the same name.
  */
-async function whileUnchanged(
+async function whileUnchanged<T>(
   request: ConsoleRequest,
-  call: (condition: logsV1.DeleteLogRequest, before: logsV1.LogDescription | undefined) => unknown,
-): Promise<void> {
+  call: (condition: logsV1.DeleteLogRequest, before: logsV1.LogDescription | undefined) => T | Promise<T>,
+): Promise<T> {
   const { parameters, context, services } = request;
   const log = adminOf(request);
   for (let id = parameters['log-id']; ; ) {
@@ -89,8 +92,7 @@ async function whileUnchanged(
       throw new ApiError('LOG_NOT_FOUND', message, { metadata: { log } });
     }
     try {
-      await call({ log, unchangedSince: revision }, before);
-      return;
+      return await call({ log, unchangedSince: revision }, before);
     } catch (error) {
       if (!(error instanceof ApiError && error.code === 'ABORTED')) throw error;
     }

@@ -103,8 +103,9 @@ export function deleteLog(log: string, settings: ShownSettings): Action {
       return `The log with its ${recordsText(end - start)} (${sizeText(bytes)}) will be deleted.${readers}`;
     },
     run: async ({ parameters, server, signal }) => {
-      await server.act('delete-log', withLogId(parameters, settings), signal);
-      return `Deleted the log ${log}. Unless it is a fork, this brings it back for 24 hours: commitlog log undelete ${log}`;
+      const { isPending } = await server.act('delete-log', withLogId(parameters, settings), signal);
+      const pending = isPending ? ' Its name is free once a majority of its replicas has confirmed that.' : '';
+      return `Deleted the log ${log}.${pending} Unless it is a fork, this brings it back for 24 hours: commitlog log undelete ${log}`;
     },
     goTo: () => addressOf([]),
   };
