@@ -66,7 +66,6 @@ export class ActiveFile {
 
   async #writeAfterDirect(batches: readonly Buffer[], bytes: number): Promise<void> {
     await this.#direct.cacheEnd(this.#segment.bytes);
-    this.#directory.fence.check();
     this.#writeCached(batches, bytes);
   }
 
@@ -76,7 +75,7 @@ export class ActiveFile {
     const padding = Math.min(paddingBytesMax, Math.floor(end / 4));
     if (end > this.#paddingEnd && bytes * groupsMin <= padding && !this.#isPaddingRefused) {
       try {
-        this.#file.write([...batches, zeros.subarray(0, padding)], position);
+        this.#directory.write(this.#file, name, [...batches, zeros.subarray(0, padding)], position);
         this.#paddingEnd = end + padding;
         return;
       } catch {

@@ -8,7 +8,8 @@ import { readExactly, readRange } from './scan.js';
 /**
  * The directory of one log: files by name, with errors as `LogError`. After a failed sync of any
  * file it is unknown what is durable. So a failed sync becomes `fenced` and closes the log's fence
- * at once, even if the caller ignores the error.
+ * at once, even if the caller ignores the error. From then on, writes, renames and syncs throw that
+ * error, which also stops changes that had begun before.
  */
 export class LogDirectory {
   readonly path: string;
@@ -98,12 +99,14 @@ export class LogDirectory {
     const draft = draftOf(name);
     const file = await this.createWith(draft, bytes);
     await letGo(file);
+    this.fence.check();
     await this.files.rename(this.pathOf(draft), this.pathOf(name)).catch((error: unknown) => {
       throw fileError(error, `rename ${draft} to ${name}`, this.pathOf(name));
     });
   }
 
   write(file: OpenFile, name: string, buffers: readonly Uint8Array[], position: number): void {
+    this.fence.check();
     try {
       file.write(buffers, position);
     } catch (error) {
@@ -112,6 +115,7 @@ export class LogDirectory {
   }
 
   async sync(file: OpenFile, name: string): Promise<void> {
+    this.fence.check();
     await file.sync().catch((error: unknown) => {
       throw this.fail(error, name);
     });
@@ -119,6 +123,7 @@ export class LogDirectory {
 
   /** Makes all creations, renames and removals in the directory durable. */
   async syncNames(): Promise<void> {
+    this.fence.check();
     await this.files.syncDirectory(this.path).catch((error: unknown) => {
       // Opening the directory failed for lack of descriptors, so no sync was attempted.
       if (hasErrorCode(error, 'EMFILE', 'ENFILE')) throw fileError(error, 'sync the directory', this.path);
