@@ -28,7 +28,38 @@ async function* entries(...logs: readonly CatalogEntry[]): AsyncGenerator<Catalo
 
 it('names the logs that cannot take appends, and then those that one more failure stops', async () => {
   const health = await healthOf(entries(log('abd'), log('abc'), log('ade'), log('abcde'), log('a'), log('d')), nodes);
-  expect(health).toEqual({ logs: 6, stopped: 2, fragile: 2, examples: ['ade', 'd', 'abd', 'abcde'] });
+  expect(health).toEqual({
+    logs: 6,
+    stopped: 2,
+    fragile: 2,
+    underReplicated: 2,
+    atRisk: 5,
+    examples: ['ade', 'd', 'abd', 'abcde', 'a'],
+  });
+});
+
+it.each([
+  { on: 'a', replicas: 3, members: 'up up', expected: 0 },
+  { on: 'a', replicas: 3, members: 'up up gone', expected: 1 },
+  { on: 'a', replicas: 3, members: 'up up removed', expected: 0 },
+  { on: 'a', replicas: 1, members: 'up up up', expected: 0 },
+  { on: 'abc', replicas: 5, members: 'up up up up', expected: 0 },
+  { on: 'abc', replicas: 5, members: 'up up up up down', expected: 1 },
+  { on: 'abc', replicas: 3, members: 'up up removed up', expected: 1 },
+] as const)(
+  'counts $expected under-replicated: $on of $replicas, nodes $members',
+  async ({ on, replicas, members, expected }) => {
+    const entry = log(on);
+    const known = new Map(members.split(' ').map((state, at) => ['abcde'[at], state])) as Nodes;
+    const changed = { ...entry, log: { ...entry.log, settings: { replicas, retention: {} } } };
+    expect(await healthOf(entries(changed), known)).toMatchObject({ underReplicated: expected, atRisk: expected });
+  },
+);
+
+it('counts a small log that is about to move to too few founders', async () => {
+  const { log: small, replicas } = log('abc');
+  const moving = { log: { ...small, carrier: 'c', founders: ['a@1' as const] }, replicas };
+  expect(await healthOf(entries(moving), nodes)).toMatchObject({ underReplicated: 1 });
 });
 
 it('counts a replica that leaves until another one has taken its place', async () => {

@@ -36,9 +36,16 @@ describe('chooseFounders', () => {
     expect(chooseFounders(3, nodes(''))).toEqual([]);
   });
 
+  it('counts nodes that are gone up to three voters, but no removed ones', () => {
+    expect(chooseFounders(3, nodes('ab', { d: 'removed', c: 'gone' }))).toEqual(['a', 'b', 'c']);
+    expect(chooseFounders(5, nodes('ab', { c: 'gone' }))).toEqual(['a', 'b', 'c']);
+    expect(chooseFounders(5, nodes('abc', { d: 'gone', e: 'gone' }))).toEqual(['a', 'b', 'c']);
+    expect(chooseFounders(1, nodes('ab', { c: 'gone' }))).toEqual(['a']);
+    expect(chooseFounders(3, nodes('ab', { c: 'removed' }))).toEqual(['a']);
+  });
+
   it('prefers fewer nodes that are up to none, but keeps the number of copies', () => {
     expect(chooseFounders(3, nodes('ab', { c: 'down' }))).toEqual(['a', 'b', 'c']);
-    expect(chooseFounders(3, nodes('ab', { c: 'gone', d: 'removed' }))).toEqual(['a']);
     expect(chooseFounders(3, nodes('abd', { c: 'draining' }))).toEqual(['a', 'b', 'd']);
     expect(chooseFounders(3, nodes('ab', { c: 'draining' }))).toEqual(['a', 'b', 'c']);
   });
