@@ -1,5 +1,6 @@
 import { type Clock, sleep, type Timer } from '@commitlog/runtime';
 import type { CatalogLog } from '../logs/catalog-types.js';
+import { inUseMs } from '../system/last-uses.js';
 
 export interface StreamUsesComponents {
   readonly clock: Clock;
@@ -15,7 +16,9 @@ const holdMsMax = 86_400_000;
 /** Number of logs whose last report is remembered. */
 const rememberedMax = 50_000;
 
-/** Reports the uses of logs with a time to live, so that it starts again. */
+/**
+ * Reports the uses of logs: a time to live starts again, and missing replicas are copied first.
+ */
 export class StreamUses {
   readonly #with: StreamUsesComponents;
   readonly #reportedAtMs: Map<string, number> = new Map();
@@ -28,11 +31,15 @@ export class StreamUses {
   }
 
   /** A client reads a log or appends to it. */
-  use({ id, stream }: CatalogLog): void {
-    if (stream?.ttlSeconds === undefined) return;
+  use({ id, stream, founders }: CatalogLog): void {
+    const everyMs = Math.min(
+      pauseMs(stream?.ttlSeconds ?? Number.POSITIVE_INFINITY),
+      founders === undefined ? Number.POSITIVE_INFINITY : inUseMs / 3,
+    );
+    if (everyMs === Number.POSITIVE_INFINITY) return;
     const nowMs = this.#with.clock.monotonicMs();
     const sinceMs = nowMs - (this.#reportedAtMs.get(id) ?? Number.NEGATIVE_INFINITY);
-    if (sinceMs < pauseMs(stream.ttlSeconds)) return;
+    if (sinceMs < everyMs) return;
     if (this.#reportedAtMs.size >= rememberedMax) this.#reportedAtMs.clear();
     this.#reportedAtMs.set(id, nowMs);
     this.#waiting.add(id);
@@ -42,6 +49,7 @@ export class StreamUses {
   /** The log is in use until the returned function is called. */
   hold(log: CatalogLog): () => void {
     const ttlSeconds = log.stream?.ttlSeconds;
+    this.use(log);
     if (ttlSeconds === undefined) return () => {};
     let timer: Timer | undefined;
     const useAgain = (): void => {

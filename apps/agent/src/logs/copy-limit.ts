@@ -1,5 +1,6 @@
+import type { LastUses } from '../system/last-uses.js';
 import type { CatalogEntry } from './catalog-types.js';
-import { spareVoters } from './logs-health.js';
+import { isUnderReplicated, spareVoters } from './logs-health.js';
 import type { NodeState, Nodes } from './placement.js';
 
 /**
@@ -33,4 +34,23 @@ export class CopyLimit {
     this.#copies.set(node, copies);
     if (copies >= copiesMax && this.#nodes.get(node) === 'up') this.#nodes.set(node, 'busy');
   }
+}
+
+/**
+ * Orders logs for copying. Those that lack voters come first, and among them those that are in use:
+ * no backup has their new records. A carrier counts as in use, because it has many logs.
+ */
+export function byUrgency(
+  entries: readonly CatalogEntry[],
+  nodes: Nodes,
+  uses: Pick<LastUses, 'isInUse'>,
+): readonly CatalogEntry[] {
+  const [inUse, lacking, others]: [CatalogEntry[], CatalogEntry[], CatalogEntry[]] = [[], [], []];
+  const present = new Map([...nodes].map(([node, state]) => [node, state === 'gone' ? 'removed' : state] as const));
+  for (const entry of entries) {
+    const { id, state, carrier, isCarrier } = entry.log;
+    if (state !== 'active' || carrier !== undefined || !isUnderReplicated(entry, present)) others.push(entry);
+    else (isCarrier || uses.isInUse(id) ? inUse : lacking).push(entry);
+  }
+  return [...inUse, ...lacking, ...others];
 }

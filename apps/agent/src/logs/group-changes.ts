@@ -18,8 +18,8 @@ export interface GroupChangesComponents {
   readonly logger: Logger;
 }
 
-/** Interval between two steps of a change in progress. */
-const everyMs = 200;
+/** Pause between two steps of a change. It grows, because only a short log is copied at once. */
+const pause = { msMin: 20, msMax: 200, factor: 1.3 };
 
 /**
  * Carries out the changes of a log's replicas, on the leader of the log's group: they learn the
@@ -29,6 +29,7 @@ const everyMs = 200;
 export class GroupChanges {
   readonly #with: GroupChangesComponents;
   #timer: Timer | undefined;
+  #pauseMs = pause.msMin;
   #isChecking = false;
   #isStopped = false;
 
@@ -39,7 +40,10 @@ export class GroupChanges {
   /** Call this when the catalog's entry or the group's leader has changed. */
   check(): void {
     if (this.#isStopped || this.#isChecking || this.#timer !== undefined) return;
-    if (!this.#with.log.member.isLeader || this.#isSettled()) return;
+    if (!this.#with.log.member.isLeader || this.#isSettled()) {
+      this.#pauseMs = pause.msMin;
+      return;
+    }
     this.#isChecking = true;
     void this.#step()
       .catch((error: unknown) => {
@@ -49,7 +53,8 @@ export class GroupChanges {
       .finally(() => {
         this.#isChecking = false;
         if (this.#isStopped) return;
-        this.#timer = this.#with.clock.after(everyMs, () => {
+        this.#timer = this.#with.clock.after(this.#pauseMs, () => {
+          this.#pauseMs = Math.min(Math.round(this.#pauseMs * pause.factor), pause.msMax);
           this.#timer = undefined;
           this.check();
         });

@@ -16,9 +16,10 @@ import {
   type StoredEntry,
 } from './catalog-records.js';
 import type { Catalog, CatalogEntry, CatalogReplica } from './catalog-types.js';
-import { CopyLimit } from './copy-limit.js';
+import { byUrgency, CopyLimit } from './copy-limit.js';
 import { Expiry } from './expiry.js';
 import { founding } from './founding.js';
+import { isUnderReplicated } from './logs-health.js';
 import { isAtRest, type Nodes, nextChange, type PlacementChange, type Zones } from './placement.js';
 import { Purges } from './purges.js';
 import { type Plan, transact } from './transact.js';
@@ -63,6 +64,8 @@ export interface PlacerComponents {
 const changesMax = 20;
 /** Number of checks that skip the balancing after it has found nothing to do. */
 const balancedChecks = 10;
+/** Delay of the next check when a node can receive another replica. */
+const afterCopyMs = 20;
 
 /** What a change of a log has done. */
 interface Outcome {
@@ -86,6 +89,9 @@ export class Placer {
   readonly #entries: Map<string, CatalogEntry> = new Map();
   #watching: AbortController | undefined;
   #balanceDueMs = 0;
+  /** Whether a copy has ended since the last check began. */
+  #hasCopyEnded = false;
+  /** `undefined` during a check. */
   #timer: Timer | undefined;
 
   constructor(init: PlacerInit, components: PlacerComponents) {
@@ -93,6 +99,21 @@ export class Placer {
     this.#with = components;
     this.#expiry = new Expiry(components);
     this.#purges = new Purges(init, components);
+  }
+
+  /** Number of logs with too few voters; `undefined` unless this node leads. */
+  get underReplicated(): number | undefined {
+    if (this.#watching === undefined) return undefined;
+    const nodes = this.#with.nodes();
+    return [...this.#entries.values()].filter(({ log }) => {
+      const served = this.#entries.get(log.carrier ?? log.id);
+      return (
+        log.state === 'active' &&
+        !log.isCarrier &&
+        served !== undefined &&
+        isUnderReplicated({ log, replicas: served.replicas }, nodes)
+      );
+    }).length;
   }
 
   start(): void {
@@ -120,9 +141,11 @@ export class Placer {
     const limit = new CopyLimit(this.#entries.values(), current);
     const isCalm = [...current.values()].every((state) => state === 'up' || state === 'down');
     let changes = 0;
-    for (const entry of [...this.#entries.values()]) {
-      // Most checks end here for most logs.
-      if (isCalm && this.#zones.size === 0 && isComplete(entry)) continue;
+    // Most checks end here for most logs.
+    const open = [...this.#entries.values()].filter(
+      (entry) => !(isCalm && this.#zones.size === 0 && isComplete(entry)),
+    );
+    for (const entry of byUrgency(open, current, this.#with.uses)) {
       if (changes === changesMax || this.#stopped.signal.aborted) return;
       if (!this.#isDue(entry, limit.nodes)) continue;
       changes += 1;
@@ -166,13 +189,16 @@ export class Placer {
     }
   }
 
-  #arm(): void {
+  #arm(delayMs: number = this.#init.everyMs): void {
     const { clock, logger } = this.#with;
     if (this.#stopped.signal.aborted) return;
-    this.#timer = clock.after(this.#init.everyMs, () => {
+    this.#timer?.cancel();
+    this.#timer = clock.after(delayMs, () => {
+      this.#timer = undefined;
+      this.#hasCopyEnded = false;
       void this.check()
         .catch((error: unknown) => logger.warn({ error }, 'could not check the replicas of the logs: trying again'))
-        .finally(() => this.#arm());
+        .finally(() => this.#arm(this.#hasCopyEnded ? afterCopyMs : undefined));
     });
   }
 
@@ -198,6 +224,10 @@ export class Placer {
     // A log that is undeleted gets its whole time to live again.
     if (isDeleted || this.#purges.has(id)) this.#with.uses.forget(id);
     this.#purges.note(entry);
+    if (!this.#hasCopyEnded && isCopied(this.#entries.get(id)) && !isCopied(entry)) {
+      this.#hasCopyEnded = true;
+      if (this.#timer !== undefined) this.#arm(afterCopyMs);
+    }
     if (isDeleted && entry.replicas.length === 0) this.#entries.delete(id);
     else this.#entries.set(id, entry);
   }
@@ -290,6 +320,10 @@ export class Placer {
     ];
     return changed(stored, { message: `replicas change: ${why}`, added, operations });
   }
+}
+
+function isCopied(entry: CatalogEntry | undefined): boolean {
+  return entry?.replicas.some(({ isJoining }) => isJoining) === true;
 }
 
 /** Whether a log needs no change as long as no node is gone or removed. */

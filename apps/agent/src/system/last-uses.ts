@@ -1,8 +1,12 @@
 import type { Clock } from '@commitlog/runtime';
 
+/** Time for which a log counts as in use after a report. */
+export const inUseMs = 30_000;
+
 /**
- * When clients last used the logs with a time to live. Only the leader of the store knows it, in
- * memory, so that a read writes nothing. A new leader gives every log its whole time again.
+ * When clients last used the logs that have a time to live, or replicas of their own. Only the
+ * leader of the store knows it, in memory, so that a read writes nothing. A new leader gives every
+ * log its whole time to live again.
  */
 export class LastUses {
   readonly #clock: Clock;
@@ -24,6 +28,10 @@ export class LastUses {
     const usedAtMs = this.#usedAtMs.get(logId);
     if (usedAtMs === undefined) this.#usedAtMs.set(logId, nowMs);
     return nowMs - (usedAtMs ?? nowMs);
+  }
+
+  isInUse(logId: string): boolean {
+    return this.#clock.monotonicMs() - (this.#usedAtMs.get(logId) ?? Number.NEGATIVE_INFINITY) < inUseMs;
   }
 
   forget(logId: string): void {

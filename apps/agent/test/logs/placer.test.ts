@@ -272,3 +272,29 @@ test('either undeletes a log as a whole or deletes its data', async () => {
   }
   expect([...outcomes].sort()).toEqual(['not-found', 'undeleted']);
 });
+
+test('counts the logs that lack replicas, and copies those in use first', async () => {
+  const system = await TestSystem.open('in use');
+  const { store, catalog, clock, random, nodes } = system;
+  system.nodes = new Map([['a', 'up']]);
+  const logs = [];
+  for (const name of 'stuvwxyz') logs.push((await active(system, name)).log);
+  // The placer reads the logs in the order of their ids.
+  const inUse = logs.toSorted((one, other) => (one.id < other.id ? -1 : 1)).slice(-2);
+  const uses = new LastUses({ clock });
+  const placer = new Placer(
+    { everyMs: 1000, keepDeletedMs, balanceAfterMs: 10_000 },
+    { store, catalog, clock, random, logger, uses, isLeader: () => true, nodes: () => system.nodes },
+  );
+  placer.start();
+  await system.pass(2000);
+  expect(placer.underReplicated).toBe(0);
+
+  uses.add(inUse.map(({ id }) => id));
+  system.nodes = nodes;
+  await system.pass(2000);
+
+  expect(placer.underReplicated).toBe(8);
+  for (const log of logs) expect(await replicasOf(system, log.name)).toHaveLength(inUse.includes(log) ? 3 : 1);
+  placer.stop();
+});
