@@ -44,6 +44,42 @@ tests:
               summary: 2 Raft groups on n1 have no leader
               description: Appends to their logs fail. See "Logs at risk".
 
+  - name: logs lack replicas, while another node becomes the leader of the catalog
+    interval: 1m
+    input_series:
+      - series: commitlog_under_replicated_logs{job="a", instance="n1"}
+        values: 0 9 9 stale
+      - series: commitlog_under_replicated_logs{job="a", instance="n2"}
+        values: _ _ _ 7 7 7 7 7
+    alert_rule_test:
+      - alertname: CommitlogLogsUnderReplicated
+        eval_time: 4m
+        exp_alerts: []
+      - alertname: CommitlogLogsUnderReplicated
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: a }
+            exp_annotations:
+              summary: 7 logs of the cluster a have too few replicas
+              description: Stop no node until they are copied. See "Logs at risk".
+
+  - name: a node has an alarm
+    interval: 1m
+    input_series:
+      - series: commitlog_alarms{job="a", instance="n1"}
+        values: 0 0 1 1 1
+    alert_rule_test:
+      - alertname: CommitlogAlarm
+        eval_time: 1m
+        exp_alerts: []
+      - alertname: CommitlogAlarm
+        eval_time: 4m
+        exp_alerts:
+          - exp_labels: { severity: critical, job: a, instance: n1 }
+            exp_annotations:
+              summary: n1 needs an operator
+              description: "`commitlog cluster status` names the cause and the remedy."
+
   - name: the leader has records that it cannot commit
     interval: 1m
     input_series:

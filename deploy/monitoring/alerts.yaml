@@ -22,6 +22,24 @@ groups:
           summary: "{{ $value }} Raft groups on {{ $labels.instance }} have no leader"
           description: Appends to their logs fail. See "Logs at risk".
 
+      - alert: CommitlogLogsUnderReplicated
+        expr: max by (namespace, job) (commitlog_under_replicated_logs) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} logs of the cluster {{ $labels.job }} have too few replicas"
+          description: Stop no node until they are copied. See "Logs at risk".
+
+      - alert: CommitlogAlarm
+        expr: commitlog_alarms > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} needs an operator"
+          description: "`commitlog cluster status` names the cause and the remedy."
+
       - alert: CommitlogAppendsStalled
         expr: commitlog_raft_commit_delay_seconds > 120
         labels:

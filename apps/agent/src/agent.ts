@@ -219,6 +219,7 @@ export class Agent {
         audit: this.#security.audit,
         isReady: () => this.#notReady === undefined,
         alarms: () => this.#node && alarms.current,
+        underReplicatedLogs: () => this.#node?.logs.underReplicated,
         traceViewers: () => this.#trace.viewers,
         logs: () => activity.observe(this.#node?.logSamples() ?? []),
         groupLags: async () => (await this.#node?.groupLags()) ?? [],

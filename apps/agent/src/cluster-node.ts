@@ -8,7 +8,6 @@ import {
   type systemV1,
 } from '@commitlog/api/peer';
 import type { ReplicatedLog } from '@commitlog/replicated-log';
-import { CatchUp } from './cluster/catch-up.js';
 import { Departure } from './cluster/departure.js';
 import type { Gossip, NodeAddresses } from './cluster/gossip.js';
 import { GossipKeys } from './cluster/gossip-keys.js';
@@ -61,7 +60,6 @@ export class ClusterNode implements ClientServices {
   readonly #departure: Departure;
   readonly #connections: PeerConnections;
   readonly #upgrade: ProtocolUpgrade;
-  readonly #catchUp: CatchUp;
   readonly #groups: GroupCoordinator;
   readonly #uses: StreamUses;
 
@@ -97,11 +95,7 @@ export class ClusterNode implements ClientServices {
       remove: (node, signal) => this.#remove(node, signal),
     });
     this.#connections = new PeerConnections({ log, transport, wakeup });
-    this.#catchUp = new CatchUp({
-      ...{ log, wakeup, clock, logger },
-      // Without the store, there are no other logs.
-      confirmLogs: async (signal) => (system.opened ? await logs.replicas.confirm(signal) : undefined),
-    });
+    components.alarms.watch(() => logs.catchUp.alarms());
     this.#upgrade = new ProtocolUpgrade({
       ...{ log, directory, roster, wakeup, logger },
       nodes: () => view.nodes(),
@@ -136,7 +130,7 @@ export class ClusterNode implements ClientServices {
       isStopping: () => this.#departure.hasBegun,
       admin: {
         ...{ clusterId, nodeId, version, removals, wakeup, gossipKeys, upgrade: this.#upgrade },
-        catchUp: this.#catchUp,
+        catchUp: logs.catchUp,
         alarms: components.alarms,
         system: () => system.opened,
         logs: routing.logs,
@@ -241,9 +235,9 @@ export class ClusterNode implements ClientServices {
     return this.#parts.host.sleeping;
   }
 
-  /** Whether this node has caught up with the leader since its start. It stays true. */
+  /** Whether this node has caught up since its start, and its lost replicas are replaced. */
   get hasCaughtUp(): boolean {
-    return this.#catchUp.isDone;
+    return this.logs.catchUp.isDone;
   }
 
   /** The nodes that were removed from the cluster, as far as this one knows. */
@@ -266,7 +260,6 @@ export class ClusterNode implements ClientServices {
     system.start();
     logs.start();
     this.#upgrade.start();
-    this.#catchUp.start();
   }
 
   /**
@@ -288,7 +281,6 @@ export class ClusterNode implements ClientServices {
     this.#reconciler.stop();
     this.#connections.stop();
     this.#upgrade.stop();
-    this.#catchUp.stop();
     this.#groups.close();
     this.#uses.stop();
     this.#parts.forwarding.close();

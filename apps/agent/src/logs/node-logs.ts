@@ -2,11 +2,15 @@ import { protocolNumbers } from '@commitlog/api/peer';
 import { membersOf, nodeOf, storageOf } from '@commitlog/raft';
 import type { ReplicatedLog } from '@commitlog/replicated-log';
 import type { Clock, Timer } from '@commitlog/runtime';
+import { CatchUp } from '../cluster/catch-up.js';
 import { decodeClusterState } from '../cluster/cluster-state.js';
+import { abortedAfter } from '../cluster/hand-over.js';
+import { CompleteMark } from '../identity/complete-mark.js';
 import type { Logger } from '../observability/logger.js';
 import { JoinedStore } from '../system/joined-store.js';
 import type { SystemGroup } from '../system/system-group.js';
 import type { SystemStore } from '../system/system-store.js';
+import { AwaitedGroups } from './awaited-groups.js';
 import { SystemCatalog } from './catalog.js';
 import { keys } from './catalog-records.js';
 import type { Catalog, CatalogEntry, LogSettings } from './catalog-types.js';
@@ -56,6 +60,8 @@ const balanceAfterMs = 60_000;
 const checkEveryMs = 1000;
 /** Number of checks without a leader of `default` before this node hands over, and then again. */
 const leaderless = { first: 10, every: 60 };
+/** How long the status waits for the leader of the catalog. */
+const confirmMs = 2000;
 const dayMs = 86_400_000;
 
 /** The logs of the cluster: the catalog, and the replicas on this node. */
@@ -70,6 +76,8 @@ export class NodeLogs {
   readonly sealer: Sealer;
   /** What the catalog knows about the nodes. */
   readonly nodeRecords: NodeRecords;
+  /** Whether this node has caught up in all groups, including `default` and `system`. */
+  readonly catchUp: CatchUp;
   readonly #nodes: () => Nodes;
   readonly #placer: Placer;
   readonly #loads: LogLoads;
@@ -112,7 +120,11 @@ export class NodeLogs {
       {
         ...{ isUp, isFull, clock, random, removed },
         draining: () => this.nodeRecords.draining,
-        members: () => [...membersOf(log.member.status.configuration.configuration)].map(nodeOf),
+        // A node that still copies a long `default` knows only the first members of that group.
+        members: () =>
+          [log, system.opened ?? log].flatMap(({ member }) =>
+            [...membersOf(member.status.configuration.configuration)].map(nodeOf),
+          ),
       },
     );
     const nodes = () => states.current();
@@ -136,9 +148,25 @@ export class NodeLogs {
     this.nodeRecords = new NodeRecords({ store });
     this.streams = new StreamCatalog({ ...ofCatalog, self: init.node });
     this.changes = new LogChanges({ clock });
+    const mark = new CompleteMark(init.dir.slice(0, init.dir.lastIndexOf('/')), components);
     this.replicas = new Replicas(init, {
       ...{ ...components, store, catalog, changes: this.changes },
       defaultLog: { id: defaultId, log },
+      beforeLoss: () => mark.clear(),
+    });
+    this.catchUp = new CatchUp({
+      ...{ log, mark, clock, logger },
+      awaited: new AwaitedGroups(init.node, {
+        store,
+        nodes,
+        clock,
+        replicas: this.replicas,
+        isComplete: () => mark.isSet(),
+      }),
+      confirmCatalog: (signal) => this.#confirmCatalog(signal),
+      hasCatalog: () => protocol() >= protocolNumbers.system,
+      system: () => system.opened,
+      isGone: (node) => nodes().get(node) === 'gone',
     });
     this.#loads = new LogLoads({ store, clock, logger, replicas: () => this.replicas.groups() });
     this.#placer = new Placer(
@@ -168,13 +196,25 @@ export class NodeLogs {
     this.replicas.start();
     this.#placer.start();
     this.#loads.start();
+    this.catchUp.start();
     this.sealer.start();
     this.#checkRegularly();
   }
 
-  /** How many logs are at risk, as this node sees it. */
-  health(): Promise<LogsHealth> {
-    return healthOf(this.catalog.entries(), this.#nodes());
+  /** How many logs are at risk. `isOutdated`: no leader has confirmed this copy of the catalog. */
+  async health(): Promise<LogsHealth & { readonly isOutdated: boolean }> {
+    const confirm = (): Promise<boolean> =>
+      this.#confirmCatalog(abortedAfter(this.#clock, confirmMs)).then(
+        () => true,
+        () => false,
+      );
+    const isCurrent = Boolean(this.#system.opened?.member.leader) && !this.isFullFollower && (await confirm());
+    return { isOutdated: !isCurrent, ...(await healthOf(this.catalog.entries(), this.#nodes())) };
+  }
+
+  /** Number of logs with too few voters; `undefined` unless this node leads the catalog. */
+  get underReplicated(): number | undefined {
+    return this.#placer.underReplicated;
   }
 
   /** The risk of one log, as this node sees it. */
@@ -218,6 +258,7 @@ export class NodeLogs {
     this.#timer?.cancel();
     this.#placer.stop();
     this.#loads.stop();
+    this.catchUp.stop();
     this.sealer.stop();
     await this.replicas.close();
   }
@@ -235,14 +276,18 @@ export class NodeLogs {
     });
   }
 
+  /** After a linearizable read, this node's copy of the catalog is current. */
+  async #confirmCatalog(signal: AbortSignal): Promise<void> {
+    await this.#store.get(keys.log(defaultId), { signal });
+  }
+
   /** Catches up once, learns what the catalog knows about the nodes, and adds this one's zone. */
   #refresh(): void {
     if (this.#isRefreshing) return;
     this.#isRefreshing = true;
     const refresh = async (): Promise<void> => {
       await this.nodeRecords.refresh();
-      // After a linearizable read, this node's copy is current.
-      if (this.#isCatchingUp) await this.#store.get(keys.log(defaultId), { signal: this.#closed.signal });
+      if (this.#isCatchingUp) await this.#confirmCatalog(this.#closed.signal);
       this.#isCatchingUp = false;
       if (this.nodeRecords.zones.get(this.#node) === this.#zone) return;
       await this.nodeRecords.setZone(this.#node, this.#zone, this.#closed.signal);

@@ -13,8 +13,10 @@ const noDisk = 'none';
  */
 export class ReplicaRegister {
   readonly #store: SystemStore;
+  readonly #beforeLoss: (() => Promise<void>) | undefined;
 
-  constructor({ store }: { readonly store: SystemStore }) {
+  constructor({ store, beforeLoss }: { readonly store: SystemStore; readonly beforeLoss?: () => Promise<void> }) {
+    this.#beforeLoss = beforeLoss;
     this.#store = store;
   }
 
@@ -41,6 +43,7 @@ export class ReplicaRegister {
    * later is an old copy. Otherwise the right disk may return.
    */
   async setLost(replica: CatalogReplica, { isDeleted }: { readonly isDeleted: boolean }): Promise<void> {
+    await this.#beforeLoss?.();
     await this.#change(replica, (found) =>
       found.state === 'left' ? found : { ...found, state: 'lost', ...(isDeleted && { disk: noDisk }) },
     );

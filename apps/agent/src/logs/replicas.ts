@@ -1,12 +1,12 @@
 import { setMaxListeners } from 'node:events';
 import { KvError } from '@commitlog/kv';
 import { AppendTurns, type ReplicatedLog, Reserve, type ServedLog } from '@commitlog/replicated-log';
-import { sleep, untilAborted } from '@commitlog/runtime';
+import { sleep } from '@commitlog/runtime';
 import { abortedAfter, handOver, handOverMsMax, leadsOthers } from '../cluster/hand-over.js';
 import { Wakeup } from '../cluster/wakeup.js';
 import type { SystemStore } from '../system/system-store.js';
 import { CarriedIndex } from './carried-index.js';
-import { entryOf, isForksOnly, isPlaced, keys, logsPerTurn, ownCopy, prefixes, readEntry } from './catalog-records.js';
+import { entryOf, isForksOnly, isPlaced, keys, logsPerTurn, ownCopy, readEntry } from './catalog-records.js';
 import type { Catalog, CatalogEntry, CatalogLog } from './catalog-types.js';
 import { HostedLog, type HostedLogComponents, type HostedLogInit } from './hosted-log.js';
 import type { LogChanges } from './log-changes.js';
@@ -18,7 +18,9 @@ export interface ReplicasComponents
     HostedLogComponents,
     'host' | 'files' | 'clock' | 'random' | 'logger' | 'metrics' | 'onProblem' | 'onLeader' | 'scrubPace' | 'store'
   > {
-  readonly catalog: Pick<Catalog, 'entries' | 'watch'>;
+  readonly catalog: Pick<Catalog, 'watch'>;
+  /** Awaited before the catalog learns that a replica of this node is lost. */
+  readonly beforeLoss?: () => Promise<void>;
   /** Told about each change of a log in the catalog. */
   readonly changes: Pick<LogChanges, 'ring'>;
   /** The log `default`, which every node has, and which this class neither opens nor closes. */
@@ -40,9 +42,6 @@ const sharedReserve = { name: 'RESERVE-OTHERS', bytes: 2 * 1024 * 1024, answerMs
 const watchAgainMs = 1000;
 const pruneEveryMs = 3_600_000;
 const closeForgottenEveryMs = 60_000;
-/** Number of logs that are confirmed at the same time. */
-const confirmingMax = 64;
-const confirmAgainMs = 100;
 /** If a new replica takes longer to open, the readers on this node read from the others. */
 const readersWaitMs = 500;
 
@@ -184,41 +183,6 @@ export class Replicas {
     const wakeup = new Wakeup({ clock });
     const transfers = await Promise.allSettled(shared.map((group) => handOver({ group, wakeup, clock, signal })));
     for (const transfer of transfers) if (transfer.status === 'rejected') throw transfer.reason;
-  }
-
-  /**
-   * Waits until the replicas on this node have everything that was committed at the time of the
-   * call. New replicas do not count while they learn their log.
-   *
-   * @throws the signal's reason, for example because a log has no quorum
-   */
-  async confirm(signal: AbortSignal): Promise<void> {
-    const { store, catalog, clock } = this.#with;
-    const { node } = this.#init;
-    setMaxListeners(0, signal);
-    // After a linearizable read, this node's copy of the catalog is current.
-    await store.range({ prefix: prefixes.logs, limit: 1, signal });
-    const wakeup = new Wakeup({ clock });
-    const limit = new TaskLimit(confirmingMax);
-    const confirm = async (log: CatalogLog): Promise<void> => {
-      for (;;) {
-        signal.throwIfAborted();
-        try {
-          const replica = await this.replicaOf(log);
-          return await untilAborted(replica?.confirm() ?? Promise.resolve(), signal);
-        } catch {
-          // The replica cannot be opened yet, or the log has no leader.
-          await wakeup.next(confirmAgainMs, signal);
-        }
-      }
-    };
-    const logs: CatalogLog[] = [];
-    for await (const { log, carrier, replicas } of catalog.entries()) {
-      const isVoting = replicas.some((own) => own.node === node && own.state === 'wanted' && !own.isJoining);
-      if (isVoting && carrier === undefined) logs.push(log);
-    }
-    // Only now, because nothing would handle an error of the first ones during the loop.
-    await Promise.all(logs.map((log) => limit.run(() => confirm(log))));
   }
 
   async close(): Promise<void> {

@@ -39,6 +39,8 @@ export interface MetricsComponents {
   readonly audit: AuditTrail | undefined;
   readonly isReady: () => boolean;
   readonly alarms: () => readonly Alarm[] | undefined;
+  /** Only the leader of the catalog knows it. */
+  readonly underReplicatedLogs: () => number | undefined;
   readonly traceViewers: () => number;
   /** The busiest logs of this node, and the others together. */
   readonly logs: () => readonly LogValues[];
@@ -95,6 +97,11 @@ export class Metrics {
       'commitlog_warnings',
       'Number of warnings of this node in `commitlog cluster status`.',
       () => components.alarms()?.filter(({ isWarning }) => isWarning).length,
+    );
+    this.#gauge(
+      'commitlog_under_replicated_logs',
+      'Number of logs with fewer voters than their settings and the members of the cluster allow.',
+      components.underReplicatedLogs,
     );
     this.#gauge('commitlog_trace_viewers', 'Number of open trace streams.', components.traceViewers);
     this.#gauge(

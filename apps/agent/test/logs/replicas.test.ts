@@ -1,13 +1,8 @@
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import { membersOf, nodeOf } from '@commitlog/raft';
-import { SimulatedClock } from '@commitlog/simulation';
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { keys, memberOf } from '../../src/logs/catalog-records.js';
-import type { CatalogEntry } from '../../src/logs/catalog-types.js';
 import { deleteDirectory } from '../../src/logs/delete-directory.js';
-import { Replicas } from '../../src/logs/replicas.js';
 import { LogNodes } from './log-nodes.js';
-import { defaultEntry } from './test-system.js';
 
 const wanted = (names: string): string[] => names.split('').map((name) => `${name} wanted`);
 
@@ -431,44 +426,4 @@ test('transfers the leadership of a log again if the first attempt has failed', 
   // Clients that still ask this node learn the new leader from it.
   expect(member.leader).not.toBeNull();
   await nodes.stop();
-});
-
-test('confirms when a restarted node has the records of all its logs', async () => {
-  const nodes = await LogNodes.open('confirm');
-  const logs = [await nodes.create('one'), await nodes.create('two'), await nodes.create('three')];
-  await nodes.cutPower('a');
-  for (const log of logs) await nodes.append(log, 'second');
-
-  const replicas = await nodes.start('a');
-  await nodes.system.result(replicas.confirm(new AbortController().signal));
-
-  expect(logs.map((log) => replicas.openReplicaOf(log)?.endOffset)).toEqual([2, 2, 2]);
-  await nodes.stop();
-});
-
-// Node.js ends the process after an error that nothing handles.
-test('handles all errors if a node stops while it reads the catalog', async () => {
-  const clock = new SimulatedClock();
-  const stop = new AbortController();
-  const { log } = defaultEntry;
-  async function* entries(): AsyncGenerator<CatalogEntry> {
-    yield { log, replicas: [{ log: log.id, id: 'disk', node: 'a', state: 'wanted' }] };
-    await nextTurn();
-    stop.abort(new Error('this node stops'));
-    // A large catalog is read with pauses.
-    await nextTurn();
-    clock.advance(1);
-    await nextTurn();
-  }
-  const withoutLeader = { confirm: () => new Promise<never>(() => {}) };
-  const components = { clock, store: { range: async () => undefined }, catalog: { entries } };
-  const replicas = new Replicas(
-    { node: 'a' } as never,
-    { ...components, defaultLog: { id: log.id, log: withoutLeader } } as never,
-  );
-  const unhandled = vi.fn<() => void>();
-  process.once('unhandledRejection', unhandled);
-  await expect(replicas.confirm(stop.signal)).rejects.toThrow('this node stops');
-  process.off('unhandledRejection', unhandled);
-  expect(unhandled).not.toHaveBeenCalled();
 });

@@ -14,6 +14,7 @@ const starting: MetricsComponents = {
   audit: undefined,
   isReady: () => false,
   alarms: () => undefined,
+  underReplicatedLogs: () => undefined,
   traceViewers: () => 0,
   logs: () => [],
   groupLags: async () => [],
