@@ -71,4 +71,5 @@ export {
   storedCopy,
   storedExtent,
 } from './stored-log.js';
+export { continueAlone, type SurvivingEnds, type SurvivorSettings } from './survivor.js';
 export { mayContain } from './term-runs.js';

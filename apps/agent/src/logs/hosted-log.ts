@@ -13,6 +13,7 @@ import {
 import type { Clock, Files, Random, Timer } from '@commitlog/runtime';
 import type { Logger } from '../observability/logger.js';
 import type { Metrics } from '../observability/metrics.js';
+import { continuedLog } from '../recovery/continuation.js';
 import type { SystemStore } from '../system/system-store.js';
 import { Arrival, type ArrivalComponents, outdatedCopy } from './arrival.js';
 import type { CarriedIndex } from './carried-index.js';
@@ -206,6 +207,9 @@ export class HostedLog {
   async #pass(): Promise<void> {
     if (this.#isClosed) return;
     if (this.#open?.log.member.state === 'failed') await this.#close();
+    const { recovery, group } = this.#entry.log;
+    // A recovery ends the old group. Only its survivor is opened again.
+    if (recovery !== undefined && this.#open !== undefined && this.#open.log.member.id !== group) await this.#close();
     if (this.#open !== undefined && (await this.#isForgotten(this.#open.replica))) await this.#close();
     for (const replica of this.#own) if (replica.state === 'left') await this.#delete(replica);
     // A replica with data first: of several replicas of a group, a node can open only one.
@@ -249,7 +253,7 @@ export class HostedLog {
   async #start(replica: CatalogReplica, isNew: boolean): Promise<void> {
     const { register, currentEntry, clock, random, logger, metrics } = this.#with;
     const { node, disk, dir, settings, smallBytesMax = 0 } = this.#init;
-    const log = await this.#arrival.logOf(replica, this.#entry.log);
+    const log = await this.#logOf(replica, isNew);
     const founders = log.founders?.includes(memberOf(replica)) === true ? log.founders : undefined;
     const isCopied = isNew && log.carrier !== undefined;
     if (isNew) await this.#deleteLeftovers(replica);
@@ -305,6 +309,16 @@ export class HostedLog {
     departures?.checkAll();
     // The others need not wait for an election timeout.
     if (isNew && founders?.[0] === memberOf(replica)) replicated.found();
+  }
+
+  /** The log with the Raft group to which a replica belongs. Moves and recoveries change that. */
+  async #logOf(replica: CatalogReplica, isNew: boolean): Promise<CatalogLog> {
+    const seen = await this.#arrival.logOf(replica, this.#entry.log);
+    if (isNew) return seen;
+    const { node, settings: shared } = this.#init;
+    const place = { node, dir: this.#directoryOf(replica), storageId: replica.id };
+    const settings = { ...replicaSettings(seen, shared, this.#with.carried), ...place };
+    return await continuedLog({ seen, replica, settings }, this.#with);
   }
 
   /** This node's copy of the catalog may have a limit that was lifted long ago. */

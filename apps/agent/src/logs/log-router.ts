@@ -388,10 +388,11 @@ export class LogRouter {
     }
   }
 
-  async #located({ log, replicas }: CatalogEntry, logs: Logs): Promise<LocatedLog> {
+  async #located(entry: CatalogEntry, logs: Logs): Promise<LocatedLog> {
+    const { log, replicas } = entry;
     // If a replica cannot be opened, this node logs the reason, and the others answer.
     const replica = log.state === 'created' ? undefined : await logs.replicas.replicaOf(log).catch(() => undefined);
-    return { log, replica, nodes: this.#othersOf(replicas) };
+    return { log, replica: replica && isFenced(replica, entry) ? undefined : replica, nodes: this.#othersOf(replicas) };
   }
 
   /** The other nodes that store a log. */
@@ -440,6 +441,12 @@ export class LogRouter {
 /** Whether a log leaves a shared group, or may have just arrived in its own. */
 function isOnTheMove({ log, replica }: LocatedLog): boolean {
   return replica !== undefined && (replica.isMoving || (log.founders?.length === 0 && replica.member.leader === null));
+}
+
+/** Whether a recovery has ended the group of a replica. This node is about to close it. */
+function isFenced({ member }: ServedLog, { log, carrier }: CatalogEntry): boolean {
+  const owner = carrier ?? log;
+  return owner.recovery !== undefined && member.id !== owner.group && member.id !== log.group;
 }
 
 function unstored(name: string): ApiError {
