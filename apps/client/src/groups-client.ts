@@ -108,6 +108,7 @@ function logOf({
   lag,
   lagMs,
   skipped,
+  resetEpoch,
 }: groupsV1.GroupLog): GroupLogDescription {
   return {
     ...{ log, logId, ...(memberId !== '' && { memberId }), cursor: Number(cursor) },
@@ -115,5 +116,6 @@ function logOf({
     ...(lag !== undefined && { lag: Number(lag) }),
     ...(lagMs !== undefined && { lagMs: Number(lagMs) }),
     skipped: Number(skipped),
+    ...(resetEpoch !== undefined && { resetEpoch }),
   };
 }

@@ -44,6 +44,8 @@ export interface GroupLogDescription {
   readonly lagMs?: number;
   /** Number of records that retention removed before the group has processed them. */
   readonly skipped: number;
+  /** Rises with each reset of the cursor. Absent from servers of earlier releases. */
+  readonly resetEpoch?: number;
 }
 
 /** A group with its members and logs. */

@@ -99,6 +99,7 @@ export class GroupAdministration {
           ...{ log: log.name, logId: log.id, memberId: owners.get(log.id) ?? '' },
           cursor: BigInt(stored!.cursor),
           skipped: BigInt(stored!.skipped + stored!.skippedBefore),
+          resetEpoch: stored!.resetEpoch,
           ...(await this.#lagOf(log, stored!.cursor, nowMs)),
         })),
       ),

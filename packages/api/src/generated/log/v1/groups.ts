@@ -251,6 +251,8 @@ export interface GroupLog {
     | undefined;
   /** Number of records that retention removed before the group has processed them. */
   skipped: bigint;
+  /** As in AssignedLog. Absent from servers of earlier releases. */
+  resetEpoch?: number | undefined;
 }
 
 export interface ResetGroupRequest {
@@ -1884,6 +1886,7 @@ function createBaseGroupLog(): GroupLog {
     lag: undefined,
     lagMs: undefined,
     skipped: 0n,
+    resetEpoch: undefined,
   };
 }
 
@@ -1927,6 +1930,9 @@ export const GroupLog: MessageFns<GroupLog> = {
         throw new globalThis.Error("value provided for field message.skipped of type uint64 too large");
       }
       writer.uint32(136).uint64(message.skipped);
+    }
+    if (message.resetEpoch !== undefined) {
+      writer.uint32(144).uint32(message.resetEpoch);
     }
     return writer;
   },
@@ -2008,6 +2014,14 @@ export const GroupLog: MessageFns<GroupLog> = {
             message.skipped = reader.uint64() as bigint;
             continue;
           }
+          case 18: {
+            if (tag !== 144) {
+              break;
+            }
+
+            message.resetEpoch = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2035,6 +2049,7 @@ export const GroupLog: MessageFns<GroupLog> = {
     message.lag = (object.lag !== undefined && object.lag !== null) ? BigInt(object.lag) : undefined;
     message.lagMs = (object.lagMs !== undefined && object.lagMs !== null) ? BigInt(object.lagMs) : undefined;
     message.skipped = (object.skipped !== undefined && object.skipped !== null) ? BigInt(object.skipped) : 0n;
+    message.resetEpoch = object.resetEpoch ?? undefined;
     return message;
   },
 };
