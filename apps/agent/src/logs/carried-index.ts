@@ -6,6 +6,8 @@ import type { CatalogLog } from './catalog-types.js';
 /** The logs that are in the Raft group of a carrier, as this node has last seen them. */
 export class CarriedIndex {
   readonly #logs: Map<string, CatalogLog> = new Map();
+  /** Those that are not deleted, which can be far fewer. */
+  readonly #active: Map<string, CatalogLog> = new Map();
 
   get(id: string): CatalogLog | undefined {
     return this.#logs.get(id);
@@ -16,7 +18,13 @@ export class CarriedIndex {
     for (const log of this.#logs.values()) if (log.carrier === carrier) yield log;
   }
 
+  /** The same without deleted logs. */
+  activeOf(carrier: string): readonly CatalogLog[] {
+    return [...this.#active.values()].filter((log) => log.carrier === carrier);
+  }
+
   forget(id: string): void {
+    this.#active.delete(id);
     this.#logs.delete(id);
   }
 
@@ -38,6 +46,8 @@ export class CarriedIndex {
     const before = this.#logs.get(log.id);
     if (log.carrier === undefined) this.#logs.delete(log.id);
     else this.#logs.set(log.id, log);
+    if (log.carrier !== undefined && log.state === 'active') this.#active.set(log.id, log);
+    else this.#active.delete(log.id);
     return log.carrier ?? before?.carrier;
   }
 }

@@ -7,7 +7,7 @@ import type { Logger } from '../observability/logger.js';
 import type { SystemStore } from '../system/system-store.js';
 import { canShare } from './activation.js';
 import type { CarriedIndex } from './carried-index.js';
-import { encodeLog, keys, memberOf, putReplica, readEntry, type StoredEntry } from './catalog-records.js';
+import { encodeLog, entryChange, keys, memberOf, putReplica, readEntry, type StoredEntry } from './catalog-records.js';
 import type { CatalogLog, CatalogReplica } from './catalog-types.js';
 
 export interface DeparturesInit {
@@ -31,6 +31,8 @@ export interface DeparturesComponents {
 const partsMax = 256;
 /** Number of logs that move out of a group at the same time. */
 const movingMax = 4;
+/** Number of logs that are purged or released at the same time. */
+const purgingMax = 64;
 const checkAfterMs = 50;
 const checkAgainMs = 500;
 const sweepEveryMs = 3_600_000;
@@ -46,6 +48,8 @@ export class Departures {
   readonly #due: Set<string> = new Set();
   /** The logs that have founders. */
   readonly #moving: Set<string> = new Set();
+  /** The released logs whose records must leave the files, each with the entry that removed them. */
+  readonly #erasing: Map<string, number> = new Map();
   #timer: Timer | undefined;
   #sweeper: Timer | undefined;
   #isStopped = false;
@@ -67,6 +71,7 @@ export class Departures {
   checkAll(): void {
     const { log, carried } = this.#with;
     this.#moving.clear();
+    this.#erasing.clear();
     if (!this.#isActive) return;
     for (const { id } of carried.of(this.#init.carrier)) this.check(id);
     for (const id of log.frozenLogs()) this.check(id);
@@ -90,13 +95,18 @@ export class Departures {
     const due = [...this.#due];
     const unfinished: string[] = [];
     this.#due.clear();
+    const steps: Promise<void>[] = [];
     for (const id of due) {
       if (!this.#isActive || !this.#needsStep(id)) continue;
       unfinished.push(id);
-      await this.#step(id).catch((error: unknown) => {
+      const step = this.#step(id).catch((error: unknown) => {
         this.#with.logger.debug({ error, log: id }, 'could not take a log out of a shared group: trying again');
       });
+      // Moves begin one by one, because their number is limited.
+      if ((this.#with.carried.get(id)?.state ?? 'purged') !== 'purged') await step;
+      else if (steps.push(step) === purgingMax) await Promise.all(steps.splice(0));
     }
+    await Promise.all(steps);
     this.#timer = undefined;
     if (!this.#isActive) return;
     const hasNews = this.#due.size > 0;
@@ -107,9 +117,10 @@ export class Departures {
   /** As far as this node's copy of the catalog tells. */
   #needsStep(id: string): boolean {
     const known = this.#with.carried.get(id);
-    if (known?.founders !== undefined) this.#moving.add(id);
+    if (known?.founders !== undefined && known.state !== 'purged') this.#moving.add(id);
     if (known !== undefined) return known.state === 'purged' || this.#moving.has(id) || this.#mustMove(known);
     this.#moving.delete(id);
+    this.#erasing.delete(id);
     const { log } = this.#with;
     // Asking for a log that was removed would create it.
     if (log.carriedSize(id) === undefined) return false;
@@ -124,6 +135,8 @@ export class Departures {
 
   async #step(id: string): Promise<void> {
     const { log: group, carried, store } = this.#with;
+    const removal = this.#erasing.get(id);
+    if (removal !== undefined && !group.eraseRemoved(removal)) return;
     const known = await readEntry(store, id, { isCurrent: false });
     if (known?.log.carrier !== undefined && known.log.state !== 'purged' && !this.#needsFounders(known)) return;
     const stored = await readEntry(store, id, { isCurrent: true });
@@ -131,11 +144,19 @@ export class Departures {
     if (stored?.log.carrier === undefined) return await group.carried(id).release();
     if (stored.log.state === 'purged') {
       await group.carried(id).freeze();
+      // The catalog names the carrier until the records are erased, so that any leader continues.
+      if (stored.log.isUrgent && removal === undefined) return await this.#beginErasing(id);
       const { carrier: _, ...log } = stored.log;
       await this.#change(stored, [{ kind: 'put', key: keys.log(id), value: encodeLog(log) }]);
     } else if (this.#needsFounders(stored)) {
       await this.#chooseFounders(stored);
     }
+  }
+
+  async #beginErasing(id: string): Promise<void> {
+    const { log: group } = this.#with;
+    await group.carried(id).release();
+    if (group.carried(id).isReleased) this.#erasing.set(id, group.lastRemoval);
   }
 
   /** A move begins again if a founder has lost its data, or other nodes have the log now. */
@@ -173,12 +194,8 @@ export class Departures {
   }
 
   /** @returns whether the log and its replicas were still the same */
-  async #change({ log, revision, replicas }: StoredEntry, operations: readonly Operation[]): Promise<boolean> {
-    const conditions = [
-      { key: keys.log(log.id), modRevision: revision },
-      ...replicas.map(({ replica, revision: modRevision }) => ({ key: keys.replica(replica), modRevision })),
-    ];
-    return (await this.#with.store.transact({ if: conditions, do: operations })).succeeded;
+  async #change(stored: StoredEntry, operations: readonly Operation[]): Promise<boolean> {
+    return (await this.#with.store.transact(entryChange(stored, operations))).succeeded;
   }
 
   #sweepLater(): void {

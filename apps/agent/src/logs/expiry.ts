@@ -30,8 +30,6 @@ export class Expiry {
   async check(entries: Iterable<CatalogEntry>): Promise<void> {
     const over: string[] = [];
     for (const { log } of entries) {
-      // A log that is undeleted gets its whole time again.
-      if (log.state === 'deleted') this.#with.uses.forget(log.id);
       if (log.stream === undefined || !this.#isOver(log)) continue;
       over.push(log.id);
       if (over.length === deletedMax) break;
