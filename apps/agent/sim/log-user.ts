@@ -13,6 +13,7 @@ import { describe, type NoAnswer, type World } from '@commitlog/simulation/clust
 import { CatalogError } from '../src/logs/catalog-error.js';
 import { readEntry } from '../src/logs/catalog-records.js';
 import type { Catalog, CatalogLog } from '../src/logs/catalog-types.js';
+import { checkDeleted } from './deleted-log.js';
 import type { KnownLog } from './known-log.js';
 import type { SimulatedNode } from './node.js';
 import type { NodeService } from './node-service.js';
@@ -60,6 +61,8 @@ export class LogUser {
   readonly #others: string[] = [];
   /** Set while the log is certainly deleted. Each deletion has another object. */
   #deletion: object | undefined;
+  /** Whether an answer has promised that the last deletion is sealed. */
+  #isSealed = false;
   #isDoubtful = false;
   #isOver = false;
 
@@ -158,15 +161,19 @@ export class LogUser {
 
   /** The clients begin afterwards. So all records must stay, also if a node keeps the limit. */
   async #liftLimit(): Promise<void> {
-    const { world, sometimes, cutFromCatalog } = this.#with;
+    const { world, sometimes } = this.#with;
     await world.pause(liftedWithinMs);
-    const leader = this.log.members.find(({ isLeader }) => isLeader);
-    if (leader !== undefined && this.log.world.random.chance(0.5)) cutFromCatalog(leader.node);
+    this.#maybeCutLeader();
     await this.#make(
       (found) => found?.settings.retention.maxAgeMs === undefined,
       (catalog) => catalog.change(this.log.name, { retention: {} }),
     );
     sometimes.reached('a limit of retention was lifted');
+  }
+
+  #maybeCutLeader(): void {
+    const leader = this.log.members.find(({ isLeader }) => isLeader);
+    if (leader !== undefined && this.log.world.random.chance(0.5)) this.#with.cutFromCatalog(leader.node);
   }
 
   async #change(): Promise<void> {
@@ -190,24 +197,40 @@ export class LogUser {
     const { log } = this;
     log.deletedMs = log.world.clock.wallMs();
     log.expected = 'deleted';
+    this.#isSealed = false;
+    this.#maybeCutLeader();
     await this.#make(
       (found) => found === undefined || found.state === 'deleted' || found.state === 'purged',
-      (catalog) => catalog.delete(log.name),
+      async (catalog) => {
+        const { isSealPending = false } = await catalog.delete(log.name);
+        if (isSealPending) this.#with.sometimes.reached('a log was deleted without its seal');
+        this.#isSealed = !isSealPending;
+      },
     );
     this.#deletion = {};
+    this.#checkSealed(log.name);
     this.#with.sometimes.reached('a log was deleted');
     if (log.world.random.chance(0.3)) await this.#takeName();
+  }
+
+  /** Runs in the background, so that the next change can follow at once. */
+  #checkSealed(name: string): void {
+    const deletion = this.#deletion;
+    if (this.#isSealed) void checkDeleted(this.log, name, this.#with.nodes(), () => this.#deletion === deletion);
   }
 
   /** Another log gets the name, so that this one comes back under another name. */
   async #takeName(): Promise<void> {
     const { name } = this.log;
-    for (;;) {
-      const answer = await this.#ask(({ logs }) => logs.catalog.create(name, {}));
+    for (let isForced = false; ; ) {
+      const answer = await this.#ask(({ logs }) => logs.catalog.create(name, {}, {}, { isForced }));
       if (typeof answer === 'object' && 'id' in answer) {
         this.#others.push(answer.id);
+        this.#isSealed ||= !isForced;
+        this.#checkSealed(name);
         return await this.#trimOther();
       }
+      if (answer instanceof CatalogError && answer.code === 'unsealed') isForced ||= this.log.world.random.chance(0.5);
       await this.#with.world.wait(200);
     }
   }
@@ -241,6 +264,7 @@ export class LogUser {
       return;
     }
     this.#with.sometimes.reached(`a log was undeleted${found.name === log.name ? '' : ' under another name'}`);
+    if (found.name !== log.name) this.#checkSealed(log.name);
     log.name = found.name;
     log.expected = 'kept';
   }

@@ -22,6 +22,7 @@ export const states: readonly string[] = [
   'a log got another number of replicas',
   'a limit of retention was lifted',
   'a log was deleted',
+  'a log was deleted without its seal',
   'a log was undeleted',
   'a log was undeleted under another name',
   'a deleted log was purged',

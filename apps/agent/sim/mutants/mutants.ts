@@ -271,6 +271,39 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
+    name: 'append-past-the-seal',
+    trap: 'a leader that is cut off from the catalog accepts appends to a deleted log',
+    patches: [
+      {
+        file: 'apps/agent/src/logs/log-router.ts',
+        find: 'if (isSealed(log, expectedMetadata))',
+        replace: 'if (false)',
+      },
+    ],
+  },
+  {
+    name: 'read-past-the-seal',
+    trap: 'a node that is cut off from the catalog answers a linearizable read from a deleted log',
+    patches: [
+      {
+        file: 'apps/agent/src/logs/name-watch.ts',
+        find: 'if (isSealed(log, replica.metadata))',
+        replace: 'if (false)',
+      },
+    ],
+  },
+  {
+    name: 'answered-before-the-seal',
+    trap: 'a deletion is answered at once, and the leader of the catalog seals the log later',
+    patches: [
+      {
+        file: 'apps/agent/src/logs/catalog.ts',
+        find: 'seal === undefined || (await this.#with.completeSeal?.(seal))',
+        replace: 'true',
+      },
+    ],
+  },
+  {
     name: 'slept-through-a-restart',
     trap: "a follower sleeps through the restart of its leader's node, and waits for a leader without end",
     patches: [
