@@ -47,8 +47,8 @@ export function createFastifyGateway(settings: GatewaySettings, components: Gate
     const timer = clock.after(requestMsMax, () => request.destroy(new Error('timed out')));
     // After a reset with NO_ERROR, Node.js 20 would wait without end to send the response.
     // If the whole response is already queued, there is no event, and only the timer ends it.
-    // Node.js also emits the event just before it resets a stream itself. If the stream is destroyed
-    // at that moment, the reset is lost, and Node.js queues empty frames until it has no memory left.
+    // Node.js also emits the event just before it resets a stream itself. Destroying the stream at
+    // that moment drops the reset, and Node.js queues empty frames until it has no memory left.
     request.once('aborted', () => process.nextTick(() => request.destroy()));
     request.once('close', () => timer.cancel());
   });
