@@ -36,6 +36,8 @@ export const protocolNumbers = {
   shortFrames: 11,
   /** Deleted logs that are sealed in their Raft group. */
   seals: 12,
+  /** Deleted logs that are erased on request. */
+  purges: 12,
   /** Nodes that recognise an older copy of a data directory. */
   olderCopies: 12,
   /** Checksums of replicas, and stopped logs that continue from one replica. */

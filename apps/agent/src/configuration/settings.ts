@@ -206,7 +206,7 @@ export const settings: Settings = {
   },
   'retention.max-bytes': {
     kind: bytes(2 ** 20, 1024 * tebibyte),
-    what: 'size of the log "default" above which its oldest segments are deleted; unlimited if not set',
+    what: 'size of the log "default" above which its oldest records are deleted; unlimited if not set',
   },
   'retention.max-age': {
     kind: duration(1000, 36_600 * day),

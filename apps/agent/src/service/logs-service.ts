@@ -143,7 +143,7 @@ export class LogsService implements Handlers<typeof logsV1.LogsDefinition> {
       throw new ApiError('INVALID_REQUEST', message, { metadata: { field: 'log_id' } });
     }
     // An older node would leave the records of a small log in the shared files.
-    if (this.#with.protocol() < protocolNumbers.seals) throw needsUpgrade('purges of deleted logs');
+    if (this.#with.protocol() < protocolNumbers.purges) throw needsUpgrade('purges of deleted logs');
     return { log: described(await withCatalog(() => this.#catalog.purge({ id, name }, { signal }), name)) };
   }
 
