@@ -6,11 +6,12 @@ import {
   logsV1,
   logV1,
   manyLogsV1,
+  replicasV1,
   type ServerInit,
   type ServiceDefinition,
   tracing,
 } from '@commitlog/api';
-import { membershipV1, raftV1, requestsV1, systemV1 } from '@commitlog/api/peer';
+import { inspectionV1, membershipV1, raftV1, requestsV1, systemV1 } from '@commitlog/api/peer';
 import type { Address, Clock, Datagrams, Files, Random } from '@commitlog/runtime';
 import { Closing } from './closing.js';
 import { Alarms } from './cluster/alarms.js';
@@ -332,6 +333,8 @@ export class Agent {
     serve(logsV1.LogsDefinition, (node) => node.logsService);
     serve(groupsV1.GroupsDefinition, (node) => node.groupsService);
     serve(adminV1.AdminServiceDefinition, (node) => node.adminService);
+    serve(replicasV1.ReplicasServiceDefinition, (node) => node.replicasService);
+    serve(inspectionV1.InspectionServiceDefinition, (node) => node.inspectionService);
     serve(raftV1.RaftServiceDefinition, (node) => node.raftService);
     server.serveFrames((frames, principal) => this.#node?.raftFrames(frames, principal) ?? Promise.reject(notOpen()));
     serve(systemV1.SystemServiceDefinition, (node) => node.systemService);
@@ -348,7 +351,7 @@ export class Agent {
   }
 
   /** Serves clients outside the nodes' network. There are no services for nodes. */
-  async #serveOutside({ external }: ClusterNode, metrics: Metrics): Promise<void> {
+  async #serveOutside({ external, replicasService }: ClusterNode, metrics: Metrics): Promise<void> {
     const { 'external.listen': listen } = this.#configuration;
     if (listen === undefined) return;
     const limits = sharedLimitsOf(this.#descriptorsMax).outside;
@@ -358,6 +361,7 @@ export class Agent {
     server.serve(logsV1.LogsDefinition, external.logsService);
     server.serve(groupsV1.GroupsDefinition, external.groupsService);
     server.serve(adminV1.AdminServiceDefinition, external.adminService);
+    server.serve(replicasV1.ReplicasServiceDefinition, replicasService);
     await server.start();
     this.#external = server;
     this.#closing.add('the server for clients outside', () => server.stop());

@@ -1,6 +1,15 @@
-import { adminV1, type CallContext, type groupsV1, type Handlers, type logsV1, type manyLogsV1 } from '@commitlog/api';
+import {
+  adminV1,
+  type CallContext,
+  type groupsV1,
+  type Handlers,
+  type logsV1,
+  type manyLogsV1,
+  type replicasV1,
+} from '@commitlog/api';
 import {
   type FramesHandler,
+  type inspectionV1,
   type membershipV1,
   protocolNumbers,
   type raftV1,
@@ -30,6 +39,7 @@ import { type ClientServices, clientServices, routerWith } from './service/clien
 import { ClusterView } from './service/cluster-view.js';
 import { toApiError } from './service/errors.js';
 import { membershipService } from './service/membership-service.js';
+import { inspectionService, replicasService } from './service/replicas-service.js';
 import { requestService } from './service/request-service.js';
 import type { RoutedLogService } from './service/routed-log-service.js';
 import type { SystemGroup } from './system/system-group.js';
@@ -44,6 +54,7 @@ export class ClusterNode implements ClientServices {
   readonly logsService: Handlers<typeof logsV1.LogsDefinition>;
   readonly groupsService: Handlers<typeof groupsV1.GroupsDefinition>;
   readonly adminService: Handlers<typeof adminV1.AdminServiceDefinition>;
+  readonly replicasService: Handlers<typeof replicasV1.ReplicasServiceDefinition>;
   /** For clients outside the nodes' network. */
   readonly external: ClientServices;
   readonly raftService: Handlers<typeof raftV1.RaftServiceDefinition>;
@@ -51,6 +62,7 @@ export class ClusterNode implements ClientServices {
   readonly membershipService: Handlers<typeof membershipV1.MembershipServiceDefinition>;
   readonly systemService: Handlers<typeof systemV1.SystemServiceDefinition>;
   readonly requestService: Handlers<typeof requestsV1.RequestServiceDefinition>;
+  readonly inspectionService: Handlers<typeof inspectionV1.InspectionServiceDefinition>;
   /** The logs for HTTP clients. */
   readonly streams: ClusterStreams;
   readonly #parts: NodeParts;
@@ -151,6 +163,12 @@ export class ClusterNode implements ClientServices {
     this.raftFrames = (frames, principal) => transport.serveFrames(frames, principal);
     this.systemService = system.service;
     this.requestService = requestService(services.requests, logs.seals);
+    const inspector = inspectionService({ store: system.store, replicas: logs.replicas, clock });
+    this.inspectionService = inspector;
+    this.replicasService = replicasService({
+      ...{ ...ofServices, store: system.store, catalog: logs.catalog, inspector, logger },
+      isUp: (node) => node === nodeId || ['alive', 'suspect'].includes(gossip.member(node)?.status ?? ''),
+    });
     this.membershipService = membershipService({
       self,
       gossip: gossip.exchanges.gossip,

@@ -6,6 +6,7 @@ import { backupCommand } from './backup.js';
 import { benchCommands } from './bench.js';
 import { certCommands } from './cert.js';
 import { clusterCommands } from './cluster.js';
+import { clusterVerifyCommand } from './cluster-verify.js';
 import { completionCommands } from './completion.js';
 import { configCommands } from './config.js';
 import { consumeCommand, tailCommand } from './consume.js';
@@ -20,6 +21,7 @@ import { inspectCommand } from './inspect.js';
 import { keyringCommands } from './keyring.js';
 import { logInfoCommand, logTrimCommand } from './log-online.js';
 import { logPurgeCommand } from './log-purge.js';
+import { logRecoverCommand } from './log-recover.js';
 import { logsCommands } from './logs.js';
 import { produceCommand } from './produce.js';
 import { restoreCommand } from './restore.js';
@@ -40,7 +42,8 @@ export function addCommands(program: Command, invocation: Invocation): void {
   backupCommand(program, invocation);
   restoreCommand(program, invocation);
   benchCommands(program, invocation);
-  clusterCommands(program, invocation);
+  const cluster = clusterCommands(program, invocation);
+  clusterVerifyCommand(cluster, invocation);
   groupCommands(program, invocation);
   contextCommands(program, invocation);
   const log = program
@@ -51,6 +54,7 @@ export function addCommands(program: Command, invocation: Invocation): void {
   logPurgeCommand(log, invocation);
   logInfoCommand(log, invocation);
   logTrimCommand(log, invocation);
+  logRecoverCommand(log, invocation);
   inspectCommand(log, invocation);
   verifyCommand(log, invocation);
   certCommands(program, invocation);

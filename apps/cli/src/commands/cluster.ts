@@ -36,7 +36,7 @@ const drainEveryMs = 1000;
 /** Within this time, all nodes know that a node is drained, and give it no new logs. */
 const drainKnownMs = 3000;
 
-export function clusterCommands(parent: Command, invocation: Invocation): void {
+export function clusterCommands(parent: Command, invocation: Invocation): Command {
   const cluster = parent
     .command('cluster')
     .helpCommand(false)
@@ -138,6 +138,7 @@ Example:
         invocation.print({ json: { recordBytesMax }, text });
       }),
     );
+  return cluster;
 }
 
 /** Runs an operation with a connection to the cluster, and closes the connection. */

@@ -1,0 +1,115 @@
+import { replicasV1 } from '@commitlog/api';
+import { exitStatus } from '../errors.js';
+import type { Result } from '../invocation.js';
+import { count, range, size, some } from '../presentation/quantity.js';
+
+interface Difference {
+  readonly log: string;
+  readonly start: number;
+  /** The offset after the last record. */
+  readonly end: number;
+  readonly variants: readonly replicasV1.Variant[];
+}
+
+interface Omission {
+  /** `null`: unknown logs. */
+  readonly log: string | null;
+  /** `null`: all nodes. */
+  readonly node: string | null;
+  readonly start: number;
+  readonly reason: string;
+}
+
+/** Maximum number of logs that a line names. */
+const namesMax = 5;
+
+/** Collects the results of `cluster verify`. */
+export class VerifyReport {
+  #last = replicasV1.VerifyLogsResponse.fromPartial({});
+  readonly #differences: Difference[] = [];
+  readonly #omissions: Omission[] = [];
+  /** Logs with one replica. */
+  readonly #single: string[] = [];
+
+  add(response: replicasV1.VerifyLogsResponse): void {
+    if (!this.hasBegun && response.isCatalogUnconfirmed) this.#omitLogs('the newest logs: the catalog has no leader');
+    this.#last = response;
+    if (response.verified === undefined) return;
+    const { log, nodes, differences, omissions } = response.verified;
+    if (nodes.length === 1) this.#single.push(log);
+    for (const { startOffset, endOffset, variants } of differences) {
+      this.#differences.push({ log, start: Number(startOffset), end: Number(endOffset), variants });
+    }
+    for (const { node, startOffset, reason } of omissions) {
+      this.#omissions.push({ log, node: node || null, start: Number(startOffset), reason });
+    }
+  }
+
+  endEarly(reason: string): void {
+    const { logsTotal, logsDone } = this.#last;
+    this.#omitLogs(`${this.hasBegun ? some(logsTotal - logsDone, 'remaining log') : 'all logs'}: ${reason}`);
+  }
+
+  get hasBegun(): boolean {
+    return this.#last.logsTotal > 0;
+  }
+
+  get progress(): string {
+    const { logsDone, logsTotal, bytes } = this.#last;
+    return `comparing: ${count(logsDone)} of ${some(logsTotal, 'log')} done, ${size(Number(bytes))}`;
+  }
+
+  get status(): number {
+    if (this.#differences.length > 0) return exitStatus.negative;
+    return this.#omissions.length > 0 ? exitStatus.unreached : exitStatus.done;
+  }
+
+  get result(): Result {
+    const [logs, records, bytes] = [this.#last.logsDone, Number(this.#last.records), Number(this.#last.bytes)];
+    const [differences, notCompared] = [byLog(this.#differences), byLog(this.#omissions)];
+    const singleReplica = [...this.#single].sort();
+    const lines = [
+      ...differences.map(differenceLine),
+      ...omissionLines(notCompared),
+      ...(singleReplica.length > 0 ? [`only one replica, so nothing to compare: ${abridged(singleReplica)}`] : []),
+      `compared ${some(records, 'record')} (${size(bytes)}) in ${some(logs, 'log')}: ${this.#verdict}`,
+    ];
+    return { json: { logs, records, bytes, differences, notCompared, singleReplica }, text: `${lines.join('\n')}\n` };
+  }
+
+  get #verdict(): string {
+    const differing = new Set(this.#differences.map(({ log }) => log)).size;
+    if (differing > 0) return `the replicas of ${some(differing, 'log')} differ`;
+    return this.#omissions.length > 0 ? 'no differences, but the comparison is incomplete' : 'no differences';
+  }
+
+  #omitLogs(reason: string): void {
+    this.#omissions.push({ log: null, node: null, start: 0, reason });
+  }
+}
+
+function differenceLine({ log, start, end, variants }: Difference): string {
+  const sides = variants.map(({ nodes, isMissing }) => `${nodes.join(', ')}${isMissing ? ' (missing)' : ''}`);
+  return `different: ${log}, ${end - start === 1 ? 'offset' : 'offsets'} ${range(start, end - 1)}: ${sides.join(' versus ')}`;
+}
+
+/** One line for each node and reason: a node that is down concerns thousands of logs. */
+function omissionLines(omissions: readonly Omission[]): readonly string[] {
+  const logsByCause = new Map<string, string[]>();
+  for (const { log, node, start, reason } of omissions) {
+    const cause = `not compared${node === null ? '' : ` on ${node}`}: ${reason}`;
+    const logs = logsByCause.get(cause) ?? [];
+    if (log !== null) logs.push(start === 0 ? log : `${log} from offset ${count(start)}`);
+    logsByCause.set(cause, logs);
+  }
+  return Array.from(logsByCause, ([cause, logs]) => (logs.length === 0 ? cause : `${cause} (${abridged(logs)})`));
+}
+
+function abridged(names: readonly string[]): string {
+  const more = names.length - namesMax;
+  return `${names.slice(0, namesMax).join(', ')}${more > 0 ? ` and ${count(more)} more` : ''}`;
+}
+
+function byLog<T extends Pick<Omission, 'log'>>(findings: readonly T[]): readonly T[] {
+  return [...findings].sort((one, other) => (one.log ?? '').localeCompare(other.log ?? '', 'en'));
+}
