@@ -44,6 +44,7 @@ export { type CommandSurroundings, readConfiguration } from './configuration/rea
 export type { Configuration, Setting, SettingPath } from './configuration/settings.js';
 export { AgentError, type AgentErrorCode } from './errors.js';
 export type { GroupToRestore } from './groups/restored-cursors.js';
+export type { CopyChoice, ReplicaCopy } from './identity/copy-choice.js';
 export { type Identity, readIdentity } from './identity/data-directory.js';
 export {
   type LogToRestore,
@@ -53,7 +54,15 @@ export {
   type RestoreInit,
   restoreDataDirectory,
 } from './identity/restore-data-directory.js';
+export type { StoredNode } from './identity/stored-catalog.js';
 export { readStoredCluster, type StoredCluster, type StoredLog } from './identity/stored-cluster.js';
+export {
+  type ListedLog,
+  readStoredNodes,
+  type StoredCopies,
+  type StoredNodes,
+  type StoredNodesSettings,
+} from './identity/stored-nodes.js';
 export { type DamagedFile, verifyDataDirectory } from './identity/verify-data-directory.js';
 export { type AgentSettings, type CreateAgentOptions, createAgent } from './node/create-agent.js';
 export { createTestCluster, type TestCluster, type TestClusterInit } from './node/test-cluster.js';
