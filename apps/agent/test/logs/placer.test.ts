@@ -253,14 +253,14 @@ test('either undeletes a log as a whole or deletes its data', async () => {
     await system.pass(100);
     system.clock.advance(keepDeletedMs);
     const undeleted = async () => {
-      await turns(2 * seed);
+      await turns(8 * seed);
       return await catalog.undelete(id).then(
         () => 'undeleted',
         (error: { code: string }) => error.code,
       );
     };
     const purged = async () => {
-      await turns(12);
+      await turns(60);
       await placer.check();
     };
     const [outcome] = await system.result(Promise.all([undeleted(), purged()]));
