@@ -158,6 +158,7 @@ export class NodeService implements Service {
         ...{ ...shared, log, system, onLeader: () => wakeup.ring() },
         isSealing: () => true,
         metrics: { problem: () => {} },
+        quarantine: { has: () => false, add: (_, finding) => components.onFailed(new Error(finding)) },
         isUp: (other) => other === node || gossipOf(other)?.status === 'alive',
         isFull: (other) => isDiskFull(gossipOf(other)),
       },

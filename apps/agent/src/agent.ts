@@ -37,6 +37,7 @@ import { Metrics } from './observability/metrics.js';
 import { TraceStreams } from './observability/trace-streams.js';
 import { identify } from './peers/identify.js';
 import { KeyringFile } from './peers/keyring-file.js';
+import { Quarantine } from './quarantine/quarantine.js';
 import { type NodeSecurity, openSecurity } from './security/node-security.js';
 import { notOpen, openedLater } from './service/opened-later.js';
 
@@ -94,6 +95,7 @@ export class Agent {
   /** For clients outside the nodes' network. */
   #external: ApiServer | undefined;
   #node: ClusterNode | undefined;
+  #quarantine: Quarantine | undefined;
   #admin: HttpListener | undefined;
   #http: HttpGateway | undefined;
   #starting: Promise<void> | undefined;
@@ -107,7 +109,8 @@ export class Agent {
   }
 
   /**
-   * Resolves when this node serves requests. A new node waits until it can join a cluster.
+   * Resolves when this node serves requests. A new node waits until it can join a cluster, and a
+   * node in quarantine until an operator has decided.
    *
    * @throws AgentError, AuthError, LogError, RaftError, LockedError if it cannot start. Nothing is
    *   left running then
@@ -182,6 +185,7 @@ export class Agent {
 
   /** Why clients should use other nodes; `undefined` if they can use this one. */
   get #notReady(): string | undefined {
+    if (this.#quarantine?.obstacle !== undefined) return 'in quarantine';
     if (this.#phase !== 'serving') return this.#phase;
     if (this.#node?.isRemoved) return 'removed from the cluster';
     return this.#node?.hasCaughtUp ? undefined : 'catching up';
@@ -238,12 +242,16 @@ export class Agent {
 
     const directory = await DataDirectory.open(configuration['data-dir'], { files });
     this.#closing.add('the data directory', () => directory.close());
-    const identity =
-      knownIdentity(directory, { nodeId, clusterName: configuration['cluster-name'] }) ??
-      (await this.#settle(directory, metrics));
-    this.#node = await ClusterNode.open(configuration, identity, {
+    const known = knownIdentity(directory, { nodeId, clusterName: configuration['cluster-name'] });
+    if (known === undefined) await this.#settle(directory, metrics);
+    const quarantine = await Quarantine.open(directory, this.#with);
+    this.#quarantine = quarantine;
+    this.#closing.add('the quarantine', () => quarantine.close());
+    await quarantine.untilReleased(this.#abort.signal);
+    this.#node = await ClusterNode.open(configuration, {
       ...this.#with,
       directory,
+      quarantine,
       peers: this.#security.peers,
       tokens: this.#security.tokens,
       security: this.#security.security,
@@ -261,7 +269,7 @@ export class Agent {
     await this.#node.start({ port: this.#port, address: this.address, externalAddress: this.externalAddress });
     this.#requireGoingOn();
     await this.#serveStreams(this.#node, metrics);
-    const { clusterId, storageId } = identity;
+    const { clusterId, storageId } = this.#node.identity;
     this.#trace.start({ clusterId, nodeId, member: this.#node.log.member });
     this.#closing.add('the trace', () => this.#trace.close());
     this.#setServing(true);

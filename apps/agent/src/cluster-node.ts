@@ -32,8 +32,9 @@ import { RoutedPositions } from './groups/log-positions.js';
 import { ClusterStreams } from './http/cluster-streams.js';
 import { StreamUses } from './http/stream-uses.js';
 import type { Identity } from './identity/data-directory.js';
+import { openRepaired } from './identity/member-repair.js';
 import type { NodeLogs } from './logs/node-logs.js';
-import { type ClusterNodeComponents, logName, type NodeParts, openParts } from './node-parts.js';
+import { type ClusterNodeComponents, logName, type NodeParts, openParts, otherNodesOf } from './node-parts.js';
 import type { LogSample } from './observability/log-activity.js';
 import { type ClientServices, clientServices, routerWith } from './service/client-services.js';
 import { ClusterView } from './service/cluster-view.js';
@@ -172,6 +173,7 @@ export class ClusterNode implements ClientServices {
     this.membershipService = membershipService({
       self,
       gossip: gossip.exchanges.gossip,
+      onQuarantined: (node) => components.quarantine.generations.noteQuarantined(node),
       gossipKeys,
       remove: (node, signal) => this.#remove(node, signal),
       logger,
@@ -179,12 +181,8 @@ export class ClusterNode implements ClientServices {
   }
 
   /** Opens this node's log. The node takes part in the cluster after `start`. */
-  static async open(
-    configuration: Configuration,
-    identity: Identity,
-    components: ClusterNodeComponents,
-  ): Promise<ClusterNode> {
-    const parts = await openParts(configuration, identity, components);
+  static async open(configuration: Configuration, components: ClusterNodeComponents): Promise<ClusterNode> {
+    const parts = await openRepaired((identity) => openParts(configuration, identity, components), components);
     return new ClusterNode(configuration, parts, components);
   }
 
@@ -272,6 +270,8 @@ export class ClusterNode implements ClientServices {
   async start(addresses: NodeAddresses): Promise<void> {
     const { gossip, host, system, logs } = this.#parts;
     await gossip.start(addresses);
+    this.#parts.transport.contactFirst(otherNodesOf(this.log));
+    this.#with.quarantine.watch();
     host.start();
     this.#connections.start();
     this.#reconciler.start();
@@ -302,6 +302,7 @@ export class ClusterNode implements ClientServices {
     this.#groups.close();
     this.#uses.stop();
     this.#parts.forwarding.close();
+    await this.#parts.check.close();
     await gossip.stop();
     const others = await Promise.allSettled([logs.close(), system.close()]);
     const [main] = await Promise.allSettled([log.close()]);

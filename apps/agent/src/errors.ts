@@ -8,6 +8,8 @@ export type AgentErrorCode =
   | 'no-cluster'
   /** There is a cluster already, so no second one is created. */
   | 'bootstrap-refused'
+  /** The node's data is an older copy, or conflicts with that of the cluster. */
+  | 'quarantined'
   /** A setting contradicts what was found. */
   | 'settings'
   /** The agent was stopped during its start. */

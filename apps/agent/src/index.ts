@@ -68,3 +68,4 @@ export { type AgentSettings, type CreateAgentOptions, createAgent } from './node
 export { createTestCluster, type TestCluster, type TestClusterInit } from './node/test-cluster.js';
 export type { Logger } from './observability/logger.js';
 export { preflight } from './preflight.js';
+export { type DecidedFinding, decideQuarantine, type QuarantineAction, readQuarantine } from './quarantine/findings.js';

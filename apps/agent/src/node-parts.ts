@@ -1,7 +1,7 @@
 import type { Security } from '@commitlog/api';
 import { checkHandshake, type peerV1, protocolNumbers } from '@commitlog/api/peer';
 import type { Tokens } from '@commitlog/auth/server';
-import { memberId, type Problem, RaftHost } from '@commitlog/raft';
+import { memberId, membersOf, nodeOf, type Problem, RaftHost } from '@commitlog/raft';
 import { ReplicatedLog, ScrubPace, type ScrubProblem } from '@commitlog/replicated-log';
 import type { Clock, Datagrams, Files, Random } from '@commitlog/runtime';
 import type { Alarms } from './cluster/alarms.js';
@@ -17,11 +17,12 @@ import {
   reconcilerInit,
   sharedLogSettings,
 } from './cluster/group-settings.js';
-import { isDiskFull, Roster } from './cluster/roster.js';
+import { isDiskFull, Roster, type RosterComponents } from './cluster/roster.js';
 import { Wakeup } from './cluster/wakeup.js';
 import type { Configuration } from './configuration/settings.js';
 import { AgentError } from './errors.js';
-import type { DataDirectory, Identity } from './identity/data-directory.js';
+import { type DataDirectory, type Identity, storageIdIn } from './identity/data-directory.js';
+import { blame } from './identity/member-repair.js';
 import { NodeLogs } from './logs/node-logs.js';
 import type { Logger } from './observability/logger.js';
 import type { Metrics } from './observability/metrics.js';
@@ -32,6 +33,8 @@ import type { KeyringFile } from './peers/keyring-file.js';
 import type { PeerCredentials } from './peers/peer-credentials.js';
 import { GrpcTransport } from './peers/raft-transport.js';
 import { sealSender } from './peers/send-seal.js';
+import { CopyCheck } from './quarantine/copy-check.js';
+import type { Quarantine } from './quarantine/quarantine.js';
 import { GrpcSystemPeers } from './system/grpc-system-peers.js';
 import { SystemGroup } from './system/system-group.js';
 
@@ -44,6 +47,7 @@ export interface ClusterNodeComponents {
   readonly logger: Logger;
   readonly version: string;
   readonly directory: DataDirectory;
+  readonly quarantine: Quarantine;
   readonly peers: PeerCredentials;
   readonly tokens: Tokens;
   /** The access control of this node. */
@@ -66,6 +70,7 @@ export interface NodeParts {
   readonly prove: (node: string, address: string) => Promise<peerV1.Handshake>;
   readonly wakeup: Wakeup;
   readonly transport: GrpcTransport;
+  readonly check: CopyCheck;
   readonly forwarding: Forwarding;
   readonly host: RaftHost;
   readonly log: ReplicatedLog;
@@ -87,13 +92,13 @@ export async function openParts(
   identity: Identity,
   components: ClusterNodeComponents,
 ): Promise<NodeParts> {
-  const { clock, logger, peers, metrics, directory } = components;
+  const { clock, logger, peers, metrics, directory, quarantine } = components;
   let opened: ReplicatedLog | undefined;
   const agreedProtocol = (): number => decodeClusterState(opened?.metadata ?? '')?.protocol ?? 1;
   // The log of a new member is empty at first: then its data directory knows the number.
   const protocol = (): number => Math.max(agreedProtocol(), directory.identity?.protocol ?? 1);
   const self = memberHandshake(identity, protocol);
-  const member = memberId(identity.nodeId, identity.storageId);
+  const member = memberId(identity.nodeId, storageIdIn('default', identity));
   const wakeup = new Wakeup({ clock });
   const onNews = (): void => wakeup.ring();
   const gossip = new Gossip(configuration, identity, {
@@ -104,15 +109,27 @@ export async function openParts(
     onNews,
   });
   const prove = (node: string, target: string) => proved(node, target, self, peers);
-  const roster = new Roster(
-    { self: member },
-    {
-      ...{ prove, clock, logger },
-      gossip: () => gossip.members(),
-      gossipOf: (node) => gossip.member(node),
-      savedAddressOf: (node) => gossip.savedAddressOf(node),
+  const ofRoster: RosterComponents = {
+    ...{ prove, clock, logger },
+    gossip: () => gossip.members(),
+    gossipOf: (node) => gossip.member(node),
+    savedAddressOf: (node) => gossip.savedAddressOf(node),
+  };
+  const roster = new Roster({ self: member }, ofRoster);
+  const check: CopyCheck = new CopyCheck(identity, {
+    ...components,
+    isRemoved: (node) => decodeClusterState(log.metadata)?.removed.has(node) === true,
+    withdraw: () => {
+      transport.close();
+      const nodes = new Set([...otherNodesOf(log), ...gossip.members().map(({ name }) => name)]);
+      nodes.delete(identity.nodeId);
+      const told = [...nodes].map((node) => {
+        const address = roster.addressOf(node);
+        return address && proved(node, address, { ...self, isQuarantined: true }, peers);
+      });
+      return Promise.allSettled([host.stop(), ...told]);
     },
-  );
+  });
   const transport = new GrpcTransport(
     { self },
     {
@@ -120,6 +137,7 @@ export async function openParts(
       credentials: peers.ofAnyNode,
       isFramed: () => protocol() >= protocolNumbers.frames,
       allowsShortFrames: () => protocol() >= protocolNumbers.shortFrames,
+      check,
       clock,
       onBroken: (node, lane, error) => logger.debug({ node, lane, error }, 'a stream to a peer has failed'),
     },
@@ -134,7 +152,7 @@ export async function openParts(
   const isUnderstood = (): boolean => protocol() >= protocolNumbers.sleepingGroups;
   const host = new RaftHost(
     { tickMs: configuration['raft.heartbeat'] / 2, electionTimeoutMs: configuration['raft.election-timeout'] },
-    { transport, clock, onProblem, sleep: { random: components.random, isUnderstood } },
+    { transport, clock, onProblem, commits: quarantine.commits, sleep: { random: components.random, isUnderstood } },
   );
   const scrubPace = new ScrubPace();
   const log = await ReplicatedLog.open(defaultLogSettings(configuration, identity, directory.logPath(logName)), {
@@ -146,7 +164,8 @@ export async function openParts(
       wakeup.ring();
     },
     onProblem,
-  });
+    onFailed: (error) => check.failed('default', error),
+  }).catch(blame('default'));
   opened = log;
   if (log.member.self !== member) {
     await log.close();
@@ -164,11 +183,15 @@ export async function openParts(
     { identity, raft: raftSettings(configuration), reconciler: reconcilerInit(configuration, identity) },
     {
       ...components,
-      ...{ host, log, roster, wakeup, self, onProblem },
+      ...{ host, log, wakeup, self, onProblem },
+      roster: new Roster({ self: member, group: 'system' }, ofRoster),
+      onFailed: (error) => check.failed('system', error),
       zones: () => known?.nodeRecords.zones ?? new Map(),
       peers: new GrpcSystemPeers({ self, addressOf: (node) => roster.addressOf(node), credentials: peers.ofAnyNode }),
     },
-  ).catch(closeAndThrow);
+  )
+    .catch(blame('system'))
+    .catch(closeAndThrow);
   const { nodeId: node, storageId: disk } = identity;
   const founding = foundingState(configuration, identity);
   const forwarding = new Forwarding({
@@ -199,8 +222,15 @@ export async function openParts(
     },
   );
   known = logs;
+  components.alarms.watch(() => [...quarantine.alarms(), ...check.alarms()]);
   components.alarms.watch(() => logs.sealer.alarms);
-  return { identity, self, gossip, roster, wakeup, transport, forwarding, host, log, system, logs, prove };
+  return { identity, self, check, gossip, roster, wakeup, transport, forwarding, host, log, system, logs, prove };
+}
+
+/** The nodes of the other members of a log. */
+export function otherNodesOf({ member }: ReplicatedLog): readonly string[] {
+  const nodes = [...membersOf(member.status.configuration.configuration)].map(nodeOf);
+  return nodes.filter((node) => node !== nodeOf(member.self));
 }
 
 /** Makes a handshake with a node. Rejects if its certificate belongs to another node. */

@@ -114,6 +114,15 @@ export class Configurations {
   }
 }
 
+/**
+ * The newest members that a replica has stored, even if its log cannot be opened; `undefined` if
+ * they are unknown. They may not be committed.
+ */
+export async function storedConfiguration(directory: string, files: Files): Promise<Configuration | undefined> {
+  const content = await new SideFile(directory, 'CONFIGURATIONS', files).load();
+  return content && (JSON.parse(content.toString()) as Remembered[]).at(-1)?.configuration;
+}
+
 function rememberedOf({ index, term, data }: Entry): Remembered {
   return { index, term, configuration: decodeConfiguration(bufferOf(data).subarray(headerBytes)) };
 }

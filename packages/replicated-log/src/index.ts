@@ -20,6 +20,7 @@ export type { LogDescription } from './administration.js';
 export { AppendTurns } from './append-turns.js';
 export { BatchFormat, type BatchFormatComponents } from './batch-format.js';
 export type { CarriedLog, LogMoves } from './carried-log.js';
+export { storedConfiguration } from './configurations.js';
 export type {
   /** @deprecated use `DataSlice` */
   DataSlice as Batches,

@@ -8,7 +8,7 @@ import type { Logger } from '../observability/logger.js';
 import { GossipExchanges } from '../peers/gossip-exchanges.js';
 import { followsName, type GossipAddressInit, gossipAddress, type HostNames } from './gossip-address.js';
 import { NamedContacts } from './named-contacts.js';
-import { isDiskFull, isGone, rpcAddressOf, tagNames } from './roster.js';
+import { isDiskFull, isGone, rpcAddressOf, storageTags, tagNames } from './roster.js';
 
 export interface GossipComponents {
   readonly files: Files;
@@ -100,7 +100,7 @@ export class Gossip {
   async start({ port, address, externalAddress }: NodeAddresses): Promise<void> {
     const { listen, advertise, join, 'gossip.profile': profile, 'data-dir': directory } = this.#configuration;
     const place: GossipAddressInit = { listen, advertise, port };
-    const { clusterId: cluster, nodeId: name, storageId } = this.#identity;
+    const { clusterId: cluster, nodeId: name } = this.#identity;
     const { files, clock, random, datagrams, logger, hosts = noHosts } = this.#with;
     const keyring = this.#with.keyring ?? (this.#configuration['insecure-remote'] ? publicKeyring() : undefined);
     const { bind, told } = await gossipAddress(place, hosts);
@@ -113,7 +113,7 @@ export class Gossip {
         tags: {
           [tagNames.address]: address,
           ...(externalAddress !== undefined && { [tagNames.external]: externalAddress }),
-          [tagNames.storage]: storageId,
+          ...storageTags(this.#identity),
           [tagNames.protocol]: `${peerProtocol.max}`,
           // Present from the start, so that a change cannot exceed the size limit of the tags.
           [tagNames.full]: false,

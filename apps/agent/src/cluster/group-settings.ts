@@ -3,7 +3,7 @@ import { memberId } from '@commitlog/raft';
 import { batchBytesMaxFor, batchBytesMaxLargest, recordBytesMaxLargest } from '@commitlog/record';
 import type { ReplicatedLogSettings } from '@commitlog/replicated-log';
 import type { Configuration } from '../configuration/settings.js';
-import type { Identity } from '../identity/data-directory.js';
+import { type Identity, storageIdIn } from '../identity/data-directory.js';
 import type { LogSettings } from '../logs/catalog-types.js';
 import type { SharedLogSettings } from '../logs/hosted-log.js';
 import { type ClusterState, decodeClusterState } from './cluster-state.js';
@@ -37,7 +37,8 @@ export function defaultLogSettings(
   identity: Identity,
   dir: string,
 ): ReplicatedLogSettings {
-  const { nodeId, storageId, state } = identity;
+  const { nodeId, state } = identity;
+  const storageId = storageIdIn('default', identity);
   const { maxBytes, maxAgeMs } = defaultRetention(configuration);
   const founding = foundingState(configuration, identity);
   const common = commonSettings(configuration, identity);

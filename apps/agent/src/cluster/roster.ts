@@ -2,6 +2,7 @@ import type { Member as GossipMember } from '@commitlog/membership';
 import { type MemberId, memberId, nodeOf } from '@commitlog/raft';
 import type { Clock } from '@commitlog/runtime';
 import { address, addressText } from '../configuration/kinds.js';
+import { type NodeGroup, type StorageIds, storageIdIn } from '../identity/data-directory.js';
 import type { Logger } from '../observability/logger.js';
 import type { KnownNode } from '../voters/reconcile.js';
 
@@ -31,7 +32,7 @@ export interface RosterComponents {
    * Asks a node at its address which disk it runs on; rejects unless its certificate proves that it
    * is that node.
    */
-  readonly prove: (node: string, address: string) => Promise<{ readonly storageId: string }>;
+  readonly prove: (node: string, address: string) => Promise<StorageIds>;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -45,6 +46,7 @@ const warnEveryMs = 30_000;
  */
 export class Roster {
   readonly #self: string;
+  readonly #group: NodeGroup;
   readonly #with: RosterComponents;
   /** The result of the last handshake with each node, unless it has failed. */
   readonly #proved: Map<string, MemberId> = new Map();
@@ -54,9 +56,13 @@ export class Roster {
   /** When the log last reported each node that cannot prove its identity. */
   readonly #warnedMs: Map<string, number> = new Map();
 
-  constructor({ self }: { readonly self: MemberId }, components: RosterComponents) {
+  constructor(
+    { self, group = 'default' }: { readonly self: MemberId; readonly group?: NodeGroup },
+    components: RosterComponents,
+  ) {
     this.#with = components;
     this.#self = nodeOf(self);
+    this.#group = group;
   }
 
   /**
@@ -99,14 +105,15 @@ export class Roster {
     // These nodes get no handshake now, but may be alive again when `known` is called.
     for (const { name, status } of gossip()) if (status !== 'alive') this.#proved.delete(name);
     const unproved = gossip().filter((member) => {
-      if (member.status !== 'alive' || member.name === this.#self || current.has(announcedBy(member))) return false;
+      if (member.status !== 'alive' || member.name === this.#self || current.has(announcedBy(member, this.#group)))
+        return false;
       return !(removed.has(member.name) && this.#isProved(member));
     });
     await Promise.all(
       unproved.map(async (member) => {
         const { name } = member;
         try {
-          const { storageId } = await prove(name, rpcAddressOf(member));
+          const storageId = storageIdIn(this.#group, await prove(name, rpcAddressOf(member)));
           this.#warnedMs.delete(name);
           this.#proved.set(name, memberId(name, storageId));
         } catch (error) {
@@ -131,7 +138,7 @@ export class Roster {
     const current = new Set(members);
     const known = new Map<string, KnownNode>();
     for (const gossiped of this.#with.gossip()) {
-      const member = announcedBy(gossiped);
+      const member = announcedBy(gossiped, this.#group);
       if (!current.has(member) && !this.#isProved(gossiped)) continue;
       known.set(gossiped.name, { member, failedSinceMs: this.#failedSinceMs.get(gossiped.name) });
     }
@@ -155,7 +162,7 @@ export class Roster {
 
   /** Only living nodes get handshakes, so the proofs of others may be outdated. */
   #isProved(member: GossipMember): boolean {
-    return member.status === 'alive' && this.#proved.get(member.name) === announcedBy(member);
+    return member.status === 'alive' && this.#proved.get(member.name) === announcedBy(member, this.#group);
   }
 
   #watchFailures(): void {
@@ -172,8 +179,8 @@ export class Roster {
 }
 
 /** The member that a node claims to be. Not checked by `memberId`: gossip may contain any text. */
-function announcedBy(member: GossipMember): MemberId {
-  return `${member.name}@${storageHintOf(member)}` as MemberId;
+function announcedBy(member: GossipMember, group: NodeGroup): MemberId {
+  return `${member.name}@${storageHintOf(member, group)}` as MemberId;
 }
 
 /** Whether a node has failed or left, or gossip has not seen it. */
@@ -190,9 +197,21 @@ export function rpcAddressOf({ tags, address: found }: GossipMember): string {
   return typeof told === 'string' && address.safeParse(told).success ? told : addressText(found);
 }
 
-/** The disk that a node claims to run on; empty if it publishes none. */
-export function storageHintOf({ tags }: GossipMember): string {
-  return String(tags[tagNames.storage] ?? '');
+/** The tags for a node's disk. A member that was replaced has a tag with the name of its group. */
+export function storageTags({ storageId, defaultStorageId, systemStorageId }: StorageIds): Record<string, string> {
+  return {
+    [tagNames.storage]: storageId,
+    ...(defaultStorageId && { default: defaultStorageId }),
+    ...(systemStorageId && { system: systemStorageId }),
+  };
+}
+
+/**
+ * The storage id that a node claims for its member of a group or, without a group, for its disk.
+ * Empty if it publishes none.
+ */
+export function storageHintOf({ tags }: GossipMember, group?: NodeGroup): string {
+  return String((group && tags[group]) ?? tags[tagNames.storage] ?? '');
 }
 
 /** Whether a node reports a full disk. Older releases never do. */

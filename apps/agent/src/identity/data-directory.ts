@@ -11,6 +11,17 @@ export function newId(random: Random): string {
   return Buffer.from(random.bytes(16)).toString('hex');
 }
 
+/** The Raft groups in which every node has a member. */
+export type NodeGroup = 'default' | 'system';
+
+/** The storage ids of a node's disk and members. */
+export type StorageIds = Pick<Identity, 'storageId' | 'defaultStorageId' | 'systemStorageId'>;
+
+/** The storage id of a node's member of a group. */
+export function storageIdIn(group: NodeGroup, ids: StorageIds): string {
+  return (group === 'default' ? ids.defaultStorageId : ids.systemStorageId) ?? ids.storageId;
+}
+
 /** To which node, cluster and disk a data directory belongs. */
 export interface Identity {
   /** Random, created by the bootstrap. */
@@ -34,6 +45,12 @@ export interface Identity {
    * The directory of the group `system` was created. If it is missing, it was lost, like the log.
    */
   readonly hasSystem?: boolean | undefined;
+  /** Set if the member of `default` was replaced. Until then, it has the storage id of the disk. */
+  readonly defaultStorageId?: string | undefined;
+  /** The same for `system`. */
+  readonly systemStorageId?: string | undefined;
+  /** The member of this group is being set aside, and must not be opened again. */
+  readonly replacing?: NodeGroup | undefined;
 }
 
 const identity: z.ZodType<Identity> = z.object({
@@ -45,6 +62,9 @@ const identity: z.ZodType<Identity> = z.object({
   // Missing in files of the first release.
   protocol: z.number().int().min(1).default(1),
   hasSystem: z.boolean().optional(),
+  defaultStorageId: id.optional(),
+  systemStorageId: id.optional(),
+  replacing: z.enum(['default', 'system']).optional(),
 });
 
 /**
@@ -112,8 +132,13 @@ export class DataDirectory {
 
   /** Resolves when the identity is durable. */
   async save(identity: Identity): Promise<void> {
-    await this.#file.save(Buffer.from(`${JSON.stringify(identity)}\n`), identity.protocol);
+    await store(this.#file, identity);
     this.#identity = identity;
+  }
+
+  /** Writes the identity to another directory. */
+  async copyIdentity(path: string, files: Files): Promise<void> {
+    await store(new SideFile(path, 'IDENTITY', files), this.#identity!);
   }
 
   /** Changes some values of the identity, after the changes before. Resolves when it is durable. */
@@ -135,6 +160,10 @@ export class DataDirectory {
  */
 export async function readIdentity(path: string, { files }: { readonly files: Files }): Promise<Identity | undefined> {
   return load(new SideFile(path, 'IDENTITY', files, peerProtocol.max), await files.list(path));
+}
+
+function store(file: SideFile, identity: Identity): Promise<void> {
+  return file.save(Buffer.from(`${JSON.stringify(identity)}\n`), identity.protocol);
 }
 
 /** @throws AgentError `identity-damaged`: a new identity would not match the log */

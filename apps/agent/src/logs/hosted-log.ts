@@ -1,5 +1,5 @@
 import { LogError, type RetentionPolicy } from '@commitlog/log';
-import { type Problem, RaftError, type RaftHost } from '@commitlog/raft';
+import { ConflictError, type Problem, RaftError, type RaftHost } from '@commitlog/raft';
 import {
   type AppendTurns,
   type LogMoves,
@@ -13,6 +13,7 @@ import {
 import type { Clock, Files, Random, Timer } from '@commitlog/runtime';
 import type { Logger } from '../observability/logger.js';
 import type { Metrics } from '../observability/metrics.js';
+import { decisionEveryMs, type Quarantine } from '../quarantine/quarantine.js';
 import { continuedLog } from '../recovery/continuation.js';
 import type { SystemStore } from '../system/system-store.js';
 import { Arrival, type ArrivalComponents, outdatedCopy } from './arrival.js';
@@ -62,6 +63,7 @@ export interface HostedLogComponents extends Pick<ArrivalComponents, 'carrierOf'
   readonly onLeader?: () => void;
   readonly store: SystemStore;
   readonly register: ReplicaRegister;
+  readonly quarantine: Pick<Quarantine, 'has' | 'add'>;
   readonly carried: CarriedIndex;
   readonly moves: LogMoves;
   /** Limits how many logs open at the same time. */
@@ -207,6 +209,7 @@ export class HostedLog {
   async #pass(): Promise<void> {
     if (this.#isClosed) return;
     if (this.#open?.log.member.state === 'failed') await this.#close();
+    if (this.#own.some(({ id }) => this.#with.quarantine.has(id))) return this.#tryAgain(decisionEveryMs);
     const { recovery, group } = this.#entry.log;
     // A recovery ends the old group. Only its survivor is opened again.
     if (recovery !== undefined && this.#open !== undefined && this.#open.log.member.id !== group) await this.#close();
@@ -289,6 +292,7 @@ export class HostedLog {
         onCarried: (id) => this.checkCarried(id),
         isRetentionCurrent: (policy, id = log.id) => this.#isRetentionCurrent(policy, id),
         onFailed: (error) => {
+          if (error instanceof ConflictError) return this.#quarantine(replica, error);
           metrics.problem('replica-failed');
           logger.error({ error, log: log.name }, 'a replica has failed: it is opened again');
           this.#tryAgain(this.#failures.stopped(error));
@@ -337,6 +341,14 @@ export class HostedLog {
     }
   }
 
+  #quarantine({ id }: CatalogReplica, { message }: ConflictError): void {
+    const { log } = this.#entry;
+    const what = log.isCarrier ? 'a group of small logs' : `"${log.name}"`;
+    const finding = `the replica of ${what} conflicts with its leader (${message})`;
+    this.#with.quarantine.add({ scope: 'log', storageId: id }, finding);
+    this.#tryAgain(0);
+  }
+
   /** An earlier attempt may have been interrupted before its files were synced. */
   async #deleteLeftovers(replica: CatalogReplica): Promise<void> {
     const { files } = this.#with;
@@ -351,6 +363,7 @@ export class HostedLog {
   async #delete(replica: CatalogReplica): Promise<void> {
     const { files, register, logger } = this.#with;
     if (this.#open?.replica.id === replica.id) await this.#close();
+    if (this.#with.quarantine.has(replica.id)) return;
     await deleteDirectory(this.#directoryOf(replica), files);
     await register.forget(replica);
     logger.info({ log: this.#entry.log.name }, 'deleted a replica that has left its group');

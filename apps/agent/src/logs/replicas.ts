@@ -16,7 +16,17 @@ import { TaskLimit } from './task-limit.js';
 export interface ReplicasComponents
   extends Pick<
     HostedLogComponents,
-    'host' | 'files' | 'clock' | 'random' | 'logger' | 'metrics' | 'onProblem' | 'onLeader' | 'scrubPace' | 'store'
+    | 'host'
+    | 'files'
+    | 'clock'
+    | 'random'
+    | 'logger'
+    | 'metrics'
+    | 'onProblem'
+    | 'onLeader'
+    | 'quarantine'
+    | 'scrubPace'
+    | 'store'
   > {
   readonly catalog: Pick<Catalog, 'watch'>;
   /** Awaited before the catalog learns that a replica of this node is lost. */

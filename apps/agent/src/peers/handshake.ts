@@ -1,11 +1,11 @@
 import { peerProtocol, type peerV1 } from '@commitlog/api/peer';
+import type { StorageIds } from '../identity/data-directory.js';
 
 /** How a node identifies itself to its peers. */
-export interface PeerIdentity {
+export interface PeerIdentity extends StorageIds {
   /** Empty until the node belongs to a cluster. */
   readonly clusterId: string;
   readonly nodeId: string;
-  readonly storageId: string;
 }
 
 /**
@@ -24,6 +24,7 @@ export function handshakeOf({ clusterId, nodeId, storageId }: PeerIdentity): pee
  * @param protocol returns the number that the cluster uses
  */
 export function memberHandshake(identity: PeerIdentity, protocol: () => number): peerV1.Handshake {
-  const handshake = handshakeOf(identity);
+  const { defaultStorageId, systemStorageId } = identity;
+  const handshake = { ...handshakeOf(identity), defaultStorageId, systemStorageId };
   return Object.defineProperty(handshake, 'protocolMin', { get: protocol, enumerable: true });
 }

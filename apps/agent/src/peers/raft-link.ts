@@ -33,7 +33,7 @@ export interface LinkInit {
   readonly lane: Lane;
   /** `host:port`. */
   readonly address: string;
-  /** This node's handshake, sent at the start of a stream. */
+  /** This node's handshake, with which the peer's is compared. */
   readonly self: peerV1.Handshake;
   /** Whether the link uses a framed connection instead of gRPC. */
   readonly isFramed: boolean;
@@ -41,11 +41,13 @@ export interface LinkInit {
 
 export interface LinkComponents extends FramedStreamComponents {
   readonly clock: Clock;
+  /** Returns the handshake for the peer. */
+  readonly handshake: () => peerV1.Handshake;
   /**
    * Called when the peer has answered the handshake. The returned function is called when the
-   * stream ends.
+   * stream ends. If it throws, nothing is sent.
    */
-  readonly onOpen: () => () => void;
+  readonly onOpen: (theirs: peerV1.Handshake) => () => void;
   /** Called when a stream could not be opened, or has failed. */
   readonly onBroken: (error: unknown) => void;
 }
@@ -162,11 +164,11 @@ export class RaftLink {
     this.#state = 'connecting';
     this.#dialedAtMs = this.#components.clock.monotonicMs();
     try {
-      await this.#stream.run({ ...self, toNodeId: node }, (handshake) => {
+      await this.#stream.run(this.#components.handshake(), (handshake) => {
         // Refuse to talk to any node but the expected one.
         checkHandshake(handshake, { self, principal: { kind: 'node', cluster: '', nodeId: node } });
+        ended ??= this.#components.onOpen(handshake!);
         this.#state = 'ready';
-        ended ??= this.#components.onOpen();
         this.#flush();
       });
     } catch (error) {

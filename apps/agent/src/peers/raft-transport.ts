@@ -9,6 +9,8 @@ import {
 import { checkHandshake, type Frames, type peerV1, type raftV1 } from '@commitlog/api/peer';
 import type { Envelope, Lane, NodeHeartbeat, RaftTransport } from '@commitlog/raft';
 import type { Clock } from '@commitlog/runtime';
+import type { Generation } from '../quarantine/generations.js';
+import { FirstContacts } from './first-contacts.js';
 import { FrameDecoder } from './frame-codec.js';
 import { decodePacket } from './raft-codec.js';
 import { RaftLink } from './raft-link.js';
@@ -18,6 +20,19 @@ export interface GrpcTransportInit {
   /** This node's handshake. */
   readonly self: peerV1.Handshake;
 }
+
+/** Exchanges generations with peers, so that an older copy of a data directory is recognised. */
+export interface PeerCheck {
+  /** Sent with each heartbeat on a framed connection. */
+  readonly generation: Generation | undefined;
+  /** Sent with each handshake. */
+  seenOf(node: string): peerV1.SeenGenerations | undefined;
+  /** Called before a connection carries any packet. @throws to refuse the connection */
+  greeted(theirs: peerV1.Handshake): void;
+  heard(peer: peerV1.Handshake, generation: Generation | undefined): void;
+}
+
+type Heartbeat = NodeHeartbeat & { readonly generation?: Generation | undefined };
 
 export interface GrpcTransportComponents {
   /**
@@ -34,6 +49,7 @@ export interface GrpcTransportComponents {
   readonly isFramed?: () => boolean;
   /** Whether all nodes can read short frames. Called for every packet. Default: false. */
   readonly allowsShortFrames?: () => boolean;
+  readonly check?: PeerCheck;
   readonly clock: Clock;
   /** Called when a stream to a peer cannot be opened, or fails. Raft continues without it. */
   readonly onBroken: (node: string, lane: Lane, error: unknown) => void;
@@ -45,6 +61,7 @@ type Responses = Outgoing<raftV1.ControlResponse>;
 /** A peer whose handshake was accepted. */
 interface Greeted {
   readonly node: string;
+  readonly theirs: peerV1.Handshake;
   readonly answer: peerV1.Handshake;
   /** Call this when its stream has ended. */
   readonly ended: () => void;
@@ -60,6 +77,7 @@ interface Greeted {
 export class GrpcTransport implements RaftTransport {
   readonly #self: peerV1.Handshake;
   readonly #components: GrpcTransportComponents;
+  readonly #contacts: FirstContacts;
   readonly #links = new Map<string, RaftLink>();
   /** Number of open streams from and to each node. */
   readonly #streams = new Map<string, number>();
@@ -77,6 +95,7 @@ export class GrpcTransport implements RaftTransport {
   constructor({ self }: GrpcTransportInit, components: GrpcTransportComponents) {
     this.#self = self;
     this.#components = components;
+    this.#contacts = new FirstContacts(components.clock);
   }
 
   /** The service for the connections that peers open. */
@@ -109,12 +128,20 @@ export class GrpcTransport implements RaftTransport {
   send(node: string, lane: Lane, packet: readonly Envelope[]): void {
     if (this.#isClosed) return;
     const address = this.#components.addressOf(node);
-    if (address !== undefined) this.#linkTo(node, lane, address).send(packet);
+    const allowed = this.#contacts.allowed(packet);
+    if (address !== undefined && allowed.length > 0) this.#linkTo(node, lane, address).send(allowed);
   }
 
   sendHeartbeat(node: string, heartbeat: NodeHeartbeat): void {
     const address = this.#isClosed ? undefined : this.#components.addressOf(node);
-    if (address !== undefined) this.#linkTo(node, 'control', address).sendHeartbeat(heartbeat);
+    const sent: Heartbeat = { generation: this.#components.check?.generation, ...heartbeat };
+    if (address !== undefined) this.#linkTo(node, 'control', address).sendHeartbeat(sent);
+  }
+
+  /** Connects to these nodes. Sends no votes until each has answered or proved unreachable. */
+  contactFirst(nodes: readonly string[]): void {
+    this.#contacts.expect(nodes);
+    for (const node of nodes) this.connect(node);
   }
 
   /**
@@ -154,9 +181,11 @@ export class GrpcTransport implements RaftTransport {
     const init = { node, lane, address, self: this.#self, isFramed };
     const link = new RaftLink(init, {
       ...{ credentials, clock, allowsShortFrames },
-      onOpen: () => this.#opened(node),
+      handshake: () => this.#handshakeFor(node),
+      onOpen: (theirs) => this.#opened(theirs),
       onBroken: (error) => {
         onBroken(node, lane, error);
+        this.#contacts.tried(node);
         if (lane === 'control' && this.#suspects.delete(node)) this.#lost?.(node);
       },
     });
@@ -198,8 +227,19 @@ export class GrpcTransport implements RaftTransport {
     this.connect(node);
   }
 
-  /** Counts a stream from or to a node until the returned function is called. */
-  #opened(node: string): () => void {
+  #handshakeFor(node: string): peerV1.Handshake {
+    return { ...this.#self, toNodeId: node, seen: this.#components.check?.seenOf(node) };
+  }
+
+  /**
+   * Counts a stream from or to a node until the returned function is called.
+   *
+   * @throws as `PeerCheck.greeted` does
+   */
+  #opened(theirs: peerV1.Handshake): () => void {
+    const node = theirs.nodeId;
+    this.#components.check?.greeted(theirs);
+    this.#contacts.tried(node);
     this.#suspects.delete(node);
     this.#streams.set(node, (this.#streams.get(node) ?? 0) + 1);
     return () => {
@@ -217,14 +257,20 @@ export class GrpcTransport implements RaftTransport {
     const node = handshake!.nodeId;
     // The node has just started, or its network is back.
     if (!this.#streams.has(node)) this.#reconnect(node);
-    return { node, answer: { ...this.#self, toNodeId: node }, ended: this.#opened(node), isHeard: false };
+    return {
+      node,
+      theirs: handshake!,
+      answer: this.#handshakeFor(node),
+      ended: this.#opened(handshake!),
+      isHeard: false,
+    };
   }
 
   /**
    * A power loss closes no connections. If the peer restarts before they time out, this replaces
    * them: they would lose all packets until TCP's next retransmission, which may take seconds.
    */
-  #takeHeartbeat(peer: Greeted, heartbeat: NodeHeartbeat): void {
+  #takeHeartbeat(peer: Greeted, heartbeat: Heartbeat): void {
     const { node, isHeard } = peer;
     // Only once per stream: two processes with one name would take turns.
     if (!isHeard) {
@@ -237,6 +283,7 @@ export class GrpcTransport implements RaftTransport {
     }
     peer.isHeard = true;
     for (const lane of ['control', 'bulk']) this.#links.get(`${lane} ${node}`)?.notePeerStart(heartbeat.start);
+    if (!this.#isClosed) this.#components.check?.heard(peer.theirs, heartbeat.generation);
     this.#heard?.(node, heartbeat);
   }
 

@@ -275,7 +275,7 @@ export class AdminService implements Handlers<Definition> {
     const { leader, configuration } = system.member.status;
     const { voters, learners } = configuration.configuration;
     const alive = this.#with.view.gossip().filter(({ status }) => status === 'alive');
-    const disks = new Map(alive.map((node) => [node.name, storageHintOf(node)]));
+    const disks = new Map(alive.map((node) => [node.name, storageHintOf(node, 'system')]));
     return {
       leaderId: leader === null ? '' : nodeOf(leader),
       voters: voters.length,
@@ -296,7 +296,7 @@ export class AdminService implements Handlers<Definition> {
       health: gossiped === undefined ? Health.UNSPECIFIED : healthOf[gossiped.status],
       zone: this.#with.logs()?.nodeRecords.zones.get(node),
     };
-    const runsOn = gossiped === undefined ? '' : storageHintOf(gossiped);
+    const runsOn = gossiped === undefined ? '' : storageHintOf(gossiped, 'default');
     const members = [...view.members].filter((member) => nodeOf(member) === node);
     if (members.length === 0) {
       const role = removals.removed.has(node) ? Role.REMOVED : Role.UNSPECIFIED;

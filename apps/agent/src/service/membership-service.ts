@@ -12,6 +12,8 @@ export interface MembershipServiceComponents {
   readonly gossipKeys: Pick<GossipKeys, 'here'>;
   /** Removes a node: see `Removals.remove`. */
   readonly remove: (node: string, signal: AbortSignal) => Promise<void>;
+  /** Called when another node reports that it goes into quarantine. */
+  readonly onQuarantined?: (node: string) => void;
   readonly logger: Logger;
 }
 
@@ -21,6 +23,7 @@ export function membershipService({
   gossip,
   gossipKeys,
   remove,
+  onQuarantined,
   logger,
 }: MembershipServiceComponents): Handlers<Definition> {
   let refused: string | undefined;
@@ -37,6 +40,7 @@ export function membershipService({
         if (isTooOld) refused = handshake!.nodeId;
         throw error;
       }
+      if (handshake!.isQuarantined && handshake!.clusterId !== '') onQuarantined?.(handshake!.nodeId);
       return { handshake: { ...self, toNodeId: handshake!.nodeId } };
     },
     gossip,

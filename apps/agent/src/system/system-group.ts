@@ -6,7 +6,7 @@ import type { ReplicatedLog } from '@commitlog/replicated-log';
 import { decodeClusterState, encodeClusterState } from '../cluster/cluster-state.js';
 import { Reconciler, type ReconcilerComponents, type ReconcilerInit } from '../cluster/reconciler.js';
 import { groupKeys } from '../groups/group-records.js';
-import type { DataDirectory, Identity } from '../identity/data-directory.js';
+import { type DataDirectory, type Identity, storageIdIn } from '../identity/data-directory.js';
 import type { Logger } from '../observability/logger.js';
 import { storeBytesMax } from './budgets.js';
 import { LastUses } from './last-uses.js';
@@ -224,7 +224,8 @@ export class SystemGroup {
 
   get #settings(): KvStoreSettings & { readonly storageId: string } {
     const { identity, raft } = this.#init;
-    const { clusterId, nodeId, storageId } = identity;
+    const { clusterId, nodeId } = identity;
+    const storageId = storageIdIn(systemId, identity);
     return {
       ...{ id: systemId, node: nodeId, dir: this.#with.directory.systemPath, cluster: clusterId, storageId, raft },
       stateBytesMax: storeBytesMax,

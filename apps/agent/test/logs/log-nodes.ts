@@ -73,6 +73,7 @@ export class LogNodes {
         ...{ host, files: disk.files, clock, random: random.fork(`start ${this.#starts}`) },
         ...{ store, catalog: this.system.catalogOn(store), logger: this.#loggerOf(name), onProblem: () => {} },
         metrics: { problem: (kind) => this.problems.push(`${name} ${kind}`) },
+        quarantine: { has: () => false, add: (_, finding) => this.#violations.push(finding) },
         changes: { ring: (id) => this.rung.push(`${name} ${id}`) },
         defaultLog: { id: defaultEntry.log.id, log: undefined as never },
       },

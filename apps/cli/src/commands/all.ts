@@ -24,6 +24,7 @@ import { logPurgeCommand } from './log-purge.js';
 import { logRecoverCommand } from './log-recover.js';
 import { logsCommands } from './logs.js';
 import { produceCommand } from './produce.js';
+import { quarantineCommands } from './quarantine.js';
 import { restoreCommand } from './restore.js';
 import { timelineCommand } from './timeline.js';
 import { tokenCommands } from './token.js';
@@ -41,6 +42,7 @@ export function addCommands(program: Command, invocation: Invocation): void {
   importCommand(program, invocation);
   backupCommand(program, invocation);
   restoreCommand(program, invocation);
+  quarantineCommands(program, invocation);
   benchCommands(program, invocation);
   const cluster = clusterCommands(program, invocation);
   clusterVerifyCommand(cluster, invocation);

@@ -26,10 +26,52 @@ export interface Handshake {
    */
   toNodeId: string;
   toStorageId: string;
+  /**
+   * The storage ids of the sender's members of `default` and `system`, if they were replaced.
+   * Default: `storage_id`.
+   */
+  defaultStorageId?: string | undefined;
+  systemStorageId?:
+    | string
+    | undefined;
+  /** What the sender remembers of the receiver. Only on connections of Raft. */
+  seen?:
+    | SeenGenerations
+    | undefined;
+  /** The sender stops, and waits for an operator. Only in `Identify`. */
+  isQuarantined?: boolean | undefined;
+}
+
+/**
+ * The last generation that a node has announced on each of its disks. A data directory that never
+ * had its generation is an older copy.
+ */
+export interface SeenGenerations {
+  disks: SeenGeneration[];
+}
+
+/** A moment in the history of a data directory. */
+export interface SeenGeneration {
+  storageId: string;
+  /** Random for each process. */
+  run: string;
+  count: number;
 }
 
 function createBaseHandshake(): Handshake {
-  return { protocolMin: 0, protocolMax: 0, clusterId: "", nodeId: "", storageId: "", toNodeId: "", toStorageId: "" };
+  return {
+    protocolMin: 0,
+    protocolMax: 0,
+    clusterId: "",
+    nodeId: "",
+    storageId: "",
+    toNodeId: "",
+    toStorageId: "",
+    defaultStorageId: undefined,
+    systemStorageId: undefined,
+    seen: undefined,
+    isQuarantined: undefined,
+  };
 }
 
 export const Handshake: MessageFns<Handshake> = {
@@ -54,6 +96,18 @@ export const Handshake: MessageFns<Handshake> = {
     }
     if (message.toStorageId !== "") {
       writer.uint32(58).string(message.toStorageId);
+    }
+    if (message.defaultStorageId !== undefined) {
+      writer.uint32(66).string(message.defaultStorageId);
+    }
+    if (message.systemStorageId !== undefined) {
+      writer.uint32(74).string(message.systemStorageId);
+    }
+    if (message.seen !== undefined) {
+      SeenGenerations.encode(message.seen, writer.uint32(82).fork()).join();
+    }
+    if (message.isQuarantined !== undefined) {
+      writer.uint32(88).bool(message.isQuarantined);
     }
     return writer;
   },
@@ -127,6 +181,38 @@ export const Handshake: MessageFns<Handshake> = {
             message.toStorageId = reader.string();
             continue;
           }
+          case 8: {
+            if (tag !== 66) {
+              break;
+            }
+
+            message.defaultStorageId = reader.string();
+            continue;
+          }
+          case 9: {
+            if (tag !== 74) {
+              break;
+            }
+
+            message.systemStorageId = reader.string();
+            continue;
+          }
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.seen = SeenGenerations.decode(reader, reader.uint32());
+            continue;
+          }
+          case 11: {
+            if (tag !== 88) {
+              break;
+            }
+
+            message.isQuarantined = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -151,6 +237,146 @@ export const Handshake: MessageFns<Handshake> = {
     message.storageId = object.storageId ?? "";
     message.toNodeId = object.toNodeId ?? "";
     message.toStorageId = object.toStorageId ?? "";
+    message.defaultStorageId = object.defaultStorageId ?? undefined;
+    message.systemStorageId = object.systemStorageId ?? undefined;
+    message.seen = (object.seen !== undefined && object.seen !== null)
+      ? SeenGenerations.fromPartial(object.seen)
+      : undefined;
+    message.isQuarantined = object.isQuarantined ?? undefined;
+    return message;
+  },
+};
+
+function createBaseSeenGenerations(): SeenGenerations {
+  return { disks: [] };
+}
+
+export const SeenGenerations: MessageFns<SeenGenerations> = {
+  encode(message: SeenGenerations, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.disks) {
+      SeenGeneration.encode(v!, writer.uint32(10).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SeenGenerations {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSeenGenerations();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.disks.push(SeenGeneration.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<SeenGenerations>, I>>(base?: I): SeenGenerations {
+    return SeenGenerations.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<SeenGenerations>, I>>(object: I): SeenGenerations {
+    const message = createBaseSeenGenerations();
+    message.disks = object.disks?.map((e) => SeenGeneration.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseSeenGeneration(): SeenGeneration {
+  return { storageId: "", run: "", count: 0 };
+}
+
+export const SeenGeneration: MessageFns<SeenGeneration> = {
+  encode(message: SeenGeneration, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.storageId !== "") {
+      writer.uint32(10).string(message.storageId);
+    }
+    if (message.run !== "") {
+      writer.uint32(18).string(message.run);
+    }
+    if (message.count !== 0) {
+      writer.uint32(24).uint64(message.count);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SeenGeneration {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSeenGeneration();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.storageId = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.run = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.count = longToNumber(reader.uint64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<SeenGeneration>, I>>(base?: I): SeenGeneration {
+    return SeenGeneration.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<SeenGeneration>, I>>(object: I): SeenGeneration {
+    const message = createBaseSeenGeneration();
+    message.storageId = object.storageId ?? "";
+    message.run = object.run ?? "";
+    message.count = object.count ?? 0;
     return message;
   },
 };
@@ -167,6 +393,17 @@ type DeepPartial<T> = T extends Builtin ? T
 type KeysOfUnion<T> = T extends T ? keyof T : never;
 type Exact<P, I extends P> = P extends Builtin ? P
   : P & { [K in keyof P]: Exact<P[K], I[K]> } & { [K in Exclude<keyof I, KeysOfUnion<P>>]: never };
+
+function longToNumber(int64: { toString(): string }): number {
+  const num = globalThis.Number(int64.toString());
+  if (num > globalThis.Number.MAX_SAFE_INTEGER) {
+    throw new globalThis.Error("Value is larger than Number.MAX_SAFE_INTEGER");
+  }
+  if (num < globalThis.Number.MIN_SAFE_INTEGER) {
+    throw new globalThis.Error("Value is smaller than Number.MIN_SAFE_INTEGER");
+  }
+  return num;
+}
 
 interface MessageFns<T> {
   encode(message: T, writer?: BinaryWriter): BinaryWriter;

@@ -1,0 +1,78 @@
+import { type Files, hasErrorCode, type Random } from '@commitlog/runtime';
+import { type DataDirectory, type NodeGroup, newId, storageIdIn } from './data-directory.js';
+
+/*
+ * Data that a node no longer uses, but that may have the only copy of some records, moves to
+ * `set-aside/`. Only an operator deletes it. Each function can be repeated after a crash.
+ */
+
+export interface SetAsideComponents {
+  readonly files: Files;
+  readonly random: Random;
+}
+
+export function setAsidePath({ path }: Pick<DataDirectory, 'path'>): string {
+  return `${path}/set-aside`;
+}
+
+/** The replica is missing afterwards, so the cluster replaces it. */
+export async function setReplicaAside(
+  directory: DataDirectory,
+  id: string,
+  { files }: SetAsideComponents,
+): Promise<void> {
+  await move(directory.logPath(id), `${setAsidePath(directory)}/replica-${id}`, files);
+}
+
+/**
+ * Replaces this node's member of `default` or `system` by an empty one. That has another id, so it
+ * has no vote until the leader has copied the log to it, and has removed the former member.
+ */
+export async function setMemberAside(
+  directory: DataDirectory,
+  group: NodeGroup,
+  { files, random }: SetAsideComponents,
+): Promise<void> {
+  await directory.change({ replacing: group });
+  const target = `${setAsidePath(directory)}/${group}-${storageIdIn(group, directory.identity!)}`;
+  if (group === 'default') {
+    await move(directory.logPath(group), target, files);
+    await directory.change({ replacing: undefined, defaultStorageId: newId(random), state: 'joining' });
+  } else {
+    await move(directory.systemPath, target, files);
+    await directory.change({ replacing: undefined, systemStorageId: newId(random), hasSystem: false });
+  }
+}
+
+/** The node continues as with a new disk. `commitlog restore` can read what was set aside. */
+export async function setDirectoryAside(
+  directory: DataDirectory,
+  { files, random }: SetAsideComponents,
+): Promise<void> {
+  const { clusterId, clusterName, nodeId, storageId, protocol } = directory.identity!;
+  const target = `${setAsidePath(directory)}/data-${storageId}`;
+  await move(directory.logsPath, `${target}/logs`, files);
+  await move(directory.systemPath, `${target}/system`, files);
+  await directory.copyIdentity(target, files);
+  await directory.save({ clusterId, clusterName, nodeId, protocol, storageId: newId(random), state: 'joining' });
+}
+
+async function move(from: string, to: string, files: Files): Promise<void> {
+  const [source, target] = [from, to].map((path) => path.slice(0, path.lastIndexOf('/'))) as [string, string];
+  await files.makeDirectory(target);
+  try {
+    await files.rename(from, to);
+  } catch (error) {
+    if (!hasErrorCode(error, 'ENOENT', 'EISDIR')) throw error;
+    // `Files` need not be able to rename a directory.
+    if (hasErrorCode(error, 'EISDIR')) {
+      for (const name of await files.list(from)) await move(`${from}/${name}`, `${to}/${name}`, files);
+      await files.removeDirectory?.(from);
+    }
+  }
+  await files.syncDirectory(target);
+  await files.syncDirectory(source).catch((error: unknown) => {
+    // It was set aside as a whole.
+    if (!hasErrorCode(error, 'ENOENT')) throw error;
+  });
+}

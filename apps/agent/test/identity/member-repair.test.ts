@@ -1,0 +1,64 @@
+import { memberId } from '@commitlog/raft';
+import { LogStorage } from '@commitlog/replicated-log';
+import type { SimulatedDisk } from '@commitlog/simulation';
+import { expect, it } from 'vitest';
+import { DataDirectory, type Identity, storageIdIn } from '../../src/identity/data-directory.js';
+import { blame, openRepaired } from '../../src/identity/member-repair.js';
+import { deleteDirectory } from '../../src/logs/delete-directory.js';
+import { componentsOn, crashesDuring, identity, newDisk } from '../quarantine/simulated-directory.js';
+
+const dir = '/data/logs/default';
+const { storageId } = identity;
+
+async function diskOf(nodes: string, values: Partial<Identity> = {}): Promise<SimulatedDisk> {
+  const disk = await newDisk(values);
+  const founders = { voters: nodes.split('').map((node) => memberId(node, storageId)), learners: [] };
+  await (await LogStorage.open({ dir, storageId, founders }, componentsOn(disk))).close();
+  return disk;
+}
+
+/** @returns the storage id under which the member would vote */
+async function start(disk: SimulatedDisk): Promise<string> {
+  const directory = await DataDirectory.open('/data', disk);
+  const components = { ...componentsOn(disk), directory, metrics: { problem() {} } };
+  const open = (now: Identity): Promise<LogStorage> => {
+    const settings = { dir, storageId: storageIdIn('default', now), create: now.state !== 'whole' };
+    return LogStorage.open(settings, components).catch(blame('default'));
+  };
+  return (await openRepaired(open, components)).storageId;
+}
+
+it.each(['MANIFEST', 'HARDSTATE', 'SYNCED'])('replaces a member whose %s is damaged or missing', async (name) => {
+  const [damaged, missing] = [await diskOf('abc'), await diskOf('abc')];
+  damaged.place(`${dir}/log/${name}`, Buffer.from('damaged'));
+  await missing.files.remove(`${dir}/log/${name}`);
+  for (const disk of [damaged, missing]) expect(await start(disk)).not.toBe(storageId);
+});
+
+it('never starts under the former id, and keeps the files, with a power cut at any sync', async () => {
+  const disk = await diskOf('abc');
+  disk.flipBit(`${dir}/log/MANIFEST`, 160);
+  const segment = disk.paths().find((path) => path.endsWith('.log'))!;
+  const bytes = disk.bytesOf(segment);
+  for (const crashed of await crashesDuring(disk, () => start(disk))) {
+    expect(await start(crashed)).not.toBe(storageId);
+    expect(crashed.bytesOf(segment.replace(dir, `/data/set-aside/default-${storageId}`))).toEqual(bytes);
+  }
+});
+
+it.each([
+  ['it is the only voter', 'a', {}],
+  ['the other voter is no quorum', 'ab', {}],
+  ['other nodes may run an earlier release', 'abc', { protocol: 11 }],
+])('leaves a damaged member as it is if %s', async (_, nodes, values) => {
+  const disk = await diskOf(nodes, values);
+  disk.flipBit(`${dir}/log/MANIFEST`, 160);
+  await expect(start(disk)).rejects.toMatchObject({ code: 'corrupt' });
+  expect(await disk.files.list('/data')).not.toContain('set-aside');
+});
+
+it('does not take a missing directory for damage', async () => {
+  const disk = await diskOf('abc');
+  await deleteDirectory(`${dir}/log`, disk.files);
+  await expect(start(disk)).rejects.toMatchObject({ code: 'wrong-directory' });
+});
