@@ -172,6 +172,7 @@ export class ClusterNode implements ClientServices {
     });
     this.membershipService = membershipService({
       self,
+      clock,
       gossip: gossip.exchanges.gossip,
       onQuarantined: (node) => components.quarantine.generations.noteQuarantined(node),
       gossipKeys,
@@ -277,6 +278,7 @@ export class ClusterNode implements ClientServices {
     this.#reconciler.start();
     system.start();
     logs.start();
+    this.#parts.clocks.start();
     this.#upgrade.start();
   }
 
@@ -298,6 +300,7 @@ export class ClusterNode implements ClientServices {
     const { gossip, log, system, logs, host, transport } = this.#parts;
     this.#reconciler.stop();
     this.#connections.stop();
+    this.#parts.clocks.stop();
     this.#upgrade.stop();
     this.#groups.close();
     this.#uses.stop();

@@ -5,6 +5,7 @@ import { memberId, membersOf, nodeOf, type Problem, RaftHost } from '@commitlog/
 import { ReplicatedLog, ScrubPace, type ScrubProblem } from '@commitlog/replicated-log';
 import type { Clock, Datagrams, Files, Random } from '@commitlog/runtime';
 import type { Alarms } from './cluster/alarms.js';
+import { clockAlarms } from './cluster/clock-alarms.js';
 import { decodeClusterState } from './cluster/cluster-state.js';
 import { Gossip } from './cluster/gossip.js';
 import type { HostNames } from './cluster/gossip-address.js';
@@ -18,6 +19,7 @@ import {
   sharedLogSettings,
 } from './cluster/group-settings.js';
 import { isDiskFull, Roster, type RosterComponents } from './cluster/roster.js';
+import { VoterClocks } from './cluster/voter-clocks.js';
 import { Wakeup } from './cluster/wakeup.js';
 import type { Configuration } from './configuration/settings.js';
 import { AgentError } from './errors.js';
@@ -69,6 +71,7 @@ export interface NodeParts {
   /** Makes a handshake with the node at this address. */
   readonly prove: (node: string, address: string) => Promise<peerV1.Handshake>;
   readonly wakeup: Wakeup;
+  readonly clocks: VoterClocks;
   readonly transport: GrpcTransport;
   readonly check: CopyCheck;
   readonly forwarding: Forwarding;
@@ -154,11 +157,21 @@ export async function openParts(
     { tickMs: configuration['raft.heartbeat'] / 2, electionTimeoutMs: configuration['raft.election-timeout'] },
     { transport, clock, onProblem, commits: quarantine.commits, sleep: { random: components.random, isUnderstood } },
   );
+  const clocks = new VoterClocks(
+    { self: identity.nodeId },
+    {
+      clock,
+      voters: () => opened?.member.status.configuration.configuration.voters.map(nodeOf) ?? [],
+      askTime: (node) => timeOf(node, roster.addressOf(node), self, peers),
+    },
+  );
+  const isClockTrusted = (): boolean => clocks.isTrusted;
   const scrubPace = new ScrubPace();
   const log = await ReplicatedLog.open(defaultLogSettings(configuration, identity, directory.logPath(logName)), {
     ...components,
     host,
     scrubPace,
+    isClockTrusted,
     onRole: (role, term, leader, cause) => {
       logger.info({ role, term, leader }, `raft: ${role} in term ${term} (${cause})`);
       wakeup.ring();
@@ -214,6 +227,8 @@ export async function openParts(
     {
       ...components,
       ...{ host, log, system, scrubPace, onProblem, onLeader: () => wakeup.ring() },
+      isClockTrusted,
+      catalogClock: clocks.corrected,
       isUp: (other) => other === node || gossip.member(other)?.status === 'alive',
       isFull: (other) => isDiskFull(gossip.member(other)),
       isSealing: () => protocol() >= protocolNumbers.seals,
@@ -222,15 +237,44 @@ export async function openParts(
     },
   );
   known = logs;
+  components.alarms.watch(() => clockAlarms(clocks, [[{ name: logName }, log], ...logs.replicas.open()]));
   components.alarms.watch(() => [...quarantine.alarms(), ...check.alarms()]);
   components.alarms.watch(() => logs.sealer.alarms);
-  return { identity, self, check, gossip, roster, wakeup, transport, forwarding, host, log, system, logs, prove };
+  return {
+    identity,
+    self,
+    check,
+    gossip,
+    roster,
+    wakeup,
+    clocks,
+    transport,
+    forwarding,
+    host,
+    log,
+    system,
+    logs,
+    prove,
+  };
 }
 
 /** The nodes of the other members of a log. */
 export function otherNodesOf({ member }: ReplicatedLog): readonly string[] {
   const nodes = [...membersOf(member.status.configuration.configuration)].map(nodeOf);
   return nodes.filter((node) => node !== nodeOf(member.self));
+}
+
+/** Asks a node for its time. A node of an earlier release tells none. */
+async function timeOf(
+  node: string,
+  target: string | undefined,
+  self: peerV1.Handshake,
+  { ofAnyNode: credentials }: PeerCredentials,
+): Promise<number | undefined> {
+  if (target === undefined) throw new Error(`the address of node "${node}" is unknown`);
+  const { handshake, timeMs } = await identify({ target, self, timeoutMs: proveMs }, { credentials });
+  checkHandshake(handshake, { self, principal: { kind: 'node', cluster: '', nodeId: node } });
+  return timeMs === undefined ? undefined : Number(timeMs);
 }
 
 /** Makes a handshake with a node. Rejects if its certificate belongs to another node. */

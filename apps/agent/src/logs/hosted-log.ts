@@ -55,6 +55,8 @@ export interface HostedLogComponents extends Pick<ArrivalComponents, 'carrierOf'
   readonly turns: AppendTurns;
   readonly scrubPace?: ScrubPace;
   readonly clock: Clock;
+  /** Whether this node may delete records and logs for their age. Default: true. */
+  readonly isClockTrusted?: () => boolean;
   readonly random: Random;
   readonly logger: Logger;
   readonly metrics: Pick<Metrics, 'problem'>;

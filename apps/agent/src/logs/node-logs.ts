@@ -43,6 +43,8 @@ export interface NodeLogsComponents extends Omit<ReplicasComponents, 'store' | '
   /** The log `default`, which every node stores. */
   readonly log: ReplicatedLog;
   readonly system: Pick<SystemGroup, 'store' | 'opened' | 'isLeader' | 'isFullFollower' | 'uses'>;
+  /** Tells when logs are created and deleted, and whether they have expired. Default: `clock`. */
+  readonly catalogClock?: Clock;
   /** Whether gossip sees a node alive. */
   readonly isUp: (node: string) => boolean;
   /** Whether a node has announced a full disk. */
@@ -133,6 +135,7 @@ export class NodeLogs {
     const defaultEntry = () => entryOfDefault(log, defaultRetention);
     const protocol = (): number => decodeClusterState(log.metadata)?.protocol ?? 1;
     const isSharing = (): boolean => (init.smallBytesMax ?? 0) > 0 && protocol() >= protocolNumbers.sharedGroups;
+    const { catalogClock = clock, isClockTrusted } = components;
     const count = new LogCount({}, { store, clock });
     const { isSealing, sendSeal } = components;
     this.seals = new SealDelivery({ sendSeal, groupOf: (id) => this.replicas.groupOf(id) });
@@ -142,7 +145,18 @@ export class NodeLogs {
       isLeader: () => system.isLeader,
     });
     const completeSeal = (seal: PendingSeal) => this.sealer.complete(seal);
-    const ofCatalog = { isSealing, completeSeal, store, count, clock, random, nodes, zones, isSharing, defaultEntry };
+    const ofCatalog = {
+      isSealing,
+      completeSeal,
+      store,
+      count,
+      clock: catalogClock,
+      random,
+      nodes,
+      zones,
+      isSharing,
+      defaultEntry,
+    };
     const catalog = new SystemCatalog(ofCatalog);
     this.catalog = catalog;
     this.nodeRecords = new NodeRecords({ store });
@@ -172,7 +186,7 @@ export class NodeLogs {
     this.#placer = new Placer(
       { everyMs: placeEveryMs, keepDeletedMs: dayMs, balanceAfterMs },
       {
-        ...{ store, catalog, nodes, zones, clock, random, logger },
+        ...{ store, catalog, nodes, zones, clock: catalogClock, isClockTrusted, random, logger },
         uses: system.uses,
         isSealing,
         goneAmong: (absent) => states.goneAmong(absent),

@@ -26,6 +26,7 @@ export interface ReplicasComponents
     | 'onLeader'
     | 'quarantine'
     | 'scrubPace'
+    | 'isClockTrusted'
     | 'store'
   > {
   readonly catalog: Pick<Catalog, 'watch'>;
@@ -138,7 +139,7 @@ export class Replicas {
     for (const [described, log] of this.groups()) {
       if (!described.isCarrier) yield [described, log];
       else {
-        const active = [...this.#carried.of(described.id)].filter(({ state }) => state === 'active');
+        const active = this.#carried.activeOf(described.id);
         for (const each of active) if (this.#serving(each.id) === undefined) yield [each, log.carried(each.id)];
       }
     }

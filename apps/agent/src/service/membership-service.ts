@@ -1,5 +1,6 @@
 import { ApiError, type Handlers } from '@commitlog/api';
 import { checkHandshake, type membershipV1, type peerV1 } from '@commitlog/api/peer';
+import type { Clock } from '@commitlog/runtime';
 import { changeOf, type GossipKeys } from '../cluster/gossip-keys.js';
 import type { Logger } from '../observability/logger.js';
 
@@ -14,6 +15,7 @@ export interface MembershipServiceComponents {
   readonly remove: (node: string, signal: AbortSignal) => Promise<void>;
   /** Called when another node reports that it goes into quarantine. */
   readonly onQuarantined?: (node: string) => void;
+  readonly clock: Clock;
   readonly logger: Logger;
 }
 
@@ -24,6 +26,7 @@ export function membershipService({
   gossipKeys,
   remove,
   onQuarantined,
+  clock,
   logger,
 }: MembershipServiceComponents): Handlers<Definition> {
   let refused: string | undefined;
@@ -41,7 +44,7 @@ export function membershipService({
         throw error;
       }
       if (handshake!.isQuarantined && handshake!.clusterId !== '') onQuarantined?.(handshake!.nodeId);
-      return { handshake: { ...self, toNodeId: handshake!.nodeId } };
+      return { handshake: { ...self, toNodeId: handshake!.nodeId }, timeMs: BigInt(clock.wallMs()) };
     },
     gossip,
     keyring: async (request, { principal }) => {

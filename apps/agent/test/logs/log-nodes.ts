@@ -29,6 +29,7 @@ export class LogNodes {
   /** The nodes that have woken the readers of a log, with its id. */
   readonly rung: string[] = [];
   readonly placer: Placer;
+  isClockTrusted = true;
   readonly #violations: string[] = [];
   #deletions = 0;
   #disks = 0;
@@ -42,6 +43,7 @@ export class LogNodes {
       { everyMs: 500, keepDeletedMs: 10_000, balanceAfterMs: 5000 },
       {
         ...{ store, catalog, clock, random: random.fork('placer'), logger: this.#loggerOf('placer') },
+        isClockTrusted: () => this.isClockTrusted,
         uses: new LastUses({ clock }),
         ...{ isLeader: () => true, nodes: () => system.nodes, zones: () => system.zones },
       },
@@ -74,6 +76,7 @@ export class LogNodes {
         ...{ store, catalog: this.system.catalogOn(store), logger: this.#loggerOf(name), onProblem: () => {} },
         metrics: { problem: (kind) => this.problems.push(`${name} ${kind}`) },
         quarantine: { has: () => false, add: (_, finding) => this.#violations.push(finding) },
+        isClockTrusted: () => this.isClockTrusted,
         changes: { ring: (id) => this.rung.push(`${name} ${id}`) },
         defaultLog: { id: defaultEntry.log.id, log: undefined as never },
       },

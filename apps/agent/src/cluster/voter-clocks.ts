@@ -1,0 +1,107 @@
+import type { Clock, Timer } from '@commitlog/runtime';
+
+export interface VoterClocksComponents {
+  /** This node's own clock. */
+  readonly clock: Clock;
+  /** The ids of the nodes that vote in the cluster. */
+  readonly voters: () => readonly string[];
+  /** Asks a node for its time, in ms since 1970. A node of an earlier release tells none. */
+  readonly askTime: (node: string) => Promise<number | undefined>;
+}
+
+/** Clocks that differ by up to this time count as equal. */
+export const clockToleranceMs = 60_000;
+const checkEveryMs = 1000;
+/** Interval between two questions to a node, and the same while its clock differs or is unknown. */
+const askEveryMs = { agreeing: 30_000, other: 3000 };
+
+/**
+ * Compares this node's clock with those of the voters. Their times are kept relative to the
+ * monotonic clock, so a jump of this node's wall clock shows at once.
+ */
+export class VoterClocks {
+  /** This node's clock, unless a majority of the voters contradicts it: then it has their time. */
+  readonly corrected: Clock;
+  readonly #self: string;
+  readonly #with: VoterClocksComponents;
+  /** The time of each node when this one's monotonic clock was at 0, if it tells its time. */
+  readonly #originsMs: Map<string, number | undefined> = new Map();
+  readonly #askedMs: Map<string, number> = new Map();
+  #voters: readonly string[] = [];
+  #timer: Timer | undefined;
+
+  constructor({ self }: { readonly self: string }, components: VoterClocksComponents) {
+    const { clock } = components;
+    this.#self = self;
+    this.#with = components;
+    this.corrected = {
+      monotonicMs: () => clock.monotonicMs(),
+      wallMs: () => clock.wallMs() - this.errorMs,
+      after: (delayMs, callback) => clock.after(delayMs, callback),
+    };
+  }
+
+  /**
+   * How far this node's clock is ahead of the latest time that a majority of the voters has
+   * reached. `undefined` until a majority has answered.
+   */
+  get aheadMs(): number | undefined {
+    return this.#leadsMs()[this.#quorum - 1];
+  }
+
+  /** Whether this node may delete something for its age. */
+  get isTrusted(): boolean {
+    return (this.aheadMs ?? Number.POSITIVE_INFINITY) <= clockToleranceMs;
+  }
+
+  /** How far this node's clock is ahead of a majority; negative if it is behind one; otherwise 0. */
+  get errorMs(): number {
+    const leads = this.#leadsMs();
+    const [atMostMs = 0, atLeastMs = 0] = [leads[this.#quorum - 1], leads.at(-this.#quorum)];
+    if (atLeastMs > clockToleranceMs) return atLeastMs;
+    return atMostMs < -clockToleranceMs ? atMostMs : 0;
+  }
+
+  start(): void {
+    if (this.#timer === undefined) this.#check();
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+  }
+
+  get #quorum(): number {
+    return Math.floor(this.#voters.length / 2) + 1;
+  }
+
+  /** How far this node's clock is ahead of each voter that has answered, in ascending order. */
+  #leadsMs(): readonly number[] {
+    const leads = this.#voters.map((node) => this.#leadMsOver(node)).filter((leadMs) => leadMs !== undefined);
+    return leads.sort((one, other) => one - other);
+  }
+
+  #leadMsOver(node: string): number | undefined {
+    const { clock } = this.#with;
+    const originMs = this.#originsMs.get(node);
+    if (originMs !== undefined) return Math.round(clock.wallMs() - clock.monotonicMs() - originMs);
+    // An earlier release counts as agreeing, so that retention continues during an upgrade.
+    return node === this.#self || this.#originsMs.has(node) ? 0 : undefined;
+  }
+
+  #check(): void {
+    const { clock, voters, askTime } = this.#with;
+    this.#timer = clock.after(checkEveryMs, () => this.#check());
+    this.#voters = voters();
+    for (const node of this.#voters) {
+      const agrees = Math.abs(this.#leadMsOver(node) ?? Number.POSITIVE_INFINITY) <= clockToleranceMs;
+      const waitedMs = clock.monotonicMs() - (this.#askedMs.get(node) ?? Number.NEGATIVE_INFINITY);
+      if (node === this.#self || waitedMs < askEveryMs[agrees ? 'agreeing' : 'other']) continue;
+      this.#askedMs.set(node, clock.monotonicMs());
+      askTime(node).then(
+        (timeMs) => this.#originsMs.set(node, timeMs === undefined ? undefined : timeMs - clock.monotonicMs()),
+        // The node is down. Its last answer stays valid.
+        () => {},
+      );
+    }
+  }
+}
