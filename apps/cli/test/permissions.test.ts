@@ -56,6 +56,14 @@ it('log info and log trim need admin only for their log', async () => {
   expect(await runAsTeam('log', 'trim', 'secret', '--before', '1')).toMatchObject(refused);
 });
 
+it('log recover and cluster verify need admin for all logs', async () => {
+  const { create, runAsTeam } = await nodeWith('orders, admin');
+  await create('orders');
+  const refused = { status: 4, err: expect.stringContaining('"team" may not admin on this cluster') };
+  expect(await runAsTeam('log', 'recover', 'orders', '--yes')).toMatchObject(refused);
+  expect(await runAsTeam('cluster', 'verify', '--log', 'orders')).toMatchObject(refused);
+});
+
 it('group replay names the dead-letter logs that the client may not read', async () => {
   const grants = ['billing, join', 'billing.replay, join', 'eu, produce', 'eu.dead, consume', 'us, produce'];
   const { root, create, runAsTeam } = await nodeWith(...grants, 'quiet.dead, consume');

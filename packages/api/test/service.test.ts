@@ -73,6 +73,13 @@ describe('permissions', () => {
     expect(enforced.sort(byPath)).toEqual([...declared].sort(byPath));
   });
 
+  it('of the service for replicas are for the whole cluster', () => {
+    const service = replicasV1.ReplicasServiceDefinition;
+    for (const method of Object.values(service.methods)) {
+      expect(requirementOf(service, method)).toEqual({ kind: 'granted', action: 'admin', namesLog: false });
+    }
+  });
+
   it('every .proto file is among the descriptors', () => {
     const folder = new URL('../proto', import.meta.url);
     const paths = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((path) => path.endsWith('.proto'));

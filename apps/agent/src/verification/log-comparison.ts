@@ -48,15 +48,25 @@ export class LogComparison {
   }
 
   async run(): Promise<replicasV1.VerifiedLog> {
-    const bounds = await this.#askAll(0);
+    const bounds = await this.#bounds();
     const endOffset = Math.max(0, ...bounds.map((answer) => answer.endOffset));
-    for (let hasMore = bounds.length > 1; hasMore && this.#offset < endOffset; ) hasMore = await this.#step(endOffset);
+    for (let hasMore = true; hasMore && this.#offset < endOffset; ) hasMore = await this.#step(endOffset);
     if (this.#differences.isFull && this.#offset < endOffset) this.#omit('', 'there are too many differences');
-    else if (bounds.length > 1 && !bounds.some(({ isConfirmed }) => isConfirmed)) {
+    else if (bounds.length > 0 && !bounds.some(({ isConfirmed }) => isConfirmed)) {
       this.#omit('', 'the log has no leader that confirms its end');
     }
     const omissions = this.#omissions.sort((one, other) => (one.node < other.node ? -1 : 1));
     return { log: this.#log.name, nodes: this.#nodes, differences: this.#differences.ranges, omissions };
+  }
+
+  /** Asks where the replicas end. Waits for a leader if they are enough to elect one. */
+  async #bounds(): Promise<readonly Answer[]> {
+    for (let attempt = 1; ; attempt += 1) {
+      const bounds = await this.#askAll(0);
+      const isElecting = bounds.length * 2 > this.#nodes.length && !bounds.some(({ isConfirmed }) => isConfirmed);
+      if (!isElecting || attempt === attemptsMax) return bounds;
+      await sleep(askAgainMs, this.#with.clock);
+    }
   }
 
   /** @returns whether the comparison can go on */
@@ -70,7 +80,7 @@ export class LogComparison {
       await this.#with.onStep(0, bytes);
       return true;
     }
-    if (answers.length < 2) return false;
+    if (answers.length === 0) return false;
     if (bytes === 0) {
       this.#omit('', 'the replicas that answer end here');
       return false;
@@ -80,12 +90,18 @@ export class LogComparison {
     return !this.#differences.isFull;
   }
 
-  /** Asks the nodes that store the log now. Those that keep failing are left out from here on. */
+  /**
+   * Asks the nodes that store the log now. Those that keep failing are left out from here on.
+   *
+   * @returns at least two answers, or an empty list if there is nothing to compare
+   */
   async #askAll(endOffset: number): Promise<readonly Answer[]> {
     const { clock, signal, silent } = this.#with;
     const answers = new Map<string, Answer>();
     for (let attempt = 1; ; attempt += 1) {
+      signal.throwIfAborted();
       const nodes = await this.#nodesToAsk();
+      if (nodes.length < 2) return [];
       const ask = async (node: string): Promise<void> => {
         try {
           answers.set(node, await this.#ask(node, endOffset));
@@ -97,7 +113,6 @@ export class LogComparison {
           else silent.set(node, `the node does not answer: ${error.message}`);
         }
       };
-      signal.throwIfAborted();
       await Promise.all(nodes.filter((node) => !answers.has(node)).map(ask));
       if (nodes.every((node) => answers.has(node))) return nodes.map((node) => answers.get(node)!);
       if (attempt < attemptsMax) await sleep(askAgainMs, clock);

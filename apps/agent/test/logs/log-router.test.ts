@@ -201,3 +201,13 @@ it('with auto-create, an append to the id of a deleted log creates no log', asyn
   await expect(router.appenderOf('orders', context, { logId })).rejects.toMatchObject({ code: 'LOG_NOT_FOUND' });
   expect(await catalog.find('orders')).toBeUndefined();
 });
+
+it('does not use a replica whose Raft group a recovery has ended', async () => {
+  const catalog = new MemoryCatalog(['n1']);
+  const entry = await catalog.activate((await catalog.create('orders', {})).id);
+  const replica = { member: { id: entry.log.group } } as ServedLog;
+  const { router } = routerOf(catalog, replica);
+  expect((await router.locate('orders', context)).replica).toBe(replica);
+  catalog.find = async () => ({ ...entry, log: { ...entry.log, group: 'new', recovery: 'plan' } });
+  expect((await router.locate('orders', context)).replica).toBeUndefined();
+});

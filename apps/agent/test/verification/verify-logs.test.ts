@@ -89,6 +89,27 @@ it('compares the other replicas if a node is down or silent', async () => {
   expect(await verified(nodes, { isUp: () => true })).toMatchObject(without('the node does not answer: no connection'));
 });
 
+it('waits for an election', async () => {
+  const [nodes, log] = await clusterWith(0, ['tea']);
+  for (const name of 'abc') await nodes.cutPower(name);
+  for (const name of 'abc') await nodes.start(name);
+  expect(nodes.open(log).some(({ member }) => member.isLeader)).toBe(false);
+  expect(await verified(nodes)).toMatchObject({ records: 2n, logs: [clean] });
+});
+
+it('compares a batch that it finds damaged once it is repaired', async () => {
+  const [nodes] = await clusterWith(0, [`tea${large}`, large, large]);
+  const disk = nodes.disks.get('c')!;
+  const placeIn = (path: string): number => Buffer.from(disk.bytesOf(path)).indexOf('teaxx');
+  const path = disk.paths().find((each) => placeIn(each) >= 0)!;
+  const file = await disk.files.open(path, 'write');
+  file.write([Buffer.from('T')], placeIn(path));
+  await file.close();
+  expect(placeIn(path)).toBe(-1);
+  expect(await verified(nodes)).toMatchObject({ records: 4n, logs: [clean] });
+  expect(disk.paths().some((each) => placeIn(each) >= 0)).toBe(true);
+});
+
 it('does not take a replica that is behind for a different one', async () => {
   const [nodes, log] = await clusterWith(0, []);
   await nodes.running.get('c')!.host.stop();
