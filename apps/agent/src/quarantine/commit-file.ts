@@ -8,7 +8,7 @@ import { type Clock, type Files, hasErrorCode, type OpenFile, type Timer } from 
  * of the SHA-256 of group and member, f64 index, f64 term.
  */
 const slotBytes = 32;
-/** More than a node has replicas. Beyond it, the slot that was not used for longest is taken. */
+/** More than a node has replicas. Beyond it, a new replica takes the oldest slot. */
 const slotsMax = 65_536;
 /** A busy replica's slot is written once in this time. */
 const writeEveryMs = 10;

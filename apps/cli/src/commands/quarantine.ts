@@ -62,7 +62,7 @@ function inWords(dir: string, findings: readonly DecidedFinding[]): string {
     ? [`Decided: ${findings[0]!.action}. The node does this within seconds, or at its next start.`]
     : [
         'The node neither uses nor changes this data. It may have records that no other node has.',
-        `If the other nodes have the data to keep:   commitlog quarantine discard ${dir}`,
+        `If the cluster works without this data:     commitlog quarantine discard ${dir}`,
         `If the disks of most nodes were put back:   commitlog quarantine accept ${dir}`,
         'See "A node was started from an older copy" in docs/operations.md.',
       ];
