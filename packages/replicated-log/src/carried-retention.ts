@@ -24,15 +24,22 @@ const parallelMax = 64;
 export async function retainCarried(components: CarriedRetentionComponents): Promise<void> {
   const { group, nowMs, carried, logOf, policyOf, isCurrent } = components;
   let isAnswered = true;
+  let first: Promise<boolean> | undefined;
+  const ask = async (policy: RetentionPolicy, id: string): Promise<boolean> => {
+    // The first question shows whether there are answers at all.
+    if (first !== undefined) await first;
+    if (!isAnswered) return false;
+    const answer = isCurrent(policy, id).catch(() => {
+      isAnswered = false;
+      return false;
+    });
+    first ??= answer;
+    return await answer;
+  };
   const retain = async (id: string): Promise<void> => {
     const policy = policyOf(id);
     if (policy.ageMsMax === undefined && policy.bytesMax === undefined) return;
-    await logOf(id).retain(policy, nowMs(), () =>
-      isCurrent(policy, id).catch(() => {
-        isAnswered = false;
-        return false;
-      }),
-    );
+    await logOf(id).retain(policy, nowMs(), () => ask(policy, id));
   };
   const ids = Array.from(carried, ([id]) => id);
   const waiting = ids.values();

@@ -59,7 +59,7 @@ export class Purges {
     this.#soon.clear();
   }
 
-  /** @throws errors of the store. The next check continues */
+  /** An error is logged, and the next check continues. */
   async check(nowMs: number): Promise<void> {
     if (nowMs > this.#horizonMs) {
       this.#horizonMs = nowMs + soonMs;
@@ -70,7 +70,11 @@ export class Purges {
       if (dueMs <= nowMs) over.push(id);
       if (over.length === changedMax) break;
     }
-    while (over.length > 0) await Promise.all(over.splice(0, parallelMax).map((id) => this.#step(id, nowMs)));
+    try {
+      while (over.length > 0) await Promise.all(over.splice(0, parallelMax).map((id) => this.#step(id, nowMs)));
+    } catch (error) {
+      this.#with.logger.warn({ error }, 'could not purge deleted logs: trying again');
+    }
   }
 
   #dueMsOf(entry: CatalogEntry | StoredEntry): number | undefined {

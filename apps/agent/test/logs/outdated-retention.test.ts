@@ -58,7 +58,7 @@ test('without a leader of the catalog, a shared group asks once per check, and s
   for (const name of 'abc') await nodes.cutPower(name);
   const started = [];
   for (const name of 'abc') started.push(await nodes.start(name, withoutLeader));
-  await system.pass(70_000);
+  await system.pass(40_000);
 
   const carriers = [...started[0]!.groups()];
   expect(carriers.length).toBeLessThan(20);
