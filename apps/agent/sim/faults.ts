@@ -8,6 +8,7 @@ import type { SimulatedNode } from './node.js';
 import { electionTimeoutMs, logsPath } from './node-service.js';
 import type { Plan } from './plan.js';
 import { isOn } from './quorums.js';
+import { bearsFailure } from './status.js';
 
 export interface FaultsComponents {
   readonly world: World<Plan>;
@@ -20,7 +21,7 @@ const nodesMin = 4;
 
 /**
  * What happens to nodes, disks and links. Data is lost only as long as a majority of each group
- * keeps it, because no replicated system survives more.
+ * keeps it, because no replicated system survives more; or if the cluster's status allows it.
  */
 export class Faults {
   readonly #with: FaultsComponents;
@@ -55,6 +56,7 @@ export class Faults {
       [0.03, () => this.#loseReplica(node, { isSleepingLeader: false })],
       [0.02, () => this.#end(node)],
       [0.15, () => this.#loseReplica(node, { isSleepingLeader: true })],
+      [0.2, () => this.#wipeIfHealthy(node)],
     ];
     await ends.find(([probability]) => happens(probability))?.[1]();
   }
@@ -112,10 +114,20 @@ export class Faults {
   }
 
   async #wipe(node: SimulatedNode): Promise<void> {
+    if (await this.#killForLoss(node, isOn(node.node))) await this.#replaceDisk(node);
+  }
+
+  /** Only the status decides. It promises nothing for logs with a single replica. */
+  async #wipeIfHealthy(node: SimulatedNode): Promise<void> {
+    const { world, sometimes, fleet } = this.#with;
+    if (world.plan.replicas.includes(1) || !(await bearsFailure(fleet, world))) return;
+    sometimes.reached('a disk was wiped because the status allowed it');
+    await this.#replaceDisk(node);
+  }
+
+  async #replaceDisk(node: SimulatedNode): Promise<void> {
     const { fleet } = this.#with;
-    const isLost = isOn(node.node);
-    if (!(await this.#killForLoss(node, isLost))) return;
-    fleet.quorums.lose(isLost);
+    fleet.quorums.lose(isOn(node.node));
     await node.wipe();
     await fleet.start(node);
   }

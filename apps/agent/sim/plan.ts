@@ -31,6 +31,8 @@ export interface Plan extends WorldPlan {
   readonly retentionCheckMs: number;
   /** Whether nodes lose their link to the leader of the catalog, so that their copies age. */
   readonly hasOldCopies: boolean;
+  /** Whether the seed also has an `OperationsRun`, in a cluster of its own. */
+  readonly hasOperations: boolean;
 }
 
 /** The generator of a seed, from which those of each purpose are forked. */
@@ -63,6 +65,7 @@ export function drawPlan(seed: string): Plan {
     hasReturns: random.fork('returns').chance(0.25),
     retentionCheckMs: random.fork('retention').pick([2000, 2000, 60_000]),
     hasOldCopies: random.fork('old copies').chance(0.5),
+    hasOperations: random.fork('operations').chance(0.4),
   };
 }
 

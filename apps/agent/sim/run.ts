@@ -8,6 +8,7 @@ import { Fleet } from './fleet.js';
 import { dayMs, KnownLog } from './known-log.js';
 import { LogUser } from './log-user.js';
 import type { SimulatedNode } from './node.js';
+import { drawOperationsPlan, OperationsRun } from './operations/operations-run.js';
 import { drawPlan, type Plan, randomOf } from './plan.js';
 import { Sleepers } from './sleepers.js';
 import { states } from './states.js';
@@ -31,22 +32,31 @@ const absentMs = 5000;
 
 /** One run of a cluster. `seed` determines everything that happens in it. */
 export async function runSeed(seed: string, components: RunComponents): Promise<RunResult> {
+  const sometimes = new Sometimes(states);
+  if (drawPlan(seed).hasOperations) {
+    const { run: _, ...operated } = await runWorld((others) => {
+      const world = new World(drawOperationsPlan(seed), { random: randomOf(seed).fork('operations'), ...others });
+      return { world, run: new OperationsRun(world, sometimes) };
+    }, components);
+    if (operated.violation !== null)
+      return { seed, ...operated, acknowledged: 0, logs: 0, vacuous: null, sometimes: sometimes.counts() };
+  }
   const { run, ...result } = await runWorld((others) => {
     const world = new World(drawPlan(seed), { random: randomOf(seed).fork('world'), ...others });
-    return { world, run: new ClusterRun(world) };
+    return { world, run: new ClusterRun(world, sometimes) };
   }, components);
   const counts = run.users.map(({ log }) => log.history.acknowledgedCount).filter((count) => count > 0);
   const acknowledged = counts.reduce((sum, count) => sum + count, 0);
   return {
     ...{ seed, ...result, acknowledged, logs: counts.length },
     vacuous: acknowledged < acknowledgedMin ? `only ${acknowledged} batches were acknowledged` : null,
-    sometimes: run.sometimes.counts(),
+    sometimes: sometimes.counts(),
   };
 }
 
 /** A cluster, the users of its logs, and what happens to both. */
 class ClusterRun {
-  readonly sometimes: Sometimes = new Sometimes(states);
+  readonly sometimes: Sometimes;
   readonly users: LogUser[] = [];
   readonly #world: World<Plan>;
   readonly #fleet: Fleet;
@@ -54,8 +64,9 @@ class ClusterRun {
   readonly #administrator: Administrator;
   readonly #checks: Checks;
 
-  constructor(world: World<Plan>) {
-    const { sometimes, users } = this;
+  constructor(world: World<Plan>, sometimes: Sometimes) {
+    const { users } = this;
+    this.sometimes = sometimes;
     this.#world = world;
     const mayBeGone = (group: string): boolean => {
       if (users.some(({ log }) => log.groups.shared === group)) return false;

@@ -17,6 +17,35 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
+    name: 'founded-without-gone-nodes',
+    trap: 'while one of three nodes is gone, a new group has a single voter',
+    patches: [
+      { file: 'apps/agent/src/logs/placement.ts', find: 'const safeVoters = 3;', replace: 'const safeVoters = 1;' },
+    ],
+  },
+  {
+    name: 'healthy-with-one-copy',
+    trap: 'the cluster calls itself healthy while logs have fewer voters than their settings ask for',
+    patches: [
+      {
+        file: 'apps/agent/src/logs/logs-health.ts',
+        find: '< promisedVoters(log.settings.replicas, nodes);',
+        replace: '< promisedVoters(1, nodes);',
+      },
+    ],
+  },
+  {
+    name: 'ready-before-repair',
+    trap: 'a node with a new disk is ready before its lost replicas are replaced',
+    patches: [
+      {
+        file: 'apps/agent/src/logs/awaited-groups.ts',
+        find: 'const isComplete = await this.#with.isComplete();',
+        replace: 'const isComplete = true;',
+      },
+    ],
+  },
+  {
     name: 'creation-not-noted',
     trap: 'the catalog does not know that a replica was created, so that each start creates it',
     patches: [
