@@ -7,6 +7,7 @@ import type { CatalogEntry, CatalogLog } from '../../src/logs/catalog-types.js';
 import type { NodeState } from '../../src/logs/placement.js';
 import { Placer } from '../../src/logs/placer.js';
 import { Replicas } from '../../src/logs/replicas.js';
+import { CommitFile } from '../../src/quarantine/commit-file.js';
 import { LastUses } from '../../src/system/last-uses.js';
 import type { SystemStore } from '../../src/system/system-store.js';
 import { defaultEntry, TestSystem } from './test-system.js';
@@ -28,6 +29,8 @@ export class LogNodes {
   readonly problems: string[] = [];
   /** The nodes that have woken the readers of a log, with its id. */
   readonly rung: string[] = [];
+  /** The ids of the replicas that have found a conflict. `stop` fails if any are left. */
+  readonly quarantined: Set<string> = new Set();
   readonly placer: Placer;
   isClockTrusted = true;
   readonly #violations: string[] = [];
@@ -63,7 +66,8 @@ export class LogNodes {
     const { clock, random } = this.system;
     this.#starts += 1;
     const disk = this.disks.get(name) ?? this.replaceDisk(name);
-    const host = new RaftHost({}, { clock, transport: this.network.transport(name) });
+    const commits = await CommitFile.open('/', { files: disk.files, clock });
+    const host = new RaftHost({}, { clock, commits, transport: this.network.transport(name) });
     host.start();
     const replicas = new Replicas(
       {
@@ -75,7 +79,7 @@ export class LogNodes {
         ...{ host, files: disk.files, clock, random: random.fork(`start ${this.#starts}`) },
         ...{ store, catalog: this.system.catalogOn(store), logger: this.#loggerOf(name), onProblem: () => {} },
         metrics: { problem: (kind) => this.problems.push(`${name} ${kind}`) },
-        quarantine: { has: () => false, add: (_, finding) => this.#violations.push(finding) },
+        quarantine: { has: (id) => this.quarantined.has(id), add: ({ storageId }) => this.quarantined.add(storageId) },
         isClockTrusted: () => this.isClockTrusted,
         changes: { ring: (id) => this.rung.push(`${name} ${id}`) },
         defaultLog: { id: defaultEntry.log.id, log: undefined as never },
@@ -240,6 +244,7 @@ export class LogNodes {
       await replicas.close();
       await host.stop();
     }
+    for (const id of this.quarantined) this.#violations.push(`${id} has found a conflict`);
     if (this.#violations.length > 0) throw new Error(this.#violations.join('\n'));
   }
 
