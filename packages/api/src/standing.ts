@@ -180,7 +180,11 @@ function aboutLogs(
   const of = (count: number): string =>
     `${count.toLocaleString('en-US')} of ${logs.toLocaleString('en-US')} ${logs === 1 ? 'log' : 'logs'}`;
   return [
-    ...(stopped > 0 ? [`${of(stopped)} cannot take appends: most of their nodes are down.`] : []),
+    ...(stopped > 0
+      ? [
+          `${of(stopped)} cannot take appends: most of their nodes are down. If their disks are lost, use \`commitlog log recover\`.`,
+        ]
+      : []),
     ...(fragile > 0 ? [`${of(fragile)} ${fragile === 1 ? 'is' : 'are'} one failure away from stopping.`] : []),
     ...(underReplicated > 0
       ? [`Stop no node: ${of(underReplicated)} ${underReplicated === 1 ? 'has' : 'have'} too few replicas.`]

@@ -56,6 +56,8 @@ export class AwaitedGroups {
     const nodes = this.#with.nodes();
     const limit = new TaskLimit(confirmingMax);
     const reasonOf = async (entry: CatalogEntry): Promise<WaitReason | undefined> => {
+      // Waiting does not bring back the disks of a majority.
+      if (entry.replicas.filter(isVoting).length * 2 <= membersOf(entry).length) return undefined;
       const own = entry.replicas.find((replica) => replica.node === this.#node && isVoting(replica));
       if (own === undefined) return isComplete ? undefined : copyOf(entry, this.#node, nodes);
       if (this.#confirmed.has(own.id)) return undefined;
@@ -111,16 +113,19 @@ export class AwaitedGroups {
 
 /** Why a node that may have lost a replica of this log must wait; `undefined` if it need not. */
 function copyOf(entry: CatalogEntry, self: string, nodes: Nodes): WaitReason | undefined {
-  const members = entry.replicas.filter(({ state, isJoining }) => state !== 'left' && !isJoining);
+  const members = membersOf(entry);
   const voters = members.filter(isVoting);
-  // Waiting does not bring back the disks of a majority.
-  if (voters.length * 2 <= members.length) return undefined;
   // Nothing is copied to a node that is gone.
   const usable = new Map(
     [...nodes].filter(([name, state]) => state !== 'gone' || voters.some(({ node }) => node === name)),
   );
   const isLacking = members.some(({ node }) => node === self) || isUnderReplicated(entry, usable);
   return isLacking ? unlessStopped('copying', entry, nodes) : undefined;
+}
+
+/** The replicas that count for a quorum, including lost ones. */
+function membersOf({ replicas }: CatalogEntry): readonly CatalogReplica[] {
+  return replicas.filter(({ state, isJoining }) => state !== 'left' && !isJoining);
 }
 
 function unlessStopped(reason: WaitReason, entry: CatalogEntry, nodes: Nodes): WaitReason {

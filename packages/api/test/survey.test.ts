@@ -1,0 +1,43 @@
+import { expect, it } from 'vitest';
+import { adminV1, surveyCluster } from '../src/index.js';
+
+const { Role, Health, Member, GetClusterStatusResponse, GetLogsHealthResponse } = adminV1;
+
+const members = ['n1', 'n2', 'n3', 'n4'].map((nodeId) =>
+  Member.fromPartial({
+    nodeId,
+    address: nodeId,
+    health: Health.ALIVE,
+    role: nodeId === 'n4' ? Role.LEARNER : Role.VOTER,
+  }),
+);
+const cluster = GetClusterStatusResponse.fromPartial({
+  ...{ nodeId: 'n1', leaderId: 'n1', targetVoters: 3 },
+  store: { leaderId: 'n1', voters: 3, votersUp: 3 },
+});
+const alarm = { kind: 'test', message: 'Look at it.', isWarning: false };
+
+it.each([
+  { isWell: true, says: 'appends go on if one of them fails.', logs: {}, n4: {} },
+  { isWell: false, says: '2 of 9 logs have too few replicas.', logs: { logs: 9, underReplicated: 2 }, n4: {} },
+  { isWell: false, says: 'The state of the logs is unknown', logs: undefined, n4: {} },
+  { isWell: false, says: 'no current copy of the catalog', logs: { isOutdated: true }, n4: {} },
+  { isWell: false, says: 'n4 does not answer.', logs: {}, n4: undefined },
+  { isWell: false, says: 'n4 must catch up.', logs: {}, n4: { isCatchingUp: true } },
+  { isWell: false, says: 'Alarm of n4: Look at it.', logs: {}, n4: { alarms: [alarm] } },
+  { isWell: true, says: 'Warning of n4: Look at it.', logs: {}, n4: { alarms: [{ ...alarm, isWarning: true }] } },
+])('says "$says"', async ({ isWell, says, logs, n4 }) => {
+  const answers = { cluster, members, logs: logs && GetLogsHealthResponse.fromPartial(logs) };
+  const { standing } = await surveyCluster(answers, async ({ nodeId }) =>
+    nodeId === 'n4' ? n4 && { ...cluster, ...n4 } : cluster,
+  );
+  expect(standing).toMatchObject({ isWell, sentence: expect.stringContaining(says) });
+});
+
+it('trusts gossip and the asked node if no node answers at its own address', async () => {
+  const logs = GetLogsHealthResponse.fromPartial({});
+  const isWell = async (isCatchingUp: boolean) =>
+    (await surveyCluster({ cluster: { ...cluster, isCatchingUp }, members, logs }, async () => undefined)).standing
+      .isWell;
+  expect([await isWell(false), await isWell(true)]).toEqual([true, false]);
+});
