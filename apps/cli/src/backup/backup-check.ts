@@ -36,6 +36,16 @@ export async function damageOfContents(
   return findings;
 }
 
+/** Adds the name of its log to each finding in a directory of the backup. */
+export function withLogNames(findings: readonly Finding[], { logs }: BackupContents): readonly Finding[] {
+  const names = new Map(logs.map(({ directory, name }) => [directory, name]));
+  return findings.map((finding) => {
+    const name = names.get(finding.file.split('/')[1]);
+    const owner = name === undefined ? 'earlier records, which are neither restored nor repaired' : `the log "${name}"`;
+    return { ...finding, message: `${finding.message} (${owner})` };
+  });
+}
+
 /** The message for a log whose records end before the offset in BACKUP.json. */
 export function endsEarly({ name, nextOffset }: BackedUpLog, end: number): string {
   return `the log "${name}" ends at offset ${end}, but BACKUP.json expects ${nextOffset}`;

@@ -1,4 +1,4 @@
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import type { LogDescription } from '@commitlog/client';
 import { hasErrorCode, replaceFile } from '@commitlog/runtime';
 import { CommandError } from '../errors.js';
@@ -31,6 +31,11 @@ export interface BackedUpGroup {
   readonly createTimeMs: number;
   /** The next offset to process in each log, by the id of the log. */
   readonly cursors: Readonly<Record<string, number>>;
+  /**
+   * The epoch of each cursor's last reset. With it, a restore moves the cursor to the last result
+   * of `transform`. Earlier releases did not store it.
+   */
+  readonly resetEpochs?: Readonly<Record<string, number>>;
 }
 
 /** What the backup of a cluster has, as of its last run. */
@@ -132,6 +137,25 @@ export async function keepContents(
     });
   }
   return path;
+}
+
+/**
+ * Moves a file or a directory that cannot be read out of use. It may have the only copy of records.
+ *
+ * @returns its new path
+ * @throws CommandError `unwritable-file`
+ */
+export async function setAside(dir: string, path: string, world: Pick<World, 'files' | 'clock'>): Promise<string> {
+  const parent = join(dir, 'damaged');
+  const kept = join(parent, `${world.clock.wallMs()}-${basename(path)}`);
+  await makeDirectory(parent, world);
+  try {
+    await world.files.rename(path, kept);
+    await world.files.syncDirectory(parent);
+  } catch (error) {
+    throw unwritable(error, kept);
+  }
+  return kept;
 }
 
 async function writeList(

@@ -1,7 +1,6 @@
 import type { Commitlog, CommitlogError, RecordBatch } from '@commitlog/client';
-import { type Log, openLog } from '@commitlog/log';
+import { type Log, type LogError, openLog, slicesAndDamage } from '@commitlog/log';
 import {
-  appendTimeOf,
   batchBytesMaxLargest,
   batches,
   compressBatch,
@@ -9,7 +8,6 @@ import {
   encodeBatch,
   nextOffsetOf,
   stampBatch,
-  termOf,
 } from '@commitlog/record';
 import { CommandError } from '../errors.js';
 import type { World } from '../world.js';
@@ -32,8 +30,16 @@ export class BrokenOff extends CommandError {
   }
 }
 
+/** What was done about damage in the backup of a log. */
+export interface Repair {
+  /** Number of records that were copied again. */
+  readonly repaired: number;
+  /** A message for each file that stays damaged. */
+  readonly damage: readonly string[];
+}
+
 /** What was added to the backup of a log. */
-export interface Update {
+export interface Update extends Repair {
   /** Number of added records. */
   readonly added: number;
   /** The end of the log. */
@@ -42,7 +48,7 @@ export interface Update {
   readonly isClosed: boolean;
 }
 
-interface UpdateOptions {
+export interface UpdateOptions {
   /** The id of the log, so that no other log with its name is copied. Default: any. */
   readonly logId?: string | undefined;
   /**
@@ -50,8 +56,14 @@ interface UpdateOptions {
    * storage id of the directory. Default: unknown, which matches and keeps any saved id.
    */
   readonly sourceId?: string | undefined;
+  /** Default: reads what a server has, and then fails unless the leader confirms the end. */
+  readonly consistency?: 'committed' | 'linearizable';
+  /** Ends after the batch that reaches this offset. Default: at the end of the log. */
+  readonly untilOffset?: number | undefined;
+  /** Whether to search all earlier records for damage, and not only the last segment. */
+  readonly repairs: boolean;
   readonly signal: AbortSignal;
-  readonly onProgress: (recordsLeft: number) => void;
+  readonly onBatch: (batch: RecordBatch<Uint8Array>, recordsLeft: number) => void;
 }
 
 /** A deleted log is read as long as forks need its records. */
@@ -92,25 +104,66 @@ export class BackupLog {
   }
 
   /**
-   * Adds every record of a log that is not here yet, and verifies what was written.
+   * Adds every record of a log that is not here yet, and verifies what was written. Damaged
+   * records are copied again.
    *
    * @throws BrokenOff unless the log continues this backup; CommandError `wrong-file`
    */
-  async update(log: Commitlog, { logId, sourceId, signal, onProgress }: UpdateOptions): Promise<Update> {
+  async update(log: Commitlog, options: UpdateOptions): Promise<Update> {
+    const { logId, sourceId, consistency, untilOffset = Number.POSITIVE_INFINITY, signal, onBatch } = options;
     await this.#requireContinuedBy(log, logId, sourceId);
     const { hardState } = this.#log;
     if (sourceId !== undefined && sourceId !== hardState.storageId)
       await this.#log.saveHardState({ ...hardState, storageId: sourceId });
+    const repair = await this.#repair(log, options);
     const before = this.isEmpty ? undefined : this.nextOffset;
-    const reading = log.read({ from: before === undefined ? 'start' : { offset: before }, logId, forkSource, signal });
-    for await (const batch of reading.batches()) {
-      await this.#add(batch);
-      onProgress(reading.lag ?? 0);
+    const from = before === undefined ? 'start' : { offset: before };
+    const reading = log.read({ from, logId, forkSource, signal, ...(consistency && { consistency }) });
+    try {
+      for await (const batch of reading.batches()) {
+        await this.#add(batch);
+        onBatch(batch, reading.lag ?? 0);
+        if (batch.nextOffset >= untilOffset) break;
+      }
+    } finally {
+      // Also after an error: a log without a quorum returns its records first.
+      await this.#sync();
     }
-    await this.#sync();
     signal.throwIfAborted();
     const added = await this.#verifiedFrom(before ?? this.firstOffset);
-    return { added, end: reading.nextOffset ?? this.nextOffset, isClosed: reading.logClosed };
+    const isClosed = reading.logClosed && reading.caughtUp;
+    return { ...repair, added, end: reading.nextOffset ?? this.nextOffset, isClosed };
+  }
+
+  /** Replaces damaged batches, as far as the cluster still has their records. */
+  async #repair(log: Commitlog, { logId, repairs, signal }: UpdateOptions): Promise<Repair> {
+    const own = this.#log;
+    const all = { first: own.start.index + 1, last: own.tail.index };
+    // A log remembers the damage that a read finds.
+    if (repairs) for await (const _ of slicesAndDamage(own, all)) signal.throwIfAborted();
+    let repaired = 0;
+    const damage: string[] = [];
+    for (const [segmentId, file] of new Map(own.damage.map((hole) => [hole.segmentId, hole.file]))) {
+      let [fetched, offset] = [0, 0];
+      try {
+        await own.mend(segmentId, async function* (firstIndex, lastIndex) {
+          offset = (await own.positionAt(firstIndex - 1)).nextOffset;
+          let index = firstIndex;
+          for await (const batch of log.read({ from: { offset }, logId, forkSource, signal }).batches()) {
+            yield storedBatch(batch, index);
+            fetched += batch.records.length;
+            if (index === lastIndex) return;
+            index += 1;
+          }
+        });
+        repaired += fetched;
+      } catch (error) {
+        const { code } = error as CommitlogError | LogError;
+        if (code !== 'OFFSET_OUT_OF_RANGE' && code !== 'mend') throw error;
+        damage.push(`${this.#dir}/${file} is damaged at offset ${offset}, and the cluster no longer has these records`);
+      }
+    }
+    return { repaired, damage };
   }
 
   /** Stores where the log continues, if the backup has no records that show it. */
@@ -126,13 +179,13 @@ export class BackupLog {
   async #requireContinuedBy(log: Commitlog, logId: string | undefined, sourceId: string | undefined): Promise<void> {
     if (this.isEmpty) return await this.#requireEndReachedBy(log, logId);
     const offset = this.nextOffset - 1;
-    const { bytes } = await this.#log.read({ from: { offset }, maxBytes: 1 });
+    const { term, appendTime } = this.#log.tail;
     const found = await log.get(offset, { logId, forkSource }).catch((error: unknown) => this.#withoutLast(error));
     if (found === undefined) {
       if (sourceId === undefined || [unknownSource, sourceId].includes(this.#log.hardState.storageId)) return;
       throw this.#brokenOff('other-records', 'the log that starts there is not the one that was copied');
     }
-    if (found.term === termOf(bytes) && found.timeMs === appendTimeOf(bytes)) return;
+    if (found.term === term && found.timeMs === appendTime) return;
     throw this.#brokenOff('other-records', `the cluster has another record at offset ${offset}`);
   }
 
@@ -162,17 +215,14 @@ export class BackupLog {
   }
 
   /** Adds the next records of the log. */
-  async #add({ records, firstOffset, term, timeMs, isCompressed }: RecordBatch<Uint8Array>): Promise<void> {
+  async #add(read: RecordBatch<Uint8Array>): Promise<void> {
+    const { firstOffset, term, timeMs } = read;
     const isFirst = this.isEmpty && this.#group.length === 0;
     // The term of `saveEnd` may be higher than that of the first record.
     if (isFirst && (firstOffset !== this.nextOffset || term < this.#log.tail.term)) {
       await this.#log.reset({ index: 1, term, nextOffset: firstOffset, appendTime: Math.max(timeMs, 0) });
     }
-    const inputs = records.map(({ value, key, headers, producerTimeMs: time }) => ({ value, key, headers, time }));
-    const plain = encodeBatch(inputs, { batchBytesMax: batchBytesMaxLargest });
-    const batch = isCompressed ? compressBatch(plain) : plain;
-    const index = this.#log.tail.index + this.#group.length + 1;
-    stampBatch(batch, { index, term, baseOffset: firstOffset, appendTime: timeMs });
+    const batch = storedBatch(read, this.#log.tail.index + this.#group.length + 1);
     this.#group.push(batch);
     this.#groupBytes += batch.length;
     if (this.#groupBytes >= groupBytesMax) await this.#sync();
@@ -180,8 +230,9 @@ export class BackupLog {
 
   /** Writes and syncs everything that was added. */
   async #sync(): Promise<void> {
-    if (this.#group.length > 0) await this.#log.appendStamped(this.#group);
+    const group = this.#group;
     [this.#group, this.#groupBytes] = [[], 0];
+    if (group.length > 0) await this.#log.appendStamped(group);
   }
 
   /**
@@ -204,4 +255,16 @@ export class BackupLog {
   close(): Promise<void> {
     return this.#log.close();
   }
+}
+
+/** The same records always give the same bytes, which a repair relies on. */
+function storedBatch(
+  { records, firstOffset, term, timeMs, isCompressed }: RecordBatch<Uint8Array>,
+  index: number,
+): Buffer {
+  const inputs = records.map(({ value, key, headers, producerTimeMs: time }) => ({ value, key, headers, time }));
+  const plain = encodeBatch(inputs, { batchBytesMax: batchBytesMaxLargest });
+  const batch = isCompressed ? compressBatch(plain) : plain;
+  stampBatch(batch, { index, term, baseOffset: firstOffset, appendTime: timeMs });
+  return batch;
 }

@@ -1,34 +1,29 @@
 import { ApiError } from '@commitlog/api';
 import type { Commitlog, CommitlogError, LogDescription } from '@commitlog/client';
-import { LogError } from '@commitlog/log';
 import { untilAborted } from '@commitlog/runtime';
-import { type ExpectedError, exitStatus, isExpected, statusOf } from '../errors.js';
+import { CommandError, type ExpectedError } from '../errors.js';
 import type { World } from '../world.js';
 import { requireDistinct } from './backup-check.js';
 import {
   type BackedUpGroup,
   type BackedUpLog,
-  directoryOf,
+  type BackupContents,
   keepContents,
   readContents,
+  setAside,
   writeContents,
 } from './backup-contents.js';
-import { BackupLog, BrokenOff } from './backup-log.js';
+import { BackupRun, type Outcome } from './backup-run.js';
 import { checkCluster, earlierEntries, entryIds, withCursorIds, withSourceIds } from './log-identity.js';
+import { settingsOf, type UpdatedLog } from './log-update.js';
 import { lossesOf } from './rollback.js';
-
-/** A log whose new records were added. */
-export interface UpdatedLog {
-  readonly name: string;
-  readonly added: number;
-  readonly firstOffset: number;
-  readonly nextOffset: number;
-}
 
 /** A log or a consumer group that could not be read. */
 interface Failure {
   readonly name: string;
   readonly error: ExpectedError;
+  /** Set if the run has copied records of the log: the offset after them. */
+  readonly nextOffset?: number;
 }
 
 export interface UpdatedBackup {
@@ -44,19 +39,19 @@ export interface UpdatedBackup {
 }
 
 interface Options {
+  /** Whether to check all earlier records, and to replace what cannot be read or continued. */
+  readonly repairs: boolean;
   readonly signal: AbortSignal;
   readonly onProgress: (log: string, recordsLeft: number) => void;
 }
 
 interface Components {
   readonly world: World;
+  readonly onWarning: (message: string) => void;
   readonly askClusterId: () => Promise<string | undefined>;
   /** Called before a list with losses replaces the last one, which is kept in a file. */
   readonly onRollback: (losses: readonly string[], keptPath: string) => void;
 }
-
-/** Number of consecutive logs without an answer after which the cluster counts as unreachable. */
-const silentMax = 3;
 
 /**
  * Adds the new records of all logs to the backup of a cluster. The first run creates it. Lock the
@@ -68,67 +63,34 @@ const silentMax = 3;
 export async function updateBackup(
   dir: string,
   client: Commitlog,
-  { world, askClusterId, onRollback, ...options }: Options & Components,
+  options: Options & Components,
 ): Promise<UpdatedBackup> {
-  const answerTo = <T>(request: Promise<T>): Promise<T> => untilAborted(request, options.signal);
-  const found = await readContents(dir, world);
-  const before = found ?? { logs: [], groups: [] };
-  // A run repairs duplicate ids and names, but cannot separate the records of two logs.
-  requireDistinct(dir, before.logs, ['directory']);
-  // From now on, the directory is the backup of a cluster, also if this run is interrupted.
-  if (found === undefined) await writeContents(dir, before, world);
+  const { world, askClusterId, onRollback, signal, repairs } = options;
+  const answerTo = <T>(request: Promise<T>): Promise<T> => untilAborted(request, signal);
+  const before = await openContents(dir, options);
   // Before the records, so that the backup has all records that the groups have processed.
-  const groups = await answerTo(groupsOf(client));
-  const logs: UpdatedLog[] = [];
-  const contents: BackedUpLog[] = [];
-  const failures: Failure[] = [];
-  let silent = 0;
+  const groups = [...(await answerTo(groupsOf(client)))];
   const listed = await answerTo(logsOf(client));
   const entries = earlierEntries(listed, before.logs);
   const clusterId = await askClusterId();
   const mayHaveGap = checkCluster(dir, before, { clusterId, entries }) === 'accepted';
+  const isSameCluster = clusterId !== undefined && clusterId === before.clusterId;
   const owned = new Set(before.logs.flatMap(({ directory }) => directory ?? []));
-  const ids = new Set(listed.map(({ id }) => id));
-  /** The logs that this run does not find, by id, with their entries in the last run. */
-  const missing = new Map<string, BackedUpLog | undefined>();
-  for (const old of before.logs) if (!ids.has(old.id)) missing.set(old.id, old);
-  const fail = (log: LogDescription, old: BackedUpLog | undefined, error: ExpectedError): void => {
-    failures.push({ name: log.name, error });
-    if (old !== undefined) contents.push(keptEntry(log, old));
-  };
-  for (const log of listed) {
-    const old = entries.get(log.id);
-    try {
-      const updated = await updateLog(dir, { log, old, owned, mayHaveGap }, client, { world, ...options });
-      contents.push(updated.contents);
-      logs.push(updated.log);
-      silent = 0;
-    } catch (error) {
-      options.signal.throwIfAborted();
-      // Errors of the backup's own disk concern all logs.
-      const isOfAll = error instanceof LogError || (log.name === 'default' && error instanceof BrokenOff);
-      if (!isExpected(error) || isOfAll) throw error;
-      silent = statusOf(error) === exitStatus.unreached ? silent + 1 : 0;
-      if (silent === silentMax) throw error;
-      if (error.code === 'LOG_NOT_FOUND') missing.set(log.id, old);
-      else fail(log, old, error);
-    }
+  const run = new BackupRun(
+    { dir, entries, owned, mayHaveGap, isSameCluster, repairs, signal },
+    { ...options, client, askCluster: askClusterId },
+  );
+  await run.copy(listed);
+  if (run.writers.size > 0) {
+    await run.addInputs(withoutRenamed(await answerTo(logsOf(client)), listed, before.logs));
+    groups.push(...(await answerTo(newWriters(client, run.writers, groups))));
   }
-  // A missing log was deleted, unless a second list has its id.
-  const renamed = missing.size === 0 ? [] : (await answerTo(logsOf(client))).filter(({ id }) => missing.has(id));
-  for (const log of renamed) {
-    const message = 'it was renamed or undeleted during this run: run the command again';
-    fail(log, missing.get(log.id), new ApiError('LOG_NOT_FOUND', message));
-    ids.add(log.id);
-  }
-  const unlisted = before.logs.filter(({ id }) => !ids.has(id));
-  const deniedLogs = await deniedOf(unlisted, [...listed, ...renamed], (log) => answerTo(tryToRead(log, client)));
+  const { contents, failures, known } = await answerTo(entriesAfter(run.outcomes, { before, entries }, client));
   const deniedGroups = await deniedOf(before.groups, groups, ({ name }) => answerTo(client.groups.describe(name)));
-  contents.push(...deniedLogs.map(({ earlier }) => earlier));
-  failures.push(...deniedLogs);
   const idOf = entryIds(contents, entries);
   const withIds = (group: BackedUpGroup): BackedUpGroup => withCursorIds(group, idOf);
-  const current = groups.map(withIds);
+  const outcomes = [...run.outcomes.values()];
+  const current = withoutLostDeadLetters(groups, outcomes).map(withIds);
   const saved = failures.length === 0 ? current : withEarlierCursors(current, before.groups.map(withIds));
   const kept = deniedGroups.map(({ earlier }) => withIds(earlier));
   const after = {
@@ -140,18 +102,105 @@ export async function updateBackup(
   const losses = lossesOf(before, after, entries);
   if (losses.length > 0) onRollback(losses, await keepContents(dir, before, world));
   await writeContents(dir, after, world);
-  const known = new Set([...ids, ...deniedLogs.map(({ earlier }) => earlier.id)]);
-  const firstOffsets = new Map(logs.map(({ name, firstOffset }) => [name, firstOffset]));
-  const partialForks = listed.filter(({ name, fork }) => {
-    const firstOffset = firstOffsets.get(name);
-    if (fork === undefined || firstOffset === undefined || known.has(fork.source)) return false;
+  const logs = outcomes.flatMap(({ updated }) => updated ?? []);
+  const partialForks = logs.filter(({ entry: { fork }, firstOffset }) => {
     // A fork whose own first records were trimmed no longer has those of its source.
-    return fork.offset > 0 && firstOffset <= fork.offset;
+    return fork !== undefined && !known.has(fork.source) && fork.offset > 0 && firstOffset <= fork.offset;
   });
   return {
     ...{ logs, groups: groups.length, failures, groupFailures: deniedGroups },
-    partialForks: partialForks.map(({ name }) => name),
+    partialForks: partialForks.map(({ entry }) => entry.name),
   };
+}
+
+/** The list of the last run. A repair replaces one that is no longer JSON with an empty list. */
+async function openContents(dir: string, { world, repairs, onWarning }: Options & Components): Promise<BackupContents> {
+  const found = await readContents(dir, world).catch(async (error: unknown) => {
+    if (!(repairs && error instanceof CommandError && error.cause instanceof SyntaxError)) throw error;
+    onWarning(`the list of logs is written again. The damaged one is ${await setAside(dir, error.path!, world)}`);
+    return undefined;
+  });
+  const contents = found ?? { logs: [], groups: [] };
+  // A run repairs duplicate ids and names, but cannot separate the records of two logs.
+  requireDistinct(dir, contents.logs, ['directory']);
+  // From now on, the directory is the backup of a cluster, also if this run is interrupted.
+  if (found === undefined) await writeContents(dir, contents, world);
+  return contents;
+}
+
+/** The list of logs after a run, its failures, and the ids of all logs that it has seen. */
+async function entriesAfter(
+  outcomes: ReadonlyMap<string, Outcome>,
+  { before, entries }: { readonly before: BackupContents; readonly entries: ReadonlyMap<string, BackedUpLog> },
+  client: Commitlog,
+): Promise<{ readonly contents: BackedUpLog[]; readonly failures: Failure[]; readonly known: ReadonlySet<string> }> {
+  const contents: BackedUpLog[] = [];
+  const failures: Failure[] = [];
+  /** The logs that this run does not find, by id, with their entries in the last run. */
+  const missing = new Map<string, BackedUpLog | undefined>();
+  for (const old of before.logs) if (!outcomes.has(old.id)) missing.set(old.id, old);
+  const fail = (log: LogDescription, old: BackedUpLog | undefined, error: ExpectedError): void => {
+    failures.push({ name: log.name, error });
+    if (old !== undefined) contents.push(keptEntry(log, old));
+  };
+  for (const { log, updated, error } of outcomes.values()) {
+    if (updated !== undefined) contents.push(updated.entry);
+    if (error === undefined) continue;
+    if (updated !== undefined) failures.push({ name: log.name, error, nextOffset: updated.entry.nextOffset });
+    else if (error.code === 'LOG_NOT_FOUND') missing.set(log.id, entries.get(log.id));
+    else fail(log, entries.get(log.id), error);
+  }
+  // A missing log was deleted, unless a second list has its id.
+  const renamed = missing.size === 0 ? [] : (await logsOf(client)).filter(({ id }) => missing.has(id));
+  for (const log of renamed) {
+    const message = 'it was renamed or undeleted during this run: run the command again';
+    fail(log, missing.get(log.id), new ApiError('LOG_NOT_FOUND', message));
+  }
+  const listed = [...Array.from(outcomes.values(), ({ log }) => log), ...renamed];
+  const known = new Set(listed.map(({ id }) => id));
+  const unlisted = before.logs.filter(({ id }) => !known.has(id));
+  for (const denied of await deniedOf(unlisted, listed, (log) => tryToRead(log, client))) {
+    contents.push(denied.earlier);
+    failures.push(denied);
+    known.add(denied.earlier.id);
+  }
+  return { contents, failures, known };
+}
+
+/** The logs of a second list that have kept their names, or whose ids and names are both new. */
+function withoutRenamed(
+  second: readonly LogDescription[],
+  first: readonly LogDescription[],
+  before: readonly BackedUpLog[],
+): readonly LogDescription[] {
+  const names = new Map(first.map(({ id, name }) => [id, name]));
+  const taken = new Set([...first, ...before].flatMap(({ id, name }) => [id, name]));
+  return second.filter(({ id, name }) => names.get(id) === name || !(taken.has(id) || taken.has(name)));
+}
+
+/** Groups that began during the run. A restore takes their cursors from their results. */
+async function newWriters(
+  { groups }: Commitlog,
+  writers: ReadonlySet<string>,
+  known: readonly BackedUpGroup[],
+): Promise<readonly BackedUpGroup[]> {
+  const names = new Set(known.map(({ name }) => name));
+  const found: BackedUpGroup[] = [];
+  for await (const { name, createTimeMs } of groups.list()) {
+    if (writers.has(name) && !names.has(name)) found.push({ name, createTimeMs, cursors: {} });
+  }
+  return found;
+}
+
+/** Keeps a restore from moving a cursor past records whose dead letters were not copied. */
+function withoutLostDeadLetters(
+  groups: readonly BackedUpGroup[],
+  outcomes: readonly Outcome[],
+): readonly BackedUpGroup[] {
+  const inputs = new Set(outcomes.filter(({ error }) => error !== undefined).map(({ log }) => log.deadLettersOf));
+  return groups.map(({ resetEpochs = {}, ...group }) => {
+    return { ...group, resetEpochs: Object.fromEntries(Object.entries(resetEpochs).filter(([id]) => !inputs.has(id))) };
+  });
 }
 
 /**
@@ -161,11 +210,6 @@ export async function updateBackup(
 function keptEntry(log: LogDescription, { id, directory, nextOffset, term, isClosed }: BackedUpLog): BackedUpLog {
   const records = { ...(directory !== undefined && { directory }), nextOffset, term, ...(isClosed && { isClosed }) };
   return { ...settingsOf(log), id, ...records };
-}
-
-function settingsOf(log: LogDescription): Omit<BackedUpLog, 'nextOffset' | 'term'> {
-  const { state: _, ...settings } = log;
-  return { ...settings, replicas: log.replicas as BackedUpLog['replicas'] };
 }
 
 /**
@@ -213,7 +257,7 @@ function withEarlierCursors(groups: readonly BackedUpGroup[], earlier: readonly 
   });
 }
 
-/** `default` first, because it shows whether the backup belongs to this cluster. */
+/** `default` first. */
 async function logsOf(client: Commitlog): Promise<readonly LogDescription[]> {
   // By id, because a log that is renamed between two pages of the list is on both.
   const found = new Map<string, LogDescription>();
@@ -239,78 +283,14 @@ async function groupsOf({ groups }: Commitlog): Promise<readonly BackedUpGroup[]
         throw error;
       });
       const cursors = Object.fromEntries(described.logs.map(({ logId, cursor }) => [logId, cursor]));
-      found.push({ name, createTimeMs, cursors });
+      const epochs = described.logs.flatMap(({ logId, resetEpoch }) =>
+        resetEpoch === undefined ? [] : [[logId, resetEpoch]],
+      );
+      found.push({ name, createTimeMs, cursors, resetEpochs: Object.fromEntries(epochs) });
     }
   } catch (error) {
     // A cluster of an earlier release has no groups.
     if ((error as CommitlogError).code !== 'UNSUPPORTED') throw error;
   }
   return found;
-}
-
-interface LogToUpdate {
-  readonly log: LogDescription;
-  /** Its entry in the last run. */
-  readonly old: BackedUpLog | undefined;
-  /** The directories of all entries of the last run. */
-  readonly owned: ReadonlySet<string>;
-  /** False if a gap could also mean that this is another cluster. */
-  readonly mayHaveGap: boolean;
-}
-
-async function updateLog(
-  dir: string,
-  { log, old, owned, mayHaveGap }: LogToUpdate,
-  client: Commitlog,
-  { world, signal, onProgress }: Options & { readonly world: World },
-): Promise<{ readonly log: UpdatedLog; readonly contents: BackedUpLog }> {
-  const settings = settingsOf(log);
-  const { name, id, state } = log;
-  if (state === 'created') {
-    const empty = { name, added: 0, firstOffset: 0, nextOffset: 0 };
-    return { log: empty, contents: { ...settings, nextOffset: 0, term: 1 } };
-  }
-  const source = client.log(name);
-  try {
-    for (const directory of directoriesFor(id, old?.directory, owned)) {
-      const backup = await BackupLog.open(directoryOf(dir, directory), world);
-      try {
-        const onLeft = (left: number): void => onProgress(name, left);
-        const { added, end, isClosed } = await backup.update(source, { logId: id, signal, onProgress: onLeft });
-        const nextOffset = backup.isEmpty ? end : backup.nextOffset;
-        const firstOffset = backup.isEmpty ? end : backup.firstOffset;
-        const term = Math.max(source.cluster.term, 1);
-        return {
-          log: { name, added, firstOffset, nextOffset },
-          contents: { ...settings, directory, nextOffset, term, ...(isClosed && { isClosed }) },
-        };
-      } catch (error) {
-        // Other records are an error only in the log's own directory. Otherwise, and after a gap,
-        // the log starts in another directory, and the earlier records stay where they are.
-        const isOwn = name === 'default' || (old?.id === id && directory === old.directory);
-        if (!(error instanceof BrokenOff && ((error.reason === 'gap' && mayHaveGap) || !isOwn))) throw error;
-      } finally {
-        await backup.close();
-      }
-    }
-  } finally {
-    await source.close();
-  }
-  throw new Error(`unreachable: an empty directory fits every log, also ${name}`);
-}
-
-/**
- * The directory of the last run, then others up to an unused one. These contain the id of the log,
- * so no other log chooses them. But a restored log may already own one, so `owned` is skipped.
- */
-function* directoriesFor(
-  id: string,
-  last: string | undefined,
-  owned: ReadonlySet<string>,
-): Generator<string, void, undefined> {
-  if (last !== undefined) yield last;
-  for (let part = 1; ; part += 1) {
-    const directory = part === 1 ? id : `${id}.${part}`;
-    if (!owned.has(directory)) yield directory;
-  }
 }

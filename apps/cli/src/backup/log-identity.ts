@@ -101,6 +101,7 @@ export function withSourceIds(
 
 /** Makes the cursors of a group refer to the entries of their logs. */
 export function withCursorIds(group: BackedUpGroup, idOf: (id: string) => string): BackedUpGroup {
-  const cursors = Object.entries(group.cursors).map(([id, cursor]) => [idOf(id), cursor]);
-  return { ...group, cursors: Object.fromEntries(cursors) };
+  const withIds = (byLog: BackedUpGroup['cursors'] = {}): BackedUpGroup['cursors'] =>
+    Object.fromEntries(Object.entries(byLog).map(([id, value]) => [idOf(id), value]));
+  return { ...group, cursors: withIds(group.cursors), resetEpochs: withIds(group.resetEpochs) };
 }

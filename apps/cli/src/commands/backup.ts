@@ -1,11 +1,11 @@
 import { untilAborted } from '@commitlog/runtime';
 import type { Command } from 'commander';
-import { BackupLog } from '../backup/backup-log.js';
-import { updateBackup } from '../backup/cluster-backup.js';
+import { BackupLog, type Repair } from '../backup/backup-log.js';
+import { type UpdatedBackup, updateBackup } from '../backup/cluster-backup.js';
 import { logIdOf } from '../backup/log-identity.js';
 import { type ConnectionOptions, withConnection } from '../connection.js';
 import { whileLocked } from '../directory-lock.js';
-import { CommandError, statusOf } from '../errors.js';
+import { CommandError, exitStatus, statusOf } from '../errors.js';
 import type { Invocation } from '../invocation.js';
 import { nonEmpty } from '../kinds.js';
 import { withClient, withLog } from '../log-client.js';
@@ -16,6 +16,7 @@ import { withAdmin } from './cluster.js';
 
 interface BackupOptions extends ConnectionOptions {
   readonly log?: string;
+  readonly repair?: boolean;
 }
 
 const onlyDefault = 'This backup has only the log "default". To back up all logs, name an empty directory.\n';
@@ -33,15 +34,18 @@ export function backupCommand(parent: Command, invocation: Invocation): void {
     )
     .argument('<dir>', 'directory of the backup; the first run creates it', nonEmpty)
     .option('--log <name>', 'copy only this log, without its settings', nonEmpty)
+    .option('--repair', 'also check all earlier records, and copy damaged ones again')
     .addHelpText(
       'after',
       `
 The backup contains all logs that you may read, with every record that was acknowledged before the command started, and the consumer
 groups that you may join, with their cursors. Records keep their offsets and times. Each run verifies what it has written. If it is
-interrupted, run it again. To check a whole backup, run commitlog log verify.
+interrupted, run it again. A log that cannot be read does not stop the others. To check a backup without the cluster, run
+commitlog log verify.
 
-Example:
-  commitlog backup /backup/cluster`,
+Examples:
+  commitlog backup /backup/cluster
+  commitlog backup /backup/cluster --repair`,
     )
     .action(async (named: string, { log, ...options }: BackupOptions) => {
       const dir = invocation.pathOf(named);
@@ -59,7 +63,7 @@ Example:
     });
 }
 
-async function backUpCluster(dir: string, options: ConnectionOptions, invocation: Invocation): Promise<void> {
+async function backUpCluster(dir: string, options: BackupOptions, invocation: Invocation): Promise<void> {
   const { world, print } = invocation;
   const progress = new Progress(world.err, world.clock);
   const onProgress = (log: string, left: number): void =>
@@ -68,11 +72,27 @@ async function backUpCluster(dir: string, options: ConnectionOptions, invocation
     progress.end();
     world.err.write(rollbackWarning(losses, keptPath));
   };
+  const onWarning = (message: string): void => {
+    progress.end();
+    world.err.write(`commitlog: warning: ${message}\n`);
+  };
+  const repairs = options.repair === true;
   await withClient(options, invocation, async (client, signal) => {
     const askClusterId = () => clusterIdOf(options, invocation, signal);
-    const update = () => updateBackup(dir, client, { world, signal, onProgress, askClusterId, onRollback });
+    const update = () =>
+      updateBackup(dir, client, { world, signal, repairs, onProgress, askClusterId, onRollback, onWarning });
     const updated = await whileLocked({ dir, waitMs: 0 }, world, update).finally(() => progress.end());
-    const { logs, groups, failures, groupFailures, partialForks } = updated;
+    const { groups, failures } = updated;
+    const logs = updated.logs.map(({ entry: { name, nextOffset }, added, firstOffset }) => ({
+      name,
+      added,
+      firstOffset,
+      nextOffset,
+    }));
+    const repair = {
+      repaired: updated.logs.reduce((sum, log) => sum + log.repaired, 0),
+      damage: updated.logs.flatMap(({ entry, damage }) => damage.map((each) => `the log "${entry.name}": ${each}`)),
+    };
     const added = logs.reduce((sum, log) => sum + log.added, 0);
     const records = logs.reduce((sum, { firstOffset, nextOffset }) => sum + nextOffset - firstOffset, 0);
     const rows = logs.map(({ name, added: its, firstOffset, nextOffset }) => [
@@ -95,26 +115,55 @@ async function backUpCluster(dir: string, options: ConnectionOptions, invocation
         ...listed.find(({ log }) => log === 'default'),
         logs: listed,
         groups,
-        failed: failures.map(({ name, error: { code, message } }) => ({ log: name, code, message })),
+        ...repair,
+        failed: failures.map(({ name, error: { code, message }, nextOffset }) => ({
+          log: name,
+          code,
+          message,
+          nextOffset,
+        })),
       },
       lines: listed,
-      text: `added and verified ${count(added)}: ${whole}\n\n${table(columns, rows, { rowsMax })}`,
+      text: `added and verified ${count(added)}${andRepaired(repair)}: ${whole}\n\n${table(columns, rows, { rowsMax })}`,
     });
-    for (const { name, error } of failures) {
-      world.err.write(`commitlog: the log "${name}" was not backed up: ${error.message}\n`);
-    }
-    if (failures.length > 0) world.err.write(earlierCursors);
-    for (const { name, error } of groupFailures) {
-      world.err.write(`commitlog: the group "${name}" was not backed up: ${error.message}\n`);
-    }
-    for (const name of partialForks) {
-      const reason = 'the others need the permission consume for its source';
-      world.err.write(`commitlog: warning: the backup has only the own records of the fork "${name}": ${reason}\n`);
-    }
-    const [failure] = [...failures, ...groupFailures];
-    if (failure !== undefined) invocation.status = statusOf(failure.error);
-    else if (logs.length === 0) world.err.write(noLogs);
+    reportDamage(repair, invocation);
+    reportFailures(updated, invocation);
   });
+}
+
+function andRepaired({ repaired }: Repair): string {
+  return repaired === 0 ? '' : `, repaired ${count(repaired)}`;
+}
+
+function reportDamage({ damage }: Repair, invocation: Invocation): void {
+  for (const message of damage) invocation.world.err.write(`commitlog: ${message}\n`);
+  if (damage.length === 0) return;
+  invocation.world.err.write(
+    'commitlog: start another backup in an empty directory. To restore this one, add --skip-damaged\n',
+  );
+  invocation.status = exitStatus.negative;
+}
+
+function reportFailures({ logs, failures, groupFailures, partialForks }: UpdatedBackup, invocation: Invocation): void {
+  const { world } = invocation;
+  for (const { name, error, nextOffset } of failures) {
+    const what =
+      nextOffset === undefined
+        ? 'was not backed up'
+        : `was backed up, but records from offset ${nextOffset} may be missing`;
+    world.err.write(`commitlog: the log "${name}" ${what}: ${error.message}\n`);
+  }
+  if (failures.length > 0) world.err.write(earlierCursors);
+  for (const { name, error } of groupFailures) {
+    world.err.write(`commitlog: the group "${name}" was not backed up: ${error.message}\n`);
+  }
+  for (const name of partialForks) {
+    const reason = 'the others need the permission consume for its source';
+    world.err.write(`commitlog: warning: the backup has only the own records of the fork "${name}": ${reason}\n`);
+  }
+  const [failure] = [...failures, ...groupFailures];
+  if (failure !== undefined) invocation.status = statusOf(failure.error);
+  else if (logs.length === 0) world.err.write(noLogs);
 }
 
 function rollbackWarning(losses: readonly string[], keptPath: string): string {
@@ -127,13 +176,13 @@ No records were removed. If this is the wrong cluster, copy ${keptPath} over BAC
 
 async function backUpLog(
   dir: string,
-  options: ConnectionOptions & { readonly log: string },
+  options: BackupOptions & { readonly log: string },
   hint: string,
   invocation: Invocation,
 ): Promise<void> {
   const { world, print } = invocation;
   const progress = new Progress(world.err, world.clock);
-  const onProgress = (left: number): void => progress.show(() => `backing up: ${some(left, 'record')} left`);
+  const onBatch = (_: unknown, left: number): void => progress.show(() => `backing up: ${some(left, 'record')} left`);
   await withLog(options, invocation, async (log, signal) => {
     // `default` has the same id in every cluster.
     const isDefault = options.log === 'default';
@@ -141,14 +190,16 @@ async function backUpLog(
     const sourceId = isDefault ? await clusterIdOf(options, invocation, signal) : logId;
     const backup = await BackupLog.open(dir, world);
     try {
-      const { added, end } = await backup.update(log, { logId, sourceId, signal, onProgress });
+      const update = await backup.update(log, { logId, sourceId, repairs: options.repair === true, signal, onBatch });
+      const { added, end, repaired, damage } = update;
       await backup.saveEnd(end, Math.max(log.cluster.term, 1));
       const { firstOffset, nextOffset } = backup;
       const whole = `${dir} has ${some(nextOffset - firstOffset, 'record')}, offsets ${range(firstOffset, nextOffset - 1)}`;
       print({
-        json: { dir, log: options.log, added, firstOffset, nextOffset },
-        text: `added and verified ${count(added)}: ${whole}\n${hint}`,
+        json: { dir, log: options.log, added, firstOffset, nextOffset, repaired, damage },
+        text: `added and verified ${count(added)}${andRepaired(update)}: ${whole}\n${hint}`,
       });
+      reportDamage(update, invocation);
     } finally {
       progress.end();
       await backup.close();

@@ -1,67 +1,120 @@
 import { join } from 'node:path';
-import { isNoSpace } from '@commitlog/log';
+import type { RestoredDirectory, RestoreInit } from '@commitlog/agent';
+import { isNoSpace, LogError } from '@commitlog/log';
 import { countOf } from '@commitlog/record';
 import { hasErrorCode } from '@commitlog/runtime';
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import { requireValidSetting } from '../agent-settings.js';
-import { sourceIn } from '../backup/restore-source.js';
+import type { Side } from '../backup/intact-records.js';
+import { planRestore, type RestorePlan } from '../backup/restore-plan.js';
+import { lossesInWords, missingInWords, restoreReport } from '../backup/restore-report.js';
+import { type RestoreSource, sourceIn } from '../backup/restore-source.js';
 import { CommandError } from '../errors.js';
 import type { Invocation } from '../invocation.js';
 import { nonEmpty } from '../kinds.js';
+import { requireGoing } from '../pause.js';
 import { Progress } from '../presentation/progress.js';
-import { count, moment, range, some } from '../presentation/quantity.js';
-import { table } from '../presentation/table.js';
-import { makeDirectory, requireDirectory, unreadable } from '../small-file.js';
+import { count, some } from '../presentation/quantity.js';
+import { makeDirectory, unreadable } from '../small-file.js';
 import type { World } from '../world.js';
 
 interface RestoreOptions {
   readonly nodeId: string;
   readonly clusterName: string;
+  readonly skipDamaged?: boolean;
+  readonly keep: Side;
 }
 
-/** Maximum number of logs in the table for people. */
-const rowsMax = 50;
-const lostFromBackup = 'Every record that was appended after the last run of commitlog backup.';
-const lostFromNode = `Every record that was acknowledged while this node was down or behind. The other
-               nodes had these records, so nothing here shows how many there were.`;
+/** Maximum number of losses in an error. */
+const namedMax = 5;
 
 export function restoreCommand(parent: Command, invocation: Invocation): void {
   parent
     .command('restore')
-    .description('create a new cluster from a backup, or from one remaining node after the loss of a quorum')
+    .description('create a new cluster from a backup, or from the remaining nodes after the loss of a quorum')
+    .usage('[options] <source...> <data-dir>')
     .argument(
-      '<source>',
-      'directory of a backup (only read), or data directory of a stopped node (must be writable)',
-      nonEmpty,
+      '<directories...>',
+      'the sources, then the data directory to create for the first node of the new cluster',
+      (value: string, before: string[] = []) => [...before, nonEmpty(value)],
     )
-    .argument('<data-dir>', 'data directory to create, for the first node of the new cluster', nonEmpty)
     .requiredOption('--node-id <id>', 'id of that node, as in its certificate', nonEmpty)
     .option('--cluster-name <name>', 'name of the cluster, as in its certificates', nonEmpty, 'commitlog')
+    .option('--skip-damaged', 'restore the rest if records are damaged in all sources, and list what is lost')
+    .addOption(
+      new Option('--keep <records>', 'with --skip-damaged: keep the records of a log before its damage, or after it')
+        .choices(['oldest', 'newest'])
+        .default('oldest'),
+    )
     .addHelpText(
       'after',
       `
-Records keep their offsets and times. The command says what may be lost.
+A source is a backup (only read), or the data directory of a stopped node (must be writable). Name all remaining directories of the
+cluster, and at most one backup: each log gets its newest copy. Records keep their offsets and times. The command says what may be lost.
 
 Examples:
-  commitlog restore /backup/orders /var/lib/commitlog --node-id n1
-  commitlog restore /var/lib/commitlog /var/lib/commitlog-new --node-id n1`,
+  commitlog restore /backup/cluster /var/lib/commitlog/data --node-id n1
+  commitlog restore /var/lib/commitlog/old /mnt/n2/data /mnt/n3/data /var/lib/commitlog/data --node-id n1`,
     )
-    .action((source: string, dataDir: string, options: RestoreOptions) =>
-      restore(source, dataDir, options, invocation),
-    );
+    .action((directories: string[], options: RestoreOptions) => restore(directories, options, invocation));
 }
 
-async function restore(from: string, to: string, options: RestoreOptions, invocation: Invocation): Promise<void> {
+async function restore(directories: readonly string[], options: RestoreOptions, invocation: Invocation): Promise<void> {
   const { world, pathOf, print } = invocation;
-  const [source, dir] = [pathOf(from), pathOf(to)];
-  await requireValidSetting('node-id', options.nodeId);
-  await requireValidSetting('cluster-name', options.clusterName);
-  await requireDirectory(source, world);
+  const { nodeId, clusterName, keep } = options;
+  const sources = directories.map((named) => pathOf(named));
+  const dir = sources.pop()!;
+  if (sources.length === 0) {
+    throw new CommandError(
+      'usage',
+      "missing required argument 'data-dir': name a source, then the directory to create",
+    );
+  }
+  await requireValidSetting('node-id', nodeId);
+  await requireValidSetting('cluster-name', clusterName);
   await requireNew(dir, world);
-  const { isNode, first, others, groups, missing, warnings = [] } = await sourceIn(source, world);
-  for (const warning of warnings) world.err.write(`commitlog: warning: ${warning}\n`);
+  const source = await sourceIn(sources, world);
   const signal = world.interruption();
+  const checking = new Progress(world.err, world.clock);
+  const onProgress = (log: string): void => checking.show(() => `checking ${log}`);
+  const plan = await planRestore(source, { keep, signal, onProgress }).finally(() => {
+    checking.end();
+    requireGoing(signal);
+  });
+  if (!options.skipDamaged) requireIntact(source, plan);
+  const warn = (warning: string): void => world.err.write(`commitlog: warning: ${warning}\n`);
+  plan.warnings.forEach(warn);
   await makeDirectory(dir, world);
+  const { restored, counts } = await write({ dir, nodeId, clusterName, groups: source.groups }, plan, signal, world);
+  if (restored === undefined) {
+    const missing = plan.missing.length === 0 ? [] : [`Missing are ${missingInWords(plan.missing)}`];
+    const lost = lossesInWords(source, plan).map((loss) => `Lost: ${loss}`);
+    const message = [`${sources.join(', ')} has no records`, ...missing, ...lost.slice(0, namedMax)].join('. ');
+    throw new CommandError('wrong-file', message, { path: sources[0]! });
+  }
+  restored.warnings.forEach(warn);
+  print(restoreReport({ sources, dataDir: dir, nodeId, source, plan, restored, counts }));
+}
+
+/** @throws LogError `damaged`; CommandError `wrong-file` if a backup lacks a directory */
+function requireIntact(source: RestoreSource, plan: RestorePlan): void {
+  const losses = lossesInWords(source, plan);
+  if (losses.length === 0) return;
+  const more = losses.length > namedMax ? [`and ${count(losses.length - namedMax)} more`] : [];
+  const message = `nothing was restored, because this would be lost: ${[...losses.slice(0, namedMax), ...more].join('; ')}. Name more directories of the cluster, or add --skip-damaged to restore the rest`;
+  const causes = [source.first, ...source.others.map(({ found }) => found)].flatMap((found) => found.unreadable ?? []);
+  if (causes.some((cause) => cause instanceof CommandError)) throw new CommandError('wrong-file', message);
+  throw new LogError('damaged', message);
+}
+
+/** Creates the data directory, and counts the records of each log. */
+async function write(
+  init: Pick<RestoreInit, 'dir' | 'nodeId' | 'clusterName' | 'groups'>,
+  { first, others }: RestorePlan,
+  signal: AbortSignal,
+  world: World,
+): Promise<{ readonly restored: RestoredDirectory | undefined; readonly counts: ReadonlyMap<string, number> }> {
+  const { dir } = init;
   const progress = new Progress(world.err, world.clock);
   const counts = new Map<string, number>();
   const counted = async function* (name: string, batches: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
@@ -75,82 +128,27 @@ async function restore(from: string, to: string, options: RestoreOptions, invoca
   };
   // Loaded on demand, because it contains a whole server.
   const { restoreDataDirectory } = await import('@commitlog/agent');
-  const restored = await restoreDataDirectory(
-    {
-      ...{ dir, nodeId: options.nodeId, clusterName: options.clusterName },
-      ...{ ...first, batches: counted('default', first.batches) },
-      groups,
-      logs: others.map((log) => ({ ...log, batches: counted(log.name, log.batches) })),
-    },
-    world,
-  )
-    .catch((cause: unknown) => {
-      if (signal.aborted) {
-        const message = `${dir} is incomplete: the command was interrupted. Remove the directory, then try again`;
-        throw new CommandError('interrupted', message, { path: dir, cause });
-      }
-      if (hasErrorCode(cause, 'LOCKED', 'not-this-node')) {
-        throw new CommandError('file-exists', (cause as Error).message, { path: dir, cause });
-      }
-      if (!isCausedByFullDisk(cause)) throw cause;
-      const message = `${dir} is incomplete: the disk, a quota or the file size limit is exhausted. Remove the directory, free some space, then try again`;
-      throw new CommandError('unwritable-file', message, { path: dir, cause });
-    })
-    .finally(() => progress.end());
-  const more = missing.length > rowsMax ? ` and ${count(missing.length - rowsMax)} more` : '';
-  const elsewhere = `${missing.slice(0, rowsMax).join(', ')}${more}: only other nodes have the records`;
-  if (restored === undefined) {
-    const message = `${source} has no records${missing.length === 0 ? '' : `. Missing are ${elsewhere}`}`;
-    throw new CommandError('wrong-file', message, { path: source });
+  const logs = others.map((log) => ({ ...log, batches: counted(log.name, log.batches) }));
+  try {
+    const restored = await restoreDataDirectory(
+      { ...init, ...first, batches: counted('default', first.batches), logs },
+      world,
+    );
+    return { restored, counts };
+  } catch (cause) {
+    if (signal.aborted) {
+      const message = `${dir} is incomplete: the command was interrupted. Remove the directory, then try again`;
+      throw new CommandError('interrupted', message, { path: dir, cause });
+    }
+    if (hasErrorCode(cause, 'LOCKED', 'not-this-node')) {
+      throw new CommandError('file-exists', (cause as Error).message, { path: dir, cause });
+    }
+    if (!isCausedByFullDisk(cause)) throw cause;
+    const message = `${dir} is incomplete: the disk, a quota or the file size limit is exhausted. Remove the directory, free some space, then try again`;
+    throw new CommandError('unwritable-file', message, { path: dir, cause });
+  } finally {
+    progress.end();
   }
-  const ends = others.map(({ name, stream }) => {
-    // Nothing was appended to this log. A fork begins at an offset of its source.
-    const unused = { nextOffset: stream?.fork?.offset ?? 0, lastTerm: 0, lastAppendTimeMs: 0 };
-    return [name, restored.others.get(name) ?? unused] as const;
-  });
-  const logs = [['default', restored] as const, ...ends].map(([log, end]) => {
-    const { nextOffset, lastTerm, lastAppendTimeMs } = end;
-    const records = counts.get(log) ?? 0;
-    const firstOffset = nextOffset - records;
-    return { log, records, firstOffset, nextOffset, lastTerm, lastAppend: moment(lastAppendTimeMs) };
-  });
-  const { log: _, ...ofDefault } = logs[0]!;
-  const records = logs.reduce((sum, log) => sum + log.records, 0);
-  const rows = logs.map((log) => [
-    log.log,
-    count(log.records),
-    range(log.firstOffset, log.nextOffset - 1),
-    count(log.lastTerm),
-    log.lastAppend,
-  ]);
-  const columns = [
-    { heading: 'log' },
-    { heading: 'records', isNumber: true },
-    { heading: 'offsets' },
-    { heading: 'last term', isNumber: true },
-    { heading: 'last append' },
-  ];
-  const andGroups = groups.length === 0 ? '' : `, and ${some(groups.length, 'consumer group')},`;
-  const notHere = missing.length === 0 ? '' : `  missing      ${elsewhere}\n`;
-  print({
-    json: {
-      source,
-      dataDir: dir,
-      nodeId: options.nodeId,
-      ...ofDefault,
-      logs,
-      groups: groups.map(({ name }) => name),
-      missing,
-    },
-    text: `restored ${some(records, 'record')} of ${some(logs.length, 'log')}${andGroups} to ${dir}
-
-${table(columns, rows, { rowsMax })}
-${notHere}  may be lost  ${isNode ? lostFromNode : lostFromBackup}
-               Programs that repeat an append from before may append its record twice.
-
-Start node ${options.nodeId} with this directory. Then start the other nodes with empty directories and --join.
-`,
-  });
 }
 
 /** Raft's errors, and those of a failed sync, have the error of the disk as their cause. */

@@ -1,13 +1,18 @@
 import { type Finding, LogError, type Verification, type VerifySettings, verifyLog } from '@commitlog/log';
 import type { Files } from '@commitlog/runtime';
 import type { Command } from 'commander';
-import { damageOfContents } from '../backup/backup-check.js';
+import { damageOfContents, withLogNames } from '../backup/backup-check.js';
 import { directoriesIn, directoryOf, readContents } from '../backup/backup-contents.js';
 import { exitStatus } from '../errors.js';
 import type { Invocation } from '../invocation.js';
 import { isDataDirectory, type LogPlace, logDirectoryIn, otherLogsIn } from '../log-directory.js';
 import { Progress } from '../presentation/progress.js';
 import { duration, range, size, some } from '../presentation/quantity.js';
+
+const backupAdvice = `
+Nothing was changed. To copy damaged records from the cluster again, run commitlog backup --repair.
+Without the cluster, commitlog restore --skip-damaged restores the rest.
+`;
 
 export function verifyCommand(parent: Command, invocation: Invocation): void {
   const { world, pathOf } = invocation;
@@ -35,11 +40,11 @@ export function verifyCommand(parent: Command, invocation: Invocation): void {
       const verification = {
         ...log,
         isSound: log.isSound && damaged.length === 0,
-        findings: [...damaged, ...log.findings],
+        findings: [...damaged, ...(isBackup ? withLogNames(log.findings, contents) : log.findings)],
       };
       const ms = world.clock.monotonicMs() - startedMs;
       const report = { dir: checked, ...verification, ms };
-      invocation.print({ json: report, text: inWords(verification, ms) });
+      invocation.print({ json: report, text: inWords(verification, ms, isBackup) });
       if (!verification.isSound) invocation.status = exitStatus.negative;
     });
 }
@@ -91,7 +96,7 @@ function shown(bytes: number, allBytes: number): string {
   return `verifying: ${size(bytes)} of ${size(allBytes)}, ${percent} %`;
 }
 
-function inWords({ isSound, findings, ...read }: Verification, ms: number): string {
+function inWords({ isSound, findings, ...read }: Verification, ms: number, isBackup: boolean): string {
   const damage = findings.filter(({ severity }) => severity === 'damage');
   const notes = findings.filter(({ severity }) => severity === 'note');
   const amount = `${some(read.segments, 'segment')}, ${some(read.batches, 'batch', 'batches')}, ${some(read.records, 'record')}, ${size(read.bytes)} in ${duration(ms)}`;
@@ -99,7 +104,7 @@ function inWords({ isSound, findings, ...read }: Verification, ms: number): stri
     isSound ? `sound: ${amount}; everything can be read as it was written\n` : `damaged: ${amount}\n`,
     ...damage.map((finding) => `damage  ${finding.file}: ${finding.message}\n`),
     ...notes.map((finding) => `note    ${finding.file}: ${finding.message}\n`),
-    ...advice(damage),
+    ...(isBackup && !isSound ? [backupAdvice] : advice(damage)),
   ].join('');
 }
 

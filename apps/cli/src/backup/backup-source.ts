@@ -1,0 +1,108 @@
+import type { ListedLog } from '@commitlog/agent';
+import { hasErrorCode } from '@commitlog/runtime';
+import { CommandError } from '../errors.js';
+import { logDirectoryIn } from '../log-directory.js';
+import { unreadable } from '../small-file.js';
+import type { World } from '../world.js';
+import { endsEarly, requireDistinct } from './backup-check.js';
+import { type BackedUpLog, directoryOf, readContents } from './backup-contents.js';
+import type { FoundCluster, FoundRecords } from './found-cluster.js';
+import { copyIn, isDamage } from './log-copy.js';
+
+type Components = Pick<World, 'files'>;
+
+const unused: FoundRecords = { copies: [], isUnused: true };
+
+/**
+ * Reads the backup of a cluster, or of one log.
+ *
+ * @throws CommandError `wrong-file`, `unreadable-file`; LogError
+ */
+export async function clusterInBackup(
+  dir: string,
+  components: Components,
+): Promise<FoundCluster & { readonly isOneLog?: true }> {
+  const contents = await readContents(dir, components);
+  if (contents === undefined)
+    return { isOneLog: true, first: await onlyLogIn(dir, components), others: [], groups: [] };
+  requireDistinct(dir, contents.logs);
+  if (contents.logs.length === 0) {
+    const message = `the backup in ${dir} lists no logs: its first run did not finish, or was not allowed to read any. Run \`commitlog backup\` again, or use another backup`;
+    throw new CommandError('wrong-file', message, { path: dir });
+  }
+  const logs: FoundCluster['others'][number][] = [];
+  for (const log of contents.logs) logs.push({ log: listedOf(log), found: await recordsOf(log, dir, components) });
+  return {
+    clusterId: contents.clusterId,
+    // The backup of a user without access to `default` has only others.
+    first: logs.find(({ log }) => log.name === 'default')?.found ?? unused,
+    others: logs.filter(({ log }) => log.name !== 'default'),
+    groups: contents.groups.map(({ name, createTimeMs: createdMs, cursors, resetEpochs = {} }) => {
+      return {
+        name,
+        createdMs,
+        cursors: new Map(Object.entries(cursors)),
+        resetEpochs: new Map(Object.entries(resetEpochs)),
+      };
+    }),
+  };
+}
+
+async function onlyLogIn(dir: string, components: Components): Promise<FoundRecords> {
+  const logDir = await logDirectoryIn(dir, components);
+  if (await isLog(logDir, components)) return { copies: [await copyIn(logDir, components)] };
+  const message = `${dir} is neither a backup nor the data directory of a node: expected BACKUP.json, MANIFEST or IDENTITY in it`;
+  throw new CommandError('wrong-file', message, { path: dir });
+}
+
+async function recordsOf(log: BackedUpLog, backup: string, components: Components): Promise<FoundRecords> {
+  const { name, directory, nextOffset, term, isClosed = false } = log;
+  if (directory === undefined) return unused;
+  const path = directoryOf(backup, directory);
+  if (!(await isLog(path, components))) {
+    const message = `the backup lacks the records of the log "${name}": expected them in ${path}`;
+    return { copies: [], unreadable: [new CommandError('wrong-file', message, { path })] };
+  }
+  try {
+    const copy = { ...(await copyIn(path, components)), isClosed };
+    // A directory without records ends at 0, wherever its log continues.
+    if (copy.nextOffset === 0) return { copies: [{ ...copy, firstOffset: nextOffset, nextOffset, term }] };
+    if (copy.nextOffset >= nextOffset) return { copies: [copy] };
+    const warning = `${endsEarly(log, copy.nextOffset)}: the records in between are lost`;
+    return { copies: [copy], mayLackResults: true, warnings: [warning] };
+  } catch (error) {
+    if (!isDamage(error)) throw error;
+    return { copies: [], unreadable: [error] };
+  }
+}
+
+function listedOf(log: BackedUpLog): ListedLog {
+  const { id, name, replicas, retention, createTimeMs: createdMs, deadLettersOf } = log;
+  const purpose = deadLettersOf === undefined ? {} : { deadLettersOf };
+  return { id, name, settings: { replicas, retention }, createdMs, ...streamOf(log), ...purpose };
+}
+
+function streamOf(log: BackedUpLog): Pick<ListedLog, 'stream'> {
+  const { contentType, ttlMs, expireTimeMs: expiresAtMs, deleteTimeMs: forksOnlyMs, fork } = log;
+  // Backups of earlier releases have no types.
+  if (contentType === undefined) return {};
+  return {
+    stream: {
+      contentType,
+      ...(ttlMs !== undefined && { ttlSeconds: ttlMs / 1000 }),
+      ...(expiresAtMs !== undefined && { expiresAtMs }),
+      ...(forksOnlyMs !== undefined && { forksOnlyMs }),
+      ...(fork && { fork: { source: fork.source, offset: fork.offset, asked: fork.requested } }),
+    },
+  };
+}
+
+/** @throws CommandError `unreadable-file` */
+async function isLog(dir: string, { files }: Components): Promise<boolean> {
+  try {
+    return (await files.list(dir)).includes('MANIFEST');
+  } catch (error) {
+    if (hasErrorCode(error, 'ENOENT')) return false;
+    throw unreadable(error, dir);
+  }
+}

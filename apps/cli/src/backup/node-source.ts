@@ -1,0 +1,73 @@
+import type { StoredCopies, StoredNode } from '@commitlog/agent';
+import { CommandError } from '../errors.js';
+import { unreadable } from '../small-file.js';
+import type { World } from '../world.js';
+import type { FoundCluster, FoundRecords } from './found-cluster.js';
+import { batchesIn } from './log-copy.js';
+
+type Components = Pick<World, 'files' | 'clock'>;
+
+/**
+ * Reads the data directories of stopped nodes.
+ *
+ * @throws CommandError `wrong-file` unless they belong to one cluster, `unreadable-file`; LogError
+ */
+export async function clusterInNodes(dirs: readonly string[], components: Components): Promise<FoundCluster> {
+  // Loaded on demand, because it contains a whole server.
+  const { AgentError, readIdentity, readStoredNodes } = await import('@commitlog/agent');
+  const nodes: StoredNode[] = [];
+  for (const dir of dirs) {
+    const identity = await readIdentity(dir, components).catch((cause: unknown) => {
+      if (cause instanceof AgentError) throw new CommandError('wrong-file', cause.message, { path: dir, cause });
+      throw unreadable(cause, dir);
+    });
+    nodes.push({ dir, identity: identity! });
+  }
+  const { clusterId } = nodes[0]!.identity;
+  for (const { dir, identity } of nodes) requireSameCluster({ dir: dirs[0]!, clusterId }, { dir, ...identity });
+  const { first, logs, groups, unreadableCatalogs, catalogDamage } = await readStoredNodes(
+    { nodes, skipsDamage: true },
+    components,
+  );
+  const recordsOf = (name: string, stored: StoredCopies): FoundRecords => ({
+    ...stored,
+    copies: stored.copies.map(({ dir, firstOffset, nextOffset, known, isClosed, carried }) => {
+      const batches = carried?.batches ?? batchesIn({ dir, cluster: clusterId }, components);
+      return { dir, firstOffset, nextOffset, term: known.term, isClosed, batches };
+    }),
+    mayLackResults: true,
+    warnings: warningsOf(name, stored),
+  });
+  return {
+    ...{ clusterId, groups, catalogDamage },
+    first: recordsOf('default', first),
+    others: logs.map(({ log, stored }) => ({ log, found: recordsOf(log.name, stored) })),
+    warnings: unreadableCatalogs.map(({ message }) => `a copy of the catalog is not used: ${message}`),
+  };
+}
+
+/** @throws CommandError `wrong-file` */
+export function requireSameCluster(
+  expected: Pick<FoundCluster, 'clusterId'> & { readonly dir: string },
+  { dir, clusterId }: typeof expected,
+): void {
+  if (clusterId === expected.clusterId) return;
+  const found = clusterId === undefined ? 'names no cluster' : `belongs to ${clusterId}`;
+  const message = `${expected.dir} belongs to the cluster ${expected.clusterId}, but ${dir} ${found}: name directories of one cluster`;
+  throw new CommandError('wrong-file', message, { path: dir });
+}
+
+function warningsOf(name: string, { copies: [newest], isOutdated }: StoredCopies): readonly string[] {
+  if (newest === undefined) return [];
+  const warnings: string[] = [];
+  if (isOutdated) {
+    warnings.push(
+      `only an outdated replica has the log "${name}". It ends at offset ${newest.nextOffset}, and other nodes may have more`,
+    );
+  }
+  if (!newest.isClosed && (newest.isStateLost || newest.isDamaged)) {
+    const part = newest.isStateLost ? 'the snapshot' : 'an entry';
+    warnings.push(`${part} of the log "${name}" is lost. If the log was closed, close it again`);
+  }
+  return warnings;
+}

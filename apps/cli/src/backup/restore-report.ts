@@ -1,0 +1,100 @@
+import type { RestoredDirectory } from '@commitlog/agent';
+import { count, moment, range, some } from '../presentation/quantity.js';
+import { table } from '../presentation/table.js';
+import type { OffsetRange } from './intact-records.js';
+import type { Loss, RestorePlan } from './restore-plan.js';
+import type { RestoreSource } from './restore-source.js';
+
+interface Outcome {
+  readonly sources: readonly string[];
+  readonly dataDir: string;
+  readonly nodeId: string;
+  readonly source: RestoreSource;
+  readonly plan: RestorePlan;
+  readonly restored: RestoredDirectory;
+  /** Number of restored records, by the name of the log. */
+  readonly counts: ReadonlyMap<string, number>;
+}
+
+/** Maximum number of logs in a list for people. */
+const rowsMax = 50;
+const columns = [
+  { heading: 'log' },
+  { heading: 'records', isNumber: true },
+  { heading: 'offsets' },
+  { heading: 'last term', isNumber: true },
+  { heading: 'last append' },
+];
+
+/** What `restore` prints. */
+export function restoreReport({ sources, dataDir, nodeId, source, plan, restored, counts }: Outcome): {
+  readonly json: object;
+  readonly text: string;
+} {
+  const { missing, lost } = plan;
+  const ends = plan.others.map(({ name, stream }) => {
+    // Nothing was appended to this log. A fork begins at an offset of its source.
+    const unused = { nextOffset: stream?.fork?.offset ?? 0, lastTerm: 0, lastAppendTimeMs: 0 };
+    return [name, restored.others.get(name) ?? unused] as const;
+  });
+  const logs = [['default', restored] as const, ...ends].map(([log, { nextOffset, lastTerm, lastAppendTimeMs }]) => {
+    const records = counts.get(log) ?? 0;
+    return {
+      log,
+      records,
+      firstOffset: nextOffset - records,
+      nextOffset,
+      lastTerm,
+      lastAppend: moment(lastAppendTimeMs),
+    };
+  });
+  const { log: _, ...ofDefault } = logs[0]!;
+  const records = logs.reduce((sum, log) => sum + log.records, 0);
+  const rows = logs.map((log) => [log.log, count(log.records), offsetsOf(log), count(log.lastTerm), log.lastAppend]);
+  const groups = source.groups.map(({ name }) => name);
+  const andGroups = groups.length === 0 ? '' : `, and ${some(groups.length, 'consumer group')},`;
+  const notes = [
+    ...(missing.length === 0 ? [] : [`  missing      ${missingInWords(missing)}\n`]),
+    ...lossesInWords(source, plan).map((loss) => `  lost         ${loss}\n`),
+  ];
+  const catalogDamage = source.catalogDamage?.message;
+  return {
+    json: { source: sources[0], sources, dataDir, nodeId, ...ofDefault, logs, groups, missing, lost, catalogDamage },
+    text: `restored ${some(records, 'record')} of ${some(logs.length, 'log')}${andGroups} to ${dataDir}
+
+${table(columns, rows, { rowsMax })}
+${notes.join('')}  may be lost  ${possibleLoss(source)}
+               Programs that repeat an append from before may append its record twice.
+
+Start node ${nodeId} with this directory. Then start the other nodes with empty directories and --join.
+`,
+  };
+}
+
+export function missingInWords(missing: readonly string[]): string {
+  const more = missing.length > rowsMax ? ` and ${count(missing.length - rowsMax)} more` : '';
+  return `${missing.slice(0, rowsMax).join(', ')}${more}: only other nodes have the records`;
+}
+
+/** One line for each loss. */
+export function lossesInWords({ catalogDamage }: RestoreSource, { lost }: RestorePlan): readonly string[] {
+  const ofCatalog =
+    catalogDamage === undefined ? [] : [`the logs and cursors after damage in the catalog: ${catalogDamage.message}`];
+  return [...ofCatalog, ...lost.map((loss) => `the log "${loss.log}", ${extentOf(loss)}: ${loss.reason}`)];
+}
+
+function extentOf({ firstOffset, nextOffset, damaged = [] }: Loss): string {
+  if (firstOffset === undefined) return 'all offsets';
+  if (nextOffset === undefined) return `any offsets from ${count(firstOffset)}`;
+  return `offsets ${offsetsOf({ firstOffset, nextOffset })} (damaged: ${damaged.map(offsetsOf).join(', ')})`;
+}
+
+function offsetsOf({ firstOffset, nextOffset }: OffsetRange): string {
+  return range(firstOffset, nextOffset - 1);
+}
+
+function possibleLoss({ nodes }: RestoreSource): string {
+  if (nodes === 0) return 'Every record that was appended after the last run of commitlog backup.';
+  return `Every record that was acknowledged while ${nodes === 1 ? 'this node was' : 'these nodes were'} down or behind. The other
+               nodes had these records, so nothing here shows how many there were.`;
+}
