@@ -51,10 +51,17 @@ export class BackupRun {
 
   /** @throws errors that concern all logs */
   async copy(logs: readonly LogDescription[]): Promise<void> {
+    await this.#copy(logs, { needsQuorum: true });
+    // One slow election delays many logs at once, so each gets a second attempt.
+    const unreached = logs.filter((log) => isUnreached(this.#outcomeOf(log).error));
+    await this.#copy(unreached, { needsQuorum: false });
+  }
+
+  async #copy(logs: readonly LogDescription[], { needsQuorum }: { readonly needsQuorum: boolean }): Promise<void> {
     for (const log of logs) this.outcomes.set(log.id, { log });
     const readable = new Set<LogDescription>();
     await this.#each(logs, askedMax, async (log) => {
-      if (log.state === 'created' || (await this.#isReadable(log))) readable.add(log);
+      if (log.state === 'created' || (await this.#isReadable(log, needsQuorum))) readable.add(log);
     });
     // `default` first, because it shows whether the backup belongs to this cluster.
     for (const isDefault of [true, false]) {
@@ -85,14 +92,14 @@ export class BackupRun {
   }
 
   /** A log without a quorum counts as failed, but a remaining replica may have new records. */
-  async #isReadable(log: LogDescription): Promise<boolean> {
+  async #isReadable(log: LogDescription, needsQuorum: boolean): Promise<boolean> {
     const { signal, entries } = this.#settings;
     const source = this.#with.client.log(log.name);
     try {
       await askEnd(source, { logId: log.id, consistency: 'linearizable', signal });
       return true;
     } catch (error) {
-      if (!isUnreached(error)) throw error;
+      if (needsQuorum || !isUnreached(error)) throw error;
       this.#outcomeOf(log).error = error;
       const end = await askEnd(source, { logId: log.id, consistency: 'committed', signal });
       return end > (entries.get(log.id)?.nextOffset ?? 0);

@@ -32,7 +32,8 @@ export function restoreReport({ sources, dataDir, nodeId, source, plan, restored
   readonly text: string;
 } {
   const { missing, lost } = plan;
-  const ends = plan.others.map(({ name, stream }) => {
+  const byName = plan.others.toSorted((one, other) => (one.name < other.name ? -1 : 1));
+  const ends = byName.map(({ name, stream }) => {
     // Nothing was appended to this log. A fork begins at an offset of its source.
     const unused = { nextOffset: stream?.fork?.offset ?? 0, lastTerm: 0, lastAppendTimeMs: 0 };
     return [name, restored.others.get(name) ?? unused] as const;
