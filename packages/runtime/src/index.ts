@@ -20,6 +20,7 @@ export {
   type OpenMode,
 } from './files.js';
 export type { Address, ByteStream, DatagramSocket, Datagrams, StreamListener, Streams } from './network.js';
+export { NewFiles } from './new-files.js';
 export { type Random, randomBelow } from './random.js';
 export { exposureOf } from './secret-file.js';
 export { decodeText } from './text-file.js';

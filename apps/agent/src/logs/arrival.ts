@@ -1,7 +1,7 @@
 import { type LogStorageComponents, type MoveSettings, moveLog, type ReplicatedLog } from '@commitlog/replicated-log';
+import type { NewFiles } from '@commitlog/runtime';
 import { Wakeup } from '../cluster/wakeup.js';
 import type { CatalogEntry, CatalogLog, CatalogReplica } from './catalog-types.js';
-import type { NewFiles } from './new-files.js';
 
 export interface ArrivalInit {
   /** The directory that contains one directory for each replica. */

@@ -10,7 +10,7 @@ import {
   type ScrubPace,
   type ScrubProblem,
 } from '@commitlog/replicated-log';
-import type { Clock, Files, Random, Timer } from '@commitlog/runtime';
+import { type Clock, type Files, NewFiles, type Random, type Timer } from '@commitlog/runtime';
 import type { Logger } from '../observability/logger.js';
 import type { Metrics } from '../observability/metrics.js';
 import { decisionEveryMs, type Quarantine } from '../quarantine/quarantine.js';
@@ -23,7 +23,6 @@ import type { CatalogEntry, CatalogLog, CatalogReplica } from './catalog-types.j
 import { deleteDirectory } from './delete-directory.js';
 import { Departures } from './departures.js';
 import { GroupChanges } from './group-changes.js';
-import { NewFiles } from './new-files.js';
 import { LeaderReturn } from './preferred-leader.js';
 import { ReplicaFailures } from './replica-failures.js';
 import type { ReplicaRegister } from './replica-register.js';

@@ -1,6 +1,6 @@
-import { SeededRandom, SimulatedDisk } from '@commitlog/simulation';
+import { NewFiles } from '@commitlog/runtime';
 import { expect, test, vi } from 'vitest';
-import { NewFiles } from '../../src/logs/new-files.js';
+import { SeededRandom, SimulatedDisk } from '../src/index.js';
 
 const bytes = (text: string): Buffer[] => [Buffer.from(text)];
 

@@ -1,4 +1,4 @@
-import type { Files, Lock, OpenFile, OpenMode } from '@commitlog/runtime';
+import type { Files, Lock, OpenFile, OpenMode } from './files.js';
 
 /**
  * Maximum number of files that are written at the same time. Each takes a file descriptor, and the
