@@ -43,6 +43,22 @@ describe('logs of a cluster', () => {
     expect(await valuesOf(client)).toEqual(['of default']);
   });
 
+  test('are purged by id or by name', async () => {
+    const { logs } = client;
+    const ids: string[] = [];
+    for (const name of ['run', 'run', 'run-2']) {
+      await logs.create(name);
+      ids.push((await logs.delete(name)).id);
+    }
+    const [first, second, other] = ids as [string, string, string];
+    await expect(logs.purge('run', { logId: first } as never)).rejects.toMatchObject({ code: 'INVALID_ARGUMENT' });
+    await expect(logs.purge('run', { id: other })).rejects.toMatchObject({ code: 'LOG_EXISTS' });
+    expect(await logs.purge('run', { id: first })).toEqual([first]);
+    expect(await logs.purge('run', { id: first })).toEqual([]);
+    expect(await logs.purge('run')).toEqual([second]);
+    expect(await logs.purge('run-2')).toEqual([other]);
+  });
+
   test('are created, listed, described, changed, deleted and undeleted', async () => {
     const { logs } = client;
     const settings = { replicas: 3, retention: { maxAge: '30d' } } as const;

@@ -3,8 +3,10 @@ import { protocolNumbers } from '@commitlog/api/peer';
 import { TokenKeys, Tokens } from '@commitlog/auth';
 import { nodeClock as clock, nodeRandom as random } from '@commitlog/runtime/node';
 import { describe, expect, it } from 'vitest';
+import type { Catalog } from '../../src/logs/catalog-types.js';
 import { LogsService } from '../../src/service/logs-service.js';
 import { MemoryCatalog } from '../logs/memory-catalog.js';
+import { TestSystem } from '../logs/test-system.js';
 
 const tokens = new Tokens({ cluster: 'shop' }, { clock, random, keys: TokenKeys.random(random) });
 const router = { lead: () => expect.unreachable() };
@@ -15,7 +17,7 @@ function contextOf(mayUse: CallContext['mayUse'] = () => true): CallContext {
   return { principal, mayUse, timesForwarded: 0, signal: new AbortController().signal } as unknown as CallContext;
 }
 
-function serviceWith(catalog: MemoryCatalog | undefined = new MemoryCatalog(['n1'])): LogsService {
+function serviceWith(catalog: Catalog | undefined = new MemoryCatalog(['n1'])): LogsService {
   return new LogsService({
     logs: () => catalog && { catalog },
     protocol: () => protocolNumbers.requests,
@@ -27,6 +29,28 @@ function serviceWith(catalog: MemoryCatalog | undefined = new MemoryCatalog(['n1
 const listed = { prefix: '', after: '', limit: 0, deleted: false };
 
 describe('the service that manages logs', () => {
+  it('purges only with an id, and only when all nodes can', async () => {
+    const purge = (logId: string) => serviceWith().purgeLog({ log: 'orders', logId }, contextOf());
+    await expect(purge('')).rejects.toMatchObject({ code: 'INVALID_REQUEST' });
+    await expect(purge('1f')).rejects.toMatchObject({ code: 'FAILED_PRECONDITION' });
+  });
+
+  it('undeletes the latest log with a name, on any page of the deleted logs', async () => {
+    const system = await TestSystem.open('many deleted');
+    const { catalog } = system;
+    const list = catalog.list.bind(catalog);
+    catalog.list = (options) => list({ ...options, limit: 1 });
+    const ids: string[] = [];
+    for (let at = 0; at < 5; at += 1) {
+      await system.result(catalog.create('run', {}));
+      ids.unshift((await system.result(catalog.delete('run'))).id);
+    }
+    for (const id of ids) {
+      const { log } = await system.result(serviceWith(catalog).undeleteLog({ log: 'run', newName: id }, contextOf()));
+      expect(log?.id).toBe(id);
+    }
+  });
+
   it('creates, changes, deletes and undeletes a log', async () => {
     const service = serviceWith();
     const { log } = await service.createLog(
