@@ -177,7 +177,7 @@ export interface Log {
 
   /**
    * Repairs a damaged segment: fetches the missing batches and replaces the segment. An active
-   * segment is sealed first. The new segment has no trimmed batches, so this also frees their space.
+   * segment is sealed first. The new segment has no trimmed batches, so this frees their space.
    *
    * @param segmentId see {@link Damage}
    * @throws LogError `mend` if the fetched batches do not fill the holes, or the segment is no

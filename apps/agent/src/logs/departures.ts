@@ -48,7 +48,7 @@ export class Departures {
   readonly #due: Set<string> = new Set();
   /** The logs that have founders. */
   readonly #moving: Set<string> = new Set();
-  /** The released logs whose records must leave the files, each with the entry that removed them. */
+  /** Released logs whose records must leave the files, each with the entry that removed them. */
   readonly #erasing: Map<string, number> = new Map();
   #timer: Timer | undefined;
   #sweeper: Timer | undefined;

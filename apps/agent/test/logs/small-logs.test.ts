@@ -247,7 +247,7 @@ it('erases the records of deleted logs from the disks within a day, and keeps th
     await system.pass(15_000);
     expect(isOnDisk(`the ${name} text`)).toBe(true);
     system.clock.jumpWall(dayMs);
-    await system.pass(61_000);
+    await system.pass(20_000);
     expect(isOnDisk(`the ${name} text`)).toBe(false);
   }
   expect((await system.result(system.catalog.list({ isDeleted: true }))).logs).toEqual([]);
