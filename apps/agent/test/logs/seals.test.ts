@@ -1,7 +1,7 @@
 import { nodeOf } from '@commitlog/raft';
 import { encodeBatch } from '@commitlog/record';
 import type { CarriedLog } from '@commitlog/replicated-log';
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, vi } from 'vitest';
 import type { CatalogLog } from '../../src/logs/catalog-types.js';
 import { sealsPrefix } from '../../src/logs/pending-seals.js';
 import { ofThisNode as context } from '../../src/peers/forwarding.js';
@@ -139,6 +139,20 @@ it('undeletes a log without a quorum, and its late seal stops nothing', async ()
   admin.sealer.start();
   await nodes.system.until('the seal', () => nodes.open(log).some(({ metadata }) => metadata !== ''));
   expect(await (await withOldCatalog(log))()).toEqual(served);
+});
+
+it.each([
+  ['produce', 'NO_LEADER'],
+  ['append', 'NO_LEADER'],
+  ['request', 'LOG_NOT_FOUND'],
+])('refuses `%s` if the leader applies the seal after the log was found', async (route, code) => {
+  const log = await start(small);
+  const services = await servicesOfLeader(nodes, log, nodes.system.store);
+  const found = await result(services.router.appenderOf('tea', context));
+  await deleteAndSeal();
+  vi.spyOn(services.router, 'appenderOf').mockResolvedValueOnce(found);
+  expect(await outcome(routes[route]!(services, 'tea'))).toBe(code);
+  expect(await nodes.valuesOf(log)).toEqual(['first']);
 });
 
 it('reaches a single replica through a node that has none', async () => {
