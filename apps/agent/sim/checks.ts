@@ -1,6 +1,7 @@
 import { KvError } from '@commitlog/kv';
 import { memberId, membersOf, type RaftGroup, storageOf } from '@commitlog/raft';
 import { Violation, type World } from '@commitlog/simulation/cluster';
+import { storageIdIn } from '../src/identity/data-directory.js';
 import { balancingMoves, leaderChanges } from '../src/logs/balance.js';
 import { entryOf, memberOf, prefixes, readEntry } from '../src/logs/catalog-records.js';
 import type { CatalogEntry } from '../src/logs/catalog-types.js';
@@ -139,11 +140,11 @@ export class Checks {
   /** The members of `default` and `system`. */
   #wrongGroups(): readonly string[] {
     const { fleet, world } = this.#with;
-    // With their present disks.
-    const expected = fleet.expected.map(({ node, storageId }) => memberId(node, storageId!));
-    const odd = expected.length - (expected.length % 2 === 0 ? 1 : 0);
+    const odd = fleet.expected.length - (fleet.expected.length % 2 === 0 ? 1 : 0);
     const votersMin = Math.min(world.plan.targetVoters, odd);
-    return ['default', systemId].flatMap((id) => {
+    return (['default', systemId] as const).flatMap((id) => {
+      // With their present disks.
+      const expected = fleet.expected.map(({ node, storageIds }) => memberId(node, storageIdIn(id, storageIds!)));
       const { configuration } = this.#leaderOf(id)?.status.configuration ?? {};
       if (configuration === undefined) return [`group ${id} has no leader`];
       const members = membersOf(configuration);

@@ -5,7 +5,7 @@ import { deleteDirectory } from '../src/logs/delete-directory.js';
 import { systemId } from '../src/system/system-group.js';
 import type { Fleet } from './fleet.js';
 import type { SimulatedNode } from './node.js';
-import { electionTimeoutMs, logsPath } from './node-service.js';
+import { electionTimeoutMs, logsPath, manifestPaths } from './node-service.js';
 import type { Plan } from './plan.js';
 import { isOn } from './quorums.js';
 import { bearsFailure } from './status.js';
@@ -55,6 +55,7 @@ export class Faults {
       [0.03, () => this.#wipe(node)],
       [0.03, () => this.#loseReplica(node, { isSleepingLeader: false })],
       [0.02, () => this.#end(node)],
+      [0.04, () => this.#damageMember(node)],
       [0.15, () => this.#loseReplica(node, { isSleepingLeader: true })],
       [0.2, () => this.#wipeIfHealthy(node)],
     ];
@@ -150,6 +151,23 @@ export class Faults {
     if (isSleepingLeader) sometimes.reached('the leader of a sleeping log lost its data');
     fleet.quorums.lose((member) => member === self);
     await deleteDirectory(`${logsPath}/${storageOf(self)}`, node.disk.files);
+    await fleet.start(node);
+  }
+
+  /** A bit flips in the manifest of `default` or `system`. The node must replace that member. */
+  async #damageMember(node: SimulatedNode): Promise<void> {
+    const { world, sometimes, fleet } = this.#with;
+    const group = world.random.pick(['default', 'system'] as const);
+    const status = node.service!.host.groups.get(group)?.status;
+    if (status === undefined) return;
+    const { index, configuration } = status.configuration;
+    // Otherwise the node must assume that the group needs its vote, and refuses to start.
+    if (index > status.durableIndex || configuration.voters.length < 3 || configuration.outgoing.length > 0) return;
+    if (!(await this.#killForLoss(node, (member) => member === status.self))) return;
+    world.trace('member damaged', { group, member: status.self });
+    sometimes.reached('a member of default or system was damaged');
+    fleet.quorums.damage(group, status.self);
+    node.disk.flipBit(manifestPaths[group], 160);
     await fleet.start(node);
   }
 

@@ -1,17 +1,18 @@
 import { peerProtocol } from '@commitlog/api/peer';
 import type { Member } from '@commitlog/membership';
 import type { World } from '@commitlog/simulation/cluster';
-import { tagNames } from '../src/cluster/roster.js';
+import { storageTags, tagNames } from '../src/cluster/roster.js';
+import type { StorageIds } from '../src/identity/data-directory.js';
 
 /** A node that takes part in gossip. */
 export interface GossipNode {
   readonly node: string;
-  /** The id of its disk, while it runs. */
-  readonly storageId: string | undefined;
+  /** The ids of its disk and members, while it runs. */
+  readonly storageIds: StorageIds | undefined;
 }
 
 interface Known {
-  storageId: string;
+  storageIds: StorageIds;
   /** Since when the others have not reached it, on the world's clock. */
   silentSinceMs: number | undefined;
 }
@@ -58,7 +59,7 @@ export class Gossip {
       address: { host: node, port: 7654 },
       tags: {
         [tagNames.address]: `${node}:7654`,
-        [tagNames.storage]: known.storageId,
+        ...storageTags(known.storageIds),
         [tagNames.protocol]: `${peerProtocol.max}`,
         [tagNames.full]: this.fullDisks.get(node) ?? false,
       },
@@ -68,11 +69,11 @@ export class Gossip {
   }
 
   #look(): void {
-    for (const { node, storageId } of this.#nodes()) {
+    for (const { node, storageIds } of this.#nodes()) {
       const known = this.#known.get(node);
-      if (storageId === undefined || this.cutOff.has(node)) {
+      if (storageIds === undefined || this.cutOff.has(node)) {
         if (known !== undefined) known.silentSinceMs ??= this.#world.nowMs;
-      } else this.#known.set(node, { storageId, silentSinceMs: undefined });
+      } else this.#known.set(node, { storageIds, silentSinceMs: undefined });
     }
   }
 

@@ -12,7 +12,8 @@ import { isDiskFull, Roster, type RosterComponents } from '../src/cluster/roster
 import { Wakeup } from '../src/cluster/wakeup.js';
 import { resolveConfiguration } from '../src/configuration/configuration.js';
 import type { Configuration } from '../src/configuration/settings.js';
-import { DataDirectory, type Identity, newId } from '../src/identity/data-directory.js';
+import { DataDirectory, type Identity, type NodeGroup, newId } from '../src/identity/data-directory.js';
+import { blame, openRepaired } from '../src/identity/member-repair.js';
 import type { CatalogLog } from '../src/logs/catalog-types.js';
 import { type Appender, LogRouter } from '../src/logs/log-router.js';
 import { NodeLogs } from '../src/logs/node-logs.js';
@@ -59,6 +60,11 @@ interface Parts {
 const dataPath = '/data';
 /** The directory that contains the replicas of logs. */
 export const logsPath = `${dataPath}/logs`;
+/** The manifests of the groups that every node has. */
+export const manifestPaths: Readonly<Record<NodeGroup, string>> = {
+  default: `${logsPath}/default/log/MANIFEST`,
+  system: `${dataPath}/system/raft/log/MANIFEST`,
+};
 const clusterId = 'c'.repeat(32);
 export const electionTimeoutMs = 1000;
 export const heartbeatMs = 200;
@@ -101,7 +107,8 @@ export class NodeService implements Service {
     const directory = await DataDirectory.open(dataPath, components);
     try {
       if (directory.identity === undefined) await directory.save(newIdentity(init, components));
-      return await NodeService.#open(init, directory, components);
+      const ofRepair = { ...components, directory, metrics: { problem: () => {} } };
+      return await openRepaired(() => NodeService.#open(init, directory, components), ofRepair);
     } catch (error) {
       // A start on a full disk is repeated on the same disk.
       await directory.close();
@@ -129,23 +136,26 @@ export class NodeService implements Service {
     const log = await ReplicatedLog.open(
       { ...defaultLogSettings(configuration, identity, directory.logPath('default')), segmentBytes },
       { ...shared, onRole: () => wakeup.ring() },
-    );
+    ).catch(blame('default'));
     let known: NodeLogs | undefined;
     const openSystem = async (): Promise<SystemGroup> => {
       if (identity.state !== 'whole') await directory.change({ state: 'whole' });
       return await SystemGroup.open(
         { identity, raft: raftSettings(configuration), reconciler: reconcilerInit(configuration, identity) },
         {
-          ...{ ...shared, log, directory, roster, wakeup },
+          ...{ ...shared, log, directory, wakeup },
+          roster: new Roster({ self: log.member.self, group: 'system' }, components),
           self: memberHandshake(identity, () => peerProtocol.max),
           zones: () => known?.nodeRecords.zones ?? new Map(),
         },
       );
     };
-    const system = await openSystem().catch(async (error: unknown) => {
-      await log.close();
-      throw error;
-    });
+    const system = await openSystem()
+      .catch(blame('system'))
+      .catch(async (error: unknown) => {
+        await log.close();
+        throw error;
+      });
     const logs = new NodeLogs(
       {
         ...{ node, disk: storageId, dir: directory.logsPath, zone },

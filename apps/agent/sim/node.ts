@@ -1,8 +1,9 @@
 import { KvError, type KvStore } from '@commitlog/kv';
-import { memberId } from '@commitlog/raft';
+import { type CommitHint, type CommitHints, memberId } from '@commitlog/raft';
 import { isNoSpace } from '@commitlog/replicated-log';
 import type { Sometimes } from '@commitlog/simulation';
 import { type ProcessComponents, SimulatedMember, type World } from '@commitlog/simulation/cluster';
+import type { StorageIds } from '../src/identity/data-directory.js';
 import type { Logger } from '../src/observability/logger.js';
 import { requireOpen, type SystemPeer } from '../src/system/system-leader.js';
 import type { Caller, Calls } from './calls.js';
@@ -41,6 +42,8 @@ export class SimulatedNode extends SimulatedMember<NodeService, Plan> {
   startsAtMs: number | undefined;
   readonly zone: string | undefined;
   readonly #isFounder: boolean;
+  /** No fault loses them, so that each one is compared with the later leaders. */
+  readonly #hints = new Map<string, CommitHint>();
   readonly #with: NodeComponents;
 
   constructor({ node, isFounder, zone }: NodeInit, components: NodeComponents) {
@@ -55,9 +58,9 @@ export class SimulatedNode extends SimulatedMember<NodeService, Plan> {
     return this.service?.member.self ?? this.node;
   }
 
-  /** The id of its disk, while it runs. */
-  get storageId(): string | undefined {
-    return this.service?.identity.storageId;
+  /** The ids of its disk and members, while it runs. */
+  get storageIds(): StorageIds | undefined {
+    return this.service?.identity;
   }
 
   protected override open({ transport, ...components }: ProcessComponents): {
@@ -73,9 +76,13 @@ export class SimulatedNode extends SimulatedMember<NodeService, Plan> {
       const [replica] = path.slice(logsPath.length + 1).split('/');
       quorums.deleted(memberId(node, replica!));
     };
+    const commits: CommitHints = {
+      get: (group, member) => this.#hints.get(`${group} ${member}`),
+      set: (group, member, hint) => this.#hints.set(`${group} ${member}`, hint),
+    };
     const host = new ObservedHost(
       { tickMs: heartbeatMs / 2, electionTimeoutMs },
-      { clock, transport, sleep: { random: random.fork('host') } },
+      { clock, transport, commits, sleep: { random: random.fork('host') } },
       (group, member) => quorums.opened(group, member),
     );
     let service: NodeService | undefined;

@@ -21,6 +21,8 @@ export class Quorums {
   /** The voters when each group last had a leader. A founder votes before it takes part. */
   readonly #voters: Map<string, readonly MemberId[]> = new Map();
   readonly #lost: Set<MemberId> = new Set();
+  /** As `group member`, because the members of `default` and `system` may have the same id. */
+  readonly #damaged: Set<string> = new Set();
   /** Nodes that never return. A group may have a founder there that has never taken part. */
   readonly #ended: Set<string> = new Set();
 
@@ -30,7 +32,7 @@ export class Quorums {
 
   /** A member takes part in its group. If it has lost its data, it must never do so again. */
   opened(group: string, member: MemberId): void {
-    if (this.#lost.has(member)) {
+    if (this.#isLost(group, member)) {
       this.#with.world.violated('lost members stay away', `${member} has returned to group ${group}`);
     }
     const members = this.#groups.get(group) ?? new Set();
@@ -64,7 +66,7 @@ export class Quorums {
       if (![...voters, ...outgoing].some(isLost)) continue;
       if (outgoing.length > 0 || configuration.index > commitIndex) return false;
       const left = voters.filter(
-        (voter) => !this.#lost.has(voter) && !this.#ended.has(nodeOf(voter)) && !isLost(voter),
+        (voter) => !this.#isLost(id, voter) && !this.#ended.has(nodeOf(voter)) && !isLost(voter),
       );
       if (left.length * 2 <= voters.length) return false;
     }
@@ -79,6 +81,16 @@ export class Quorums {
         this.#lost.add(member);
       }
     }
+  }
+
+  /** The data of a member is gone in this group only. */
+  damage(group: string, member: MemberId): void {
+    this.#groups.get(group)?.delete(member);
+    this.#damaged.add(`${group} ${member}`);
+  }
+
+  #isLost(group: string, member: MemberId): boolean {
+    return this.#lost.has(member) || this.#damaged.has(`${group} ${member}`);
   }
 
   /** A node never returns. */

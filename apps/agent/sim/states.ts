@@ -16,6 +16,7 @@ export const states: readonly string[] = [
   'a disk was lost after a long outage',
   'the first disk was lost after a restore',
   'a replica lost its data',
+  'a member of default or system was damaged',
   'the leader of a sleeping log lost its data',
   'a node lost its link to the leader of the catalog',
   'a node died for good',
