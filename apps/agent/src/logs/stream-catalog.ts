@@ -164,7 +164,7 @@ export class StreamCatalog {
     fork: string,
   ): Promise<{ readonly conditions: readonly Condition[]; readonly operations: readonly Operation[] }> {
     const stored = await readEntry(this.#with.store, source, { isCurrent: false });
-    if (stored === undefined || stored.log.state === 'deleted' || isForksOnly(stored.log)) {
+    if (stored === undefined || ['deleted', 'purged'].includes(stored.log.state) || isForksOnly(stored.log)) {
       throw new CatalogError('not-found', 'the source of the fork was deleted');
     }
     return {

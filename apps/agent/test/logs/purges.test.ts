@@ -2,6 +2,7 @@ import { afterEach, expect, it } from 'vitest';
 import { keys } from '../../src/logs/catalog-records.js';
 import type { CatalogLog } from '../../src/logs/catalog-types.js';
 import { LogNodes } from './log-nodes.js';
+import { SealingNode } from './sealing-node.js';
 
 const smallBytesMax = 2000;
 let nodes: LogNodes;
@@ -77,4 +78,13 @@ it('purges only a log that is deleted under the given name', async () => {
   await expect(system.result(catalog.purge({ ...log, name: 'mine' }))).rejects.toMatchObject({ code: 'exists' });
   await system.result(catalog.purge(log));
   await expect(system.result(catalog.undelete(log.id))).rejects.toMatchObject({ code: 'not-found' });
+});
+
+it('does not fork a log that was purged since it was found', async () => {
+  nodes = await LogNodes.open('fork', 'abc', smallBytesMax);
+  const { id: source } = await createSmall('orders');
+  await purge('orders');
+  const fork = { source, offset: 1, asked: { offset: 1, subOffset: 0 } };
+  const created = new SealingNode(nodes).streams.create('fork', { contentType: 'text/plain', fork });
+  await expect(nodes.system.result(created)).rejects.toMatchObject({ code: 'not-found' });
 });
