@@ -62,6 +62,13 @@ export class VoterClocks {
     return atMostMs < -clockToleranceMs ? atMostMs : 0;
   }
 
+  /** The corrected time. If voters disagree and neither has a majority, the later of their times. */
+  get latestMs(): number {
+    const leads = this.#leadsMs();
+    const leadMs = leads.at(-this.#quorum) ?? leads[0] ?? 0;
+    return this.#with.clock.wallMs() - (Math.abs(leadMs) > clockToleranceMs ? leadMs : 0);
+  }
+
   start(): void {
     if (this.#timer === undefined) this.#check();
   }

@@ -9,6 +9,8 @@ import { type PendingSeal, putSeal, sealKey } from './pending-seals.js';
 export interface DeletionComponents {
   readonly store: SystemStore;
   readonly clock: Clock;
+  /** The latest time that it may be now, so that no log is purged early. Default: that of `clock`. */
+  readonly latestMs?: (() => number) | undefined;
   /** Whether all nodes know seals. Default: false. */
   readonly isSealing?: () => boolean;
 }
@@ -31,9 +33,9 @@ export interface Deletion {
  */
 export async function deletion(
   stored: StoredEntry,
-  { store, clock, isSealing }: DeletionComponents,
+  { store, clock, latestMs, isSealing }: DeletionComponents,
 ): Promise<Deletion> {
-  const nowMs = clock.wallMs();
+  const nowMs = latestMs?.() ?? clock.wallMs();
   const seal = isPlaced(stored.log) && isSealing?.() === true ? sealOf(stored) : undefined;
   const conditions: Condition[] = [];
   const operations: Operation[] = seal === undefined ? [] : [putSeal(seal)];

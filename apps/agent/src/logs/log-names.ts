@@ -9,6 +9,8 @@ import { transact } from './transact.js';
 export interface LogNamesComponents extends DeletionComponents {
   /** Returns whether a deleted log was sealed in time. Needed with `isSealing`. */
   readonly completeSeal?: (seal: PendingSeal) => Promise<boolean>;
+  /** Whether this node may delete logs for their age. Default: true. */
+  readonly isClockTrusted?: (() => boolean) | undefined;
 }
 
 /** The part of a transaction that gives a name to a log. */
@@ -25,15 +27,20 @@ export class LogNames {
     this.#with = components;
   }
 
-  /** The log that has a name, as `findStored` returns it. An expired log is deleted first. */
+  /**
+   * The log that has a name, as `findStored` returns it. An expired log is deleted first.
+   *
+   * @throws CatalogError `unavailable` if only a clock that is not trusted says that it has expired
+   */
   async ownerOf(name: string, options: { readonly isCurrent: boolean }): Promise<StoredEntry | undefined> {
-    const { store, clock } = this.#with;
+    const { store, clock, isClockTrusted } = this.#with;
     const isOver = ({ log }: StoredEntry): boolean => !isForksOnly(log) && isExpired(log, clock.wallMs());
     const found = await findStored(store, name, options);
     if (found === undefined || !isOver(found)) return found;
     await transact(store, async () => {
       const current = await findStored(store, name, { isCurrent: true });
       if (current === undefined || !isOver(current)) return { result: undefined };
+      if (isClockTrusted?.() === false) throw unconfirmedExpiry(name);
       const { conditions, operations } = await deletion(current, this.#with);
       return { result: undefined, transaction: { if: conditions, do: operations } };
     });
@@ -69,6 +76,11 @@ export class LogNames {
       do: [...namings.flatMap(({ operations }) => operations), ...records],
     };
   }
+}
+
+function unconfirmedExpiry(name: string): CatalogError {
+  const message = `"${name}" has expired by the clock of this node, which the voters have not confirmed: try again, or see \`commitlog cluster status\``;
+  return new CatalogError('unavailable', message);
 }
 
 function unsealed(name: string): CatalogError {
