@@ -1,4 +1,5 @@
 import { type Files, hasErrorCode, type Random } from '@commitlog/runtime';
+import { CompleteMark } from './complete-mark.js';
 import { type DataDirectory, type NodeGroup, newId, storageIdIn } from './data-directory.js';
 
 /*
@@ -33,6 +34,7 @@ export async function setMemberAside(
   group: NodeGroup,
   { files, random }: SetAsideComponents,
 ): Promise<void> {
+  await new CompleteMark(directory.path, { files }).clear();
   await directory.change({ replacing: group });
   const target = `${setAsidePath(directory)}/${group}-${storageIdIn(group, directory.identity!)}`;
   if (group === 'default') {
@@ -51,6 +53,7 @@ export async function setDirectoryAside(
 ): Promise<void> {
   const { clusterId, clusterName, nodeId, storageId, protocol } = directory.identity!;
   const target = `${setAsidePath(directory)}/data-${storageId}`;
+  await new CompleteMark(directory.path, { files }).clear();
   await move(directory.logsPath, `${target}/logs`, files);
   await move(directory.systemPath, `${target}/system`, files);
   await directory.copyIdentity(target, files);

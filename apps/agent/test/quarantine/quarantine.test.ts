@@ -2,6 +2,7 @@ import { dirname } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import type { SimulatedDisk } from '@commitlog/simulation';
 import { expect, it } from 'vitest';
+import { CompleteMark } from '../../src/identity/complete-mark.js';
 import { DataDirectory, storageIdIn } from '../../src/identity/data-directory.js';
 import { decideQuarantine, readQuarantine, type Suspect } from '../../src/quarantine/findings.js';
 import { Quarantine } from '../../src/quarantine/quarantine.js';
@@ -23,6 +24,7 @@ async function diskWith(suspect: Suspect): Promise<SimulatedDisk> {
     await disk.files.makeDirectory(dirname(`/data/${path}`));
     disk.place(`/data/${path}`, Buffer.from(path));
   }
+  await new CompleteMark('/data', disk).set();
   const { quarantine } = await open(disk);
   disk.capacityBytes = disk.usedBytes;
   quarantine.add(suspect, 'found');
@@ -72,5 +74,7 @@ it.each<[Suspect, string[], string[]]>([
     expect(stored.filter((path) => paths.includes(`/data/${path}`))).toEqual(staying);
     const groups = ['default', 'system'] as const;
     expect(groups.filter((group) => storageIdIn(group, directory.identity!) === storageId)).toEqual(sameMembers);
+    // The replica of a log clears the mark when it is found missing.
+    expect(await new CompleteMark('/data', crashed).isSet()).toBe(suspect.scope === 'log');
   }
 });
