@@ -226,7 +226,7 @@ export async function openParts(
     },
     {
       ...components,
-      ...{ host, log, system, scrubPace, onProblem, onLeader: () => wakeup.ring() },
+      ...{ host, log, system, protocol, scrubPace, onProblem, onLeader: () => wakeup.ring() },
       isClockTrusted,
       catalogClock: clocks.corrected,
       isUp: (other) => other === node || gossip.member(other)?.status === 'alive',

@@ -1,10 +1,10 @@
 import { protocolNumbers } from '@commitlog/api/peer';
-import { membersOf, nodeOf, storageOf } from '@commitlog/raft';
+import { type MemberId, membersOf, nodeOf, storageOf } from '@commitlog/raft';
 import type { ReplicatedLog } from '@commitlog/replicated-log';
 import type { Clock, Timer } from '@commitlog/runtime';
 import { CatchUp } from '../cluster/catch-up.js';
 import { decodeClusterState } from '../cluster/cluster-state.js';
-import { abortedAfter } from '../cluster/hand-over.js';
+import { abortedAfter, type Group } from '../cluster/hand-over.js';
 import { CompleteMark } from '../identity/complete-mark.js';
 import type { Logger } from '../observability/logger.js';
 import { JoinedStore } from '../system/joined-store.js';
@@ -51,6 +51,8 @@ export interface NodeLogsComponents extends Omit<ReplicasComponents, 'store' | '
   readonly isFull: (node: string) => boolean;
   /** Called every second, to tell all nodes whether this node's disk is full. */
   readonly announceDisk: (isFull: boolean) => void;
+  /** The cluster's protocol number, also while `log` is being copied. Default: the one in `log`. */
+  readonly protocol?: () => number;
   /** Whether all nodes know seals. */
   readonly isSealing: () => boolean;
   readonly sendSeal: SendSeal;
@@ -120,20 +122,23 @@ export class NodeLogs {
     const states = new NodeStates(
       { graceMs },
       {
-        ...{ isUp, isFull, clock, random, removed },
+        ...{ isUp, isFull, clock, random },
+        // A copy of `default` in progress passes through removals that were undone long ago.
+        removed: () => {
+          if (membersIn(log).includes(log.member.self) || system.opened === undefined) return removed();
+          const present = membersIn(system.opened).map(nodeOf);
+          return new Set([...removed()].filter((node) => !present.includes(node)));
+        },
         draining: () => this.nodeRecords.draining,
         // A node that still copies a long `default` knows only the first members of that group.
-        members: () =>
-          [log, system.opened ?? log].flatMap(({ member }) =>
-            [...membersOf(member.status.configuration.configuration)].map(nodeOf),
-          ),
+        members: () => [log, system.opened ?? log].flatMap(membersIn).map(nodeOf),
       },
     );
     const nodes = () => states.current();
     this.#nodes = nodes;
     const zones = () => this.nodeRecords.zones;
     const defaultEntry = () => entryOfDefault(log, defaultRetention);
-    const protocol = (): number => decodeClusterState(log.metadata)?.protocol ?? 1;
+    const { protocol = (): number => decodeClusterState(log.metadata)?.protocol ?? 1 } = components;
     const isSharing = (): boolean => (init.smallBytesMax ?? 0) > 0 && protocol() >= protocolNumbers.sharedGroups;
     const { catalogClock = clock, isClockTrusted } = components;
     const count = new LogCount({}, { store, clock });
@@ -334,8 +339,12 @@ export class NodeLogs {
 
 const defaultId = 'default';
 
+function membersIn({ member }: Group): readonly MemberId[] {
+  return [...membersOf(member.status.configuration.configuration)];
+}
+
 function entryOfDefault({ member, metadata }: ReplicatedLog, retention: LogSettings['retention']): CatalogEntry {
-  const members = [...membersOf(member.status.configuration.configuration)];
+  const members = membersIn({ member });
   return {
     log: {
       ...{ id: defaultId, name: defaultId, group: member.id, state: 'active', createdMs: 0 },
