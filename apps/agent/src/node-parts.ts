@@ -229,6 +229,7 @@ export async function openParts(
       ...{ host, log, system, protocol, scrubPace, onProblem, onLeader: () => wakeup.ring() },
       isClockTrusted,
       catalogClock: clocks.corrected,
+      latestMs: () => clocks.latestMs,
       isUp: (other) => other === node || gossip.member(other)?.status === 'alive',
       isFull: (other) => isDiskFull(gossip.member(other)),
       isSealing: () => protocol() >= protocolNumbers.seals,

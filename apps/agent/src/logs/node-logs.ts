@@ -45,6 +45,8 @@ export interface NodeLogsComponents extends Omit<ReplicasComponents, 'store' | '
   readonly system: Pick<SystemGroup, 'store' | 'opened' | 'isLeader' | 'isFullFollower' | 'uses'>;
   /** Tells when logs are created and deleted, and whether they have expired. Default: `clock`. */
   readonly catalogClock?: Clock;
+  /** The latest time that it may be now. Default: that of `catalogClock`. */
+  readonly latestMs?: () => number;
   /** Whether gossip sees a node alive. */
   readonly isUp: (node: string) => boolean;
   /** Whether a node has announced a full disk. */
@@ -140,7 +142,7 @@ export class NodeLogs {
     const defaultEntry = () => entryOfDefault(log, defaultRetention);
     const { protocol = (): number => decodeClusterState(log.metadata)?.protocol ?? 1 } = components;
     const isSharing = (): boolean => (init.smallBytesMax ?? 0) > 0 && protocol() >= protocolNumbers.sharedGroups;
-    const { catalogClock = clock, isClockTrusted } = components;
+    const { catalogClock = clock, latestMs, isClockTrusted } = components;
     const count = new LogCount({}, { store, clock });
     const { isSealing, sendSeal } = components;
     this.seals = new SealDelivery({ sendSeal, groupOf: (id) => this.replicas.groupOf(id) });
@@ -156,6 +158,8 @@ export class NodeLogs {
       store,
       count,
       clock: catalogClock,
+      latestMs,
+      isClockTrusted,
       random,
       nodes,
       zones,
@@ -191,7 +195,7 @@ export class NodeLogs {
     this.#placer = new Placer(
       { everyMs: placeEveryMs, keepDeletedMs: dayMs, balanceAfterMs },
       {
-        ...{ store, catalog, nodes, zones, clock: catalogClock, isClockTrusted, random, logger },
+        ...{ store, catalog, nodes, zones, clock: catalogClock, latestMs, isClockTrusted, random, logger },
         uses: system.uses,
         isSealing,
         goneAmong: (absent) => states.goneAmong(absent),
