@@ -45,7 +45,14 @@ export function logPurgeCommand(parent: Command, invocation: Invocation): void {
         const chosen = await awaitChange(choose(), signal, 'nothing was purged');
         for (let at = 0; at < chosen.length; at += parallelMax) {
           const purges = chosen.slice(at, at + parallelMax).map((log) => logs.purge(log.name, { id: log.id }));
-          await awaitChange(Promise.all(purges), signal, `at least ${at} of ${chosen.length} logs were purged`);
+          const outcome = `at least ${at} of ${chosen.length} logs were purged`;
+          const results = await awaitChange(Promise.allSettled(purges), signal, outcome);
+          const failures = results.filter((result) => result.status === 'rejected');
+          if (failures.length === 0) continue;
+          const purged = at + results.length - failures.length;
+          if (purged > 0)
+            world.err.write(`Purged ${purged} of ${some(chosen.length, 'deleted log')} before this error:\n`);
+          throw failures[0]!.reason;
         }
         const text = `purged ${some(chosen.length, 'deleted log')}. The nodes erase the records now\n`;
         print({ json: { logs: chosen }, text });

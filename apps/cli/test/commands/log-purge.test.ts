@@ -31,3 +31,18 @@ it('purges deleted logs by id, name and prefix, after a confirmation', async () 
   expect((await deleted()).map(({ name }) => name)).toEqual(['other']);
   expect((await run('describe run')).status).toBe(0);
 });
+
+it('says how many logs it has purged if one of them is refused', async () => {
+  for (const name of ['job/1', 'job/2', 'job/3']) {
+    await run(`create ${name}`);
+    await run(`delete ${name} --yes`);
+  }
+  async function* input(): AsyncGenerator<Buffer> {
+    await run('undelete job/1');
+    yield Buffer.from('job/\n');
+  }
+  expect(await run('purge --prefix job/', { input: input(), isTerminal: true })).toMatchObject({
+    status: 4,
+    err: expect.stringMatching(/Purged 2 of 3 deleted logs.*"job\/1"/s),
+  });
+});
