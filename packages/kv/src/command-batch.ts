@@ -1,4 +1,4 @@
-import type { Buffer } from 'node:buffer';
+import { Buffer } from 'node:buffer';
 import { appendTimeOf, encodeBatch, records } from '@commitlog/record';
 import { ByteReader, ByteWriter } from './state/bytes.js';
 import type { Answer, Command } from './state/command.js';
@@ -8,10 +8,11 @@ import type { KvState } from './state/kv-state.js';
 /*
  * An entry of the log: a record batch. Its first record has the version of the commands and the
  * leader's limits, which all members apply. Each other record is a command, and the offset of the
- * record is the command's id.
+ * record is the command's id. The first record has a key if a full disk must accept the entry.
  */
 
 const version = 1;
+const essentialKey = Buffer.from('essential');
 const writer = new ByteWriter();
 
 export function encodeCommand(command: Command<Uint8Array>): Buffer {
@@ -24,11 +25,24 @@ export function encodeCommand(command: Command<Uint8Array>): Buffer {
 export function encodeCommands(
   commands: readonly Buffer[],
   { stateBytesMax, batchBytesMax }: { readonly stateBytesMax: number; readonly batchBytesMax: number },
+  isEssential = false,
 ): Buffer {
   writer.clear();
   writer.number(version);
   writer.number(stateBytesMax);
-  return encodeBatch([{ value: writer.take() }, ...commands.map((value) => ({ value }))], { batchBytesMax });
+  const first = { value: writer.take(), ...(isEssential && { key: essentialKey }) };
+  return encodeBatch([first, ...commands.map((value) => ({ value }))], { batchBytesMax });
+}
+
+/** Whether a full disk must accept a batch of commands. */
+export function isEssentialBatch(batch: Buffer): boolean {
+  try {
+    const [first] = records(batch);
+    return first?.key?.equals(essentialKey) === true;
+  } catch {
+    // The log refuses a damaged batch when it is written.
+    return false;
+  }
 }
 
 /**

@@ -2,7 +2,7 @@ import { type LogPosition, origin } from '@commitlog/log';
 import { type Entry, type Index, type MachineSnapshot, RaftError, type StateMachine } from '@commitlog/raft';
 import { appendTimeOf, indexOf, nextOffsetOf, termOf } from '@commitlog/record';
 import { bufferOf, type Clock } from '@commitlog/runtime';
-import { applyBatch } from './command-batch.js';
+import { applyBatch, isEssentialBatch } from './command-batch.js';
 import { inSlices } from './slices.js';
 import type { Answer } from './state/command.js';
 import type { HistoryLimits } from './state/history.js';
@@ -34,6 +34,7 @@ export class KvMachine implements StateMachine {
   #state: KvState;
   /** The state contains everything up to here. */
   #applied: LogPosition = origin;
+  #essentialBytes = 0;
 
   constructor(limits: HistoryLimits, components: KvMachineComponents) {
     this.#limits = limits;
@@ -45,6 +46,11 @@ export class KvMachine implements StateMachine {
   /** The present state. A snapshot replaces it by another object. */
   get state(): KvState {
     return this.#state;
+  }
+
+  /** Size of the entries that full disks have accepted since the last other entry. */
+  get essentialBytes(): number {
+    return this.#essentialBytes;
   }
 
   apply(entries: readonly Entry[]): void {
@@ -59,6 +65,7 @@ export class KvMachine implements StateMachine {
         appendTime: appendTimeOf(batch),
       };
       bytes += batch.length;
+      this.#essentialBytes = isEssentialBatch(batch) ? this.#essentialBytes + batch.length : 0;
       this.#with.events.answered(this.#applied, answers);
     }
     this.#with.events.changed(bytes);

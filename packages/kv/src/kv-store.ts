@@ -81,7 +81,12 @@ export class KvStore implements Store {
     this.#with = components;
     this.#sessionTtlMs = sessionTtlMs;
     this.#revision = new Watermark(machine.state.revision);
-    this.#writes = new Writes(writes, { group, clock, state: () => machine.state });
+    this.#writes = new Writes(writes, {
+      group,
+      clock,
+      state: () => machine.state,
+      essentialBytes: () => machine.essentialBytes,
+    });
     this.#leases = new LeaseKeeper({
       clock,
       state: () => machine.state,

@@ -35,6 +35,11 @@ export interface KvStoreSettings extends KvStorageSettings {
    */
   readonly unwatchedPrefixes?: readonly string[];
   /**
+   * Full disks still accept 64 KiB of transactions that change a key with one of these prefixes, and
+   * of new sessions. For writes that free space elsewhere. Default: none.
+   */
+  readonly essentialPrefixes?: readonly string[];
+  /**
    * A snapshot is written when the log has grown by this many bytes since the last one, and by as
    * many as the snapshot will have. Members wait up to 1.5 times as long, so that they do not all
    * write at the same time. Default: 64 MiB.
@@ -91,6 +96,7 @@ export function resolveSettings({
   historyMs = 300_000,
   historyBytesMax = 32 * mebibyte,
   unwatchedPrefixes = [],
+  essentialPrefixes = [],
   snapshotEveryBytes = 64 * mebibyte,
   pendingBytesMax = 32 * mebibyte,
   writeTimeoutMs = 10_000,
@@ -101,8 +107,9 @@ export function resolveSettings({
   const writes = { stateBytesMax, batchBytesMax, pendingBytesMax, writeTimeoutMs };
   const others = { sessionTtlMs, snapshotEveryBytes };
   for (const [name, value] of Object.entries({ ...history, ...writes, ...others })) requireWhole(name, value, 1);
-  if (!Array.isArray(unwatchedPrefixes))
-    throw invalid(`unwatchedPrefixes: expected a list of texts, got ${typeof unwatchedPrefixes}`);
-  for (const prefix of unwatchedPrefixes) requireText('unwatchedPrefixes', prefix);
-  return { storage, history: { ...history, unwatchedPrefixes }, writes, ...others };
+  for (const [name, prefixes] of Object.entries({ unwatchedPrefixes, essentialPrefixes })) {
+    if (!Array.isArray(prefixes)) throw invalid(`${name}: expected a list of texts, got ${typeof prefixes}`);
+    for (const prefix of prefixes) requireText(name, prefix);
+  }
+  return { storage, history: { ...history, unwatchedPrefixes }, writes: { ...writes, essentialPrefixes }, ...others };
 }

@@ -18,12 +18,16 @@ export interface WriteLimits {
   readonly pendingBytesMax: number;
   /** After this time a write without an answer fails. */
   readonly writeTimeoutMs: number;
+  /** Prefixes of the keys that can be changed on full disks. */
+  readonly essentialPrefixes: readonly string[];
 }
 
 interface WriteComponents {
   readonly group: RaftGroup;
   readonly clock: Clock;
   readonly state: () => KvState;
+  /** How much of `essentialBytesMax` the applied entries have used. */
+  readonly essentialBytes: () => number;
 }
 
 /** The answer to each kind of command, if it was not refused. */
@@ -36,6 +40,7 @@ export interface Results {
 
 interface Call {
   readonly command: Buffer;
+  readonly isEssential: boolean;
   /** Size of the answer that a session will keep; 0 without a session. */
   readonly answerBytes: number;
   readonly startedMs: number;
@@ -61,6 +66,8 @@ const feeBytes = 128;
  * 48 MiB, so it cannot block the others.
  */
 const excessBytesMax = 64 * 2 ** 20;
+/** The share of writes in the reserve of a full disk. Elections need the rest. */
+const essentialBytesMax = 64 * 1024;
 
 /** Proposes commands on the leader, many in one entry, and returns their answers. */
 export class Writes {
@@ -91,7 +98,15 @@ export class Writes {
       const encoded = encodeCommand(command);
       this.#requireRoom(encoded.length + feeBytes);
       const answerBytes = this.#requireAnswerRoom(command);
-      this.#waiting.push({ command: encoded, answerBytes, startedMs: clock.monotonicMs(), resolve, reject });
+      const isEssential = isEssentialCommand(command, this.#limits);
+      this.#waiting.push({
+        command: encoded,
+        isEssential,
+        answerBytes,
+        startedMs: clock.monotonicMs(),
+        resolve,
+        reject,
+      });
       this.#pendingBytes += encoded.length + feeBytes;
       this.#pendingAnswerBytes += answerBytes;
       this.#schedule();
@@ -178,8 +193,23 @@ export class Writes {
     this.#isScheduled = true;
     queueMicrotask(() => {
       this.#isScheduled = false;
-      while (this.#waiting.length > 0 && this.#flights.length < flightsMax) this.#propose(this.#next());
+      const isEssential = this.#waiting.some((call) => call.isEssential) && this.#with.group.status.isStorageRefusing;
+      if (isEssential) this.#keepEssential();
+      while (this.#waiting.length > 0 && this.#flights.length < flightsMax) this.#propose(this.#next(), isEssential);
     });
+  }
+
+  /** Refuses the waiting writes that a full disk does not accept. */
+  #keepEssential(): void {
+    // The last ones first, so that the oldest get the space.
+    for (const call of this.#waiting.splice(0).reverse()) {
+      if (call.isEssential && this.#with.essentialBytes() + this.#pendingBytes <= essentialBytesMax) {
+        this.#waiting.unshift(call);
+        continue;
+      }
+      this.#release([call]);
+      call.reject(noSpace());
+    }
   }
 
   /** Takes the writes for the next entry. */
@@ -193,9 +223,9 @@ export class Writes {
     return this.#waiting.splice(0, count);
   }
 
-  #propose(calls: readonly Call[]): void {
+  #propose(calls: readonly Call[], isEssential: boolean): void {
     const commands = calls.map(({ command }) => command);
-    const batch = encodeCommands(commands, this.#limits);
+    const batch = encodeCommands(commands, this.#limits, isEssential);
     const [placed] = this.#with.group.proposeAll([batch]);
     const { index, outcome } = placed!;
     const flight = { index: index ?? 0, term: index === null ? 0 : termOf(batch), calls };
@@ -246,7 +276,7 @@ export class Writes {
       case 'stopped':
         return this.#end ?? unavailable('this member was stopped');
       case 'no-space':
-        return unavailable('the disk of the leader, or those of a quorum, are full: free some space');
+        return noSpace();
       case 'overwritten':
         return unavailable('another leader has replaced the entry');
       case 'overloaded':
@@ -265,6 +295,20 @@ function valueBytes(command: Command<Uint8Array>): number {
   for (const operation of operations) if (operation.kind === 'put') bytes += operation.value.length;
   for (const operation of others) if (operation.kind === 'put') bytes += operation.value.length;
   return bytes;
+}
+
+function isEssentialCommand(command: Command<Uint8Array>, { essentialPrefixes }: WriteLimits): boolean {
+  if (essentialPrefixes.length === 0) return false;
+  if (command.kind !== 'transact') return command.kind === 'open-session';
+  return (command.transaction.do ?? []).some(
+    (each) =>
+      (each.kind === 'put' || each.kind === 'delete') &&
+      essentialPrefixes.some((prefix) => each.key.startsWith(prefix)),
+  );
+}
+
+function noSpace(): KvError {
+  return unavailable('the disk of the leader, or those of a quorum, are full: free some space');
 }
 
 function unavailable(reason: string): KvError {

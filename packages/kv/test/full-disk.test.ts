@@ -53,6 +53,40 @@ describe('KvStore on full disks', () => {
     expect(stores.failures).toEqual([]);
   });
 
+  it('takes a limited amount of essential writes, also across restarts, and no others', async () => {
+    stores = await new Stores('essential', { segmentBytes: 64 * 1024, essentialPrefixes: ['free/'] }).startAll();
+    const put = async (key: string): Promise<boolean> => {
+      const leader = await stores.leader();
+      return await stores.result(leader.put(key, Buffer.alloc(10_000)).then(Boolean, () => false));
+    };
+    const fillDisks = async (): Promise<void> => {
+      for (const disk of stores.disks) disk.capacityBytes = disk.usedBytes;
+      await stores.pass(5000);
+    };
+    // No snapshot fits into the space that the reserve releases.
+    for (let at = 0; at < 10; at += 1) await put(`k${at}`);
+    await fillDisks();
+    await stores.result((await stores.leader()).openSession());
+    expect(await Promise.all([put('other'), put('free/0')])).toEqual([false, true]);
+    let written = 1;
+    while (written < 30 && (await put(`free/${written}`))) written += 1;
+    expect(written).toBe(6);
+
+    await stores.stop();
+    stores.running.fill(null);
+    await stores.startAll();
+    await stores.pass(5000);
+    expect(await stores.result((await stores.leader()).get('free/5'))).toBeDefined();
+    expect(await put('free/6')).toBe(false);
+
+    for (const disk of stores.disks) disk.capacityBytes = Number.POSITIVE_INFINITY;
+    await stores.pass(5000);
+    expect(await put('other')).toBe(true);
+    await fillDisks();
+    expect(await put('free/6')).toBe(true);
+    expect(stores.failures).toEqual([]);
+  });
+
   it('frees them after a restart', async () => {
     stores = await new Stores('restart', { segmentBytes: 64 * 1024, snapshotEveryBytes: 4_000_000 }).startAll();
     const leader = await stores.leader();

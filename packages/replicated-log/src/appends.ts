@@ -3,7 +3,6 @@ import { isNoSpace, type Log, LogError } from '@commitlog/log';
 import type { Entry, Index } from '@commitlog/raft';
 import { indexOf, termOf } from '@commitlog/record';
 import { bufferOf } from '@commitlog/runtime';
-import { isEssential } from './entries.js';
 import type { Reserve } from './reserve.js';
 
 interface Append {
@@ -21,11 +20,13 @@ export class Appends {
   done = 0;
   readonly #log: Log;
   readonly #reserve: Reserve;
+  readonly #isSmall: (append: Append) => boolean;
   #waiting: Append[] = [];
 
-  constructor(log: Log, reserve: Reserve) {
+  constructor(log: Log, reserve: Reserve, isEssential: (batch: Buffer) => boolean) {
     this.#log = log;
     this.#reserve = reserve;
+    this.#isSmall = (append) => isSmall(append, isEssential);
   }
 
   /**
@@ -48,7 +49,7 @@ export class Appends {
     const appends = this.#waiting;
     if (appends.length === 0) return;
     this.#waiting = [];
-    if (appends.every(isSmall)) return await this.#appendSmall(appends);
+    if (appends.every(this.#isSmall)) return await this.#appendSmall(appends);
     try {
       if (!this.#reserve.isWhole) await this.#requireReserve();
       await this.#append(appends);
@@ -66,7 +67,7 @@ export class Appends {
 
   /** Appends the small operations at the start. */
   async #appendSmall(appends: readonly Append[]): Promise<void> {
-    const firstBig = appends.findIndex((append) => !isSmall(append));
+    const firstBig = appends.findIndex((append) => !this.#isSmall(append));
     const small = firstBig < 0 ? appends : appends.slice(0, firstBig);
     // One at a time, because the log may write only some of several before the disk is full.
     for (const append of small) {
@@ -96,7 +97,7 @@ export class Appends {
   }
 }
 
-function isSmall({ batches }: Append): boolean {
+function isSmall({ batches }: Append, isEssential: (batch: Buffer) => boolean): boolean {
   return batches.every(isEssential);
 }
 

@@ -25,6 +25,8 @@ export interface BatchFormatComponents {
   readonly clock: Pick<Clock, 'wallMs'>;
   /** The end of the log on disk, including everything that was written. */
   readonly tail: () => LogPosition;
+  /** Whether a full disk must accept a batch of records. Default: never. */
+  readonly isEssentialData?: ((batch: Buffer) => boolean) | undefined;
 }
 
 /** Types that may be proposed. Other code decides who may propose them. */
@@ -101,7 +103,8 @@ export class BatchFormat implements EntryFormat {
   }
 
   isEssential(payload: Uint8Array): boolean {
-    return isEssential(bufferOf(payload));
+    const batch = bufferOf(payload);
+    return isEssential(batch) || this.#with.isEssentialData?.(batch) === true;
   }
 
   /**

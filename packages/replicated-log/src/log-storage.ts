@@ -16,7 +16,7 @@ import {
 import { batchBytesMaxDefault, indexOf, termOf } from '@commitlog/record';
 import { bufferOf, type Clock, type Files } from '@commitlog/runtime';
 import { Appends } from './appends.js';
-import { BatchFormat } from './batch-format.js';
+import { BatchFormat, type BatchFormatComponents } from './batch-format.js';
 import { beginAfter } from './beginning.js';
 import { CarriedLogs } from './carried-logs.js';
 import { Configurations } from './configurations.js';
@@ -78,7 +78,7 @@ export interface LogStorageSettings extends Omit<LogSettings, 'checkpoint'> {
   readonly carriedRangeBytes?: number;
 }
 
-export interface LogStorageComponents {
+export interface LogStorageComponents extends Pick<BatchFormatComponents, 'isEssentialData'> {
   readonly files: Files;
   readonly clock: Clock;
   /**
@@ -180,7 +180,7 @@ export class LogStorage implements RaftStorage {
    */
   static async open(settings: LogStorageSettings, components: LogStorageComponents): Promise<LogStorage> {
     checkSettings(settings);
-    const { files, clock, newAppendClock, reserve: shared } = components;
+    const { files, clock, newAppendClock, isEssentialData, reserve: shared } = components;
     const { dir, founders, firstOffset = 0, producersMax, isSnapshotDerivable = true, ...others } = settings;
     const { carriesLogs = false, carriedRangeBytes, ...ofLog } = others;
     const { batchBytesMax = batchBytesMaxDefault, segmentBytes = roomBytesMax } = settings;
@@ -215,7 +215,10 @@ export class LogStorage implements RaftStorage {
       const staged = new StagedSnapshot(dir, files, reserve);
       await staged.clear();
       const tail = (): LogPosition => log.tail;
-      const format = new BatchFormat({ batchBytesMax }, { clock: newAppendClock?.(tail) ?? clock, tail });
+      const format = new BatchFormat(
+        { batchBytesMax },
+        { clock: newAppendClock?.(tail) ?? clock, tail, isEssentialData },
+      );
       const storage = new LogStorage(
         { roomBytes, isDerivable: isSnapshotDerivable, carriesLogs },
         { log, format, state, carried, clock, configurations, file: snapshot, repairs, reserve, staged },
@@ -290,7 +293,7 @@ export class LogStorage implements RaftStorage {
    *   longer be trusted
    */
   async write(operations: readonly StorageOperation[]): Promise<void> {
-    const appends = new Appends(this.log, this.#reserve);
+    const appends = new Appends(this.log, this.#reserve, (batch) => this.format.isEssential(batch));
     try {
       for (const operation of operations) {
         if (!isAppend(operation)) {

@@ -197,6 +197,7 @@ export class NodeLogs {
       {
         ...{ store, catalog, nodes, zones, clock: catalogClock, latestMs, isClockTrusted, random, logger },
         uses: system.uses,
+        isFull: () => system.opened?.member.status.isStorageRefusing === true,
         isSealing,
         goneAmong: (absent) => states.goneAmong(absent),
         isLeader: () => system.isLeader,

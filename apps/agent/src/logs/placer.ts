@@ -58,6 +58,8 @@ export interface PlacerComponents {
   readonly clock: Clock;
   /** Whether this node may delete and purge logs for their age. Default: true. */
   readonly isClockTrusted?: (() => boolean) | undefined;
+  /** Whether the catalog's disk is full. Its reserve is for calls of users. Default: false. */
+  readonly isFull?: () => boolean;
   readonly random: Random;
   readonly logger: Logger;
 }
@@ -130,7 +132,7 @@ export class Placer {
 
   /** Checks all logs once. Errors of single logs are logged, and the next check tries again. */
   async check(): Promise<void> {
-    const { isLeader, clock, isClockTrusted = () => true } = this.#with;
+    const { isLeader, clock, isClockTrusted = () => true, isFull = () => false } = this.#with;
     // Also on other nodes, so that a new leader knows for how long a member has been down.
     const current = this.#currentNodes();
     if (!isLeader()) {
@@ -138,9 +140,9 @@ export class Placer {
       return;
     }
     this.#watch();
-    if (isClockTrusted()) await this.#expiry.check(this.#entries.values());
+    if (isClockTrusted() && !isFull()) await this.#expiry.check(this.#entries.values());
     // At the time 0, only logs that are purged already have a step due.
-    await this.#purges.check(isClockTrusted() ? clock.wallMs() : 0);
+    if (!isFull()) await this.#purges.check(isClockTrusted() ? clock.wallMs() : 0);
     const limit = new CopyLimit(this.#entries.values(), current);
     const isCalm = [...current.values()].every((state) => state === 'up' || state === 'down');
     let changes = 0;

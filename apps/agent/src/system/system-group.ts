@@ -7,6 +7,8 @@ import { decodeClusterState, encodeClusterState } from '../cluster/cluster-state
 import { Reconciler, type ReconcilerComponents, type ReconcilerInit } from '../cluster/reconciler.js';
 import { groupKeys } from '../groups/group-records.js';
 import { type DataDirectory, type Identity, storageIdIn } from '../identity/data-directory.js';
+import { prefixes } from '../logs/catalog-records.js';
+import { sealsPrefix } from '../logs/pending-seals.js';
 import type { Logger } from '../observability/logger.js';
 import { storeBytesMax } from './budgets.js';
 import { LastUses } from './last-uses.js';
@@ -231,6 +233,8 @@ export class SystemGroup {
       stateBytesMax: storeBytesMax,
       // Cursors change every second, and would displace the changes of the catalog.
       unwatchedPrefixes: [groupKeys.prefix],
+      // Deleting, undeleting and purging a log change these keys.
+      essentialPrefixes: [prefixes.deleted, sealsPrefix],
     };
   }
 }

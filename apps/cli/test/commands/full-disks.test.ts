@@ -56,7 +56,7 @@ it('full disks refuse appends at once, the status says so, and a trim brings app
   expect((await run('consume')).out).toBe('again\n');
 });
 
-it('trims a log besides default while all disks are full, also after a restart of all nodes', async () => {
+it('trims, deletes and purges a log on full disks, also after a restart of all nodes', async () => {
   const limitDisks = givenDisks();
   const cluster = await createTestCluster({ nodes: 3, settings: { 'small-log.max-bytes': 0 } });
   onTestFinished(() => cluster.stop());
@@ -79,6 +79,10 @@ it('trims a log besides default while all disks are full, also after a restart o
   expect(await run('log', 'trim', 'orders', '--before', '2', '--deadline', '1min')).toMatchObject({ status: 0 });
   // A follower may answer before it has applied the trim.
   await expect.poll(async () => (await run('consume', '--log', 'orders')).out).toBe('c\n');
+
+  for (const line of ['delete orders --yes', 'undelete orders', 'delete orders --yes', 'purge orders --yes']) {
+    expect(await run('log', ...line.split(' '), '--deadline', '1min'), line).toMatchObject({ status: 0, err: '' });
+  }
 });
 
 it('a follower with a full disk neither serves a deleted log nor prevents a drain', async () => {

@@ -22,6 +22,7 @@ import {
   stateFrom,
 } from '@commitlog/replicated-log';
 import type { Clock, OpenFile } from '@commitlog/runtime';
+import { isEssentialBatch } from '../command-batch.js';
 import { inSlices } from '../slices.js';
 import { requireDir } from '../validation.js';
 import { AppendClock } from './append-clock.js';
@@ -87,7 +88,11 @@ export class KvStorage implements RaftStorage {
       dir,
       isSnapshotDerivable: false,
     };
-    const log = await LogStorage.open(ofLog, { ...components, newAppendClock: (tail) => new AppendClock(clock, tail) });
+    const log = await LogStorage.open(ofLog, {
+      ...components,
+      isEssentialData: isEssentialBatch,
+      newAppendClock: (tail) => new AppendClock(clock, tail),
+    });
     const room = new Room(dir, files, ofLog.segmentBytes);
     try {
       return new KvStorage(log, await StateFiles.open(`${settings.dir}/states`, files), room, clock);

@@ -1,6 +1,7 @@
 import { LogError } from '@commitlog/log';
 import type { StorageOperation } from '@commitlog/raft';
-import type { Files } from '@commitlog/runtime';
+import { bufferOf, type Files } from '@commitlog/runtime';
+import { isEssentialBatch } from '../command-batch.js';
 
 /** With less room for data than this, or than a segment if that is smaller, the disk is full. */
 const roomBytesMax = 2 * 1024 * 1024;
@@ -42,7 +43,9 @@ export class Room {
   take(operation: StorageOperation): void {
     if (operation.kind !== 'persist') return;
     let bytes = 0;
-    for (const { type, data } of operation.entries) if (type === 'data') bytes += data.byteLength;
+    for (const { type, data } of operation.entries) {
+      if (type === 'data' && !isEssentialBatch(bufferOf(data))) bytes += data.byteLength;
+    }
     if (bytes === 0) return;
     if (bytes > this.#bytes) {
       throw new LogError('no-space', 'the disk has only room for the next snapshot: free some space');
