@@ -23,7 +23,8 @@ export interface LogFork {
 export interface NameOptions {
   /**
    * Takes the name of a deleted log without a quorum, instead of failing with `DELETION_PENDING`.
-   * If its servers return, it may acknowledge appends that are meant for the new log. Default: false.
+   * If its servers return, it may acknowledge appends that are meant for the new log.
+   * Default: false.
    */
   readonly force?: boolean;
 }

@@ -17,11 +17,11 @@ export interface NameWatchComponents {
 const emptyCheckMs = 10_000;
 /** Interval at which a read that follows a log checks whether the log still has its name. */
 const nameCheckMs = 5000;
-/** A node that has missed a deletion may be cut off from the catalog. Its clients try another one. */
+/** A node that has missed a deletion may be cut off. Its clients should try another one soon. */
 const catchUpMsMax = 1000;
 const retryAfterMs = 100;
 
-/** Finds out when a log has lost its name: for readers that wait, and for requests that meet a seal. */
+/** Finds out when a log has lost its name: for waiting readers, and requests that meet a seal. */
 export class NameWatch {
   readonly #with: NameWatchComponents;
 

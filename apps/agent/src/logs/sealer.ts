@@ -141,7 +141,7 @@ export class Sealer {
   /** @returns the names whose seals are still pending */
   async #sweep(): Promise<readonly string[]> {
     const held: string[] = [];
-    // A carrier without a quorum may have thousands of deleted logs. They must not delay the others.
+    // The many deleted logs of a carrier without a quorum must not delay the others.
     const silent = new Set<string>();
     const complete = async (seal: PendingSeal): Promise<void> => {
       const owner = (await this.#entryOf(seal))?.carrier?.id ?? seal.log;
