@@ -11,7 +11,11 @@ import {
 } from '@commitlog/record';
 import { CommandError } from '../errors.js';
 import type { World } from '../world.js';
+import type { Draft } from './drafts.js';
 
+type Components = Pick<World, 'files' | 'clock'>;
+
+const logSettings = { batchBytesMax: batchBytesMaxLargest };
 /** Maximum size of one write, in bytes. */
 const groupBytesMax = 4 * 1024 * 1024;
 /** The storage id of a backup that has no id of its source. */
@@ -75,18 +79,31 @@ const forkSource = true;
  */
 export class BackupLog {
   readonly #dir: string;
-  readonly #log: Log;
+  readonly #with: Components;
+  #log: Log;
+  /** Present until the log has its directory. */
+  #draft: Draft | undefined;
+  #isSettled = false;
   #group: Buffer[] = [];
   #groupBytes = 0;
 
-  private constructor(dir: string, log: Log) {
+  private constructor(dir: string, log: Log, draft: Draft | undefined, components: Components) {
     this.#dir = dir;
     this.#log = log;
+    this.#draft = draft;
+    this.#with = components;
   }
 
-  /** @throws LogError if the directory contains anything else, or is damaged */
-  static async open(dir: string, world: Pick<World, 'files' | 'clock'>): Promise<BackupLog> {
-    return new BackupLog(dir, await openLog({ dir, batchBytesMax: batchBytesMaxLargest }, world));
+  /**
+   * @param draft where a new log is created. Default: in its directory
+   * @throws LogError if the directory contains anything else, or is damaged
+   */
+  static async open(dir: string, world: Components, draft?: Draft): Promise<BackupLog> {
+    const log = await openLog(
+      { ...logSettings, dir: draft?.dir ?? dir },
+      { ...world, files: draft?.files ?? world.files },
+    );
+    return new BackupLog(dir, log, draft, world);
   }
 
   get isEmpty(): boolean {
@@ -125,10 +142,12 @@ export class BackupLog {
         onBatch(batch, reading.lag ?? 0);
         if (batch.nextOffset >= untilOffset) break;
       }
-    } finally {
-      // Also after an error: a log without a quorum returns its records first.
-      await this.#sync();
+    } catch (error) {
+      // A log without a quorum returns its records before the error.
+      if (this.#group.length > 0) await this.#sync();
+      throw error;
     }
+    await this.#sync();
     signal.throwIfAborted();
     const added = await this.#verifiedFrom(before ?? this.firstOffset);
     const isClosed = reading.logClosed && reading.caughtUp;
@@ -225,7 +244,12 @@ export class BackupLog {
     const batch = storedBatch(read, this.#log.tail.index + this.#group.length + 1);
     this.#group.push(batch);
     this.#groupBytes += batch.length;
-    if (this.#groupBytes >= groupBytesMax) await this.#sync();
+    if (this.#groupBytes < groupBytesMax) return;
+    await this.#sync();
+    if (this.#draft === undefined) return;
+    // So that the next run continues a long copy after a crash.
+    await this.close();
+    this.#log = await openLog({ ...logSettings, dir: this.#dir }, this.#with);
   }
 
   /** Writes and syncs everything that was added. */
@@ -233,6 +257,10 @@ export class BackupLog {
     const group = this.#group;
     [this.#group, this.#groupBytes] = [[], 0];
     if (group.length > 0) await this.#log.appendStamped(group);
+    if (this.#draft === undefined) return;
+    await this.#log.rest();
+    await this.#draft.settle();
+    this.#isSettled = true;
   }
 
   /**
@@ -252,8 +280,11 @@ export class BackupLog {
     throw new CommandError('wrong-file', `${this.#dir} ends at offset ${expected}, expected ${this.nextOffset}`);
   }
 
-  close(): Promise<void> {
-    return this.#log.close();
+  async close(): Promise<void> {
+    const draft = this.#draft;
+    this.#draft = undefined;
+    await this.#log.close();
+    if (this.#isSettled) await draft?.publish();
   }
 }
 

@@ -1,7 +1,9 @@
 import type { Commitlog, LogDescription, RecordBatch } from '@commitlog/client';
 import { LogError } from '@commitlog/log';
 import { resultSourceOf } from '@commitlog/record';
+import { hasErrorCode } from '@commitlog/runtime';
 import { type ExpectedError, exitStatus, isExpected, statusOf } from '../errors.js';
+import { mapAtOnce } from './at-once.js';
 import type { BackedUpLog } from './backup-contents.js';
 import { BrokenOff } from './backup-log.js';
 import { type LogToUpdate, type LogUpdateComponents, type UpdatedLog, updateLog } from './log-update.js';
@@ -138,28 +140,19 @@ export class BackupRun {
     this.#inputEnds.set(source.logId, Math.max(source.nextOffset, this.#inputEnds.get(source.logId) ?? 0));
   }
 
-  /** After an error that concerns all logs, no further step begins, and the running ones finish. */
   async #each(
     logs: readonly LogDescription[],
     atOnce: number,
     step: (log: LogDescription) => Promise<void>,
   ): Promise<void> {
-    const waiting = logs.values();
-    const errors: unknown[] = [];
-    const work = async (): Promise<void> => {
-      for (const log of waiting) {
-        if (errors.length > 0) return;
-        await step(log).catch((error: unknown) => this.#fail(log, error));
-      }
-    };
-    await Promise.all(Array.from({ length: atOnce }, () => work().catch((error: unknown) => errors.push(error))));
-    if (errors.length > 0) throw errors[0];
+    await mapAtOnce(logs, atOnce, (log) => step(log).catch((error: unknown) => this.#fail(log, error)));
   }
 
   async #fail(log: LogDescription, error: unknown): Promise<void> {
     this.#settings.signal.throwIfAborted();
     // Errors of the backup's own disk concern all logs.
-    const isOfAll = error instanceof LogError || (log.name === 'default' && error instanceof BrokenOff);
+    const isOfDisk = error instanceof LogError || hasErrorCode(error, 'unwritable-file');
+    const isOfAll = isOfDisk || (log.name === 'default' && error instanceof BrokenOff);
     if (!isExpected(error) || isOfAll) throw error;
     this.#outcomeOf(log).error = error;
     if (!isUnreached(error)) return;

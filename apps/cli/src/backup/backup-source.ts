@@ -4,6 +4,7 @@ import { CommandError } from '../errors.js';
 import { logDirectoryIn } from '../log-directory.js';
 import { unreadable } from '../small-file.js';
 import type { World } from '../world.js';
+import { mapAtOnce } from './at-once.js';
 import { endsEarly, requireDistinct } from './backup-check.js';
 import { type BackedUpLog, directoryOf, readContents } from './backup-contents.js';
 import type { FoundCluster, FoundRecords } from './found-cluster.js';
@@ -11,6 +12,8 @@ import { copyIn, isDamage } from './log-copy.js';
 
 type Components = Pick<World, 'files'>;
 
+/** Number of logs that are opened at a time. */
+const openedMax = 16;
 const unused: FoundRecords = { copies: [], isUnused: true };
 
 /**
@@ -30,8 +33,9 @@ export async function clusterInBackup(
     const message = `the backup in ${dir} lists no logs: its first run did not finish, or was not allowed to read any. Run \`commitlog backup\` again, or use another backup`;
     throw new CommandError('wrong-file', message, { path: dir });
   }
-  const logs: FoundCluster['others'][number][] = [];
-  for (const log of contents.logs) logs.push({ log: listedOf(log), found: await recordsOf(log, dir, components) });
+  const logs = await mapAtOnce(contents.logs, openedMax, async (log) => {
+    return { log: listedOf(log), found: await recordsOf(log, dir, components) };
+  });
   return {
     clusterId: contents.clusterId,
     // The backup of a user without access to `default` has only others.

@@ -14,6 +14,7 @@ import {
   writeContents,
 } from './backup-contents.js';
 import { BackupRun, type Outcome } from './backup-run.js';
+import { Drafts } from './drafts.js';
 import { checkCluster, earlierEntries, entryIds, withCursorIds, withSourceIds } from './log-identity.js';
 import { settingsOf, type UpdatedLog } from './log-update.js';
 import { lossesOf } from './rollback.js';
@@ -76,15 +77,18 @@ export async function updateBackup(
   const mayHaveGap = checkCluster(dir, before, { clusterId, entries }) === 'accepted';
   const isSameCluster = clusterId !== undefined && clusterId === before.clusterId;
   const owned = new Set(before.logs.flatMap(({ directory }) => directory ?? []));
+  const drafts = new Drafts(dir, world.files);
+  await drafts.start();
   const run = new BackupRun(
     { dir, entries, owned, mayHaveGap, isSameCluster, repairs, signal },
-    { ...options, client, askCluster: askClusterId },
+    { ...options, client, drafts, askCluster: askClusterId },
   );
   await run.copy(listed);
   if (run.writers.size > 0) {
     await run.addInputs(withoutRenamed(await answerTo(logsOf(client)), listed, before.logs));
     groups.push(...(await answerTo(newWriters(client, run.writers, groups))));
   }
+  await drafts.finish();
   const { contents, failures, known } = await answerTo(entriesAfter(run.outcomes, { before, entries }, client));
   const deniedGroups = await deniedOf(before.groups, groups, ({ name }) => answerTo(client.groups.describe(name)));
   const idOf = entryIds(contents, entries);

@@ -24,14 +24,21 @@ interface LogPlace {
 
 /** @throws LogError if the directory of a backup cannot be read */
 export async function copyIn(dir: string, components: Components): Promise<LogCopy> {
-  const { start, end } = await readLog({ dir }, components);
+  const log = await readLog({ dir }, components);
+  const { start, end } = log;
   const extent = { firstOffset: start.nextOffset, nextOffset: end.nextOffset, term: end.term };
-  return { dir, ...extent, isClosed: false, batches: batchesIn({ dir }, components) };
+  return { dir, ...extent, isClosed: false, batches: batchesIn({ dir }, components, log) };
 }
 
 /** Reads the intact data batches of a log, without changing its files. */
-export function batchesIn(place: LogPlace, components: Components): AsyncIterable<Buffer> {
-  return { [Symbol.asyncIterator]: () => readBatches(place, components) };
+export function batchesIn(place: LogPlace, components: Components, found?: ReadOnlyLog): AsyncIterable<Buffer> {
+  let log = found;
+  return {
+    async *[Symbol.asyncIterator]() {
+      log ??= await readLog(place, components);
+      yield* readBatches(log, place, components);
+    },
+  };
 }
 
 /** Whether the files of a log are damaged or missing, and not only locked or forbidden. */
@@ -39,8 +46,11 @@ export function isDamage(error: unknown): error is LogError {
   return error instanceof LogError && ['corrupt', 'damaged', 'wrong-directory'].includes(error.code);
 }
 
-async function* readBatches(place: LogPlace, components: Components): AsyncGenerator<Buffer, void, undefined> {
-  const log = await readLog(place, components);
+async function* readBatches(
+  log: ReadOnlyLog,
+  place: LogPlace,
+  components: Components,
+): AsyncGenerator<Buffer, void, undefined> {
   let index = log.start.index;
   try {
     for await (const bytes of log.slices({ skipsDamage: true })) {

@@ -3,6 +3,7 @@ import { CommandError } from '../errors.js';
 import type { World } from '../world.js';
 import { type BackedUpLog, directoryOf, setAside } from './backup-contents.js';
 import { BackupLog, BrokenOff, type Repair, type UpdateOptions } from './backup-log.js';
+import type { Drafts } from './drafts.js';
 import { isDamage } from './log-copy.js';
 
 /** A log whose new records were added. */
@@ -29,6 +30,7 @@ export interface LogToUpdate extends Omit<UpdateOptions, 'logId' | 'sourceId'> {
 
 export interface LogUpdateComponents {
   readonly client: Commitlog;
+  readonly drafts: Drafts;
   readonly world: Pick<World, 'files' | 'clock'>;
   readonly onWarning: (message: string) => void;
 }
@@ -79,11 +81,11 @@ export function settingsOf(log: LogDescription): Omit<BackedUpLog, 'nextOffset' 
 async function open(
   directory: string,
   { dir, log, repairs }: LogToUpdate,
-  { world, onWarning }: LogUpdateComponents,
+  { world, drafts, onWarning }: LogUpdateComponents,
 ): Promise<BackupLog> {
   const path = directoryOf(dir, directory);
   try {
-    return await BackupLog.open(path, world);
+    return await BackupLog.open(path, world, drafts.of(directory));
   } catch (cause) {
     if (!isDamage(cause)) throw cause;
     if (!repairs) {
