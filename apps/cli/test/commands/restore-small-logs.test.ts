@@ -48,10 +48,11 @@ async function entryOf({ agent }: Node, name: string) {
 
 /** Appends to a small log until it has a group of its own, and its carrier has released it. */
 async function grow(node: Node, name: string): Promise<void> {
+  const carrierId = (await entryOf(node, name)).log.carrier;
   for (let at = 0; at < 3; at += 1) await node.client.log(name).append(large);
   await expect.poll(async () => (await entryOf(node, name)).log.carrier, patiently).toBeUndefined();
   const { id } = (await entryOf(node, name)).log;
-  const [, carrier] = [...node.agent.node.logs.replicas.groups()].find(([{ isCarrier }]) => isCarrier)!;
+  const [, carrier] = [...node.agent.node.logs.replicas.groups()].find(([log]) => log.id === carrierId)!;
   await expect.poll(() => carrier.carried(id).isReleased, patiently).toBe(true);
 }
 
@@ -90,6 +91,9 @@ it('restores small, trimmed, closed and moved logs from the directory of a node'
   const records = { default: 0, closed: 1, emptied: 0, empty: 0, moved: 7, orders: 3, trimmed: 1 };
   expect(await restore(dir)).toEqual({ records, missing: [] });
   const restored = await started(join(dir, 'new'));
+  for (const name of ['closed', 'emptied', 'orders', 'trimmed']) {
+    expect((await entryOf(restored, name)).log.carrier).toBeDefined();
+  }
   const listed: string[] = [];
   for await (const { name } of restored.client.logs.list()) listed.push(name);
   expect(listed.sort()).toEqual(['default', ...all].sort());
@@ -99,6 +103,9 @@ it('restores small, trimmed, closed and moved logs from the directory of a node'
   }
   const closed = await fetch(`${restored.agent.httpUrl}/streams/closed`, { method: 'HEAD' });
   expect(closed.headers.get('stream-closed')).toBe('true');
+  const small = await contentOf(restored, 'trimmed');
+  await grow(restored, 'trimmed');
+  expect((await contentOf(restored, 'trimmed')).slice(0, 2)).toEqual(small);
 });
 
 it('reads the carrier once for many small logs, and reports them if it is missing', async () => {

@@ -1,0 +1,50 @@
+import { join } from 'node:path';
+import { text } from '@commitlog/client';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { BackupLog } from '../../src/backup/backup-log.js';
+import { scratch, typed } from '../command-line.js';
+import { type StartedNode, startedAt, valuesOf } from '../restored-node.js';
+
+/** Appends to `a`, and waits until two groups have passed the value on to `b` and to `c`. */
+async function pass(node: StartedNode, value: string): Promise<void> {
+  await node.client.log('a').append(value);
+  const consumers = ['a', 'b'].map((logs) => node.client.consumer({ group: `from-${logs}`, logs }));
+  const running = ['b', 'c'].map((to, at) =>
+    consumers[at]!.transform({ to, codec: text() }, (record) => ({ value: record.value })),
+  );
+  await expect.poll(() => valuesOf(node, 'c'), { timeout: 60_000 }).toContain(value);
+  await Promise.all([...consumers.map((consumer) => consumer.close()), ...running]);
+}
+
+it('a chain of transforms that runs during a backup has one result for each record', async () => {
+  const { dir } = await scratch();
+  const old = await startedAt(join(dir, 'old'), { bootstrap: true });
+  const [, , last] = await Promise.all(['a', 'b', 'c'].map((name) => old.client.logs.create(name)));
+  await pass(old, 'before');
+  let copied = 0;
+  // oxlint-disable-next-line typescript/unbound-method -- it is called with its object below
+  const { update } = BackupLog.prototype;
+  const spy = vi.spyOn(BackupLog.prototype, 'update').mockImplementation(async function (
+    this: BackupLog,
+    log,
+    options,
+  ) {
+    if (options.logId === last!.id) {
+      await expect.poll(() => copied, { timeout: 60_000 }).toBe(3);
+      await pass(old, 'during');
+    }
+    const result = await update.call(this, log, options);
+    copied += 1;
+    return result;
+  });
+  onTestFinished(() => spy.mockRestore());
+  for (const line of ['backup backup', 'restore backup new --node-id n1']) {
+    expect(await typed(line.split(' '), { cwd: dir, environment: old.environment })).toMatchObject({
+      status: 0,
+      err: '',
+    });
+  }
+  const restored = await startedAt(join(dir, 'new'));
+  await pass(restored, 'after');
+  for (const name of ['a', 'b', 'c']) expect(await valuesOf(restored, name)).toEqual(['before', 'during', 'after']);
+});
