@@ -13,11 +13,11 @@ export async function bearsFailure(fleet: Fleet, world: World): Promise<boolean>
   if (fleet.members.length === 0) return false;
   const survey = async (service: NodeService): Promise<boolean> => {
     const admin = adminOf(service, fleet);
-    const answers = { cluster: admin.getClusterStatus(), members: admin.listMembers().members };
+    const answers = { cluster: admin.ownStatus(), members: admin.listMembers().members };
     const logs = await admin.getLogsHealth();
     const { standing } = await surveyCluster({ ...answers, logs }, async ({ nodeId }) => {
       const other = fleet.find(nodeId)!.service;
-      return other && adminOf(other, fleet).getClusterStatus();
+      return other && adminOf(other, fleet).ownStatus();
     });
     world.trace('status', { node: answers.cluster.nodeId, sentence: standing.sentence });
     return standing.isWell && standing.mayBeLost > 0;

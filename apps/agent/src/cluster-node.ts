@@ -1,4 +1,5 @@
 import {
+  ApiError,
   adminV1,
   type CallContext,
   type groupsV1,
@@ -145,6 +146,7 @@ export class ClusterNode implements ClientServices {
         ...{ clusterId, nodeId, version, removals, wakeup, gossipKeys, upgrade: this.#upgrade },
         catchUp: logs.catchUp,
         alarms: components.alarms,
+        statusOf: (node: string, context: CallContext) => this.statusOf(node, context),
         system: () => system.opened,
         logs: routing.logs,
       },
@@ -206,11 +208,17 @@ export class ClusterNode implements ClientServices {
     return [this.log, ...Array.from(this.logs.replicas.groups(), ([, log]) => log)];
   }
 
-  /** Asks another node for its view of the cluster, for a client of this one. */
+  /**
+   * Asks another node for its view of the cluster, for a client of this one. A node of an earlier
+   * release refuses that. Then this node answers, under its own id.
+   */
   async statusOf(node: string, context: CallContext): Promise<adminV1.GetClusterStatusResponse> {
     const { channel, settings, release } = this.#parts.forwarding.open(node, context);
     try {
       return await channel.client(adminV1.AdminServiceDefinition).getClusterStatus({}, settings);
+    } catch (error) {
+      if (!(error instanceof ApiError) || error.code !== 'PERMISSION_DENIED') throw error;
+      return await this.adminService.getClusterStatus({}, context);
     } finally {
       release();
     }

@@ -27,21 +27,30 @@ export interface SurveyedCluster {
  * line, the console and the simulation share these rules.
  *
  * @param ask resolves with `undefined` if the node does not answer in time
+ * @param relay the same through another node, for nodes that this client cannot reach
  */
 export async function surveyCluster(
   { cluster, members, logs }: StatusAnswers,
   ask: (member: Member) => Promise<GetClusterStatusResponse | undefined>,
+  relay?: (node: string) => Promise<GetClusterStatusResponse | undefined>,
 ): Promise<SurveyedCluster> {
+  const running = members.filter(({ role, health }) => role !== Role.REMOVED && health === Health.ALIVE);
   // For a client outside, a node without an external address has no address.
-  const running = members.filter(
-    ({ role, health, address }) => role !== Role.REMOVED && health === Health.ALIVE && address !== '',
-  );
-  const answers = new Map(await Promise.all(running.map(async (each) => [each.nodeId, await ask(each)] as const)));
-  // Gossip needs seconds to notice that a node has stopped. If no node answers at its own address,
-  // this client connects in another way, such as a forwarded port. Then only gossip counts.
-  const reachesNodes = [...answers.values()].some((answer) => answer !== undefined);
+  const addressed = running.filter(({ address }) => address !== '');
+  const answers = new Map(await Promise.all(addressed.map(async (each) => [each.nodeId, await ask(each)] as const)));
+  // If no node answers at its own address, this client connects in another way, such as a forwarded
+  // port.
+  if ([...answers.values()].every((answer) => answer === undefined)) answers.clear();
   answers.set(cluster.nodeId, answers.get(cluster.nodeId) ?? cluster);
-  const isSilent = (node: string): boolean => reachesNodes && answers.has(node) && answers.get(node) === undefined;
+  if (relay !== undefined) {
+    const others = running.map(({ nodeId }) => nodeId).filter((node) => !answers.has(node));
+    for (const [node, answer] of await Promise.all(others.map(async (each) => [each, await relay(each)] as const))) {
+      // A server of an earlier release answers for itself. Then only gossip counts.
+      if (answer === undefined || answer.nodeId === node) answers.set(node, answer);
+    }
+  }
+  // Gossip needs seconds to notice that a node has stopped.
+  const isSilent = (node: string): boolean => answers.has(node) && answers.get(node) === undefined;
   const withRole = (wanted: Role): VoterStanding[] =>
     members
       .filter(({ role }) => role === wanted)

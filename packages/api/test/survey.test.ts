@@ -41,3 +41,21 @@ it('trusts gossip and the asked node if no node answers at its own address', asy
       .isWell;
   expect([await isWell(false), await isWell(true)]).toEqual([true, false]);
 });
+
+it.each([
+  { isWell: false, says: 'Alarm of n4', n4: { nodeId: 'n4', alarms: [alarm] } },
+  { isWell: false, says: 'n4 must catch up.', n4: { nodeId: 'n4', isCatchingUp: true } },
+  { isWell: false, says: 'n4 does not answer.', n4: undefined },
+  // A server of an earlier release answers for itself.
+  { isWell: true, says: 'All 3 voters are up', n4: { nodeId: 'n1', alarms: [alarm] } },
+])('says "$says" if nodes can only be asked through another one', async ({ isWell, says, n4 }) => {
+  const logs = GetLogsHealthResponse.fromPartial({});
+  const relay = async (nodeId: string) => (nodeId === 'n4' ? n4 && { ...cluster, ...n4 } : { ...cluster, nodeId });
+  const outside = members.map((each) => (each.nodeId === 'n4' ? { ...each, address: '' } : each));
+  for (const { standing } of [
+    await surveyCluster({ cluster, members, logs }, async () => undefined, relay),
+    await surveyCluster({ cluster, members: outside, logs }, async () => cluster, relay),
+  ]) {
+    expect(standing).toMatchObject({ isWell, sentence: expect.stringContaining(says) });
+  }
+});

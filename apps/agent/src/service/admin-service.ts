@@ -54,6 +54,8 @@ export interface AdminServiceComponents {
   readonly upgrade: Pick<ProtocolUpgrade, 'heldBackBy'>;
   readonly catchUp: Pick<CatchUp, 'isDone'>;
   readonly alarms: Pick<Alarms, 'current'>;
+  /** Asks another node, for a client whose permission this node has checked. */
+  readonly statusOf: (node: string, context: CallContext) => Promise<adminV1.GetClusterStatusResponse>;
 }
 
 const { Role, Health } = adminV1;
@@ -79,7 +81,21 @@ export class AdminService implements Handlers<Definition> {
     this.#with = components;
   }
 
-  getClusterStatus(): adminV1.GetClusterStatusResponse {
+  getClusterStatus(
+    { nodeId }: adminV1.GetClusterStatusRequest,
+    context: CallContext,
+  ): adminV1.GetClusterStatusResponse | Promise<adminV1.GetClusterStatusResponse> {
+    const { nodeId: self, statusOf, view } = this.#with;
+    if (!nodeId || nodeId === self) return this.ownStatus();
+    // The other node names the leader's address inside the nodes' network.
+    return statusOf(nodeId, context).then((status) => ({
+      ...status,
+      leaderAddress: view.addressOf(status.leaderId) ?? '',
+    }));
+  }
+
+  /** The cluster as this node sees it. */
+  ownStatus(): adminV1.GetClusterStatusResponse {
     const { clusterId, nodeId, version, log, logs, system, view, upgrade, catchUp, alarms } = this.#with;
     const { leader, term, commitIndex, configuration, isStorageRefusing, isRefusingData } = log.member.status;
     const { voters, learners } = configuration.configuration;

@@ -44,9 +44,9 @@ it('reports a full disk, and free space, within seconds while `default` is idle'
   const { disk, pass, admin } = node;
   disk.capacityBytes = disk.usedBytes;
   await pass(3100);
-  expect(admin.getClusterStatus()).toMatchObject({ isDiskFull: true, isRefusingAppends: true });
+  expect(admin.ownStatus()).toMatchObject({ isDiskFull: true, isRefusingAppends: true });
   await pass(15_000);
   disk.capacityBytes = Number.POSITIVE_INFINITY;
   await pass(1200);
-  expect(admin.getClusterStatus()).toMatchObject({ isDiskFull: false, isRefusingAppends: false });
+  expect(admin.ownStatus()).toMatchObject({ isDiskFull: false, isRefusingAppends: false });
 });

@@ -39,6 +39,8 @@ it('names only outside addresses: of servers, of members, and of the leader', as
       const leader = await cluster.leader();
       const status = await outside(agent, adminV1.AdminServiceDefinition).getClusterStatus({});
       expect(status.leaderAddress).toBe(leader.externalAddress);
+      const relayed = await outside(agent, adminV1.AdminServiceDefinition).getClusterStatus({ nodeId: 'n2' });
+      expect(relayed).toMatchObject({ nodeId: 'n2', leaderAddress: leader.externalAddress });
       if (agent === leader) return;
       const refusal = await produce(agent).catch((error: unknown) => error);
       expect(refusal).toMatchObject({ code: 'NOT_LEADER', leader: { address: leader.externalAddress } });

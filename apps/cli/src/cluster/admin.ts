@@ -157,9 +157,14 @@ export class Admin {
    * Asks one server for its view; `undefined` when it does not answer in time. Leaves time for
    * other calls.
    */
-  async one(server: string): Promise<adminV1.GetClusterStatusResponse | undefined> {
+  one(server: string): Promise<adminV1.GetClusterStatusResponse | undefined> {
+    return this.through(this.#client(server));
+  }
+
+  /** Like {@link one}. With `nodeId`, the server passes the question on to that node. */
+  async through(client: AdminClient, nodeId?: string): Promise<adminV1.GetClusterStatusResponse | undefined> {
     try {
-      return await this.#client(server).getClusterStatus({}, { timeoutMs: this.#timeLeftMs() / 2 });
+      return await client.getClusterStatus({ nodeId }, { timeoutMs: this.#timeLeftMs() / 2 });
     } catch (error) {
       if (error instanceof ApiError) return undefined;
       throw error;

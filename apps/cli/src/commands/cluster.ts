@@ -231,17 +231,20 @@ async function drain(nodeId: string, { cancel = false, ...options }: DrainOption
 }
 
 async function statusOf(admin: Admin, invocation: Invocation) {
-  const [cluster, { members: listed }, logs] = await admin.informed(async (client, timeoutMs) => [
+  const [cluster, { members: listed }, logs, asked] = await admin.informed(async (client, timeoutMs) => [
     await client.getClusterStatus({}, { timeoutMs }),
     await client.listMembers({}, { timeoutMs }),
     // Unknown to earlier releases, and to a node that has no copy of the catalog yet.
     await client.getLogsHealth({}, { timeoutMs }).catch(() => undefined),
+    client,
   ]);
   const nodes = listed.map(shownMember);
   const voters = nodes.filter(({ role }) => role === 'voter');
   const learning = nodes.filter(({ role }) => role === 'learner');
-  const { standing, alarms } = await surveyCluster({ cluster, members: listed, logs }, ({ address }) =>
-    admin.one(address),
+  const { standing, alarms } = await surveyCluster(
+    { cluster, members: listed, logs },
+    ({ address }) => admin.one(address),
+    (node) => admin.through(asked, node),
   );
   const { clusterId, nodeId, leaderId, leaderAddress, targetVoters, learners, isChanging, version } = cluster;
   const [term, commitIndex] = [Number(cluster.term), Number(cluster.commitIndex)];

@@ -85,4 +85,11 @@ it('answers a client outside while only some nodes have an external address', as
   const result = await typed(['cluster', 'status', '--wait', '2min', '--insecure', '--servers', externalAddress!]);
 
   expect(result).toMatchObject({ status: 0, out: expect.stringMatching(/^All 3 voters are up/) });
+
+  const alarms = [{ kind: 'no-leader', message: 'Look at it.' }];
+  vi.spyOn(cluster.agents.get('n1')!.node.logs.catchUp, 'alarms').mockReturnValue(alarms);
+  expect(await typed(['cluster', 'status', '--insecure', '--servers', externalAddress!])).toMatchObject({
+    status: 1,
+    out: expect.stringMatching(/Alarm\sof\sn1/),
+  });
 });

@@ -18,6 +18,8 @@ export interface Attempt {
 
 /** Maximum number of logs that a stream may name. Each is checked again when the policy changes. */
 const logsMax = 1024;
+/** Nodes pass this call on although it names no log: only each node knows its own alarms. */
+const statusMethod = '/commitlog.admin.v1.AdminService/GetClusterStatus';
 
 /** Checks the permissions of one call. */
 export class Guard {
@@ -54,7 +56,7 @@ export class Guard {
       if (principal.kind !== 'node' && this.#security !== 'insecure') {
         throw this.#refused('PERMISSION_DENIED', `only nodes pass on calls, and ${nameOf(principal)} is a client`);
       }
-      if (requirement.kind === 'granted' && !requirement.namesLog) {
+      if (requirement.kind === 'granted' && !requirement.namesLog && method !== statusMethod) {
         throw this.#refused('PERMISSION_DENIED', `nodes pass on only calls that name a log, not ${method}`);
       }
       this.#isForwarded = true;

@@ -33,12 +33,9 @@ export async function nodesOf(request: ConsoleRequest): Promise<NodesAnswer> {
     healthOfLogs().catch(() => undefined),
   ]);
   const limited = { ...context, deadlineMs: clock.wallMs() + askMs };
-  /** Each node knows its own disk, and whether it has caught up. */
-  const ownStatus = async (node: string): Promise<Status | undefined> =>
-    node === status.nodeId ? status : await askStatus(node, limited).catch(() => undefined);
-  const { standing, answers } = await surveyCluster({ cluster: status, members, logs }, ({ nodeId }) =>
-    ownStatus(nodeId),
-  );
+  const relay = (node: string): Promise<Status | undefined> => askStatus(node, limited).catch(() => undefined);
+  // A visitor reaches the other nodes only through this one.
+  const { standing, answers } = await surveyCluster({ cluster: status, members, logs }, async () => undefined, relay);
   const { sentence, isWell } = standing;
   const nodes = members.map(({ nodeId: id, address, role, health, isLeader, isDataLost }): ShownNode => {
     const own = isDataLost ? undefined : answers.get(id);

@@ -31,6 +31,11 @@ export enum Health {
 }
 
 export interface GetClusterStatusRequest {
+  /**
+   * The node that should answer, for a client that cannot reach it. Default: this server. If
+   * either runs an earlier release, this server answers: see `node_id` in the response.
+   */
+  nodeId?: string | undefined;
 }
 
 export interface GetClusterStatusResponse {
@@ -347,11 +352,14 @@ export interface RemoveGossipKeyResponse {
 }
 
 function createBaseGetClusterStatusRequest(): GetClusterStatusRequest {
-  return {};
+  return { nodeId: undefined };
 }
 
 export const GetClusterStatusRequest: MessageFns<GetClusterStatusRequest> = {
-  encode(_: GetClusterStatusRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+  encode(message: GetClusterStatusRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.nodeId !== undefined) {
+      writer.uint32(10).string(message.nodeId);
+    }
     return writer;
   },
 
@@ -368,6 +376,14 @@ export const GetClusterStatusRequest: MessageFns<GetClusterStatusRequest> = {
       while (reader.pos < end) {
         const tag = reader.uint32();
         switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.nodeId = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -383,8 +399,9 @@ export const GetClusterStatusRequest: MessageFns<GetClusterStatusRequest> = {
   create<I extends Exact<DeepPartial<GetClusterStatusRequest>, I>>(base?: I): GetClusterStatusRequest {
     return GetClusterStatusRequest.fromPartial(base ?? ({} as any));
   },
-  fromPartial<I extends Exact<DeepPartial<GetClusterStatusRequest>, I>>(_: I): GetClusterStatusRequest {
+  fromPartial<I extends Exact<DeepPartial<GetClusterStatusRequest>, I>>(object: I): GetClusterStatusRequest {
     const message = createBaseGetClusterStatusRequest();
+    message.nodeId = object.nodeId ?? undefined;
     return message;
   },
 };
