@@ -44,7 +44,7 @@ export function membershipService({
         throw error;
       }
       if (handshake!.isQuarantined && handshake!.clusterId !== '') onQuarantined?.(handshake!.nodeId);
-      return { handshake: { ...self, toNodeId: handshake!.nodeId }, timeMs: BigInt(clock.wallMs()) };
+      return { handshake: { ...self, toNodeId: handshake!.nodeId }, timeMs: clock.wallMs() };
     },
     gossip,
     keyring: async (request, { principal }) => {
