@@ -1,6 +1,6 @@
 import { ApiError, type groupsV1, type Principal } from '@commitlog/api';
 import type { KeyValue } from '@commitlog/kv';
-import { type Clock, sleep } from '@commitlog/runtime';
+import { type Clock, sleep, untilAborted } from '@commitlog/runtime';
 import { ownCopy } from '../logs/catalog-records.js';
 import { TaskLimit } from '../logs/task-limit.js';
 import { pagesOf } from '../system/pages.js';
@@ -29,6 +29,8 @@ export interface GroupAdministrationComponents {
 const page = { default: 100, max: 1000 };
 /** Number of logs that are asked for a position at the same time. */
 const askingMax = 64;
+/** How long a description waits for positions at most. */
+const lagsMsMax = 30_000;
 
 /** How long a deletion waits at most, for example after the clock was set back. */
 const epochWaitMsMax = 5000;
@@ -38,6 +40,8 @@ interface CursorOf {
   readonly log: IndexedLog;
   readonly stored: StoredCursor | undefined;
 }
+
+type Lag = Pick<groupsV1.GroupLog, 'endOffset' | 'lag' | 'lagMs'>;
 
 /** What administrators do with consumer groups. Errors are those of the service `log.v1.Groups`. */
 export class GroupAdministration {
@@ -64,12 +68,14 @@ export class GroupAdministration {
     return { groups, next: '', revision };
   }
 
+  /** @param deadlineMs when the caller gives up, in ms since 1970 */
   async describe(
     { group: name, after, limit }: groupsV1.DescribeGroupRequest,
     principal: Principal,
+    deadlineMs: number = Number.POSITIVE_INFINITY,
   ): Promise<groupsV1.DescribeGroupResponse> {
     const group = requireGroupName(name);
-    const { access, index, rounds, clock } = this.#with;
+    const { access, index, rounds } = this.#with;
     access.requireOnGroup(principal, ['join', 'admin'], group);
     await index.loaded();
     const { createdMs, members, owners, cursors } = await rounds.run({
@@ -90,19 +96,17 @@ export class GroupAdministration {
     const wanted = pageOf(limit);
     const rest = cursors.filter(({ log }) => log.name > after);
     const shown = rest.slice(0, wanted);
-    const nowMs = clock.wallMs();
+    const lags = await this.#lagsOf(shown, deadlineMs);
     return {
       group: { group, members: members.length, logs: cursors.length, createTimeMs: BigInt(createdMs) },
       members,
-      logs: await Promise.all(
-        shown.map(async ({ log, stored }) => ({
-          ...{ log: log.name, logId: log.id, memberId: owners.get(log.id) ?? '' },
-          cursor: BigInt(stored!.cursor),
-          skipped: BigInt(stored!.skipped + stored!.skippedBefore),
-          resetEpoch: stored!.resetEpoch,
-          ...(await this.#lagOf(log, stored!.cursor, nowMs)),
-        })),
-      ),
+      logs: shown.map(({ log, stored }) => ({
+        ...{ log: log.name, logId: log.id, memberId: owners.get(log.id) ?? '' },
+        cursor: BigInt(stored!.cursor),
+        skipped: BigInt(stored!.skipped + stored!.skippedBefore),
+        resetEpoch: stored!.resetEpoch,
+        ...lags.get(log.id),
+      })),
       next: rest.length > shown.length ? shown.at(-1)!.log.name : '',
     };
   }
@@ -261,20 +265,37 @@ export class GroupAdministration {
     });
   }
 
+  /**
+   * The lags that are known after half of the caller's time, by the id of the log. Each stopped log
+   * takes seconds, and a backup needs the cursors also then.
+   */
+  async #lagsOf(cursors: readonly CursorOf[], deadlineMs: number): Promise<ReadonlyMap<string, Lag>> {
+    const { clock } = this.#with;
+    const nowMs = clock.wallMs();
+    const lags = new Map<string, Lag>();
+    const late = new AbortController();
+    const timer = clock.after(Math.min(Math.max(deadlineMs - nowMs, 0) / 2, lagsMsMax), () => late.abort());
+    const ask = async ({ log, stored }: CursorOf): Promise<void> => {
+      if (!late.signal.aborted) lags.set(log.id, await this.#lagOf(log, stored!.cursor, nowMs));
+    };
+    try {
+      await untilAborted(Promise.all(cursors.map((each) => this.#asking.run(() => ask(each)))), late.signal);
+    } catch (error) {
+      if (!late.signal.aborted) throw error;
+    } finally {
+      timer.cancel();
+    }
+    return lags;
+  }
+
   /** Fields are absent if the log does not answer. */
-  async #lagOf(
-    log: IndexedLog,
-    cursor: number,
-    nowMs: number,
-  ): Promise<Pick<groupsV1.GroupLog, 'endOffset' | 'lag' | 'lagMs'>> {
+  async #lagOf(log: IndexedLog, cursor: number, nowMs: number): Promise<Lag> {
     const { positions } = this.#with;
     try {
-      return await this.#asking.run(async () => {
-        const { offset, endOffset } = await positions.find(log.name, { offset: cursor }, log.id);
-        const lag = Math.max(endOffset - offset, 0);
-        const lagMs = lag === 0 ? 0 : Math.max(nowMs - (await positions.appendTimeAt(log.name, offset, log.id)), 0);
-        return { endOffset: BigInt(endOffset), lag: BigInt(lag), lagMs: BigInt(lagMs) };
-      });
+      const { offset, endOffset } = await positions.find(log.name, { offset: cursor }, log.id);
+      const lag = Math.max(endOffset - offset, 0);
+      const lagMs = lag === 0 ? 0 : Math.max(nowMs - (await positions.appendTimeAt(log.name, offset, log.id)), 0);
+      return { endOffset: BigInt(endOffset), lag: BigInt(lag), lagMs: BigInt(lagMs) };
     } catch (error) {
       if (error instanceof ApiError) return {};
       throw error;

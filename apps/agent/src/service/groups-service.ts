@@ -95,7 +95,7 @@ export class GroupsService implements Handlers<Definition> {
     context: CallContext,
   ): Promise<groupsV1.DescribeGroupResponse> {
     return await this.#atLeader(context, {
-      here: ({ coordinator }) => coordinator.administration.describe(request, context.principal),
+      here: ({ coordinator }) => coordinator.administration.describe(request, context.principal, context.deadlineMs),
       there: (client, settings) => client.describeGroup(request, settings),
     });
   }

@@ -13,6 +13,16 @@ export class TestGroups {
   readonly system: TestSystem;
   /** The offsets of each log. */
   readonly logs: Map<string, { start: number; end: number }> = new Map();
+  readonly positions: LogPositions = {
+    find: async (log, from) => {
+      const { start, end } = this.logs.get(log)!;
+      if (from === 'start') return { offset: start, endOffset: end };
+      if (from === 'end') return { offset: end, endOffset: end };
+      const offset = 'offset' in from ? from.offset : from.time;
+      return { offset: Math.min(Math.max(offset, start), end), endOffset: end };
+    },
+    appendTimeAt: async () => this.system.clock.wallMs() - 5000,
+  };
   coordinator: GroupCoordinator;
   /** Whether all nodes can read cursors that are stored together. */
   isUpgraded = true;
@@ -30,16 +40,7 @@ export class TestGroups {
   }
 
   newCoordinator(node: string, store: SystemStore = this.system.store, security: Security = 'insecure') {
-    const positions: LogPositions = {
-      find: async (log, from) => {
-        const { start, end } = this.logs.get(log)!;
-        if (from === 'start') return { offset: start, endOffset: end };
-        if (from === 'end') return { offset: end, endOffset: end };
-        const offset = 'offset' in from ? from.offset : from.time;
-        return { offset: Math.min(Math.max(offset, start), end), endOffset: end };
-      },
-      appendTimeAt: async () => this.system.clock.wallMs() - 5000,
-    };
+    const { positions } = this;
     const isUpgraded = (): boolean => this.isUpgraded;
     return new GroupCoordinator(node, { store, positions, security, isUpgraded, clock: this.system.clock, logger });
   }
