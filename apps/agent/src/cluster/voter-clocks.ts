@@ -54,7 +54,7 @@ export class VoterClocks {
     return (this.aheadMs ?? Number.POSITIVE_INFINITY) <= clockToleranceMs;
   }
 
-  /** How far this node's clock is ahead of a majority; negative if it is behind one; otherwise 0. */
+  /** How far this node's clock is ahead of a majority; negative if behind one; otherwise 0. */
   get errorMs(): number {
     const leads = this.#leadsMs();
     const [atMostMs = 0, atLeastMs = 0] = [leads[this.#quorum - 1], leads.at(-this.#quorum)];
@@ -62,7 +62,7 @@ export class VoterClocks {
     return atMostMs < -clockToleranceMs ? atMostMs : 0;
   }
 
-  /** The corrected time. If voters disagree and neither has a majority, the later of their times. */
+  /** The corrected time. If voters disagree and neither has a majority, the later time. */
   get latestMs(): number {
     const leads = this.#leadsMs();
     const leadMs = leads.at(-this.#quorum) ?? leads[0] ?? 0;

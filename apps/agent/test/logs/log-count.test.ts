@@ -59,7 +59,7 @@ test('does not exceed the limit by undeleting', async () => {
 
 test('has budgets for the largest logs and cursors, and refuses logs beyond them', async () => {
   const system = await TestSystem.open('largest');
-  system.nodes = new Map([...'abcde'].map((letter) => [letter.repeat(63), 'up']));
+  system.nodes = new Map('abcde'.split('').map((letter) => [letter.repeat(63), 'up']));
   const catalog = limited(system, { liveBytesMax: (budgets.logs / logsMax) * 20 });
   let created = 0;
   const fill = async (): Promise<void> => {
