@@ -35,8 +35,8 @@ export interface KvStoreSettings extends KvStorageSettings {
    */
   readonly unwatchedPrefixes?: readonly string[];
   /**
-   * Full disks still accept 64 KiB of transactions that change a key with one of these prefixes, and
-   * of new sessions. For writes that free space elsewhere. Default: none.
+   * Full disks still accept 64 KiB of transactions that change a key with one of these prefixes,
+   * and of new sessions. For writes that free space elsewhere. Default: none.
    */
   readonly essentialPrefixes?: readonly string[];
   /**

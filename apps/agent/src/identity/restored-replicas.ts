@@ -22,7 +22,9 @@ const smallBytesMax = 8 * 1024 * 1024;
 /** The logs of a carrier share their append times, so a log that is further ahead stays apart. */
 const aheadMsMax = 60_000;
 
-/** Writes the records of a restore: small logs into carriers, and others into replicas of their own. */
+/**
+ * Writes the records of a restore: small logs into carriers, and others into replicas of their own.
+ */
 export class RestoredReplicas {
   /** The logs and carriers for the catalog, with their own replicas. */
   readonly entries: CatalogEntry[] = [];
@@ -96,7 +98,9 @@ export class RestoredReplicas {
   }
 }
 
-/** Reads the first batches, until they exceed a size. `batches` returns them again, and the others. */
+/**
+ * Reads the first batches, until they exceed a size. `batches` returns them again, and the others.
+ */
 async function peek(
   source: AsyncIterable<Buffer>,
   bytesMax: number,

@@ -8,7 +8,9 @@ import { isDamage, readCatalogs, type StoredCatalog, type StoredNode } from './s
 
 /** What stopped nodes have of a log's records. */
 export interface StoredCopies extends CopyChoice {
-  /** Whether nothing was appended to the log. Otherwise only other nodes have a log without copies. */
+  /**
+   * Whether nothing was appended to the log. Otherwise only other nodes have a log without copies.
+   */
   readonly isUnused: boolean;
   /** Why further replicas cannot be read. */
   readonly unreadable: readonly Error[];

@@ -61,7 +61,8 @@ export class AwaitedGroups {
       const own = entry.replicas.find((replica) => replica.node === this.#node && isVoting(replica));
       if (own === undefined) return isComplete ? undefined : copyOf(entry, this.#node, nodes);
       if (this.#confirmed.has(own.id)) return undefined;
-      // A log that leaves its carrier serves nothing here yet, and its founder may be on a lost disk.
+      // A log that leaves its carrier serves nothing here yet, and its founder may be on a lost
+      // disk.
       if (entry.log.carrier !== undefined) return isComplete ? undefined : unlessStopped('copying', entry, nodes);
       return await limit.run(() => this.#confirm(entry, own, nodes, signal));
     };

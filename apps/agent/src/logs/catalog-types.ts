@@ -78,7 +78,9 @@ export interface CatalogLog {
   readonly leader?: string;
   /** The id of the plan by which the log was last recovered. That gave it a new Raft group. */
   readonly recovery?: string;
-  /** The id of the replica that the log continues from, until its node has completed the recovery. */
+  /**
+   * The id of the replica that the log continues from, until its node has completed the recovery.
+   */
   readonly survivor?: string;
   /** What a replica costs its node, roughly, in logs without records or appends. Absent: 1. */
   readonly load?: number;

@@ -9,7 +9,9 @@ import { type PendingSeal, putSeal, sealKey } from './pending-seals.js';
 export interface DeletionComponents {
   readonly store: SystemStore;
   readonly clock: Clock;
-  /** The latest time that it may be now, so that no log is purged early. Default: that of `clock`. */
+  /**
+   * The latest time that it may be now, so that no log is purged early. Default: that of `clock`.
+   */
   readonly latestMs?: (() => number) | undefined;
   /** Whether all nodes know seals. Default: false. */
   readonly isSealing?: () => boolean;

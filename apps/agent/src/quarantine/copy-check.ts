@@ -17,7 +17,9 @@ export interface CopyCheckComponents {
   readonly onFailed: (error: unknown) => void;
 }
 
-/** Stops this node if its directory is an older copy, or if `default` or `system` has a conflict. */
+/**
+ * Stops this node if its directory is an older copy, or if `default` or `system` has a conflict.
+ */
 export class CopyCheck implements PeerCheck {
   readonly #identity: Identity;
   readonly #with: CopyCheckComponents;

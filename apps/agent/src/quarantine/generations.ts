@@ -138,7 +138,9 @@ export class Generations {
     return this.#state.runs.at(-1)?.count ?? this.#state.floor;
   }
 
-  /** Counts rise more slowly than the clock, so its time is above all that other nodes have seen. */
+  /**
+   * Counts rise more slowly than the clock, so its time is above all that other nodes have seen.
+   */
   #forgetRuns(countMin: number): void {
     this.#state.floor = Math.max(Math.floor(this.#with.clock.wallMs()), countMin, this.#count);
     this.#state.runs = [];

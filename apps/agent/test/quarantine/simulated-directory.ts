@@ -23,7 +23,9 @@ export async function newDisk(values: Partial<Identity> = {}): Promise<Simulated
   return disk;
 }
 
-/** Runs some work, and returns what a power cut at each of its syncs may leave, and after its end. */
+/**
+ * Runs some work, and returns what a power cut at each of its syncs may leave, and after its end.
+ */
 export async function crashesDuring(disk: SimulatedDisk, work: () => Promise<unknown>): Promise<SimulatedDisk[]> {
   const crashed: SimulatedDisk[] = [];
   disk.onOperation = ({ method }) => {

@@ -24,7 +24,8 @@ export interface ShownLog {
   readonly lag?: number;
   /**
    * `stopped`: it accepts no appends, because most of its nodes are down. `fragile`: it stops if
-   * one more node fails. Absent if it can bear a failure. `under-replicated`: it has fewer replicas than it should have.
+   * one more node fails. Absent if it can bear a failure. `under-replicated`: it has fewer replicas
+   * than it should have.
    */
   readonly risk?: 'stopped' | 'fragile' | 'under-replicated';
 }
