@@ -11,7 +11,7 @@ import { entryOf } from './entries.js';
 import { ReplicatedLogError } from './errors.js';
 import { LogState } from './log-state.js';
 import { LogStorage, type LogStorageComponents, type LogStorageSettings } from './log-storage.js';
-import { randomProducerId } from './producer-table.js';
+import { type ProducerOwner, randomProducerId } from './producer-table.js';
 
 /** Where the logs of a Raft group end on one member, with entries that may not be committed. */
 export interface SurvivingEnds {
@@ -120,11 +120,19 @@ function endsOf(carried: CarriedLogs): ReadonlyMap<string, LogPosition> {
 }
 
 /**
- * Registrations that give each named producer a new id. The lost entries may have raised its epoch.
+ * Registrations that give each shared producer a new id. The lost entries may have raised its epoch.
  * Two programs could then get the same epoch, and a batch of one would be acknowledged as a retry
  * of the other's.
  */
 function renewedProducers({ producers }: LogState, random: Random): readonly Buffer[] {
-  const named = [...producers].filter(({ name }) => name !== '');
-  return named.map((producer) => encodeRegistration({ ...producer, id: randomProducerId(random), epoch: 0 }));
+  const shared = [...producers].filter(isShared);
+  return shared.map((producer) => encodeRegistration({ ...producer, id: randomProducerId(random), epoch: 0 }));
+}
+
+/**
+ * Whether several programs may open a producer. If a program names none, the SDK draws 32 hex
+ * digits. Such a producer keeps its id, so that its retries are still recognised.
+ */
+function isShared({ name, groupEpoch }: ProducerOwner): boolean {
+  return groupEpoch !== undefined || (name !== '' && !/^[0-9a-f]{32}$/.test(name));
 }

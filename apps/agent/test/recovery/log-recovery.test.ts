@@ -84,7 +84,8 @@ describe.each([
       result(
         (await nodes.leader(log)).append(encodeBatch([{ value: Buffer.from('x') }], { ...producer, baseSequence })),
       );
-    const unnamed = await open('');
+    // The SDK draws such a name if the program gives none.
+    const unnamed = await open('5f'.repeat(16));
     let named = await open('till');
     await send(unnamed, 0);
     await send(named, 0);
