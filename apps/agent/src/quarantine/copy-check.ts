@@ -18,7 +18,7 @@ export interface CopyCheckComponents {
 }
 
 /**
- * Stops this node if its directory is an older copy, or if `default` or `system` has a conflict.
+ * Stops this node if its directory is an older copy, or `default` or `system` has a conflict.
  */
 export class CopyCheck implements PeerCheck {
   readonly #identity: Identity;

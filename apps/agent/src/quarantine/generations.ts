@@ -139,7 +139,7 @@ export class Generations {
   }
 
   /**
-   * Counts rise more slowly than the clock, so its time is above all that other nodes have seen.
+   * Counts rise more slowly than the clock, so its time is above all that peers have seen.
    */
   #forgetRuns(countMin: number): void {
     this.#state.floor = Math.max(Math.floor(this.#with.clock.wallMs()), countMin, this.#count);

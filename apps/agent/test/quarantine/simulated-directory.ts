@@ -24,7 +24,7 @@ export async function newDisk(values: Partial<Identity> = {}): Promise<Simulated
 }
 
 /**
- * Runs some work, and returns what a power cut at each of its syncs may leave, and after its end.
+ * Runs some work, and returns what a power cut at each sync may leave, and after its end.
  */
 export async function crashesDuring(disk: SimulatedDisk, work: () => Promise<unknown>): Promise<SimulatedDisk[]> {
   const crashed: SimulatedDisk[] = [];
