@@ -67,6 +67,11 @@ export class Drafts {
     return { dir, files, settle: () => this.#writing(() => files.settle()), publish: () => this.#writing(publish) };
   }
 
+  /** Call this when a directory has left `logs`. */
+  forget(directory: string): void {
+    this.#existing.delete(directory);
+  }
+
   /** Makes the final names durable. */
   async finish(): Promise<void> {
     await this.#writing(() => this.#files.syncDirectory(directoryOf(this.#backup, '')));

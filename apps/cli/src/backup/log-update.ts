@@ -93,7 +93,9 @@ async function open(
       throw new CommandError('wrong-file', message, { path, cause });
     }
     onWarning(`the log "${log.name}" is copied again. Its damaged files are in ${await setAside(dir, path, world)}`);
-    return await BackupLog.open(path, world);
+    // If the copy fails, an empty directory would pass for a log whose records were all trimmed.
+    drafts.forget(directory);
+    return await BackupLog.open(path, world, drafts.of(directory));
   }
 }
 

@@ -127,3 +127,23 @@ it('leaves no incomplete log if the disk fails during a first copy, also of a la
   expect(await run('log verify backup')).toMatchObject({ status: 0 });
   expect(await restore('backup')).toMatchObject({ a: [0, 4], large: [0, 7] });
 });
+
+it('still reports a damaged log after a repair that could not read it', async () => {
+  const { dir, node, ids, run, restore } = await withLogs('a');
+  await run('backup backup');
+  await writeFile(join(dir, 'backup/logs', ids[0]!, 'MANIFEST'), 'junk');
+  const handles: Commitlog = Object.getPrototypeOf(node.client);
+  // oxlint-disable-next-line typescript/unbound-method -- it is called with its object below
+  const { read } = handles;
+  const spy = vi.spyOn(handles, 'read').mockImplementation(function (this: Commitlog, options) {
+    if (options?.from === 'start' && options.logId === ids[0]) throw new CommitlogError('UNAVAILABLE', 'no leader');
+    return read.call(this, options);
+  });
+  onTestFinished(() => spy.mockRestore());
+  expect(await run('backup backup --repair')).toMatchObject({ status: 3 });
+  expect(await run('log verify backup')).toMatchObject({ status: 1 });
+  expect(await restore('backup', '--skip-damaged')).toMatchObject({ lost: [{ log: 'a' }] });
+  spy.mockRestore();
+  expect(await run('backup backup')).toMatchObject({ status: 0 });
+  expect(await restore('backup')).toMatchObject({ a: [0, 4] });
+});
