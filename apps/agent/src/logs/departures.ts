@@ -9,6 +9,8 @@ import { canShare } from './activation.js';
 import type { CarriedIndex } from './carried-index.js';
 import { encodeLog, entryChange, keys, memberOf, putReplica, readEntry, type StoredEntry } from './catalog-records.js';
 import type { CatalogLog, CatalogReplica } from './catalog-types.js';
+import { defaultSettings } from './log-settings.js';
+import { type Nodes, promisedVoters } from './placement.js';
 
 export interface DeparturesInit {
   /** The id of the carrier. */
@@ -21,6 +23,8 @@ export interface DeparturesComponents {
   /** The carrier's replica on this node. */
   readonly log: ReplicatedLog;
   readonly carried: Pick<CarriedIndex, 'get' | 'of' | 'forget'>;
+  /** The nodes of the cluster. */
+  readonly nodes: () => Nodes;
   readonly store: SystemStore;
   readonly clock: Clock;
   readonly random: Random;
@@ -161,10 +165,17 @@ export class Departures {
 
   /** A move begins again if a founder has lost its data, or other nodes have the log now. */
   #needsFounders({ log, replicas }: StoredEntry): boolean {
-    if (log.founders === undefined) return this.#moving.size < movingMax && this.#mustMove(log);
+    if (log.founders === undefined)
+      return this.#moving.size < movingMax && this.#mustMove(log) && this.#hasVotersFor(log);
     const nodes = this.#nodes;
     const present = replicas.map(({ replica }) => replica).filter(({ state }) => state !== 'left');
     return present.length !== nodes.size || present.some(({ state, node }) => state === 'lost' || !nodes.has(node));
+  }
+
+  /** The founders are the carrier's voters, so a move waits until the carrier has its replicas. */
+  #hasVotersFor({ settings }: CatalogLog): boolean {
+    const wanted = Math.min(settings.replicas, defaultSettings.replicas);
+    return this.#nodes.size >= wanted || this.#nodes.size >= promisedVoters(wanted, this.#with.nodes());
   }
 
   /** This node, and the others that vote in the carrier's group. */

@@ -23,6 +23,7 @@ import type { CatalogEntry, CatalogLog, CatalogReplica } from './catalog-types.j
 import { deleteDirectory } from './delete-directory.js';
 import { Departures } from './departures.js';
 import { GroupChanges } from './group-changes.js';
+import type { Nodes } from './placement.js';
 import { LeaderReturn } from './preferred-leader.js';
 import { ReplicaFailures } from './replica-failures.js';
 import type { ReplicaRegister } from './replica-register.js';
@@ -62,6 +63,8 @@ export interface HostedLogComponents extends Pick<ArrivalComponents, 'carrierOf'
   readonly onProblem: (problem: Problem | ScrubProblem) => void;
   /** Called when a log has a new leader. */
   readonly onLeader?: () => void;
+  /** The nodes of the cluster. */
+  readonly nodes: () => Nodes;
   readonly store: SystemStore;
   readonly register: ReplicaRegister;
   readonly quarantine: Pick<Quarantine, 'has' | 'add'>;

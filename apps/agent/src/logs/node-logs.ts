@@ -39,7 +39,8 @@ export interface NodeLogsInit extends HostedLogInit {
   readonly defaultRetention: LogSettings['retention'];
 }
 
-export interface NodeLogsComponents extends Omit<ReplicasComponents, 'store' | 'catalog' | 'changes' | 'defaultLog'> {
+export interface NodeLogsComponents
+  extends Omit<ReplicasComponents, 'nodes' | 'store' | 'catalog' | 'changes' | 'defaultLog'> {
   /** The log `default`, which every node stores. */
   readonly log: ReplicatedLog;
   readonly system: Pick<SystemGroup, 'store' | 'opened' | 'isLeader' | 'isFullFollower' | 'uses'>;
@@ -173,7 +174,7 @@ export class NodeLogs {
     this.changes = new LogChanges({ clock });
     const mark = new CompleteMark(init.dir.slice(0, init.dir.lastIndexOf('/')), components);
     this.replicas = new Replicas(init, {
-      ...{ ...components, store, catalog, changes: this.changes },
+      ...{ ...components, store, catalog, nodes, changes: this.changes },
       defaultLog: { id: defaultId, log },
       beforeLoss: () => mark.clear(),
     });

@@ -17,6 +17,7 @@ export interface ReplicasComponents
   extends Pick<
     HostedLogComponents,
     | 'host'
+    | 'nodes'
     | 'files'
     | 'clock'
     | 'random'

@@ -78,6 +78,7 @@ export class LogNodes {
       {
         ...{ host, files: disk.files, clock, random: random.fork(`start ${this.#starts}`) },
         ...{ store, catalog: this.system.catalogOn(store), logger: this.#loggerOf(name), onProblem: () => {} },
+        nodes: () => this.system.nodes,
         metrics: { problem: (kind) => this.problems.push(`${name} ${kind}`) },
         quarantine: { has: (id) => this.quarantined.has(id), add: ({ storageId }) => this.quarantined.add(storageId) },
         isClockTrusted: () => this.isClockTrusted,

@@ -288,3 +288,20 @@ it('releases a purged log although the next leader has missed its deletion', asy
   await system.pass(61_000);
   await system.until('the record is erased', () => !isOnDisk('the secret text'));
 });
+
+it('keeps a log in its carrier until that has three voters to found a group', async () => {
+  const nodes = await LogNodes.open('few voters', 'a', 2000);
+  const log = await nodes.create('tea');
+  nodes.setState('b', 'down');
+  nodes.setState('c', 'down');
+  await nodes.append(log, 'x'.repeat(3000));
+  await nodes.system.pass(3000);
+  expect((await nodes.entryOf(log)).log.founders).toBeUndefined();
+
+  await nodes.start('b');
+  await nodes.start('c');
+  await nodes.system.pass(5000);
+  const moved = await nodes.settled(log, ['a wanted', 'b wanted', 'c wanted']);
+  expect(moved.log.carrier).toBeUndefined();
+  await nodes.stop();
+});
