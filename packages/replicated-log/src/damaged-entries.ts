@@ -136,7 +136,11 @@ async function readRemains(path: string, position: number, files: Files): Promis
   const remains = Buffer.alloc(carriedOverheadBytes + headerBytes);
   try {
     const file = await files.open(path, 'read');
-    await file.read(remains, position).finally(() => file.close());
+    try {
+      await file.read(remains, position);
+    } finally {
+      await file.close();
+    }
   } catch (error) {
     if (!hasErrorCode(error, 'ENOENT', 'EIO')) throw error;
   }

@@ -120,9 +120,9 @@ function endsOf(carried: CarriedLogs): ReadonlyMap<string, LogPosition> {
 }
 
 /**
- * Registrations that give each shared producer a new id. The lost entries may have raised its epoch.
- * Two programs could then get the same epoch, and a batch of one would be acknowledged as a retry
- * of the other's.
+ * Registrations that give each shared producer a new id. The lost entries may have raised its
+ * epoch. Two programs could then get the same epoch, and a batch of one would be acknowledged as a
+ * retry of the other's.
  */
 function renewedProducers({ producers }: LogState, random: Random): readonly Buffer[] {
   const shared = [...producers].filter(isShared);

@@ -101,7 +101,12 @@ export async function restoreDataDirectory(
     const [clusterId, storageId] = [newId(random), newId(random)];
     const identity = { clusterId, clusterName, nodeId, storageId, state: 'whole', protocol: peerProtocol.max } as const;
     const replicas = new RestoredReplicas(identity, { ...components, directory });
-    const written = await restoreLogs(source, replicas, components).finally(() => replicas.close());
+    let written: Awaited<ReturnType<typeof restoreLogs>>;
+    try {
+      written = await restoreLogs(source, replicas, components);
+    } finally {
+      await replicas.close();
+    }
     if (written === undefined) return undefined;
     const { content, restored } = written;
     const hasSystem = content.length > 0;

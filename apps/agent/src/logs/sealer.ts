@@ -40,7 +40,7 @@ export class Sealer {
   readonly #stopped = new AbortController();
   /** The names that the last sweep could not free. */
   #held: readonly string[] = [];
-  #sweeping: Promise<void> | undefined;
+  #isStarted = false;
 
   constructor(components: SealerComponents) {
     this.#with = components;
@@ -55,7 +55,8 @@ export class Sealer {
   }
 
   start(): void {
-    this.#sweeping ??= this.#sweepRegularly();
+    if (!this.#isStarted) void this.#sweepRegularly();
+    this.#isStarted = true;
   }
 
   stop(): void {

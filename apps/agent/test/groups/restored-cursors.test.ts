@@ -32,5 +32,6 @@ it.each<[string, Partial<typeof usual>, number, string?]>([
   expect(cursors.of(group, new Map([['in', { name: 'orders', nextOffset: 10 }]]), 30_000).get('in')).toMatchObject({
     cursor,
   });
-  expect(cursors.warnings).toEqual(warning === undefined ? [] : [expect.stringContaining(warning)]);
+  const warnings = warning === undefined ? [] : [warning];
+  expect(cursors.warnings).toEqual(warnings.map((text) => expect.stringContaining(text)));
 });

@@ -232,10 +232,11 @@ it('finds no log past its expiry time, and seals it before its name is used agai
   const { logService, logsService } = await servicesOfLeader(nodes, log, system.store);
   const request = { log: 'milk', name: '', offset: 0n, beforeOffset: 0n, retention: undefined };
   for (const method of ['openProducer', 'consume', 'getServers'] as const) {
-    expect(await outcome(logService[method](request, context)), method).toBe('LOG_NOT_FOUND');
+    expect([method, await outcome(logService[method](request, context))]).toEqual([method, 'LOG_NOT_FOUND']);
   }
   for (const method of ['describeLog', 'changeLog', 'trimLog', 'deleteLog'] as const) {
-    expect(await outcome(Promise.resolve(logsService[method](request, context))), method).toBe('LOG_NOT_FOUND');
+    const code = await outcome(Promise.resolve(logsService[method](request, context)));
+    expect([method, code]).toEqual([method, 'LOG_NOT_FOUND']);
   }
   expect((await result(admin.catalog.list({ after: 'default', limit: 1 }))).logs).toMatchObject([{ name: 'tea' }]);
   expect((await result(admin.catalog.create('milk', {}))).id).not.toBe(log.id);

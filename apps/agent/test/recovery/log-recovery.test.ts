@@ -67,7 +67,7 @@ describe.each([
     await recover();
     await nodes.append(log, 'second');
     await cut('c');
-    for (const [at, name] of [...'abc'].entries()) await nodes.start(name, copies[at]);
+    for (const [at, name] of ['a', 'b', 'c'].entries()) await nodes.start(name, copies[at]);
     await nodes.system.pass(3000);
     // The survivor would have spread its term, and then have followed an old replica.
     const terms = nodes.open(log).map(({ member }) => member.status.term);

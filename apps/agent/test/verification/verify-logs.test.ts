@@ -41,7 +41,10 @@ describe.each([
   it('is compared completely, at the given rate', async () => {
     const [nodes] = await clusterWith(smallBytesMax, Array(10).fill(large));
     const startMs = nodes.system.clock.monotonicMs();
-    expect(await verified(nodes)).toEqual({ records: 11n, logs: [{ log: 'orders', nodes: [...'abc'], ...clean }] });
+    expect(await verified(nodes)).toEqual({
+      records: 11n,
+      logs: [{ log: 'orders', nodes: ['a', 'b', 'c'], ...clean }],
+    });
     expect(nodes.system.clock.monotonicMs() - startMs).toBeGreaterThan(3000);
   });
 

@@ -36,7 +36,7 @@ export function restoreCommand(parent: Command, invocation: Invocation): void {
     .argument(
       '<directories...>',
       'the sources, then the data directory to create for the first node of the new cluster',
-      (value: string, before: string[] = []) => [...before, nonEmpty(value)],
+      (value: string, before: string[] | undefined) => [...(before ?? []), nonEmpty(value)],
     )
     .requiredOption('--node-id <id>', 'id of that node, as in its certificate', nonEmpty)
     .option('--cluster-name <name>', 'name of the cluster, as in its certificates', nonEmpty, 'commitlog')

@@ -26,7 +26,7 @@ async function withLogs(...names: string[]) {
   };
   const restore = async (sources: string, flags = '') => {
     const { status, out, err } = await run(`restore ${sources} new --node-id n1 --json ${flags}`.trim());
-    expect(status, err).toBe(0);
+    expect({ status, err }).toMatchObject({ status: 0 });
     await rm(join(dir, 'new'), { recursive: true });
     const { logs, lost } = lastLine(out) as { logs: Record<string, unknown>[]; lost: object[] };
     return { lost, ...Object.fromEntries(logs.map((log) => [log.log, [log.firstOffset, log.nextOffset]])) };

@@ -30,7 +30,7 @@ it('a chain of transforms that runs during a backup has one result for each reco
     options,
   ) {
     if (options.logId === last!.id) {
-      await expect.poll(() => copied, { timeout: 60_000 }).toBe(3);
+      await vi.waitUntil(() => copied === 3, { timeout: 60_000 });
       await pass(old, 'during');
     }
     const result = await update.call(this, log, options);

@@ -81,7 +81,7 @@ it('trims, deletes and purges a log on full disks, also after a restart of all n
   await expect.poll(async () => (await run('consume', '--log', 'orders')).out).toBe('c\n');
 
   for (const line of ['delete orders --yes', 'undelete orders', 'delete orders --yes', 'purge orders --yes']) {
-    expect(await run('log', ...line.split(' '), '--deadline', '1min'), line).toMatchObject({ status: 0, err: '' });
+    expect(await run('log', ...line.split(' '), '--deadline', '1min')).toMatchObject({ status: 0, err: '' });
   }
 });
 

@@ -49,7 +49,11 @@ it('a node repairs a damaged replica by itself, and an older copy waits for a de
   await rm(dir, { recursive: true });
   await rename(copy, dir);
   // The node may find out before or after its start has ended.
-  await start('n3').catch((error: unknown) => expect(error).toMatchObject({ code: 'quarantined' }));
+  const outcome = await start('n3').then(
+    () => 'started',
+    (error: { code?: string }) => error.code,
+  );
+  expect(['started', 'quarantined']).toContain(outcome);
   await expect
     .poll(status, patiently)
     .toMatchObject({ status: 1, out: expect.stringMatching(/n3\sis\sin\squarantine/) });

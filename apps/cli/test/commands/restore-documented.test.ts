@@ -30,8 +30,11 @@ it('the commands of docs/backup.md bring all logs back into the configured data-
   const run = async (block: string): Promise<void> => {
     for (const line of block.split('\n')) {
       const [program, ...args] = line.split(' ').map((word) => (word.startsWith('/') ? join(root, word) : word));
-      if (program === 'mv') await rename(args[0]!, args[1]!);
-      else expect(await typed(args, { environment: n1.environment }), line).toMatchObject({ status: 0, err: '' });
+      if (program === 'mv') {
+        await rename(args[0]!, args[1]!);
+        continue;
+      }
+      expect(await typed(args, { environment: n1.environment })).toMatchObject({ status: 0, err: '' });
     }
   };
   for (const block of blocks.filter((each) => !each.includes('restore'))) await run(block);
