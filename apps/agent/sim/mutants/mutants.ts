@@ -40,7 +40,7 @@ export const mutants: readonly Mutant[] = [
     patches: [
       {
         file: 'apps/agent/src/logs/awaited-groups.ts',
-        find: 'const isComplete = await this.#with.isComplete();',
+        find: 'const isComplete = !this.#hasForgotten && (await this.#with.isComplete());',
         replace: 'const isComplete = true;',
       },
     ],

@@ -27,11 +27,14 @@ export interface AwaitedGroupsComponents {
   readonly nodes: () => Nodes;
   /** Whether this node is known to have lost no replica that still awaits its replacement. */
   readonly isComplete: () => Promise<boolean>;
+  /** The names in the directory of this node's replicas. */
+  readonly directories: () => Promise<readonly string[]>;
   readonly clock: Clock;
 }
 
 /** Number of logs that are confirmed at the same time. */
 const confirmingMax = 64;
+const replicaId = /^[0-9a-f]{32}$/;
 
 /** Finds the Raft groups of the catalog that a node must wait for after its start. */
 export class AwaitedGroups {
@@ -39,6 +42,8 @@ export class AwaitedGroups {
   readonly #with: AwaitedGroupsComponents;
   /** The ids of this node's replicas that have caught up once. */
   readonly #confirmed: Set<string> = new Set();
+  /** The catalog forgets the replicas of a removed node, which reports no loss when it returns. */
+  #hasForgotten = false;
 
   constructor(node: string, components: AwaitedGroupsComponents) {
     this.#node = node;
@@ -52,7 +57,7 @@ export class AwaitedGroups {
   async find(signal: AbortSignal, among?: readonly string[]): Promise<readonly AwaitedGroup[]> {
     const entries = await this.#entries(signal, among);
     // After the catalog: the mark is cleared before the catalog learns of a loss.
-    const isComplete = await this.#with.isComplete();
+    const isComplete = !this.#hasForgotten && (await this.#with.isComplete());
     const nodes = this.#with.nodes();
     const limit = new TaskLimit(confirmingMax);
     const reasonOf = async (entry: CatalogEntry): Promise<WaitReason | undefined> => {
@@ -75,10 +80,17 @@ export class AwaitedGroups {
     const { store, clock } = this.#with;
     const ids = new Set(among);
     if (among === undefined) {
+      // Before the catalog, which knows a replica before its directory exists.
+      const forgotten = new Set((await this.#with.directories()).filter((name) => replicaId.test(name)));
       // These reads are linearizable, so this node's copy of the catalog is current afterwards.
       for await (const page of pagesOf({ prefix: prefixes.replicas, signal }, this.#with)) {
-        for (const { key } of page.entries) ids.add(key.split('/')[1]!);
+        for (const { key } of page.entries) {
+          const [, log, replica] = key.split('/');
+          ids.add(log!);
+          forgotten.delete(replica!);
+        }
       }
+      this.#hasForgotten = forgotten.size > 0;
     }
     const entries: CatalogEntry[] = [];
     for (const [at, id] of [...ids].entries()) {

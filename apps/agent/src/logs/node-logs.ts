@@ -186,6 +186,7 @@ export class NodeLogs {
         clock,
         replicas: this.replicas,
         isComplete: () => mark.isSet(),
+        directories: () => components.files.list(init.dir),
       }),
       confirmCatalog: (signal) => this.#confirmCatalog(signal),
       hasCatalog: () => protocol() >= protocolNumbers.system,

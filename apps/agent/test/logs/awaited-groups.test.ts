@@ -9,6 +9,7 @@ async function started(nodes: LogNodes, node: string, isComplete: boolean) {
   const awaited = new AwaitedGroups(node, {
     ...{ store: system.store, clock: system.clock, replicas },
     ...{ nodes: () => system.nodes, isComplete: async () => isComplete },
+    directories: () => nodes.disks.get(node)!.files.list('/data/logs'),
   });
   const reasons = async () =>
     (await system.result(awaited.find(new AbortController().signal))).map(({ reason }) => reason);
@@ -85,5 +86,20 @@ test('handles all errors if a node stops while it confirms its logs', async () =
   await nextTurn();
   process.off('unhandledRejection', unhandled);
   expect(unhandled).not.toHaveBeenCalled();
+  await nodes.stop();
+});
+
+test('a removed node that is added again with its disk waits for its new replicas', async () => {
+  const nodes = await LogNodes.open('added again');
+  const log = await nodes.create('orders');
+  await nodes.settled(log, ['a wanted', 'b wanted', 'c wanted']);
+  await nodes.cutPower('a');
+  nodes.setState('a', 'removed');
+  await nodes.system.pass(5000);
+  expect((await nodes.entryOf(log)).replicas.map(({ node }) => node)).not.toContain('a');
+
+  await (await started(nodes, 'a', true)).caughtUp();
+
+  expect((await nodes.leader(log)).member.status.configuration.configuration.voters).toHaveLength(3);
   await nodes.stop();
 });
