@@ -1,3 +1,4 @@
+import { KvStorage } from '@commitlog/kv';
 import { memberId } from '@commitlog/raft';
 import { LogStorage } from '@commitlog/replicated-log';
 import type { SimulatedDisk } from '@commitlog/simulation';
@@ -33,6 +34,30 @@ it.each(['MANIFEST', 'HARDSTATE', 'SYNCED'])('replaces a member whose %s is dama
   damaged.place(`${dir}/log/${name}`, Buffer.from('damaged'));
   await missing.files.remove(`${dir}/log/${name}`);
   for (const disk of [damaged, missing]) expect(await start(disk)).not.toBe(storageId);
+});
+
+it.each([
+  ['default', LogStorage, dir, 'SNAPSHOT'],
+  ['system', KvStorage, '/data/system', 'raft/SNAPSHOT'],
+] as const)('replaces the member of %s if its SNAPSHOT is damaged', async (group, storage, path, file) => {
+  const disk = await newDisk();
+  const directory = await DataDirectory.open('/data', disk);
+  const components = { ...componentsOn(disk), directory, metrics: { problem() {} } };
+  const founders = { voters: ['a', 'b', 'c'].map((node) => memberId(node, storageId)), learners: [] };
+  // A log that begins at a later offset has a snapshot.
+  await (await storage.open({ dir: path, storageId, founders, firstOffset: 5 }, components)).close();
+  const open = async (now: Identity): Promise<string> => {
+    const opened = await storage.open({ dir: path, storageId: storageIdIn(group, now) }, components);
+    await opened.close();
+    return opened.storageId;
+  };
+  const repaired = (): Promise<string> => openRepaired((now) => open(now).catch(blame(group)), components);
+  expect(await repaired()).toBe(storageId);
+
+  disk.flipBit(`${path}/${file}`, 300);
+
+  expect(await repaired()).not.toBe(storageId);
+  expect(disk.paths()).toContain(`/data/set-aside/${group}-${storageId}/${file}`);
 });
 
 it('never starts under the former id, and keeps the files, with a power cut at any sync', async () => {
