@@ -279,7 +279,7 @@ export class ClusterNode implements ClientServices {
   async start(addresses: NodeAddresses): Promise<void> {
     const { gossip, host, system, logs } = this.#parts;
     await gossip.start(addresses);
-    this.#parts.transport.contactFirst(otherNodesOf(this.log));
+    this.#parts.transport.contactFirst(otherNodesOf(this.log, system));
     this.#with.quarantine.watch();
     host.start();
     this.#connections.start();

@@ -37,6 +37,7 @@ import { GrpcTransport } from './peers/raft-transport.js';
 import { sealSender } from './peers/send-seal.js';
 import { CopyCheck } from './quarantine/copy-check.js';
 import type { Quarantine } from './quarantine/quarantine.js';
+import { ReplacedReplicas } from './quarantine/replaced-replicas.js';
 import { GrpcSystemPeers } from './system/grpc-system-peers.js';
 import { SystemGroup } from './system/system-group.js';
 
@@ -124,7 +125,7 @@ export async function openParts(
     isRemoved: (node) => decodeClusterState(log.metadata)?.removed.has(node) === true,
     withdraw: () => {
       transport.close();
-      const nodes = new Set([...otherNodesOf(log), ...gossip.members().map(({ name }) => name)]);
+      const nodes = new Set([...otherNodesOf(log, system), ...gossip.members().map(({ name }) => name)]);
       nodes.delete(identity.nodeId);
       const told = [...nodes].map((node) => {
         const address = roster.addressOf(node);
@@ -212,6 +213,12 @@ export async function openParts(
     clock,
     addressOf: (node) => roster.addressOf(node),
   });
+  const replaced = new ReplacedReplicas({
+    clock,
+    quarantinedNodes: () => check.quarantinedNodes,
+    wasAccepted: (id) => quarantine.wasAccepted(id),
+    setAside: (id) => quarantine.setAside(id),
+  });
   const logs = new NodeLogs(
     {
       ...{ node, disk, dir: directory.logsPath },
@@ -226,7 +233,7 @@ export async function openParts(
     },
     {
       ...components,
-      ...{ host, log, system, protocol, scrubPace, onProblem, onLeader: () => wakeup.ring() },
+      ...{ host, log, system, protocol, replaced, scrubPace, onProblem, onLeader: () => wakeup.ring() },
       isClockTrusted,
       catalogClock: clocks.corrected,
       latestMs: () => clocks.latestMs,
@@ -239,7 +246,7 @@ export async function openParts(
   );
   known = logs;
   components.alarms.watch(() => clockAlarms(clocks, [[{ name: logName }, log], ...logs.replicas.open()]));
-  components.alarms.watch(() => [...quarantine.alarms(), ...check.alarms()]);
+  components.alarms.watch(() => [...quarantine.alarms(), ...check.alarms(), ...replaced.alarms()]);
   components.alarms.watch(() => logs.sealer.alarms);
   return {
     identity,
@@ -259,10 +266,11 @@ export async function openParts(
   };
 }
 
-/** The nodes of the other members of a log. */
-export function otherNodesOf({ member }: ReplicatedLog): readonly string[] {
-  const nodes = [...membersOf(member.status.configuration.configuration)].map(nodeOf);
-  return nodes.filter((node) => node !== nodeOf(member.self));
+/** The other nodes in `default` and `system`. A member that was just repaired knows none. */
+export function otherNodesOf(log: ReplicatedLog, { opened }: SystemGroup): readonly string[] {
+  const groups = opened === undefined ? [log] : [log, opened];
+  const members = groups.flatMap(({ member }) => [...membersOf(member.status.configuration.configuration)]);
+  return [...new Set(members.map(nodeOf))].filter((node) => node !== nodeOf(log.member.self));
 }
 
 /** Asks a node for its time. A node of an earlier release tells none. */

@@ -14,6 +14,7 @@ import { type Clock, type Files, NewFiles, type Random, type Timer } from '@comm
 import type { Logger } from '../observability/logger.js';
 import type { Metrics } from '../observability/metrics.js';
 import { decisionEveryMs, type Quarantine } from '../quarantine/quarantine.js';
+import type { ReplacedReplicas } from '../quarantine/replaced-replicas.js';
 import { continuedLog } from '../recovery/continuation.js';
 import type { SystemStore } from '../system/system-store.js';
 import { Arrival, type ArrivalComponents, outdatedCopy } from './arrival.js';
@@ -68,6 +69,8 @@ export interface HostedLogComponents extends Pick<ArrivalComponents, 'carrierOf'
   readonly store: SystemStore;
   readonly register: ReplicaRegister;
   readonly quarantine: Pick<Quarantine, 'has' | 'add'>;
+  /** Default: replicas that have left are deleted at once. */
+  readonly replaced?: Pick<ReplacedReplicas, 'release'> | undefined;
   readonly carried: CarriedIndex;
   readonly moves: LogMoves;
   /** Limits how many logs open at the same time. */
@@ -100,6 +103,7 @@ export class HostedLog {
   #entry: CatalogEntry;
   #open: OpenReplica | undefined;
   #hasNews = false;
+  #hasMetLeader = false;
   #settling: Promise<void> | undefined;
   #retry: Timer | undefined;
   #isClosed = false;
@@ -286,7 +290,8 @@ export class HostedLog {
           if (noted?.disk !== disk) throw new Error(`replica ${replica.id} was removed or created elsewhere meanwhile`);
         },
         // Raft calls this within a step.
-        onRole: () => {
+        onRole: (_role, _term, leader) => {
+          this.#hasMetLeader ||= leader !== null;
           queueMicrotask(() => {
             this.#checkGroup();
             this.#open?.departures?.checkAll();
@@ -365,9 +370,13 @@ export class HostedLog {
   }
 
   async #delete(replica: CatalogReplica): Promise<void> {
-    const { files, register, logger } = this.#with;
+    const { files, register, replaced, logger } = this.#with;
     if (this.#open?.replica.id === replica.id) await this.#close();
     if (this.#with.quarantine.has(replica.id)) return;
+    if (replaced !== undefined && replica.disk === this.#init.disk && this.#entry.log.state !== 'purged') {
+      const isReleased = await replaced.release(replica.id, { hasMetLeader: this.#hasMetLeader });
+      if (!isReleased) return this.#tryAgain(decisionEveryMs);
+    }
     await deleteDirectory(this.#directoryOf(replica), files);
     await register.forget(replica);
     logger.info({ log: this.#entry.log.name }, 'deleted a replica that has left its group');

@@ -26,6 +26,7 @@ export interface ReplicasComponents
     | 'onProblem'
     | 'onLeader'
     | 'quarantine'
+    | 'replaced'
     | 'scrubPace'
     | 'isClockTrusted'
     | 'store'

@@ -61,12 +61,18 @@ export class CopyCheck implements PeerCheck {
     } else this.#with.onFailed(error);
   }
 
+  /** The other nodes of the cluster that are in quarantine. */
+  get quarantinedNodes(): readonly string[] {
+    const { quarantine, isRemoved } = this.#with;
+    return quarantine.generations.quarantined.filter((node) => !isRemoved(node));
+  }
+
   /** A node in quarantine does not answer, so the others report it. */
   alarms(): readonly Alarm[] {
-    const { quarantine, isRemoved } = this.#with;
-    return quarantine.generations.quarantined
-      .filter((node) => !isRemoved(node))
-      .map((node) => ({ kind: 'quarantine', message: `${node} is in quarantine. ${seeQuarantineDocs}.` }));
+    return this.quarantinedNodes.map((node) => ({
+      kind: 'quarantine',
+      message: `${node} is in quarantine. ${seeQuarantineDocs}.`,
+    }));
   }
 
   /** Resolves when the other nodes have been told, or have not answered. */

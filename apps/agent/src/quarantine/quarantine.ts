@@ -25,6 +25,7 @@ export class Quarantine {
   readonly commits: CommitFile;
   readonly #directory: DataDirectory;
   readonly #with: GenerationsComponents;
+  readonly #accepted = new Set<string>();
   #findings: readonly QuarantineFinding[];
   #isSaved = true;
   #hasSetAside = false;
@@ -74,6 +75,17 @@ export class Quarantine {
   /** Whether the replica of a log must be neither opened nor deleted. */
   has(replicaId: string): boolean {
     return this.#findings.some(({ storageId }) => storageId === replicaId);
+  }
+
+  /** Whether this process has ended the quarantine of a replica by `accept`. */
+  wasAccepted(replicaId: string): boolean {
+    return this.#accepted.has(replicaId);
+  }
+
+  /** Sets a closed replica aside, and warns of it from then on. */
+  async setAside(replicaId: string): Promise<void> {
+    await setReplicaAside(this.#directory, replicaId, this.#with);
+    this.watch();
   }
 
   /** The caller has stopped using the data. */
@@ -133,6 +145,7 @@ export class Quarantine {
         const action = actions[finding.id];
         if (action === 'discard') await this.#discard(finding);
         else if (finding.scope === 'directory') await this.#withSpace(() => this.generations.accept(finding.count));
+        else this.#accepted.add(finding.storageId);
         logger.warn({ finding: finding.message }, `quarantine: ended by the decision "${action}"`);
         this.#findings = this.#findings.filter((each) => each !== finding);
         this.#isSaved = false;

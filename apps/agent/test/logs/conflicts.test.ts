@@ -1,6 +1,7 @@
 import { nodeOf } from '@commitlog/raft';
 import { expect, it } from 'vitest';
 import { deleteDirectory } from '../../src/logs/delete-directory.js';
+import { ReplacedReplicas } from '../../src/quarantine/replaced-replicas.js';
 import { LogNodes } from './log-nodes.js';
 
 it.each([
@@ -45,5 +46,58 @@ it.each([
   for (const id of nodes.quarantined) await deleteDirectory(`/data/logs/${id}`, disk.files);
   nodes.quarantined.clear();
   await nodes.settled(log, [away, copied, 'd'].map((node) => `${node} wanted`).sort());
+  await nodes.stop();
+});
+
+/** Starts node `a` after the cluster has replaced its replica. */
+async function returned({ wasAccepted } = { wasAccepted: false }) {
+  const nodes = await LogNodes.open('returned');
+  const log = await nodes.create('orders');
+  const { replicas } = await nodes.settled(log, ['a wanted', 'b wanted', 'c wanted']);
+  const { id } = replicas.find(({ node }) => node === 'a')!;
+  await nodes.cutPower('a');
+  await nodes.start('d');
+  nodes.setState('a', 'gone');
+  await nodes.system.pass(5000);
+  const quarantined: string[] = [];
+  const setAside: string[] = [];
+  nodes.replaced = new ReplacedReplicas({
+    clock: nodes.system.clock,
+    quarantinedNodes: () => quarantined,
+    wasAccepted: () => wasAccepted,
+    setAside: async (replica) => void setAside.push(replica),
+  });
+  await nodes.start('a');
+  const hasFiles = (): boolean =>
+    nodes.disks
+      .get('a')!
+      .paths()
+      .some((path) => path.includes(id));
+  return { nodes, log, id, quarantined, setAside, hasFiles };
+}
+
+it('a returning node keeps its replaced replica if another one turns out to be an older copy', async () => {
+  const { nodes, log, id, quarantined, setAside, hasFiles } = await returned();
+  await nodes.system.pass(2000);
+  quarantined.push('b');
+  await nodes.system.pass(10_000);
+  expect(hasFiles()).toBe(true);
+  expect((await nodes.entryOf(log)).replicas).toContainEqual(expect.objectContaining({ id, state: 'left' }));
+  expect(nodes.replaced!.alarms()).toHaveLength(1);
+
+  quarantined.pop();
+  await nodes.settled(log, ['b wanted', 'c wanted', 'd wanted']);
+  expect(setAside).toEqual([id]);
+  await nodes.stop();
+});
+
+it.each([
+  ['deleted if nothing is in doubt', false],
+  ['set aside if it was accepted after a conflict', true],
+])('a replaced replica is %s', async (_, wasAccepted) => {
+  const { nodes, id, setAside, hasFiles } = await returned({ wasAccepted });
+  await nodes.system.pass(7000);
+  expect(hasFiles()).toBe(false);
+  expect(setAside).toEqual(wasAccepted ? [id] : []);
   await nodes.stop();
 });

@@ -8,6 +8,7 @@ import type { NodeState } from '../../src/logs/placement.js';
 import { Placer } from '../../src/logs/placer.js';
 import { Replicas } from '../../src/logs/replicas.js';
 import { CommitFile } from '../../src/quarantine/commit-file.js';
+import type { ReplacedReplicas } from '../../src/quarantine/replaced-replicas.js';
 import { LastUses } from '../../src/system/last-uses.js';
 import type { SystemStore } from '../../src/system/system-store.js';
 import { defaultEntry, TestSystem } from './test-system.js';
@@ -33,6 +34,8 @@ export class LogNodes {
   readonly quarantined: Set<string> = new Set();
   readonly placer: Placer;
   isClockTrusted = true;
+  /** For the nodes that start from now on. */
+  replaced: ReplacedReplicas | undefined;
   readonly #violations: string[] = [];
   #deletions = 0;
   #disks = 0;
@@ -82,6 +85,7 @@ export class LogNodes {
         metrics: { problem: (kind) => this.problems.push(`${name} ${kind}`) },
         quarantine: { has: (id) => this.quarantined.has(id), add: ({ storageId }) => this.quarantined.add(storageId) },
         isClockTrusted: () => this.isClockTrusted,
+        replaced: this.replaced,
         changes: { ring: (id) => this.rung.push(`${name} ${id}`) },
         defaultLog: { id: defaultEntry.log.id, log: undefined as never },
       },

@@ -46,6 +46,18 @@ it('keeps a node from starting until its directory is accepted', async () => {
   expect(await readQuarantine('/data', disk)).toEqual([]);
 });
 
+it('knows an accepted replica, and warns when it is set aside', async () => {
+  const disk = await diskWith({ scope: 'log', storageId: 'r1' });
+  await decideQuarantine('/data', 'accept', disk);
+  const { quarantine } = await open(disk);
+  await quarantine.untilReleased(signal);
+  expect([quarantine.wasAccepted('r1'), quarantine.wasAccepted('r2')]).toEqual([true, false]);
+  await quarantine.setAside('r1');
+  await quarantine.close();
+  expect(disk.paths()).toContain('/data/set-aside/replica-r1/data');
+  expect([...quarantine.alarms()].map(({ kind }) => kind)).toEqual(['set-aside']);
+});
+
 it('applies a decision only to what the operator has seen', async () => {
   const disk = await diskWith({ scope: 'log', storageId: 'r1' });
   const { quarantine } = await open(disk);
