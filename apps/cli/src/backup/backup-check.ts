@@ -10,13 +10,14 @@ import { type BackedUpLog, type BackupContents, directoryOf } from './backup-con
  * @returns damage for each log whose records are missing, and for each conflict between entries
  */
 export async function damageOfContents(
-  { dir, logs }: Pick<BackupContents, 'logs'> & { readonly dir: string },
+  { dir, logs, damage }: Pick<BackupContents, 'logs'> & { readonly dir: string; readonly damage?: Error },
   verified: ReadonlyMap<string, Verification>,
   components: Pick<World, 'files'>,
 ): Promise<Finding[]> {
   const findings: Finding[] = [];
   const report = (file: string, message: string): void => void findings.push({ severity: 'damage', file, message });
-  if (logs.length === 0) {
+  if (damage !== undefined) report('BACKUP.json', damage.message);
+  else if (logs.length === 0) {
     report('BACKUP.json', 'lists no logs: the first run did not finish, or was not allowed to read any');
   }
   for (const conflict of conflictsIn(logs)) report('BACKUP.json', conflict);

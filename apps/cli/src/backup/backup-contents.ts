@@ -1,4 +1,5 @@
 import { basename, join } from 'node:path';
+import { crc32 } from 'node:zlib';
 import type { LogDescription } from '@commitlog/client';
 import { hasErrorCode, replaceFile } from '@commitlog/runtime';
 import { CommandError } from '../errors.js';
@@ -48,6 +49,8 @@ export interface BackupContents {
 
 /** The content of the file. */
 interface StoredContents extends BackupContents {
+  /** Covers all other fields. Earlier releases neither write nor read it. */
+  readonly checksum?: number;
   readonly version: number;
   /**
    * Deleted logs that forks still read. They are not in `logs`, because earlier releases would
@@ -57,6 +60,8 @@ interface StoredContents extends BackupContents {
 }
 
 const fileName = 'BACKUP.json';
+/** Replaces a damaged list. It may be older, because earlier releases do not update it. */
+const copyName = `${fileName}.copy`;
 const version = 1;
 const fileBytesMax = 256 * 1024 * 1024;
 /** Maximum number of earlier lists in a backup. */
@@ -81,8 +86,29 @@ export async function directoriesIn(backup: string, { files }: Pick<World, 'file
  * @returns `undefined` if the directory is not the backup of a cluster
  * @throws CommandError `wrong-file`, `unreadable-file`
  */
-export async function readContents(dir: string, world: Pick<World, 'files'>): Promise<BackupContents | undefined> {
-  const path = join(dir, fileName);
+export function readContents(dir: string, world: Pick<World, 'files'>): Promise<BackupContents | undefined> {
+  return readList(join(dir, fileName), world);
+}
+
+/**
+ * Like {@link readContents}, but returns the copy of a damaged list. If that is unusable too, the
+ * list is empty.
+ */
+export async function salvageContents(
+  dir: string,
+  world: Pick<World, 'files'>,
+): Promise<(BackupContents & { readonly damage?: CommandError }) | undefined> {
+  try {
+    return await readContents(dir, world);
+  } catch (damage) {
+    if (!(damage instanceof CommandError && damage.cause instanceof SyntaxError)) throw damage;
+    const copy = await readList(join(dir, copyName), world).catch(() => undefined);
+    return { logs: [], groups: [], ...copy, damage };
+  }
+}
+
+/** The cause of the error for a damaged file is a SyntaxError. */
+async function readList(path: string, world: Pick<World, 'files'>): Promise<BackupContents | undefined> {
   let text: string;
   try {
     text = await readText(path, { bytesMax: fileBytesMax }, world);
@@ -91,7 +117,11 @@ export async function readContents(dir: string, world: Pick<World, 'files'>): Pr
     throw error;
   }
   try {
-    const { version: found, clusterId, logs, deletedLogs = [], groups } = JSON.parse(text) as StoredContents;
+    const { checksum, ...stored } = JSON.parse(text) as StoredContents;
+    if (checksum !== undefined && checksum !== checksumOf(stored)) {
+      throw new SyntaxError('its checksum does not match (if you have edited the file, remove the field "checksum")');
+    }
+    const { version: found, clusterId, logs, deletedLogs = [], groups } = stored;
     if (found !== version) throw new TypeError(`expected version ${version}, found ${String(found)}`);
     for (const [name, list] of Object.entries({ logs, deletedLogs, groups })) {
       if (!Array.isArray(list)) throw new TypeError(`expected a list "${name}"`);
@@ -110,7 +140,7 @@ export async function readContents(dir: string, world: Pick<World, 'files'>): Pr
  */
 export async function writeContents(dir: string, contents: BackupContents, world: Pick<World, 'files'>): Promise<void> {
   await makeDirectory(dir, world);
-  await writeList(join(dir, fileName), contents, world);
+  for (const name of [fileName, copyName]) await writeList(join(dir, name), contents, world);
 }
 
 /**
@@ -170,8 +200,12 @@ async function writeList(
     deletedLogs: logs.filter(({ deleteTimeMs }) => deleteTimeMs !== undefined),
     groups,
   };
-  const text = `${JSON.stringify(stored, undefined, 2)}\n`;
+  const text = `${JSON.stringify({ checksum: checksumOf(stored), ...stored }, undefined, 2)}\n`;
   await replaceFile(files, { path, text, permissions: 0o666 }).catch((error: unknown) => {
     throw unwritable(error, path);
   });
+}
+
+function checksumOf(stored: StoredContents): number {
+  return crc32(JSON.stringify(stored));
 }

@@ -6,7 +6,7 @@ import { unreadable } from '../small-file.js';
 import type { World } from '../world.js';
 import { mapAtOnce } from './at-once.js';
 import { endsEarly, requireDistinct } from './backup-check.js';
-import { type BackedUpLog, directoryOf, readContents } from './backup-contents.js';
+import { type BackedUpLog, directoriesIn, directoryOf, salvageContents } from './backup-contents.js';
 import type { FoundCluster, FoundRecords } from './found-cluster.js';
 import { copyIn, isDamage } from './log-copy.js';
 
@@ -25,19 +25,26 @@ export async function clusterInBackup(
   dir: string,
   components: Components,
 ): Promise<FoundCluster & { readonly isOneLog?: true }> {
-  const contents = await readContents(dir, components);
+  const contents = await salvageContents(dir, components);
   if (contents === undefined)
     return { isOneLog: true, first: await onlyLogIn(dir, components), others: [], groups: [] };
-  requireDistinct(dir, contents.logs);
-  if (contents.logs.length === 0) {
+  const { damage } = contents;
+  const isListLost = damage !== undefined && contents.logs.length === 0;
+  const listed = isListLost ? (await directoriesIn(dir, components)).map(unlistedLog) : contents.logs;
+  const substitute = isListLost
+    ? 'Each directory, also that of a deleted log, becomes a log with the name of the directory'
+    : 'Its copy is intact, but may be of an earlier run';
+  requireDistinct(dir, listed);
+  if (listed.length === 0) {
     const message = `the backup in ${dir} lists no logs: its first run did not finish, or was not allowed to read any. Run \`commitlog backup\` again, or use another backup`;
     throw new CommandError('wrong-file', message, { path: dir });
   }
-  const logs = await mapAtOnce(contents.logs, openedMax, async (log) => {
+  const logs = await mapAtOnce(listed, openedMax, async (log) => {
     return { log: listedOf(log), found: await recordsOf(log, dir, components) };
   });
   return {
     clusterId: contents.clusterId,
+    catalogDamage: damage && new CommandError('wrong-file', `${damage.message}. ${substitute}`),
     // The backup of a user without access to `default` has only others.
     first: logs.find(({ log }) => log.name === 'default')?.found ?? unused,
     others: logs.filter(({ log }) => log.name !== 'default'),
@@ -49,6 +56,19 @@ export async function clusterInBackup(
         resetEpochs: new Map(Object.entries(resetEpochs)),
       };
     }),
+  };
+}
+
+function unlistedLog(directory: string): BackedUpLog {
+  return {
+    id: directory,
+    name: directory,
+    directory,
+    replicas: 3,
+    retention: {},
+    createTimeMs: 0,
+    nextOffset: 0,
+    term: 1,
   };
 }
 

@@ -9,7 +9,7 @@ import {
   type BackedUpLog,
   type BackupContents,
   keepContents,
-  readContents,
+  salvageContents,
   setAside,
   writeContents,
 } from './backup-contents.js';
@@ -117,18 +117,20 @@ export async function updateBackup(
   };
 }
 
-/** The list of the last run. A repair replaces one that is no longer JSON with an empty list. */
+/** The list of the last run. A repair replaces a damaged one. */
 async function openContents(dir: string, { world, repairs, onWarning }: Options & Components): Promise<BackupContents> {
-  const found = await readContents(dir, world).catch(async (error: unknown) => {
-    if (!(repairs && error instanceof CommandError && error.cause instanceof SyntaxError)) throw error;
-    onWarning(`the list of logs is written again. The damaged one is ${await setAside(dir, error.path!, world)}`);
-    return undefined;
-  });
+  const found = await salvageContents(dir, world);
+  const damage = found?.damage;
+  if (damage !== undefined) {
+    const path = damage.path!;
+    if (!repairs) throw new CommandError('wrong-file', `${damage.message}: add --repair to replace it`, { path });
+    onWarning(`the list of logs is written again. The damaged one is ${await setAside(dir, path, world)}`);
+  }
   const contents = found ?? { logs: [], groups: [] };
   // A run repairs duplicate ids and names, but cannot separate the records of two logs.
   requireDistinct(dir, contents.logs, ['directory']);
   // From now on, the directory is the backup of a cluster, also if this run is interrupted.
-  if (found === undefined) await writeContents(dir, contents, world);
+  if (found === undefined || damage !== undefined) await writeContents(dir, contents, world);
   return contents;
 }
 

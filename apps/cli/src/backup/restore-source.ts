@@ -63,7 +63,11 @@ function withBackup(cluster: FoundCluster, backup: FoundCluster): FoundCluster {
     ...cluster,
     first: combined(cluster.first, backup.first),
     others: cluster.others.map(({ log, found }) => ({ log, found: combined(found, backedUp.get(log.id)) })),
-    warnings: [...(cluster.warnings ?? []), ...leftOut],
+    warnings: [
+      ...(cluster.warnings ?? []),
+      ...leftOut,
+      ...(backup.catalogDamage ? [backup.catalogDamage.message] : []),
+    ],
   };
 }
 

@@ -96,14 +96,15 @@ async function restore(directories: readonly string[], options: RestoreOptions, 
   print(restoreReport({ sources, dataDir: dir, nodeId, source, plan, restored, counts }));
 }
 
-/** @throws LogError `damaged`; CommandError `wrong-file` if a backup lacks a directory */
+/** @throws LogError `damaged`; CommandError `wrong-file` if a backup lacks a directory or its list */
 function requireIntact(source: RestoreSource, plan: RestorePlan): void {
   const losses = lossesInWords(source, plan);
   if (losses.length === 0) return;
   const more = losses.length > namedMax ? [`and ${count(losses.length - namedMax)} more`] : [];
   const message = `nothing was restored, because this would be lost: ${[...losses.slice(0, namedMax), ...more].join('; ')}. Name more directories of the cluster, or add --skip-damaged to restore the rest`;
   const causes = [source.first, ...source.others.map(({ found }) => found)].flatMap((found) => found.unreadable ?? []);
-  if (causes.some((cause) => cause instanceof CommandError)) throw new CommandError('wrong-file', message);
+  if ([source.catalogDamage, ...causes].some((cause) => cause instanceof CommandError))
+    throw new CommandError('wrong-file', message);
   throw new LogError('damaged', message);
 }
 

@@ -2,7 +2,7 @@ import { type Finding, LogError, type Verification, type VerifySettings, verifyL
 import type { Files } from '@commitlog/runtime';
 import type { Command } from 'commander';
 import { damageOfContents, withLogNames } from '../backup/backup-check.js';
-import { directoriesIn, directoryOf, readContents } from '../backup/backup-contents.js';
+import { directoriesIn, directoryOf, salvageContents } from '../backup/backup-contents.js';
 import { exitStatus } from '../errors.js';
 import type { Invocation } from '../invocation.js';
 import { isDataDirectory, type LogPlace, logDirectoryIn, otherLogsIn } from '../log-directory.js';
@@ -25,7 +25,7 @@ export function verifyCommand(parent: Command, invocation: Invocation): void {
       const startedMs = world.clock.monotonicMs();
       const progress = new Progress(world.err, world.clock);
       const onProgress = (bytes: number, allBytes: number): void => progress.show(() => shown(bytes, allBytes));
-      const contents = await readContents(dir, world);
+      const contents = await salvageContents(dir, world);
       const isBackup = contents !== undefined;
       const checked = isBackup ? dir : await logDirectoryIn(dir, world);
       const isOfAgent = isDataDirectory(dir, checked);
@@ -35,7 +35,7 @@ export function verifyCommand(parent: Command, invocation: Invocation): void {
       const { sum: log, byDir } = await verifyEach(places, onProgress, world).finally(() => progress.end());
       const damaged = [
         ...(isOfAgent ? await damagedFiles(dir, world) : []),
-        ...(isBackup ? await damageOfContents({ dir, logs: contents.logs }, byDir, world) : []),
+        ...(isBackup ? await damageOfContents({ ...contents, dir }, byDir, world) : []),
       ];
       const verification = {
         ...log,

@@ -147,3 +147,17 @@ it('still reports a damaged log after a repair that could not read it', async ()
   expect(await run('backup backup')).toMatchObject({ status: 0 });
   expect(await restore('backup')).toMatchObject({ a: [0, 4] });
 });
+
+it('notices a changed digit in BACKUP.json, and restores from its copy or without a list', async () => {
+  const { dir, ids, run, restore } = await withLogs('a');
+  await run('backup backup');
+  const path = join(dir, 'backup/BACKUP.json');
+  await writeFile(path, (await readFile(path, 'utf8')).replace('"nextOffset": 4', '"nextOffset": 0'));
+  expect(await run('log verify backup')).toMatchObject({ status: 1, out: expect.stringContaining('checksum') });
+  expect((await run('restore backup new --node-id n1')).err).toContain('--skip-damaged');
+  expect((await run('backup backup')).err).toContain('--repair');
+  expect(await restore('backup', '--skip-damaged')).toMatchObject({ a: [0, 4] });
+  await writeFile(path, '{');
+  await rm(`${path}.copy`);
+  expect(await restore('backup', '--skip-damaged')).toMatchObject({ [ids[0]!]: [0, 4] });
+});

@@ -67,7 +67,7 @@ class Cluster {
   async edit(change: (logs: BackedUpLog[]) => BackedUpLog[]): Promise<void> {
     const path = join(this.dir, 'backup/BACKUP.json');
     const contents = JSON.parse(await readFile(path, 'utf8'));
-    await writeFile(path, JSON.stringify({ ...contents, logs: change(contents.logs) }));
+    await writeFile(path, JSON.stringify({ ...contents, checksum: undefined, logs: change(contents.logs) }));
   }
 }
 

@@ -142,7 +142,7 @@ describe('a backup', () => {
     const text = await readFile(contents, 'utf8');
     const isEnd = /(?<="cursors": \{[^}]*: )3/;
     expect(text).toMatch(isEnd);
-    await writeFile(contents, text.replace(isEnd, '99'));
+    await writeFile(contents, text.replace(isEnd, '99').replace(/"checksum".*/, ''));
     const restored = await typed(['restore', 'backup', 'n1', '--node-id', 'n1'], { cwd: dir });
     expect(restored).toMatchObject({ status: 0, err: '' });
     const n1 = await started('n1', join(dir, 'n1'));
@@ -308,7 +308,7 @@ describe('a backup', () => {
       await cp(join(dir, 'late/logs', directory), join(dir, 'early/logs', directory), { recursive: true });
     }
     const logs = [...early.logs, ...copies];
-    const contents = { ...early, logs, deletedLogs: [...early.deletedLogs, ...deleted] };
+    const contents = { ...early, checksum: undefined, logs, deletedLogs: [...early.deletedLogs, ...deleted] };
     await writeFile(join(dir, 'early/BACKUP.json'), JSON.stringify(contents));
     const restored = await typed(['restore', 'early', 'n1', '--node-id', 'n1'], { cwd: dir });
     expect(restored).toMatchObject({ status: 0, err: '' });

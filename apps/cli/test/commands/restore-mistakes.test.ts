@@ -71,7 +71,8 @@ it('reports a data directory that cannot be created', async () => {
 it('restores a log that ends before the offset in BACKUP.json, with a warning', async () => {
   const { dir, run } = await backedUp();
   const path = join(dir, 'backup/BACKUP.json');
-  await writeFile(path, (await readFile(path, 'utf8')).replace(/"nextOffset": \d+/, '"nextOffset": 99'));
+  const unchecked = (await readFile(path, 'utf8')).replace(/"checksum".*/, '');
+  await writeFile(path, unchecked.replace(/"nextOffset": \d+/, '"nextOffset": 99'));
   const { status, err } = await run('restore', ...usual);
   expect(err).toMatch(/^commitlog: warning: the log "default" ends at offset \d+, but BACKUP.json expects 99/);
   expect(status).toBe(0);
