@@ -238,6 +238,8 @@ export class CarriedLog extends ServedLog {
     if (this.isFrozen) return;
     if (this.#move.stage === 'none') this.#move = { stage: 'draining', frozen: this.#freeze() };
     if (this.#move.stage !== 'moved') await this.#move.frozen;
+    // The group continues from a member that has missed the freezing.
+    else if (this.#with.group.isLeader) await this.#commit('freezing');
   }
 
   /**

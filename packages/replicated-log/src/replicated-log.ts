@@ -327,6 +327,11 @@ export class ReplicatedLog extends ServedLog {
     return survivingEnds(this.#storage, carriesLogs);
   }
 
+  /** The ids of the logs that have entries in this log's Raft group. */
+  carriedLogs(): readonly string[] {
+    return [...this.#storage.carried].filter(([, { isNew, stage }]) => !isNew || stage !== 'open').map(([id]) => id);
+  }
+
   /** The ids of the frozen logs in this log's Raft group, also of those that are released. */
   frozenLogs(): readonly string[] {
     return [...this.#storage.carried].filter(([, { stage }]) => stage !== 'open').map(([id]) => id);

@@ -219,11 +219,13 @@ export class Departures {
 
   /** The group remembers a log that has left, for as long as a node may still ask for it. */
   async #sweep(): Promise<void> {
-    const { log: group, store } = this.#with;
-    for (const id of group.frozenLogs()) {
+    const { log: group, carried, store } = this.#with;
+    for (const id of group.carriedLogs()) {
       if (!this.#isActive) return;
-      const isGone = group.carried(id).isReleased && (await store.get(keys.log(id))) === undefined;
-      if (isGone) await group.carried(id).remove();
+      if (carried.get(id) !== undefined || (await store.get(keys.log(id))) !== undefined) continue;
+      // After a recovery, the group may have missed that the log has left.
+      await group.carried(id).freeze();
+      await group.carried(id).remove();
     }
   }
 }

@@ -1,8 +1,9 @@
 import { encodeBatch } from '@commitlog/record';
 import type { OpenedProducer } from '@commitlog/replicated-log';
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, vi } from 'vitest';
 import { decodeCursor, encodeCursor, encodeLatest, firstCursor, groupKeys } from '../../src/groups/group-records.js';
 import { Office } from '../../src/groups/office.js';
+import { readEntry } from '../../src/logs/catalog-records.js';
 import type { CatalogLog } from '../../src/logs/catalog-types.js';
 import { LogRecovery, type LogRecoveryComponents } from '../../src/recovery/log-recovery.js';
 import { inspecting } from '../logs/inspected-nodes.js';
@@ -257,4 +258,31 @@ it('recovers a log at any moment of its move out of a carrier', async () => {
     expect(await nodes.valuesOf(log)).toEqual(['first', large, 'third']);
   }
   expect([...stages]).toEqual(['3 founders', 'moved']);
+});
+
+it.each(['on request', 'in time'])('purges a log %s whose move the survivor has missed', async (when) => {
+  await created(4096);
+  const { catalog, store, clock } = nodes.system;
+  const log = await nodes.create('moved');
+  await stopAfter(async () => {
+    await nodes.append(log, 'x'.repeat(5000));
+    await nodes.system.pass(3000);
+    expect((await nodes.entryOf(log)).log.carrier).toBeUndefined();
+  });
+  const after = clock.after.bind(clock);
+  // Shortens the hour between two sweeps.
+  vi.spyOn(clock, 'after').mockImplementation((ms, ...rest) => after(ms === 3_600_000 ? 2000 : ms, ...rest));
+  await recover();
+  const [, carrier] = [...nodes.running.get('c')!.replicas.groups()].find(([{ id }]) => id === log.carrier)!;
+  // As on a node that runs while it learns of the move.
+  carrier.carried(log.id).leave();
+  await nodes.system.pass(3000);
+  // These may be the last copy of its records.
+  expect(carrier.carriedSize(log.id)?.bytes).toBeGreaterThan(0);
+  for (const name of 'ab') await nodes.start(name);
+  await result(catalog.delete('moved'));
+  if (when === 'on request') await result(catalog.purge(log));
+  await nodes.system.pass(20_000);
+  expect(await result(readEntry(store, log.id, { isCurrent: true }))).toBeUndefined();
+  expect(carrier.carriedSize(log.id)).toBeUndefined();
 });
