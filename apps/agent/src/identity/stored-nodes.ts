@@ -122,18 +122,23 @@ async function findReplicas(
 ): Promise<ReadonlyMap<string, readonly FoundReplica[]>> {
   const found = new Map<string, FoundReplica[]>();
   const add = (log: string, replica: FoundReplica): void => void found.set(log, [...(found.get(log) ?? []), replica]);
+  const logOfFenced = new Map<string, string>();
+  for (const { id, fenced = [] } of catalogs[0]?.logs.values() ?? []) {
+    for (const replica of fenced) logOfFenced.set(replica, id);
+  }
   for (const { dir: root, identity } of nodes) {
     const cluster = identity.clusterId;
     add(defaultLog, { dir: `${root}/logs/${defaultLog}`, cluster, standing: 'member', mayBeUnfinished: false });
     for (const id of await namesIn(`${root}/logs`, files)) {
       const replica = catalogs.find(({ replicas }) => replicas.has(id))?.replicas.get(id);
       const dir = `${root}/logs/${id}`;
-      if (replica === undefined || (await namesIn(`${dir}/log`, files)).length === 0) continue;
-      add(replica.log, {
+      const log = replica?.log ?? logOfFenced.get(id);
+      if (log === undefined || (await namesIn(`${dir}/log`, files)).length === 0) continue;
+      add(log, {
         dir,
         cluster,
         standing: standingOf(id, catalogs),
-        mayBeUnfinished: replica.disk === undefined,
+        mayBeUnfinished: replica?.disk === undefined,
       });
     }
   }

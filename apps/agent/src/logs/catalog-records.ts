@@ -63,6 +63,7 @@ const logRecord = z.looseObject({
   founders: z.array(z.custom<MemberId>((value) => typeof value === 'string')).exactOptional(),
   leader: z.string().exactOptional(),
   recovery: z.string().exactOptional(),
+  fenced: z.array(z.string()).exactOptional(),
   survivor: z.string().exactOptional(),
   load: z.number().exactOptional(),
   stream: z

@@ -78,6 +78,8 @@ export interface CatalogLog {
   readonly leader?: string;
   /** The id of the plan by which the log was last recovered. That gave it a new Raft group. */
   readonly recovery?: string;
+  /** The ids of the last replicas that recoveries have given up. Only a restore reads them. */
+  readonly fenced?: readonly string[];
   /**
    * The id of the replica that the log continues from, until its node has completed the recovery.
    */

@@ -43,6 +43,8 @@ interface Survey {
 }
 
 const askAgainMs = 100;
+/** Maximum number of old replicas that a log remembers. */
+const fencedMax = 16;
 
 /**
  * Decides from which replica a log without a quorum continues, and writes that to the catalog. The
@@ -176,7 +178,9 @@ export class LogRecovery {
       const value = encodeLog({ ...log, group: newId(random), founders: founders.map(memberOf) });
       return [{ kind: 'put', key: keys.log(log.id), value }, ...founders.map(putReplica)];
     };
-    const operations = withNewGroup({ ...owner.log, recovery: planId, survivor: kept.id }, []);
+    const givenUp = fencedAmong(others).map(({ replicaId }) => replicaId);
+    const fenced = [...(owner.log.fenced ?? []), ...givenUp].slice(-fencedMax);
+    const operations = withNewGroup({ ...owner.log, fenced, recovery: planId, survivor: kept.id }, []);
     // The survivor may have missed that a log was frozen, and append to it. So a move begins again.
     const moving = await this.#movingOutOf(owner.log);
     for (const { log } of moving) {

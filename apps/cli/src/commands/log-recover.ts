@@ -81,6 +81,7 @@ function planText(name: string, { survivor, fenced, logs }: replicasV1.PlanRecov
     `${name} has no quorum. It can continue from the replica on ${survivor}${others}:\n`,
     table([{ heading: 'log' }, { heading: 'next offset', isNumber: true }, { heading: 'last entry' }], rows),
     'Any records from the next offset on are lost, even if they were acknowledged. New records get their offsets.\n',
+    'If they include results of a transform, its group skips their inputs. To process these again, use commitlog group reset.\n',
     ...losses,
     'These replicas never take part again. Their files are not deleted:\n',
     table(
