@@ -109,6 +109,7 @@ function logOf({
   lagMs,
   skipped,
   resetEpoch,
+  outputLog,
 }: groupsV1.GroupLog): GroupLogDescription {
   return {
     ...{ log, logId, ...(memberId !== '' && { memberId }), cursor: Number(cursor) },
@@ -117,5 +118,6 @@ function logOf({
     ...(lagMs !== undefined && { lagMs: Number(lagMs) }),
     skipped: Number(skipped),
     ...(resetEpoch !== undefined && { resetEpoch }),
+    ...(outputLog !== undefined && { outputLog }),
   };
 }

@@ -46,6 +46,8 @@ export interface GroupLogDescription {
   readonly skipped: number;
   /** Rises with each reset of the cursor. Absent from servers of earlier releases. */
   readonly resetEpoch?: number;
+  /** The log with the results, if the last member that got this log runs `transform`. */
+  readonly outputLog?: string;
 }
 
 /** A group with its members and logs. */

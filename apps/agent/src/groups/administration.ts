@@ -105,6 +105,7 @@ export class GroupAdministration {
         cursor: BigInt(stored!.cursor),
         skipped: BigInt(stored!.skipped + stored!.skippedBefore),
         resetEpoch: stored!.resetEpoch,
+        outputLog: stored!.outputLog,
         ...lags.get(log.id),
       })),
       next: rest.length > shown.length ? shown.at(-1)!.log.name : '',

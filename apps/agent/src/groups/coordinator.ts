@@ -1,4 +1,4 @@
-import { ApiError, type groupsV1, type Principal, type Security, toStatus } from '@commitlog/api';
+import { ApiError, type groupsV1, type Principal, requireLogName, type Security, toStatus } from '@commitlog/api';
 import { subjectOf } from '@commitlog/auth/server';
 import type { Clock } from '@commitlog/runtime';
 import type { Logger } from '../observability/logger.js';
@@ -169,6 +169,7 @@ export class GroupCoordinator {
         from: requireFrom(member.from),
         held,
         isLeaving: member.isLeaving,
+        outputLog: member.outputLog === undefined ? undefined : requireLogName(member.outputLog),
         host: requireHost(member.host),
         subject: subjectOf(principal),
         patterns: wish.patterns,

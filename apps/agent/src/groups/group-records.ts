@@ -36,6 +36,8 @@ export interface StoredCursor {
   readonly skippedBefore: number;
   /** The epoch of the last reset, or the first one. */
   readonly resetEpoch: number;
+  /** The name of the log that the last owner writes its results to. */
+  readonly outputLog?: string | undefined;
 }
 
 /**
@@ -89,6 +91,7 @@ const cursorRecord = z.looseObject({
   skipped: z.number().default(0),
   skippedBefore: z.number().default(0),
   resetEpoch: z.number().default(0),
+  outputLog: z.string().optional(),
 });
 /** For each log its epoch, its cursor, and the number of skipped records. */
 const latestRecord = z.record(z.string(), z.tuple([z.number(), z.number(), z.number()]));

@@ -34,6 +34,7 @@ export interface MemberReport {
   readonly held: readonly HeldReport[];
   /** The member stops: it gives its logs up, and gets no others. */
   readonly isLeaving: boolean;
+  readonly outputLog?: string | undefined;
   /** Only for display. */
   readonly host: string;
   readonly subject: string;
@@ -203,6 +204,7 @@ export class Group {
       this.#change(log, {
         ...stored,
         owner: to,
+        outputLog: this.#members.get(to)!.report?.outputLog,
         epoch: stored.epoch + 1,
         cursor,
         // Without a stored cursor, nothing was skipped: the group begins there.

@@ -223,7 +223,7 @@ class Replay {
   async #sync(held: readonly groupsV1.HeldLog[], isLeaving = false): Promise<groupsV1.AssignedLog | undefined> {
     const member = groupsV1.GroupMember.fromPartial({
       ...{ group: this.#group, memberId: this.#memberId, logs: [this.#init.from], held: [...held] },
-      ...{ isLeaving, host: 'console' },
+      ...{ isLeaving, host: 'console', outputLog: this.#init.to },
     });
     const { members } = await this.#with.groupsService.sync({ members: [member] }, this.#context);
     const [state] = members;

@@ -12,6 +12,11 @@ export interface GroupToRestore {
    * again. A cursor without this epoch does not move to the last result of `transform`.
    */
   readonly resetEpochs?: ReadonlyMap<string, number>;
+  /**
+   * The name of the log with the results for each input, as the members have named it. Source
+   * headers in other logs are ignored, because any producer can write one.
+   */
+  readonly outputs?: ReadonlyMap<string, string>;
 }
 
 /** A log that may have results of `transform`. */
@@ -30,7 +35,7 @@ interface LastResult extends ResultSource {
   readonly output: Output;
 }
 
-/** Any producer can write a source header. A false one must not use up the epochs of a cursor. */
+/** A false source header in an output must not use up the epochs of a cursor. */
 const epochsAheadMax = 1_000_000;
 
 /**
@@ -41,6 +46,7 @@ const epochsAheadMax = 1_000_000;
 export class RestoredCursors {
   /** Where a group does not continue with exactly one result for each record. */
   readonly warnings: string[] = [];
+  readonly #groups: ReadonlyMap<string, GroupToRestore>;
   /** By the name of the group, then by the former id of the input log. */
   readonly #lastResults: ReadonlyMap<string, Map<string, LastResult>>;
   /** The lowest cursor of all groups, by the former id of the log. */
@@ -49,6 +55,7 @@ export class RestoredCursors {
   readonly #repeated: Set<string> = new Set();
 
   constructor(groups: readonly GroupToRestore[]) {
+    this.#groups = new Map(groups.map((group) => [group.name, group]));
     this.#lastResults = new Map(groups.map(({ name }) => [name, new Map()]));
     for (const { cursors } of groups) {
       for (const [log, cursor] of cursors) this.#lowest.set(log, Math.min(cursor, this.#lowest.get(log) ?? cursor));
@@ -80,7 +87,8 @@ export class RestoredCursors {
       if (cursor === undefined) continue;
       // `default` keeps its id. Its former results must not count in the next restore.
       const epoch = Math.min(Math.max(first.epoch, (result?.epoch ?? 0) + 1), first.epoch + epochsAheadMax);
-      cursors.set(log, { ...first, epoch, resetEpoch: epoch, cursor: Math.min(cursor, input.nextOffset) });
+      const outputLog = group.outputs?.get(log);
+      cursors.set(log, { ...first, outputLog, epoch, resetEpoch: epoch, cursor: Math.min(cursor, input.nextOffset) });
     }
     return cursors;
   }
@@ -93,6 +101,8 @@ export class RestoredCursors {
     const { logId, nextOffset, epoch, writer } = source;
     if (writer === undefined && nextOffset > (this.#lowest.get(logId) ?? nextOffset)) this.#warnOfRepetition(output);
     if (writer?.log !== output.name) return;
+    const expected = this.#groups.get(writer.group)?.outputs?.get(logId);
+    if (expected !== undefined && expected !== output.name) return;
     const results = this.#lastResults.get(writer.group);
     const known = results?.get(logId);
     const isLater = known === undefined || (epoch - known.epoch || nextOffset - known.nextOffset) > 0;
@@ -105,8 +115,15 @@ export class RestoredCursors {
     input: Input,
   ): number | undefined {
     const stored = group.cursors.get(logId);
-    const resetEpoch = stored === undefined ? firstCursor(group).resetEpoch : group.resetEpochs?.get(logId);
+    const lastReset = stored === undefined ? firstCursor(group).resetEpoch : group.resetEpochs?.get(logId);
+    // Without a known output, the header may be false.
+    const resetEpoch = group.outputs?.has(logId) ? lastReset : undefined;
     if (resetEpoch === undefined && nextOffset > (stored ?? 0)) this.#warnOfRepetition(output);
+    if (stored !== undefined && epoch < (resetEpoch ?? 0) && stored < Math.min(nextOffset, input.nextOffset)) {
+      this.warnings.push(
+        `the log "${output.name}" gets results for the offsets ${stored} to ${nextOffset - 1} of "${input.name}" again: the group "${group.name}" was reset, or its input was recovered`,
+      );
+    }
     if (resetEpoch === undefined || epoch < resetEpoch) return stored;
     if (nextOffset > input.nextOffset) {
       this.warnings.push(
@@ -122,7 +139,7 @@ export class RestoredCursors {
     if (this.#repeated.has(name)) return;
     this.#repeated.add(name);
     this.warnings.push(
-      `the log "${name}" may get some results of a transform twice: they come from an earlier release, or the backup lacks dead letters`,
+      `the log "${name}" may get some results of a transform twice: they come from an earlier release, are newer than the stored group, or the backup lacks dead letters`,
     );
   }
 }

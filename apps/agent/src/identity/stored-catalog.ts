@@ -74,18 +74,26 @@ function catalogOf(entries: readonly KeyValue[]): StoredCatalog {
 }
 
 function groupsIn(entries: readonly KeyValue[]): readonly GroupToRestore[] {
-  const groups = new Map<string, GroupToRestore & Record<'cursors' | 'resetEpochs', Map<string, number>>>();
+  type ByLog = Record<'cursors' | 'resetEpochs', Map<string, number>> & { outputs: Map<string, string> };
+  const groups = new Map<string, GroupToRestore & ByLog>();
   // The key of a group comes before those of its cursors.
   const scan = new CursorScan();
   for (const entry of entries) {
     const { kind, group: name } = parseGroupKey(entry.key);
     if (kind === 'group') {
-      groups.set(name, { name, createdMs: decodeGroup(entry).createdMs, cursors: new Map(), resetEpochs: new Map() });
+      groups.set(name, {
+        name,
+        createdMs: decodeGroup(entry).createdMs,
+        cursors: new Map(),
+        resetEpochs: new Map(),
+        outputs: new Map(),
+      });
     }
     const found = scan.next(entry);
     if (found === undefined) continue;
     groups.get(name)?.cursors.set(found.log, found.stored.cursor);
     groups.get(name)?.resetEpochs.set(found.log, found.stored.resetEpoch);
+    if (found.stored.outputLog !== undefined) groups.get(name)?.outputs.set(found.log, found.stored.outputLog);
   }
   return [...groups.values()];
 }

@@ -8,12 +8,15 @@ const usual = {
   mayLackResults: false,
   cursors: new Map([['in', 5]]),
   resetEpochs: new Map([['in', 20]]),
+  outputs: new Map([['in', 'out']]),
 };
 
 it.each<[string, Partial<typeof usual>, number, string?]>([
   ['moves to the last result', {}, 7],
   ['begins at the last result', { cursors: new Map() }, 7],
-  ['stays after a reset', { resetEpochs: new Map([['in', 21]]) }, 5],
+  ['stays after a reset', { resetEpochs: new Map([['in', 21]]) }, 5, 'offsets 5 to 6'],
+  ['stays for a header outside its output', { outputs: new Map([['in', 'other']]) }, 5],
+  ['stays if its output is unknown', { outputs: new Map() }, 5, 'twice'],
   ['stays if resets are unknown', { resetEpochs: new Map() }, 5, 'twice'],
   ['stays for a result of an earlier release', { header: sourceHeaderOf('in', 7, 20) }, 5, 'twice'],
   ['stays for another group', { header: sourceHeaderOf('in', 7, 20, { ...writer, group: 'audit' }) }, 5],

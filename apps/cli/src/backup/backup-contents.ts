@@ -37,6 +37,8 @@ export interface BackedUpGroup {
    * of `transform`. Earlier releases did not store it.
    */
   readonly resetEpochs?: Readonly<Record<string, number>>;
+  /** The name of the log with the results of `transform`, by the id of each input. */
+  readonly outputs?: Readonly<Record<string, string>>;
 }
 
 /** What the backup of a cluster has, as of its last run. */

@@ -70,7 +70,7 @@ export async function updateBackup(
   const answerTo = <T>(request: Promise<T>): Promise<T> => untilAborted(request, signal);
   const before = await openContents(dir, options);
   // Before the records, so that the backup has all records that the groups have processed.
-  const groups = [...(await answerTo(groupsOf(client)))];
+  let groups = await answerTo(groupsOf(client));
   const listed = await answerTo(logsOf(client));
   const entries = earlierEntries(listed, before.logs);
   const clusterId = await askClusterId();
@@ -86,7 +86,7 @@ export async function updateBackup(
   await run.copy(listed);
   if (run.writers.size > 0) {
     await run.addInputs(withoutRenamed(await answerTo(logsOf(client)), listed, before.logs));
-    groups.push(...(await answerTo(newWriters(client, run.writers, groups))));
+    groups = withWriters(groups, await answerTo(groupsOf(client, run.writers)));
   }
   await drafts.finish();
   const { contents, failures, known } = await answerTo(entriesAfter(run.outcomes, { before, entries }, client));
@@ -95,7 +95,10 @@ export async function updateBackup(
   const withIds = (group: BackedUpGroup): BackedUpGroup => withCursorIds(group, idOf);
   const outcomes = [...run.outcomes.values()];
   const current = withoutLostDeadLetters(groups, outcomes).map(withIds);
-  const saved = failures.length === 0 ? current : withEarlierCursors(current, before.groups.map(withIds));
+  const saved =
+    failures.length === 0
+      ? current
+      : withEarlierCursors(current, before.groups.map(withIds), completeLogs(outcomes, contents));
   const kept = deniedGroups.map(({ earlier }) => withIds(earlier));
   const after = {
     clusterId: clusterId ?? before.clusterId,
@@ -184,18 +187,14 @@ function withoutRenamed(
   return second.filter(({ id, name }) => names.get(id) === name || !(taken.has(id) || taken.has(name)));
 }
 
-/** Groups that began during the run. A restore takes their cursors from their results. */
-async function newWriters(
-  { groups }: Commitlog,
-  writers: ReadonlySet<string>,
-  known: readonly BackedUpGroup[],
-): Promise<readonly BackedUpGroup[]> {
-  const names = new Set(known.map(({ name }) => name));
-  const found: BackedUpGroup[] = [];
-  for await (const { name, createTimeMs } of groups.list()) {
-    if (writers.has(name) && !names.has(name)) found.push({ name, createTimeMs, cursors: {} });
+/** Adds transforms that began during the run. A restore takes their cursors from their results. */
+function withWriters(known: readonly BackedUpGroup[], writers: readonly BackedUpGroup[]): readonly BackedUpGroup[] {
+  const groups = new Map(known.map((group) => [group.name, group]));
+  for (const { name, createTimeMs, outputs } of writers) {
+    const group: BackedUpGroup = groups.get(name) ?? { name, createTimeMs, cursors: {} };
+    groups.set(name, { ...group, outputs: { ...outputs, ...group.outputs } });
   }
-  return found;
+  return [...groups.values()];
 }
 
 /** Keeps a restore from moving a cursor past records whose dead letters were not copied. */
@@ -252,15 +251,32 @@ async function tryToRead({ name, id }: BackedUpLog, client: Commitlog): Promise<
 
 /**
  * A log that was not copied may have results or dead letters of a group. After a restore, the group
- * must process their records again.
+ * must process their records again. A transform whose own logs are complete keeps its cursor.
  */
-function withEarlierCursors(groups: readonly BackedUpGroup[], earlier: readonly BackedUpGroup[]): BackedUpGroup[] {
+function withEarlierCursors(
+  groups: readonly BackedUpGroup[],
+  earlier: readonly BackedUpGroup[],
+  complete: readonly BackedUpLog[],
+): BackedUpGroup[] {
   const cursorsOf = new Map(earlier.map(({ name, cursors }) => [name, cursors]));
+  const ids = new Set(complete.map(({ id }) => id));
+  const names = new Set(complete.map(({ name }) => name));
   return groups.map((group) => {
     const before = cursorsOf.get(group.name);
-    const cursors = Object.entries(group.cursors).map(([log, cursor]) => [log, Math.min(cursor, before?.[log] ?? 0)]);
+    const cursors = Object.entries(group.cursors).map(([log, cursor]) => {
+      const isComplete = ids.has(log) && names.has(group.outputs?.[log] ?? '');
+      return [log, isComplete ? cursor : Math.min(cursor, before?.[log] ?? 0)];
+    });
     return { ...group, cursors: Object.fromEntries(cursors) };
   });
+}
+
+/** The logs that a run has copied to their ends, together with their dead letters. */
+function completeLogs(outcomes: readonly Outcome[], contents: readonly BackedUpLog[]): readonly BackedUpLog[] {
+  const copied = new Set(outcomes.filter(({ error }) => error === undefined).map(({ log }) => log.id));
+  const failed = [...outcomes.map(({ log }) => log), ...contents].filter(({ id }) => !copied.has(id));
+  const withoutDeadLetters = new Set(failed.map(({ deadLettersOf }) => deadLettersOf));
+  return contents.filter(({ id }) => copied.has(id) && !withoutDeadLetters.has(id));
 }
 
 /** `default` first. */
@@ -279,10 +295,11 @@ async function logsOf(client: Commitlog): Promise<readonly LogDescription[]> {
   return [...found.values()].sort((one, other) => Number(other.name === 'default') - Number(one.name === 'default'));
 }
 
-async function groupsOf({ groups }: Commitlog): Promise<readonly BackedUpGroup[]> {
+async function groupsOf({ groups }: Commitlog, only?: ReadonlySet<string>): Promise<readonly BackedUpGroup[]> {
   const found: BackedUpGroup[] = [];
   try {
     for await (const { name, createTimeMs } of groups.list()) {
+      if (only?.has(name) === false) continue;
       const described = await groups.describe(name).catch((error: CommitlogError) => {
         // It was deleted a moment ago.
         if (error.code === 'GROUP_NOT_FOUND') return { logs: [] };
@@ -292,7 +309,16 @@ async function groupsOf({ groups }: Commitlog): Promise<readonly BackedUpGroup[]
       const epochs = described.logs.flatMap(({ logId, resetEpoch }) =>
         resetEpoch === undefined ? [] : [[logId, resetEpoch]],
       );
-      found.push({ name, createTimeMs, cursors, resetEpochs: Object.fromEntries(epochs) });
+      const outputs = described.logs.flatMap(({ logId, outputLog }) =>
+        outputLog === undefined ? [] : [[logId, outputLog]],
+      );
+      found.push({
+        name,
+        createTimeMs,
+        cursors,
+        resetEpochs: Object.fromEntries(epochs),
+        outputs: Object.fromEntries(outputs),
+      });
     }
   } catch (error) {
     // A cluster of an earlier release has no groups.

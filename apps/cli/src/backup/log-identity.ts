@@ -101,7 +101,12 @@ export function withSourceIds(
 
 /** Makes the cursors of a group refer to the entries of their logs. */
 export function withCursorIds(group: BackedUpGroup, idOf: (id: string) => string): BackedUpGroup {
-  const withIds = (byLog: BackedUpGroup['cursors'] = {}): BackedUpGroup['cursors'] =>
+  const withIds = <T>(byLog: Readonly<Record<string, T>> = {}): Record<string, T> =>
     Object.fromEntries(Object.entries(byLog).map(([id, value]) => [idOf(id), value]));
-  return { ...group, cursors: withIds(group.cursors), resetEpochs: withIds(group.resetEpochs) };
+  return {
+    ...group,
+    cursors: withIds(group.cursors),
+    resetEpochs: withIds(group.resetEpochs),
+    outputs: withIds(group.outputs),
+  };
 }

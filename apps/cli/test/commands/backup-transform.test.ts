@@ -1,5 +1,6 @@
 import { join } from 'node:path';
-import { text } from '@commitlog/client';
+import { CommitlogError, text } from '@commitlog/client';
+import { sourceHeaderOf } from '@commitlog/record';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { BackupLog } from '../../src/backup/backup-log.js';
 import { scratch, typed } from '../command-line.js';
@@ -47,4 +48,33 @@ it('a chain of transforms that runs during a backup has one result for each reco
   const restored = await startedAt(join(dir, 'new'));
   await pass(restored, 'after');
   for (const name of ['a', 'b', 'c']) expect(await valuesOf(restored, name)).toEqual(['before', 'during', 'after']);
+});
+
+it('keeps a cursor despite a false source header, a reset in place and a stopped log', async () => {
+  const { dir } = await scratch();
+  const old = await startedAt(join(dir, 'old'), { bootstrap: true });
+  const [input, stopped] = await Promise.all(['a', 'stopped', 'b', 'c'].map((name) => old.client.logs.create(name)));
+  const run = (line: string) => typed(line.split(' '), { cwd: dir, environment: old.environment });
+  await pass(old, 'before');
+  // As the recovery of a log does.
+  await old.client.groups.reset('from-b', { to: 'end' });
+  for (const name of ['a', 'stopped']) await old.client.log(name).append('waiting');
+  const header = sourceHeaderOf(input!.id, 2, 2 ** 32 - 1, { group: 'from-a', log: 'default' });
+  await old.client.append('no result', { headers: [header] });
+  // oxlint-disable-next-line typescript/unbound-method -- it is called with its object below
+  const { update } = BackupLog.prototype;
+  const spy = vi.spyOn(BackupLog.prototype, 'update').mockImplementation(async function (
+    this: BackupLog,
+    log,
+    options,
+  ) {
+    if (options.logId === stopped!.id) throw new CommitlogError('UNAVAILABLE', 'no leader');
+    return await update.call(this, log, options);
+  });
+  onTestFinished(() => spy.mockRestore());
+  expect(await run('backup backup')).toMatchObject({ status: 3 });
+  expect(await run('restore backup new --node-id n1')).toMatchObject({ status: 0, err: '' });
+  const restored = await startedAt(join(dir, 'new'));
+  await pass(restored, 'after');
+  expect(await valuesOf(restored, 'c')).toEqual(['before', 'waiting', 'after']);
 });

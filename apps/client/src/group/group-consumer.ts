@@ -93,13 +93,15 @@ export class GroupConsumer<T> implements Consumer<T> {
       requireTarget(target, this.#settings);
       requireHandler(handler);
     };
-    return this.#start('transform', check, (worker, attempts) => {
+    const processorOf: ProcessorOf = (worker, attempts) => {
       const init = { codec, handler, outputCodec: target.codec };
       const output = new GroupOutput({ group, log: target.to, logId: target.toId }, worker, {
         ...{ world, fail: this.#fail, onError: (error) => this.#tell('error', error) },
       });
       return new TransformProcessor(init, worker, { attempts, output, clock: world.clock, fail: this.#fail });
-    });
+    };
+    // The target is not checked yet.
+    return this.#start('transform', check, processorOf, target?.to);
   }
 
   [Symbol.asyncIterator](): AsyncIterator<ConsumedRecord<T>, undefined> {
@@ -169,14 +171,14 @@ export class GroupConsumer<T> implements Consumer<T> {
    * @param how the name of the method, for messages
    * @param check throws if its arguments are invalid
    */
-  #start(how: string, check: () => void, processorOf: ProcessorOf): Promise<void> {
-    const ended = this.#runUntilClosed(how, check, processorOf);
+  #start(how: string, check: () => void, processorOf: ProcessorOf, outputLog?: string): Promise<void> {
+    const ended = this.#runUntilClosed(how, check, processorOf, outputLog);
     // Avoid an unhandled rejection when the caller does not await this promise.
     ended.catch(() => {});
     return ended;
   }
 
-  async #runUntilClosed(how: string, check: () => void, processorOf: ProcessorOf): Promise<void> {
+  async #runUntilClosed(how: string, check: () => void, processorOf: ProcessorOf, outputLog?: string): Promise<void> {
     check();
     const { group, logs, from, readsDeadLetters: matchesDeadLetters, concurrency, isByKey } = this.#settings;
     if (this.#closing !== undefined) throw closed('the consumer');
@@ -187,7 +189,7 @@ export class GroupConsumer<T> implements Consumer<T> {
     const attempts = this.#attempts();
     const { world, syncs } = this.#with;
     this.#member = new Member(
-      { id: this.memberId, group, logs, from, matchesDeadLetters },
+      { id: this.memberId, group, logs, from, matchesDeadLetters, outputLog },
       {
         ...{ world, syncs, begin: (assigned) => this.#begin(assigned, (worker) => processorOf(worker, attempts)) },
         onSynced: () => {

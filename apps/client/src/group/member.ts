@@ -30,6 +30,8 @@ export interface MemberInit {
   readonly logs: readonly string[];
   readonly from: groupsV1.GroupMember['from'];
   readonly matchesDeadLetters: boolean;
+  /** The log that `transform` writes to. */
+  readonly outputLog?: string | undefined;
 }
 
 export interface MemberComponents {
@@ -97,7 +99,7 @@ export class Member implements SyncedMember {
 
   /** The state of this member for the next call. */
   request(): groupsV1.GroupMember {
-    const { id: memberId, group, logs, from, matchesDeadLetters } = this.#init;
+    const { id: memberId, group, logs, from, matchesDeadLetters, outputLog } = this.#init;
     const held = [...this.#held.values()].map((holding) => {
       const { assigned, work, phase, next, savedCursor } = holding;
       holding.isReleaseSent = phase === 'released';
@@ -112,7 +114,7 @@ export class Member implements SyncedMember {
     });
     this.#isLeavingSent = this.#isLeaving;
     return {
-      ...{ group, memberId, logs: [...logs], from, held, matchesDeadLetters },
+      ...{ group, memberId, logs: [...logs], from, held, matchesDeadLetters, outputLog },
       ...{ isLeaving: this.#isLeaving, host: this.#with.world.host },
     };
   }

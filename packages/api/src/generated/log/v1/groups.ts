@@ -49,6 +49,8 @@ export interface GroupMember {
   host: string;
   /** Patterns match the dead-letter logs instead of all others. Full names match any log. */
   matchesDeadLetters: boolean;
+  /** The log that the member writes its results to. A restore looks for them only there. */
+  outputLog?: string | undefined;
 }
 
 export interface HeldLog {
@@ -252,7 +254,11 @@ export interface GroupLog {
   /** Number of records that retention removed before the group has processed them. */
   skipped: bigint;
   /** As in AssignedLog. Absent from servers of earlier releases. */
-  resetEpoch?: number | undefined;
+  resetEpoch?:
+    | number
+    | undefined;
+  /** As in GroupMember, of the last member that got the log. */
+  outputLog?: string | undefined;
 }
 
 export interface ResetGroupRequest {
@@ -369,6 +375,7 @@ function createBaseGroupMember(): GroupMember {
     isLeaving: false,
     host: "",
     matchesDeadLetters: false,
+    outputLog: undefined,
   };
 }
 
@@ -414,6 +421,9 @@ export const GroupMember: MessageFns<GroupMember> = {
     }
     if (message.matchesDeadLetters !== false) {
       writer.uint32(184).bool(message.matchesDeadLetters);
+    }
+    if (message.outputLog !== undefined) {
+      writer.uint32(194).string(message.outputLog);
     }
     return writer;
   },
@@ -519,6 +529,14 @@ export const GroupMember: MessageFns<GroupMember> = {
             message.matchesDeadLetters = reader.bool();
             continue;
           }
+          case 24: {
+            if (tag !== 194) {
+              break;
+            }
+
+            message.outputLog = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -569,6 +587,7 @@ export const GroupMember: MessageFns<GroupMember> = {
     message.isLeaving = object.isLeaving ?? false;
     message.host = object.host ?? "";
     message.matchesDeadLetters = object.matchesDeadLetters ?? false;
+    message.outputLog = object.outputLog ?? undefined;
     return message;
   },
 };
@@ -1887,6 +1906,7 @@ function createBaseGroupLog(): GroupLog {
     lagMs: undefined,
     skipped: 0n,
     resetEpoch: undefined,
+    outputLog: undefined,
   };
 }
 
@@ -1933,6 +1953,9 @@ export const GroupLog: MessageFns<GroupLog> = {
     }
     if (message.resetEpoch !== undefined) {
       writer.uint32(144).uint32(message.resetEpoch);
+    }
+    if (message.outputLog !== undefined) {
+      writer.uint32(154).string(message.outputLog);
     }
     return writer;
   },
@@ -2022,6 +2045,14 @@ export const GroupLog: MessageFns<GroupLog> = {
             message.resetEpoch = reader.uint32();
             continue;
           }
+          case 19: {
+            if (tag !== 154) {
+              break;
+            }
+
+            message.outputLog = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2050,6 +2081,7 @@ export const GroupLog: MessageFns<GroupLog> = {
     message.lagMs = (object.lagMs !== undefined && object.lagMs !== null) ? BigInt(object.lagMs) : undefined;
     message.skipped = (object.skipped !== undefined && object.skipped !== null) ? BigInt(object.skipped) : 0n;
     message.resetEpoch = object.resetEpoch ?? undefined;
+    message.outputLog = object.outputLog ?? undefined;
     return message;
   },
 };
