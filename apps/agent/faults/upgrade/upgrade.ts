@@ -7,6 +7,7 @@ import { type Judgement, judge } from '../judge.js';
 import { Load } from '../load.js';
 import { isCaughtUp } from '../stage.js';
 import { until } from '../until.js';
+import { NamedLogs } from './named-logs.js';
 import { currentRelease, programOf, runnableRelease } from './release.js';
 import { SdkClient } from './sdk-client.js';
 import { requireProducersKnown, requireSound, requireWhole, type WrittenData, writeData } from './written-data.js';
@@ -48,6 +49,8 @@ async function underLoad(
   written: WrittenData,
   say: (step: string) => void,
 ): Promise<Omit<UpgradeResult, 'from'>> {
+  const named = (await statusOf(cluster)).store && new NamedLogs(cluster, release);
+  await named?.write();
   const load = await Load.start(cluster, { writers: 4, recordsPerBatch: 10 });
   const clients = [
     await SdkClient.start('the old SDK', release, cluster, load.history),
@@ -61,6 +64,7 @@ async function underLoad(
   const [first, ...others] = [...cluster.nodes.filter((node) => node !== leader), leader];
   say(`${first!.name} runs this release, and goes back`);
   await replace(cluster, first!, currentRelease, written);
+  await named?.useMixed();
   await replace(cluster, first!, release, written);
   for (const node of [first!, ...others]) {
     say(`${node.name} runs this release`);
@@ -90,6 +94,7 @@ async function underLoad(
   await load.stop();
   await load.collect();
   const judgement = judge(load.history);
+  await named?.requireWhole();
   say('the log has no work, and sleeps');
   await requireSleep(cluster);
   const errors = clients.flatMap((client) => client.errors);
