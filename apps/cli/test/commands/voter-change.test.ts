@@ -13,8 +13,9 @@ async function sentenceWith(n2: Partial<adminV1.Member>, isChanging: boolean): P
     adminV1.Member.fromPartial({ role: Role.VOTER, health: Health.ALIVE, ...member }),
   );
   const cluster = adminV1.GetClusterStatusResponse.fromPartial({ targetVoters: 3, isChanging });
+  const client = { getClusterStatus: async ({ nodeId }: adminV1.GetClusterStatusRequest) => ({ ...cluster, nodeId }) };
   const spies = [
-    vi.spyOn(Admin.prototype, 'informed').mockResolvedValue([cluster, { members }, undefined]),
+    vi.spyOn(Admin.prototype, 'informed').mockResolvedValue([cluster, { members }, undefined, client]),
     vi.spyOn(Admin.prototype, 'one').mockResolvedValue(undefined),
   ];
   onTestFinished(() => {
