@@ -7,7 +7,7 @@
 const mebibyte = 2 ** 20;
 
 /** In bytes, as the store counts them. */
-export const budgets = {
+export const budgets: Readonly<Record<'logs' | 'deletedLogs' | 'groups' | 'reserve', number>> = {
   /** 20,000 logs with the longest names and five replicas. */
   logs: 96 * mebibyte,
   /** 100,000 small logs with names of 100 characters. */
@@ -19,7 +19,7 @@ export const budgets = {
    * records of nodes, and sessions.
    */
   reserve: 192 * mebibyte,
-} as const;
+};
 
 /** Maximum size of the store. The value of its leader applies to all nodes. */
 export const storeBytesMax: number = Object.values(budgets).reduce((sum, bytes) => sum + bytes);
