@@ -13,6 +13,7 @@ import type { Wakeup } from '../cluster/wakeup.js';
 import type { ForwardedCall, Forwarding } from '../peers/forwarding.js';
 import { type Follower, isReplaced, PendingAnswers } from '../peers/pending-answers.js';
 import { withCatalog } from '../service/catalog-errors.js';
+import { memberOf } from './catalog-records.js';
 import type { Catalog, CatalogEntry, CatalogLog, CatalogReplica } from './catalog-types.js';
 import type { LogChanges } from './log-changes.js';
 import { missingLog } from './missing-log.js';
@@ -392,13 +393,17 @@ export class LogRouter {
     const { log, replicas } = entry;
     // If a replica cannot be opened, this node logs the reason, and the others answer.
     const replica = log.state === 'created' ? undefined : await logs.replicas.replicaOf(log).catch(() => undefined);
-    return { log, replica: replica && isFenced(replica, entry) ? undefined : replica, nodes: this.#othersOf(replicas) };
+    const isServing = replica !== undefined && !isFenced(replica, entry) && !isLearning(replica, entry);
+    return { log, replica: isServing ? replica : undefined, nodes: this.#othersOf(replicas) };
   }
 
-  /** The other nodes that store a log. */
+  /** The other nodes that store a log. Those that still copy it count only if no other is up. */
   #othersOf(replicas: readonly CatalogReplica[]): readonly string[] {
-    const stored = replicas.filter(({ state }) => state === 'wanted' || state === 'leaving');
-    return stored.map(({ node }) => node).filter((node) => node !== this.#with.self);
+    const { self, isDown } = this.#with;
+    const stored = replicas.filter(({ state, node }) => (state === 'wanted' || state === 'leaving') && node !== self);
+    const voting = stored.filter(({ isJoining }) => !isJoining);
+    const hasVoter = voting.length === stored.length || voting.some(({ node }) => !isDown(node));
+    return (hasVoter ? voting : stored).map(({ node }) => node);
   }
 
   /** The leader, if this node knows it; otherwise a node that may know it. */
@@ -447,6 +452,12 @@ function isOnTheMove({ log, replica }: LocatedLog): boolean {
 function isFenced({ member }: ServedLog, { log, carrier }: CatalogEntry): boolean {
   const owner = carrier ?? log;
   return owner.recovery !== undefined && member.id !== owner.group && member.id !== log.group;
+}
+
+/** Whether a new replica still copies its log. Without a quorum it stays empty, unlike the log. */
+function isLearning({ member }: ServedLog, { replicas }: CatalogEntry): boolean {
+  const isJoining = replicas.some((replica) => replica.isJoining && memberOf(replica) === member.self);
+  return isJoining && !member.status.configuration.configuration.voters.includes(member.self);
 }
 
 function unstored(name: string): ApiError {

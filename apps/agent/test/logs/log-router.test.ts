@@ -211,3 +211,23 @@ it('does not use a replica whose Raft group a recovery has ended', async () => {
   catalog.find = async () => ({ ...entry, log: { ...entry.log, group: 'new', recovery: 'plan' } });
   expect((await router.locate('orders', context)).replica).toBeUndefined();
 });
+
+it('sends requests to a survivor, and not to new replicas that are still empty', async () => {
+  const catalog = new MemoryCatalog(['n1']);
+  const { log } = await catalog.activate((await catalog.create('orders', {})).id);
+  const replicas = ['n1', 'n2', 'n3'].map(
+    (node) => ({ log: log.id, id: 'r', node, state: 'wanted', isJoining: node !== 'n3' }) as const,
+  );
+  catalog.find = async () => ({ log, replicas });
+  const voters: string[] = [];
+  const replica = {
+    metadata: '',
+    member: { self: 'n1@r', status: { configuration: { configuration: { voters } } } },
+  } as unknown as ServedLog;
+  const { router } = routerOf(catalog, replica);
+  expect(await router.locate('orders', context)).toMatchObject({ replica: undefined, nodes: ['n3'] });
+
+  // The catalog learns later that the replica votes.
+  voters.push('n1@r');
+  expect((await router.locate('orders', context)).replica).toBe(replica);
+});
