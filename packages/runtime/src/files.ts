@@ -67,6 +67,9 @@ export interface Files {
    */
   freeBytes?(directory: string): Promise<number>;
 
+  /** Returns how full the file system of `directory` is, for operators. */
+  space?(directory: string): Promise<DiskSpace>;
+
   /**
    * Returns a text that changes whenever a file is changed or replaced. It costs much less than
    * reading the file.
@@ -196,4 +199,10 @@ export class LockedError extends Error {
 /** Whether `error` is a file-system error with one of these POSIX names. */
 export function hasErrorCode(error: unknown, ...codes: readonly string[]): boolean {
   return error instanceof Error && 'code' in error && codes.includes(String(error.code));
+}
+
+/** The space of a file system, as `df` reports it. */
+export interface DiskSpace {
+  readonly usedBytes: number;
+  readonly freeBytes: number;
 }

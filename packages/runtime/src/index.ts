@@ -10,6 +10,7 @@ export { BufferPool } from './buffer-pool.js';
 export { type Clock, sleep, type Timer } from './clock.js';
 export { createFile, type FileReplacement, replaceFile, type StagedFile, stageFile } from './file-replacement.js';
 export {
+  type DiskSpace,
   directBlockBytes,
   type FileAccess,
   type Files,

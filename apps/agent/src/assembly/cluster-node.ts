@@ -39,6 +39,7 @@ import { membershipService } from '../grpc/membership-service.js';
 import { inspectionService, replicasService } from '../grpc/replicas-service.js';
 import { requestService } from '../grpc/request-service.js';
 import { ClusterStreams } from '../http/cluster-streams.js';
+import { DiskGauge } from '../observability/disk-gauge.js';
 import type { LogSample } from '../observability/log-activity.js';
 import { Departure } from './departure.js';
 import { batchBytesMaxUnder, foundingState, reconcilerInit } from './group-settings.js';
@@ -153,6 +154,7 @@ export class ClusterNode implements ClientServices {
         ...{ clusterId, log, nodeId, version, removals, wakeup, gossipKeys, upgrade: this.#upgrade },
         catchUp: logs.catchUp,
         alarms: components.alarms,
+        disk: new DiskGauge(configuration['data-dir'], components),
         statusOf: (node: string, context: CallContext) => this.statusOf(node, context),
         system: () => system.opened,
         logs: namedLogs,

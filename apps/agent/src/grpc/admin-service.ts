@@ -28,6 +28,7 @@ import type { MemberStatus } from '@commitlog/membership';
 import { isJoint, nodeOf, storageOf } from '@commitlog/raft';
 import type { ServedLog } from '@commitlog/replicated-log';
 import type { Wakeup } from '@commitlog/runtime';
+import type { DiskGauge } from '../observability/disk-gauge.js';
 import type { ClusterView } from './cluster-view.js';
 import { callOf, guarded } from './listener.js';
 
@@ -52,6 +53,7 @@ export interface AdminServiceComponents {
   readonly upgrade: Pick<ProtocolUpgrade, 'heldBackBy'>;
   readonly catchUp: Pick<CatchUp, 'isDone'>;
   readonly alarms: Pick<Alarms, 'current'>;
+  readonly disk: Pick<DiskGauge, 'measure'>;
   /** Asks another node, for a client whose permission this node has checked. */
   readonly statusOf: (node: string, context: CallContext) => Promise<adminV1.GetClusterStatusResponse>;
 }
@@ -79,17 +81,21 @@ export class AdminService implements Handlers<Definition> {
     this.#with = components;
   }
 
-  getClusterStatus(
+  async getClusterStatus(
     { nodeId }: adminV1.GetClusterStatusRequest,
     context: CallContext,
-  ): adminV1.GetClusterStatusResponse | Promise<adminV1.GetClusterStatusResponse> {
-    const { nodeId: self, statusOf, view } = this.#with;
-    if (!nodeId || nodeId === self) return this.ownStatus();
-    // The other node names the leader's address inside the nodes' network.
-    return statusOf(nodeId, context).then((status) => ({
-      ...status,
-      leaderAddress: view.addressOf(status.leaderId) ?? '',
-    }));
+  ): Promise<adminV1.GetClusterStatusResponse> {
+    const { nodeId: self, statusOf, view, disk } = this.#with;
+    if (nodeId && nodeId !== self) {
+      const status = await statusOf(nodeId, context);
+      // The other node names the leader's address inside the nodes' network.
+      return { ...status, leaderAddress: view.addressOf(status.leaderId) ?? '' };
+    }
+    const space = await disk.measure();
+    return {
+      ...this.ownStatus(),
+      ...(space && { diskUsedBytes: BigInt(space.usedBytes), diskFreeBytes: BigInt(space.freeBytes) }),
+    };
   }
 
   /** The cluster as this node sees it. */

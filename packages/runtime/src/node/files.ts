@@ -2,7 +2,7 @@ import fs from 'node:fs';
 import { lstat, mkdir, open, readdir, readlink, realpath, rename, rmdir, stat, statfs, unlink } from 'node:fs/promises';
 import { basename, dirname, isAbsolute, resolve } from 'node:path';
 import { promisify } from 'node:util';
-import { type FileAccess, type Files, hasErrorCode, type OpenFile, type OpenMode } from '../files.js';
+import { type DiskSpace, type FileAccess, type Files, hasErrorCode, type OpenFile, type OpenMode } from '../files.js';
 import { openDirect, writeDirect } from './direct-io.js';
 import { lockDirectory, requireUnlocked } from './lock.js';
 
@@ -18,7 +18,8 @@ export const nodeFiles: Files = {
   remove: unlink,
   removeDirectory: rmdir,
   syncDirectory,
-  freeBytes,
+  freeBytes: async (directory) => (await space(directory)).freeBytes,
+  space,
   versionOf,
   lock: lockDirectory,
   requireUnlocked,
@@ -290,7 +291,7 @@ async function versionOf(path: string): Promise<string | undefined> {
   return Date.now() - ctimeMs < timeStepMs ? undefined : `${dev} ${ino} ${size} ${mtimeMs} ${ctimeMs}`;
 }
 
-async function freeBytes(directory: string): Promise<number> {
-  const { bavail: blocks, bsize: blockBytes } = await statfs(directory);
-  return blocks * blockBytes;
+async function space(directory: string): Promise<DiskSpace> {
+  const { blocks, bfree, bavail, bsize: blockBytes } = await statfs(directory);
+  return { usedBytes: (blocks - bfree) * blockBytes, freeBytes: bavail * blockBytes };
 }

@@ -104,6 +104,15 @@ export interface GetClusterStatusResponse {
   unavailableReplicas: number;
   /** What an operator must know about this node. */
   alarms: Alarm[];
+  /**
+   * Bytes in use on the file system of this node's data directory, also by other programs. This
+   * field and the next are absent if the disk does not answer in time.
+   */
+  diskUsedBytes?:
+    | bigint
+    | undefined;
+  /** Bytes that this node can still write there. */
+  diskFreeBytes?: bigint | undefined;
 }
 
 export interface Alarm {
@@ -428,6 +437,8 @@ function createBaseGetClusterStatusResponse(): GetClusterStatusResponse {
     isCatchingUp: false,
     unavailableReplicas: 0,
     alarms: [],
+    diskUsedBytes: undefined,
+    diskFreeBytes: undefined,
   };
 }
 
@@ -498,6 +509,18 @@ export const GetClusterStatusResponse: MessageFns<GetClusterStatusResponse> = {
     }
     for (const v of message.alarms) {
       Alarm.encode(v!, writer.uint32(162).fork()).join();
+    }
+    if (message.diskUsedBytes !== undefined) {
+      if (BigInt.asUintN(64, message.diskUsedBytes) !== message.diskUsedBytes) {
+        throw new globalThis.Error("value provided for field message.diskUsedBytes of type uint64 too large");
+      }
+      writer.uint32(168).uint64(message.diskUsedBytes);
+    }
+    if (message.diskFreeBytes !== undefined) {
+      if (BigInt.asUintN(64, message.diskFreeBytes) !== message.diskFreeBytes) {
+        throw new globalThis.Error("value provided for field message.diskFreeBytes of type uint64 too large");
+      }
+      writer.uint32(176).uint64(message.diskFreeBytes);
     }
     return writer;
   },
@@ -675,6 +698,22 @@ export const GetClusterStatusResponse: MessageFns<GetClusterStatusResponse> = {
             message.alarms.push(Alarm.decode(reader, reader.uint32()));
             continue;
           }
+          case 21: {
+            if (tag !== 168) {
+              break;
+            }
+
+            message.diskUsedBytes = reader.uint64() as bigint;
+            continue;
+          }
+          case 22: {
+            if (tag !== 176) {
+              break;
+            }
+
+            message.diskFreeBytes = reader.uint64() as bigint;
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -716,6 +755,12 @@ export const GetClusterStatusResponse: MessageFns<GetClusterStatusResponse> = {
     message.isCatchingUp = object.isCatchingUp ?? false;
     message.unavailableReplicas = object.unavailableReplicas ?? 0;
     message.alarms = object.alarms?.map((e) => Alarm.fromPartial(e)) || [];
+    message.diskUsedBytes = (object.diskUsedBytes !== undefined && object.diskUsedBytes !== null)
+      ? BigInt(object.diskUsedBytes)
+      : undefined;
+    message.diskFreeBytes = (object.diskFreeBytes !== undefined && object.diskFreeBytes !== null)
+      ? BigInt(object.diskFreeBytes)
+      : undefined;
     return message;
   },
 };
