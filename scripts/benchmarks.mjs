@@ -36,6 +36,12 @@ export const benchmarks = {
     main: 'apps/agent/bench/peers/main.ts',
     builds: ['prepare'],
   },
+  pipeline: {
+    measures: 'keyed records through a partitioned log to a group, compared with Kafka',
+    minutes: 15,
+    main: 'apps/agent/bench/pipeline/main.ts',
+    builds: ['prepare'],
+  },
   'processor-time': {
     measures: 'what an append costs the leader, each follower and the SDK',
     minutes: 1,

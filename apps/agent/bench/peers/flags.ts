@@ -17,15 +17,29 @@ export function parseFlags(args: readonly string[]): Flags {
     options: { systems: text, rounds: text, seconds: text, json: { type: 'boolean', default: false } },
   });
   return {
-    systems: values.systems === undefined ? systemNames : values.systems.split(',').map(systemName),
+    systems: values.systems === undefined ? systemNames : systemsFlag(values.systems, systemNames),
     rounds: integerFlag('--rounds', values.rounds, 1, 100) ?? 3,
     seconds: integerFlag('--seconds', values.seconds, 1, 600) ?? 5,
     json: values.json,
   };
 }
 
-function systemName(text: string): SystemName {
-  const name = systemNames.find((known) => known === text.trim());
-  if (name !== undefined) return name;
-  throw new Error(`--systems must list some of ${systemNames.join(', ')}, separated by commas, got "${text}"`);
+/** @throws Error for an unknown name */
+export function systemsFlag<Name extends string>(list: string, known: readonly Name[]): Name[] {
+  const names = list.split(',').map((text) => {
+    const name = known.find((candidate) => candidate === text.trim());
+    if (name !== undefined) return name;
+    throw new Error(`--systems must list some of ${known.join(', ')}, separated by commas, got "${text}"`);
+  });
+  return [...new Set(names)];
+}
+
+/** Parses the flags of this process. An invalid flag ends it. */
+export function readFlags<T>(parse: (args: readonly string[]) => T, usage: string): T {
+  try {
+    return parse(process.argv.slice(2));
+  } catch (error) {
+    console.error(`${(error as Error).message}\nusage: ${usage}`);
+    process.exit(2);
+  }
 }

@@ -5,12 +5,13 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import type { NodeProcess, ProcessCluster } from '../../faults/cluster.js';
-import { download } from './programs.js';
+import { download, isCached } from './programs.js';
 import { whenServing } from './serving.js';
 import type { Speeds, System } from './system.js';
 
 const run = promisify(execFile);
 const version = '4.1.1';
+const jars = `kafka-${version}`;
 const javaVersionMin = 17;
 const clientProgram = fileURLToPath(new URL('KafkaBench.java', import.meta.url));
 const clusterId = 'Y29tbWl0bG9nLWJlbmNoLQ';
@@ -27,25 +28,41 @@ export const kafka: System = {
     const { stdout } = await run('javac', ['-version']).catch(() => ({ stdout: '' }));
     const [, javaVersion] = /^javac (\d+)/.exec(stdout) ?? [];
     if (!(Number(javaVersion) >= javaVersionMin)) return `it needs a JDK, version ${javaVersionMin} or newer`;
-    if (!process.env.MAVEN_REPOSITORY) return 'set MAVEN_REPOSITORY to the address of a Maven repository with its jars';
+    if (!isCached(jars) && !process.env.MAVEN_REPOSITORY) {
+      return 'set MAVEN_REPOSITORY to the address of a Maven repository with its jars';
+    }
     const list = await readFile(new URL('kafka-jars.sha256', import.meta.url), 'utf8');
-    classPath = join(await download(`kafka-${version}`, list, signal), '*');
+    classPath = join(await download(jars, list, signal), '*');
     return undefined;
   },
   async measure(cluster, { warmUpMs, measuredMs }, signal) {
-    await Promise.all(cluster.nodes.map((node) => start(cluster, node, signal)));
-    await Promise.all(cluster.nodes.map((node) => whenServing(cluster, () => accepts(node))));
-    const path = `${cluster.dir}/client.properties`;
-    const servers = cluster.nodes.map((node) => cluster.addressOf(node)).join(',');
-    await writeFile(
-      path,
-      propertiesText({ 'bootstrap.servers': servers, 'security.protocol': 'SSL', ...(await tls(cluster, 'writer')) }),
-    );
-    const args = ['-cp', classPath, clientProgram, path, String(warmUpMs), String(measuredMs)];
+    await startKafka(cluster, signal);
+    const args = [...(await javaClientArgs(cluster, clientProgram)), String(warmUpMs), String(measuredMs)];
     const { stdout } = await run('java', args, { signal });
     return JSON.parse(stdout.trim().split('\n').at(-1)!) as Speeds;
   },
 };
+
+/** Starts a broker on each node, and waits until they accept connections. */
+export async function startKafka(cluster: ProcessCluster, signal: AbortSignal): Promise<void> {
+  await Promise.all(cluster.nodes.map((node) => start(cluster, node, signal)));
+  await Promise.all(cluster.nodes.map((node) => whenServing(cluster, () => accepts(node))));
+}
+
+/**
+ * The arguments of `java` for a source file that uses Kafka's client. The program gets the path of
+ * the client's properties.
+ */
+export async function javaClientArgs(
+  cluster: ProcessCluster,
+  source: string,
+  servers: readonly string[] = cluster.nodes.map((node) => cluster.addressOf(node)),
+): Promise<string[]> {
+  const path = `${cluster.dir}/client.properties`;
+  const properties = { 'bootstrap.servers': servers.join(','), 'security.protocol': 'SSL' };
+  await writeFile(path, propertiesText({ ...properties, ...(await tls(cluster, 'writer')) }));
+  return ['-cp', classPath, source, path];
+}
 
 async function start(cluster: ProcessCluster, node: NodeProcess, signal: AbortSignal): Promise<void> {
   const id = (of: NodeProcess): number => cluster.nodes.indexOf(of) + 1;
@@ -60,12 +77,16 @@ async function start(cluster: ProcessCluster, node: NodeProcess, signal: AbortSi
     'inter.broker.listener.name': 'SSL',
     'ssl.client.auth': 'required',
     'log.dirs': cluster.dataDir(node.name),
+    // These shorten only the time between cases: a group starts, and a deleted topic is removed.
+    'group.initial.rebalance.delay.ms': 0,
+    'log.segment.delete.delay.ms': 500,
     ...(await tls(cluster, node.name)),
   };
   const path = `${cluster.dir}/${node.name}.properties`;
   await writeFile(path, propertiesText(properties));
   const format = ['-cp', classPath, 'kafka.tools.StorageTool', 'format', '--cluster-id', clusterId, '--config', path];
   await run('java', format, { signal });
+  signal.throwIfAborted();
   // Flags of Kafka's own start script.
   const flags = ['-Xms1G', '-Xmx1G', '-server', '-XX:+UseG1GC', '-XX:MaxGCPauseMillis=20'];
   await cluster.run(node, ['java', ...flags, '-cp', classPath, 'kafka.Kafka', path]);

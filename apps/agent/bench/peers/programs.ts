@@ -87,10 +87,14 @@ export async function download(name: string, list: string, signal: AbortSignal):
   });
 }
 
+export function isCached(name: string): boolean {
+  return existsSync(join(cacheDirectory, name));
+}
+
 /** Fills a directory of the cache, if it does not exist. */
 async function once(name: string, what: string, fill: (directory: string) => Promise<void>): Promise<string> {
   const directory = join(cacheDirectory, name);
-  if (existsSync(directory)) return directory;
+  if (isCached(name)) return directory;
   console.error(`${what}, once, into ${directory}`);
   const draft = `${directory}.${process.pid}`;
   try {

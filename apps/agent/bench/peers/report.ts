@@ -34,3 +34,8 @@ export function ratiosOf({ commitlog, etcd, natsSync, nats, kafka }: Results) {
     readToNats: ratio(nats, ({ read }) => read.recordsPerSecond),
   };
 }
+
+/** Prints progress to standard error, with the seconds since the start. */
+export function say(line: string): void {
+  console.error(`${process.uptime().toFixed(0).padStart(4)} s  ${line}`);
+}

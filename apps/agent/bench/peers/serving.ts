@@ -21,3 +21,11 @@ export async function whenServing<T>(cluster: ProcessCluster, attempt: () => Pro
     await sleep(100);
   }
 }
+
+/** @throws Error if the work takes longer. The caller must then end it */
+export function within<T>(limitMs: number, what: string, work: Promise<T>): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const timer = setTimeout(() => reject(new Error(`${what} did not finish in ${limitMs / 1000} s`)), limitMs);
+    void work.then(resolve, reject).finally(() => clearTimeout(timer));
+  });
+}

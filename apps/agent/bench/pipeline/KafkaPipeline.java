@@ -1,0 +1,201 @@
+import com.fasterxml.jackson.databind.node.TextNode;
+import java.io.FileInputStream;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Properties;
+import java.util.Random;
+import java.util.Scanner;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.LongStream;
+import org.HdrHistogram.Histogram;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.Callback;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.errors.InvalidReplicationFactorException;
+import org.apache.kafka.common.serialization.ByteArrayDeserializer;
+import org.apache.kafka.common.serialization.ByteArraySerializer;
+
+/**
+ * The commands of driver-main.ts, with the default settings of Kafka's Java client.
+ *
+ * <pre>java -cp 'JARS/*' KafkaPipeline.java CLIENT.properties</pre>
+ */
+final class KafkaPipeline {
+  private static final int KEY_COUNT = 10_007;
+  private static final int IN_FLIGHT_MAX = 20_000;
+  private static final int BURST_MAX = 2000;
+  private static final long DRAIN_NS_MAX = 45_000_000_000L;
+  private static final byte[] NOISE = new byte[256];
+  private static final Properties SETTINGS = new Properties();
+
+  private record Window(long fromNs, long untilNs, int sampleEvery, AtomicLong records, Histogram latenciesUs) {}
+
+  private final String topic;
+  private final KafkaProducer<byte[], byte[]> producer;
+  private final KafkaConsumer<byte[], byte[]> consumer;
+  private final Thread reader = new Thread(this::read);
+  private final long[] nextOfKey = LongStream.range(0, KEY_COUNT).toArray();
+  private final AtomicLong acknowledged = new AtomicLong();
+  private final AtomicLong repeated = new AtomicLong();
+  private long sent;
+  private volatile long arrived;
+  private volatile Window window;
+  private volatile Exception failure;
+  private volatile boolean isClosing;
+  private final Callback acknowledge =
+      (metadata, error) -> {
+        if (error == null) acknowledged.incrementAndGet();
+        else failure = error;
+      };
+
+  public static void main(String[] args) throws Exception {
+    try (var file = new FileInputStream(args[0])) {
+      SETTINGS.load(file);
+    }
+    new Random().nextBytes(NOISE);
+    var admin = Admin.create(SETTINGS);
+    KafkaPipeline pipeline = null;
+    for (var input = new Scanner(System.in); input.hasNext(); ) {
+      var answer = "{}";
+      try {
+        switch (input.next()) {
+          case "open" -> pipeline = new KafkaPipeline(admin, input.next(), input.nextInt());
+          case "run" -> answer = pipeline.run(input.nextLong(), input.nextLong(), input.nextLong());
+          default -> pipeline.close(admin);
+        }
+      } catch (Exception error) {
+        answer = "{\"error\":" + new TextNode(error.toString()) + "}";
+      }
+      System.out.println(answer);
+    }
+    System.exit(0);
+  }
+
+  private KafkaPipeline(Admin admin, String topic, int partitions) throws Exception {
+    this.topic = topic;
+    create(admin, new NewTopic(topic, partitions, (short) 3).configs(Map.of("min.insync.replicas", "2")));
+    producer = new KafkaProducer<>(SETTINGS, new ByteArraySerializer(), new ByteArraySerializer());
+    producer.partitionsFor(topic);
+    var settings = (Properties) SETTINGS.clone();
+    settings.put("group.id", topic);
+    consumer = new KafkaConsumer<>(settings, new ByteArrayDeserializer(), new ByteArrayDeserializer());
+    consumer.subscribe(List.of(topic));
+    while (consumer.assignment().size() < partitions) consumer.poll(Duration.ofMillis(100));
+    for (var partition : consumer.assignment()) consumer.position(partition);
+    reader.start();
+  }
+
+  /** Tries until all three brokers have registered. */
+  private static void create(Admin admin, NewTopic topic) throws Exception {
+    while (true) {
+      try {
+        admin.createTopics(List.of(topic)).all().get();
+        return;
+      } catch (ExecutionException error) {
+        if (!(error.getCause() instanceof InvalidReplicationFactorException)) throw error;
+        Thread.sleep(100);
+      }
+    }
+  }
+
+  private String run(long rate, long leadInMs, long measuredMs) throws Exception {
+    long first = sent;
+    long startNs = System.nanoTime();
+    long fromNs = startNs + leadInMs * 1_000_000;
+    long untilNs = fromNs + measuredMs * 1_000_000;
+    window = new Window(fromNs, untilNs, rate == 0 ? 10 : 1, new AtomicLong(), new Histogram(3));
+    for (long endNs : new long[] {fromNs, untilNs}) {
+      while (System.nanoTime() < endNs) {
+        appendDue(rate, startNs, first);
+        pause(1);
+      }
+      System.out.println("{}");
+    }
+    while (Math.min(arrived, acknowledged.get()) < sent) {
+      if (System.nanoTime() > untilNs + DRAIN_NS_MAX) {
+        throw new IllegalStateException(
+            "of " + sent + " records, " + acknowledged + " were acknowledged and " + arrived + " arrived");
+      }
+      pause(10);
+    }
+    return String.format(
+        Locale.ROOT,
+        "{\"recordsPerSecond\":%d,\"p50Ms\":%.2f,\"p99Ms\":%.2f,\"repeated\":%d}",
+        Math.round(window.records.get() * 1000.0 / measuredMs),
+        window.latenciesUs.getValueAtPercentile(50) / 1000.0,
+        window.latenciesUs.getValueAtPercentile(99) / 1000.0,
+        repeated.getAndSet(0));
+  }
+
+  private void close(Admin admin) throws Exception {
+    isClosing = true;
+    reader.join();
+    consumer.close();
+    producer.close();
+    admin.deleteTopics(List.of(topic)).all().get();
+  }
+
+  private void appendDue(long rate, long startNs, long first) {
+    long due = rate == 0 ? sent + BURST_MAX : first + (System.nanoTime() - startNs) * rate / 1_000_000_000;
+    for (long end = Math.min(due, arrived + IN_FLIGHT_MAX); sent < end; sent += 1) {
+      var value = NOISE.clone();
+      long dueNs = rate == 0 ? System.nanoTime() : startNs + (sent - first) * 1_000_000_000 / rate;
+      ByteBuffer.wrap(value).putLong(dueNs).putLong(sent);
+      producer.send(new ProducerRecord<>(topic, ("k" + sent % KEY_COUNT).getBytes(), value), acknowledge);
+    }
+  }
+
+  private void read() {
+    try {
+      while (!isClosing) {
+        var records = consumer.poll(Duration.ofMillis(100));
+        if (!records.isEmpty()) handle(records, window);
+      }
+    } catch (RuntimeException error) {
+      failure = error;
+    }
+  }
+
+  private void handle(ConsumerRecords<byte[], byte[]> records, Window window) {
+    long nowNs = System.nanoTime();
+    boolean isMeasured = nowNs >= window.fromNs && nowNs < window.untilNs;
+    long count = arrived;
+    for (var record : records) {
+      var value = ByteBuffer.wrap(record.value());
+      if (!isNew(value.getLong(8))) continue;
+      count += 1;
+      if (isMeasured && count % window.sampleEvery == 0) {
+        window.latenciesUs.recordValue((nowNs - value.getLong(0)) / 1000);
+      }
+    }
+    if (isMeasured) window.records.addAndGet(count - arrived);
+    arrived = count;
+  }
+
+  /** The check of arrivals.ts. */
+  private boolean isNew(long number) {
+    int key = (int) (number % KEY_COUNT);
+    if (number < nextOfKey[key]) {
+      repeated.incrementAndGet();
+      return false;
+    }
+    if (number != nextOfKey[key]) {
+      throw new IllegalStateException("expected record " + nextOfKey[key] + " next for its key, got " + number);
+    }
+    nextOfKey[key] += KEY_COUNT;
+    return true;
+  }
+
+  private void pause(long ms) throws Exception {
+    Thread.sleep(ms);
+    if (failure != null) throw failure;
+  }
+}

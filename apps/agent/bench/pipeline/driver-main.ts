@@ -1,0 +1,171 @@
+/**
+ * The client of `pnpm bench pipeline` for Commitlog; KafkaPipeline.java does the same for Kafka.
+ * Its arguments are the URL of an SDK, and the settings of `connect` as JSON. Commands:
+ *
+ * - `open NAME PARTITIONS` creates a log, and answers when a group reads all its partitions.
+ * - `run RATE LEAD_IN_MS MEASURED_MS` answers three times: after the lead-in, after the measured
+ *   time, and with the figures when every record is acknowledged and has arrived.
+ * - `close` deletes the log.
+ */
+import { randomBytes } from 'node:crypto';
+import { createInterface } from 'node:readline';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Arrivals, keyCount } from './arrivals.js';
+import type { Delivery } from './report.js';
+
+type Batch = { readonly records: readonly { readonly value: Uint8Array }[] };
+
+/** The part of the SDK that the driver uses. */
+interface Client {
+  readonly logs: { delete(name: string): Promise<unknown> };
+  partitioned(name: string, count: number): Promise<{ append(value: Uint8Array, options: object): Promise<unknown> }>;
+  consumer(settings: object): {
+    readonly logs: readonly unknown[];
+    runBatches(handler: (batch: Batch) => void): Promise<void>;
+    close(): Promise<void>;
+  };
+  close(): Promise<void>;
+}
+
+/** Records that are appended and have not arrived. */
+const inFlightMax = 20_000;
+/** Records between two pauses, at full speed. */
+const burstMax = 2000;
+const drainMsMax = 45_000;
+const noise = randomBytes(256);
+
+const [sdkUrl, settings] = process.argv.slice(2) as [string, string];
+const sdk = (await import(sdkUrl)) as { connect(settings: unknown): Promise<Client> };
+
+/** A value starts with the time at which its record was due, and the record's number. */
+class Pipeline {
+  readonly #name: string;
+  readonly #partitions: number;
+  readonly #arrivals = new Arrivals();
+  #writer!: Client;
+  #reader!: Client;
+  #log!: Awaited<ReturnType<Client['partitioned']>>;
+  #group!: ReturnType<Client['consumer']>;
+  #sent = 0;
+  #acknowledged = 0;
+  #failure: Error | undefined;
+  #window = { fromMs: 0, untilMs: 0, sampleEvery: 1, records: 0, latenciesMs: [] as number[] };
+
+  constructor(name: string, partitions: number) {
+    this.#name = name;
+    this.#partitions = partitions;
+  }
+
+  async open(): Promise<void> {
+    this.#writer = await sdk.connect(JSON.parse(settings));
+    this.#reader = await sdk.connect(JSON.parse(settings));
+    this.#log = await this.#writer.partitioned(this.#name, this.#partitions);
+    this.#group = this.#reader.consumer({ group: this.#name, logs: `${this.#name}/*`, from: 'start' });
+    this.#group.runBatches((batch) => this.#handle(batch)).catch(this.#fail);
+    while (this.#group.logs.length < this.#partitions) await this.#pause(50);
+  }
+
+  async run(rate: number, leadInMs: number, measuredMs: number): Promise<Delivery> {
+    const [startMs, first, repeatedBefore] = [performance.now(), this.#sent, this.#arrivals.repeated];
+    const [fromMs, untilMs] = [startMs + leadInMs, startMs + leadInMs + measuredMs];
+    this.#window = { fromMs, untilMs, sampleEvery: rate === 0 ? 10 : 1, records: 0, latenciesMs: [] };
+    for (const endMs of [fromMs, untilMs]) {
+      while (performance.now() < endMs) {
+        this.#appendDue(rate, startMs, first);
+        await this.#pause(1);
+      }
+      answer({});
+    }
+    while (Math.min(this.#arrivals.count, this.#acknowledged) < this.#sent) {
+      if (performance.now() > untilMs + drainMsMax) {
+        throw new Error(
+          `of ${this.#sent} records, ${this.#acknowledged} were acknowledged and ${this.#arrivals.count} arrived`,
+        );
+      }
+      await this.#pause(10);
+    }
+    const sorted = Float64Array.from(this.#window.latenciesMs).toSorted();
+    const msAt = (share: number): number => Math.round((sorted[Math.floor(sorted.length * share)] ?? 0) * 100) / 100;
+    return {
+      recordsPerSecond: Math.round((this.#window.records * 1000) / measuredMs),
+      p50Ms: msAt(0.5),
+      p99Ms: msAt(0.99),
+      repeated: this.#arrivals.repeated - repeatedBefore,
+    };
+  }
+
+  async close(): Promise<void> {
+    await this.#group.close();
+    await this.#reader.close();
+    const { logs } = this.#writer;
+    await logs.delete(this.#name).catch(async (error: { readonly code?: string }) => {
+      if (!error.code?.endsWith('NOT_FOUND')) throw error;
+      // Earlier releases know only the partitions.
+      await Promise.all(Array.from({ length: this.#partitions }, (_, at) => logs.delete(`${this.#name}/${at}`)));
+    });
+    await this.#writer.close();
+  }
+
+  #appendDue(rate: number, startMs: number, first: number): void {
+    const due = rate === 0 ? this.#sent + burstMax : first + Math.floor(((performance.now() - startMs) * rate) / 1000);
+    for (const end = Math.min(due, this.#arrivals.count + inFlightMax); this.#sent < end; this.#sent += 1) {
+      const value = Buffer.from(noise);
+      value.writeDoubleBE(rate === 0 ? performance.now() : startMs + ((this.#sent - first) * 1000) / rate);
+      value.writeDoubleBE(this.#sent, 8);
+      this.#log.append(value, { key: `k${this.#sent % keyCount}` }).then(this.#acknowledge, this.#fail);
+    }
+  }
+
+  #handle({ records }: Batch): void {
+    const [nowMs, window] = [performance.now(), this.#window];
+    const isMeasured = nowMs >= window.fromMs && nowMs < window.untilMs;
+    try {
+      for (const { value } of records) {
+        if (!this.#arrivals.add(doubleAt(value, 8)) || !isMeasured) continue;
+        if (window.records++ % window.sampleEvery === 0) window.latenciesMs.push(nowMs - doubleAt(value, 0));
+      }
+    } catch (error) {
+      this.#fail(error as Error);
+    }
+  }
+
+  async #pause(ms: number): Promise<void> {
+    await sleep(ms);
+    if (this.#failure !== undefined) throw this.#failure;
+  }
+
+  readonly #acknowledge = (): void => {
+    this.#acknowledged += 1;
+  };
+
+  readonly #fail = (error: Error): void => {
+    this.#failure ??= error;
+  };
+}
+
+/** Reads without allocating a view for each record. */
+function doubleAt(value: Uint8Array, offset: number): number {
+  return noise.readDoubleBE.call(value, offset);
+}
+
+function answer(fields: object): void {
+  console.log(JSON.stringify(fields));
+}
+
+let pipeline: Pipeline;
+
+async function execute([command, ...args]: readonly string[]): Promise<object> {
+  if (command === 'run') return await pipeline.run(Number(args[0]), Number(args[1]), Number(args[2]));
+  if (command === 'open') {
+    pipeline = new Pipeline(args[0]!, Number(args[1]));
+    await pipeline.open();
+  } else {
+    await pipeline.close();
+  }
+  return {};
+}
+
+for await (const line of createInterface({ input: process.stdin })) {
+  answer(await execute(line.split(' ')).catch((error: unknown) => ({ error: String(error) })));
+}
+process.exit(0);
