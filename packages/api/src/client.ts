@@ -21,4 +21,13 @@ export { pemFiles, type TlsMaterial } from './grpc/tls-material.js';
 export { tracing } from './grpc/tracing.js';
 export { requireOffset } from './integers.js';
 export { isLogName, logNameProblem } from './log-name.js';
+export {
+  isPartitionHash,
+  type PartitionHash,
+  type Partitioning,
+  partitionHashes,
+  partitionName,
+  partitionOf,
+  partitionsMax,
+} from './partitioning.js';
 export { fromStatus, toStatus } from './status.js';

@@ -57,6 +57,15 @@ export { type GrpcCodeName, grpcCodeName, grpcCodes } from './grpc-code.js';
 export { requireInteger, requireOffset } from './integers.js';
 export { defaultLog, isLogName, logNameProblem, requireLogName } from './log-name.js';
 export {
+  isPartitionHash,
+  type PartitionHash,
+  type Partitioning,
+  partitionHashes,
+  partitionName,
+  partitionOf,
+  partitionsMax,
+} from './partitioning.js';
+export {
   /** @deprecated Import it from `@commitlog/api/peer`. */
   checkHandshake,
   /** @deprecated Import it from `@commitlog/api/peer`. */

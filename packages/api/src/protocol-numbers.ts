@@ -46,6 +46,8 @@ export const protocolNumbers = {
   restoredSmallLogs: 12,
   /** Dead letters that are replayed to one consumer group. */
   groupReplays: 12,
+  /** Partitioned logs that have a record in the catalog. */
+  partitionedLogs: 12,
 } as const;
 
 /** The protocol numbers that this release knows, both included. */

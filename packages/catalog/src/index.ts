@@ -13,8 +13,14 @@ export type {
   CatalogLog,
   CatalogReplica,
   LogFork,
+  LogPartition,
   LogPurpose,
   LogSettings,
   LogStream,
+  OpenedPartitions,
+  PartitionedCatalog,
+  PartitionedEntry,
+  PartitionedLog,
+  WantedPartitions,
 } from './records/catalog-types.js';
 export type * from './signature-types.js';

@@ -1,3 +1,4 @@
+import type { Partitioning } from '@commitlog/api';
 import type { MemberId } from '@commitlog/raft';
 
 /** What the creator of a log chooses, and an administrator can change. */
@@ -34,6 +35,15 @@ export interface LogStream {
 
 /** What the creator of a log can choose besides its settings. It cannot be changed. */
 export type LogPurpose = Pick<CatalogLog, 'deadLettersOf'> & Partial<Pick<LogStream, 'contentType' | 'ttlSeconds'>>;
+
+/** The place of a log in a partitioned log, whose name is the log's without the last part. */
+export interface LogPartition extends Partitioning {
+  /** The id of the partitioned log. */
+  readonly of: string;
+  readonly index: number;
+  /** It was deleted with the partitioned log, and comes back with it. */
+  readonly isDeletedWithAll?: boolean;
+}
 
 /** A log as the catalog describes it. */
 export interface CatalogLog {
@@ -97,6 +107,7 @@ export interface CatalogLog {
   readonly deadLetterLogs?: readonly string[];
   /** A dead-letter log that comes back when its source is undeleted. */
   readonly isDeletedWithSource?: boolean;
+  readonly partition?: LogPartition;
 }
 
 /**
@@ -174,6 +185,78 @@ export interface ChangeOptions extends Cancellation {
    * succeeds if the log has the requested settings.
    */
   readonly unchangedSince?: bigint | undefined;
+}
+
+/** Logs that divide records by key: `orders/0`, `orders/1` and so on for the name `orders`. */
+export interface PartitionedLog extends Partitioning {
+  /** Random, and never used again. */
+  readonly id: string;
+  readonly name: string;
+  /** A change of one partition can give it other settings. */
+  readonly settings: LogSettings;
+  readonly contentType?: string;
+  readonly createdMs: number;
+  readonly deletedMs?: number;
+}
+
+/** A partitioned log together with its partitions. */
+export interface PartitionedEntry {
+  readonly partitioned: PartitionedLog;
+  /** By their numbers. `undefined` for a partition that was deleted by its own name. */
+  readonly logs: readonly (CatalogLog | undefined)[];
+}
+
+/** What the creator of a partitioned log chooses. The catalog checks the values. */
+export interface WantedPartitions {
+  readonly count: number;
+  /** Default: that of the existing log, or `crc32`. */
+  readonly hash?: string | undefined;
+  readonly settings?: Partial<LogSettings>;
+  readonly contentType?: string | undefined;
+}
+
+export interface OpenedPartitions {
+  /** Absent if the partitions are ordinary logs, as in earlier releases. Their hash is `crc32`. */
+  readonly partitioned?: PartitionedLog;
+  readonly logs: readonly CatalogLog[];
+}
+
+/**
+ * The partitioned logs. A change affects all partitions or none: if its caller fails halfway, the
+ * leader of the system group completes it. Methods without a comment are like those of `Catalog`.
+ */
+export interface PartitionedCatalog {
+  /** Reads no partition, so it is cheap enough for each request. */
+  find(name: string, options?: Pick<FindOptions, 'isCurrent'>): Promise<PartitionedLog | undefined>;
+  /** A log with its partitions, and with every change that was answered before the call. */
+  resolve(name: string, options?: Cancellation): Promise<PartitionedEntry | undefined>;
+  /** Ordered by name. Deleted logs may share a name: for them, `after` has a space and the id. */
+  list(options?: {
+    readonly prefix?: string;
+    readonly after?: string;
+    readonly isDeleted?: boolean;
+  }): AsyncIterable<PartitionedLog>;
+  /**
+   * Opens the partitions, or creates them if there are none. Fails with `exists` if they are not as
+   * wanted, or if one is missing.
+   *
+   * @param options `onCreate` is called before a creation, and throws if that is not allowed
+   */
+  open(
+    name: string,
+    wanted: WantedPartitions,
+    options?: NameOptions & { readonly onCreate?: () => void },
+  ): Promise<OpenedPartitions>;
+  /** Makes existing logs the partitions of a partitioned log. */
+  adopt(
+    name: string,
+    wanted: Pick<WantedPartitions, 'count' | 'hash'>,
+    options?: Cancellation,
+  ): Promise<PartitionedLog>;
+  change(id: string, settings: Partial<LogSettings>, options?: ChangeOptions): Promise<PartitionedLog>;
+  delete(id: string, options?: ChangeOptions): Promise<PartitionedLog & Pick<DeletedLog, 'isSealPending'>>;
+  undelete(id: string, as?: string, options?: NameOptions): Promise<PartitionedLog>;
+  purge(id: string, options?: Cancellation): Promise<PartitionedLog>;
 }
 
 /**
