@@ -5,6 +5,7 @@
  * @packageDocumentation
  */
 export { ChannelCredentials, connectivityState, experimental, Metadata } from '@grpc/grpc-js';
+export { Bundler } from './bundler.js';
 export type { ApiErrorCode } from './error-table.js';
 export { ApiError } from './errors.js';
 export * as rpc from './generated/google/rpc/status.js';
