@@ -32,7 +32,7 @@ export const benchmarks = {
   },
   peers: {
     measures: 'Commitlog compared with etcd, NATS and Kafka',
-    minutes: 17,
+    minutes: 12,
     main: 'apps/agent/bench/peers/main.ts',
     builds: ['prepare'],
   },

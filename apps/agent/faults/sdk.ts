@@ -7,7 +7,11 @@ interface Sdk {
 
 /** The first releases have only the calls of {@link SdkLog}. */
 export interface SdkConnection extends SdkLog {
-  readonly logs: { create(name: string, settings: object): Promise<unknown>; delete(name: string): Promise<unknown> };
+  readonly logs: {
+    create(name: string, settings: object): Promise<unknown>;
+    delete(name: string): Promise<unknown>;
+    trim(name: string, options: { readonly before: number }): Promise<number>;
+  };
   log(name: string): SdkLog;
   producer(): SdkProducer;
   consumer(settings: object): SdkConsumer;

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Properties;
+import java.util.Scanner;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicReference;
@@ -20,58 +21,63 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /**
- * Measures the cases of measure.ts through Kafka's Java client, in the same way. The last line of
- * standard output is their JSON.
+ * Measures the cases of measure.ts through Kafka's Java client, in the same way. Each line of standard
+ * input is LEAD_IN_MS MEASURED_MS. It runs all cases in a new topic, and is answered with JSON.
  *
- * <pre>java -cp 'JARS/*' KafkaBench.java CLIENT.properties WARM_UP_MS MEASURED_MS</pre>
+ * <pre>java -cp 'JARS/*' KafkaBench.java CLIENT.properties</pre>
  */
 final class KafkaBench {
-  private static final String TOPIC = "bench";
   private static final byte[] VALUE = "x".repeat(256).getBytes();
-  private static final int WARM_UP_APPENDS = 5000;
   private static final int READ_RECORDS_MAX = 200_000;
 
   private final Properties settings = new Properties();
-  private final long warmUpMs;
+  private final String topic = "bench-" + System.currentTimeMillis();
+  private final long leadInMs;
   private final long measuredMs;
   private long records;
 
   private record Run(long records, double elapsedMs, Histogram latenciesUs) {}
 
-  private KafkaBench(String path, long warmUpMs, long measuredMs) throws Exception {
+  private KafkaBench(String path, long leadInMs, long measuredMs) throws Exception {
     try (var file = new FileInputStream(path)) {
       settings.load(file);
     }
-    this.warmUpMs = warmUpMs;
+    this.leadInMs = leadInMs;
     this.measuredMs = measuredMs;
   }
 
   public static void main(String[] args) throws Exception {
-    var bench = new KafkaBench(args[0], Long.parseLong(args[1]), Long.parseLong(args[2]));
-    bench.createTopic();
-    try (var single = bench.producer(Map.of("linger.ms", 0))) {
-      append(single, 1000, 3 * bench.warmUpMs);
-      for (long count = 0; count < WARM_UP_APPENDS; ) count += append(single, 1, bench.warmUpMs).records;
-      var one = bench.measure(single, 1);
-      var inFlight64 = bench.measure(single, 64);
-      var inFlight1000 = bench.measure(single, 1000);
-      String most;
-      try (var batches = bench.producer(Map.of("linger.ms", 5, "batch.size", 1 << 20, "buffer.memory", 1 << 26))) {
-        most = bench.measure(batches, 50_000);
-      }
-      System.out.printf(
-          "{\"one\":%s,\"inFlight64\":%s,\"inFlight1000\":%s,\"most\":%s,\"read\":%s}%n",
-          one, inFlight64, inFlight1000, most, bench.read());
+    for (var input = new Scanner(System.in); input.hasNext(); ) {
+      var bench = new KafkaBench(args[0], input.nextLong(), input.nextLong());
+      bench.createTopic();
+      var speeds = bench.measureAll();
+      bench.deleteTopic();
+      System.out.println(speeds);
+    }
+  }
+
+  private String measureAll() throws Exception {
+    try (var single = producer(Map.of("linger.ms", 0));
+        var batches = producer(Map.of("linger.ms", 5, "batch.size", 1 << 20, "buffer.memory", 1 << 26))) {
+      return String.format(
+          "{\"one\":%s,\"inFlight64\":%s,\"inFlight1000\":%s,\"most\":%s,\"read\":%s}",
+          measure(single, 1), measure(single, 64), measure(single, 1000), measure(batches, 50_000), read());
+    }
+  }
+
+  private void deleteTopic() throws Exception {
+    try (var admin = Admin.create(settings)) {
+      admin.deleteTopics(List.of(topic)).all().get();
     }
   }
 
   /** Tries until all three brokers have registered. */
   private void createTopic() throws Exception {
     try (var admin = Admin.create(settings)) {
-      var topic = new NewTopic(TOPIC, 1, (short) 3).configs(Map.of("min.insync.replicas", "2"));
+      var newTopic = new NewTopic(topic, 1, (short) 3).configs(Map.of("min.insync.replicas", "2"));
       while (true) {
         try {
-          admin.createTopics(List.of(topic)).all().get();
+          admin.createTopics(List.of(newTopic)).all().get();
           return;
         } catch (ExecutionException error) {
           if (!(error.getCause() instanceof InvalidReplicationFactorException)) throw error;
@@ -89,7 +95,9 @@ final class KafkaBench {
   }
 
   private String measure(KafkaProducer<byte[], byte[]> producer, int inFlight) throws Exception {
-    append(producer, inFlight, warmUpMs);
+    // The first record waits for a connection and a producer id.
+    producer.send(new ProducerRecord<>(topic, VALUE)).get();
+    append(producer, inFlight, leadInMs);
     var run = append(producer, inFlight, measuredMs);
     records += run.records;
     var latencies = run.latenciesUs;
@@ -100,7 +108,7 @@ final class KafkaBench {
   }
 
   /** Keeps this number of records in flight. */
-  private static Run append(KafkaProducer<byte[], byte[]> producer, int inFlight, long ms) throws Exception {
+  private Run append(KafkaProducer<byte[], byte[]> producer, int inFlight, long ms) throws Exception {
     var latenciesUs = new Histogram(3);
     var failure = new AtomicReference<Exception>();
     var permits = new Semaphore(inFlight);
@@ -112,7 +120,7 @@ final class KafkaBench {
       long sent = System.nanoTime();
       count += 1;
       producer.send(
-          new ProducerRecord<>(TOPIC, VALUE),
+          new ProducerRecord<>(topic, VALUE),
           (metadata, error) -> {
             if (error != null) failure.set(error);
             latenciesUs.recordValue((System.nanoTime() - sent) / 1000);
@@ -124,11 +132,11 @@ final class KafkaBench {
   }
 
   private String read() {
-    var partition = new TopicPartition(TOPIC, 0);
+    var partition = new TopicPartition(topic, 0);
     long limit = Math.min(records, READ_RECORDS_MAX);
     try (var consumer = new KafkaConsumer<>(settings, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
       consumer.assign(List.of(partition));
-      read(consumer, partition, limit, warmUpMs);
+      read(consumer, partition, limit, leadInMs);
       return speed(read(consumer, partition, limit, measuredMs), "null", "null");
     }
   }

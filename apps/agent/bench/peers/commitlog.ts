@@ -1,6 +1,6 @@
 import type { ProcessCluster } from '../../faults/cluster.js';
 import { connectSdk, installedSdk } from '../../faults/sdk.js';
-import { measureClient, type PeerClient, value } from './measure.js';
+import { measureOf, type PeerClient, value } from './measure.js';
 import type { System } from './system.js';
 
 const batchRecords = 1000;
@@ -10,15 +10,15 @@ export const commitlog: System = {
   settings: 'defaults, in the cluster that `pnpm bench cluster` uses; `appendBatch` of 1,000 records for batches',
   sync: 'synced on a quorum before the acknowledgement',
   prepare: async () => undefined,
-  async measure(cluster, durations) {
+  async start(cluster) {
     await cluster.start(...cluster.nodes);
     await cluster.leader(3);
-    return await measureClient(await connectCommitlog(cluster), durations);
+    return measureOf(await connectCommitlog(cluster));
   },
 };
 
 /** The SDK, connected to a running cluster. */
-export async function connectCommitlog(cluster: ProcessCluster): Promise<PeerClient> {
+export async function connectCommitlog(cluster: ProcessCluster): Promise<PeerClient & { close(): Promise<void> }> {
   const log = await connectSdk(installedSdk, cluster);
   const producer = log.producer();
   return {
@@ -33,6 +33,7 @@ export async function connectCommitlog(cluster: ProcessCluster): Promise<PeerCli
       for await (const _ of log.read({ from: 'start', limit })) found += 1;
       if (found !== limit) throw new Error(`expected to read ${limit} records, got ${found}`);
     },
+    clear: async () => log.logs.trim('default', { before: (await log.append(value)).offset }),
     close: () => log.close(),
   };
 }

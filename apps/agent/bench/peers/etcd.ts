@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 import { Client, credentials } from '@grpc/grpc-js';
 import { loadSync, type ServiceDefinition } from '@grpc/proto-loader';
 import type { NodeProcess, ProcessCluster } from '../../faults/cluster.js';
-import { measureClient, value } from './measure.js';
+import { measureOf, value } from './measure.js';
 import { build, type GoProgram, pathOf } from './programs.js';
 import { whenServing } from './serving.js';
 import type { System } from './system.js';
@@ -25,34 +25,30 @@ export const etcd: System = {
     await build(program, signal);
     return undefined;
   },
-  async measure(cluster, durations) {
+  async start(cluster) {
     await Promise.all(cluster.nodes.map((node) => start(cluster, node)));
     const client = await connectToLeader(cluster);
     let keys = 0;
     const put = () => ({ key: keyOf(keys++), value });
-    return await measureClient(
-      {
-        append: () => call(client, 'KV', 'Put', put()),
-        batches: {
-          records: transactionPutsMax,
-          inFlight: 32,
-          append: () =>
-            call(client, 'KV', 'Txn', {
-              success: Array.from({ length: transactionPutsMax }, () => ({ request_put: put() })),
-            }),
-        },
-        async read(records) {
-          for (let found = 0; found < records; ) {
-            const range = { key: keyOf(found), range_end: keyOf(records), limit: pageRecords };
-            const { kvs } = await call<{ readonly kvs: readonly object[] }>(client, 'KV', 'Range', range);
-            if (kvs.length === 0) throw new Error(`expected to read ${records} records, got ${found}`);
-            found += kvs.length;
-          }
-        },
-        close: async () => client.close(),
+    return measureOf({
+      append: () => call(client, 'KV', 'Put', put()),
+      batches: {
+        records: transactionPutsMax,
+        inFlight: 32,
+        append: () =>
+          call(client, 'KV', 'Txn', {
+            success: Array.from({ length: transactionPutsMax }, () => ({ request_put: put() })),
+          }),
       },
-      durations,
-    );
+      async read(records) {
+        for (let found = 0; found < records; ) {
+          const range = { key: keyOf(found), range_end: keyOf(records), limit: pageRecords };
+          const { kvs } = await call<{ readonly kvs: readonly object[] }>(client, 'KV', 'Range', range);
+          if (kvs.length === 0) throw new Error(`expected to read ${records} records, got ${found}`);
+          found += kvs.length;
+        }
+      },
+    });
   },
 };
 

@@ -6,6 +6,8 @@ export interface Flags {
   readonly systems: readonly SystemName[];
   readonly rounds: number;
   readonly seconds: number;
+  /** Replaces each system's own limit. */
+  readonly warmUpSecondsMax: number | undefined;
   readonly json: boolean;
 }
 
@@ -14,12 +16,19 @@ export function parseFlags(args: readonly string[]): Flags {
   const text = { type: 'string' } as const;
   const { values } = parseArgs({
     args: [...args],
-    options: { systems: text, rounds: text, seconds: text, json: { type: 'boolean', default: false } },
+    options: {
+      systems: text,
+      rounds: text,
+      seconds: text,
+      'max-warm-up': text,
+      json: { type: 'boolean', default: false },
+    },
   });
   return {
     systems: values.systems === undefined ? systemNames : systemsFlag(values.systems, systemNames),
     rounds: integerFlag('--rounds', values.rounds, 1, 100) ?? 3,
-    seconds: integerFlag('--seconds', values.seconds, 1, 600) ?? 5,
+    seconds: integerFlag('--seconds', values.seconds, 1, 600) ?? 3,
+    warmUpSecondsMax: integerFlag('--max-warm-up', values['max-warm-up'], 0, 3600),
     json: values.json,
   };
 }

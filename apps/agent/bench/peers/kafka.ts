@@ -5,9 +5,10 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import type { NodeProcess, ProcessCluster } from '../../faults/cluster.js';
+import { Driver } from './driver.js';
 import { download, isCached } from './programs.js';
 import { whenServing } from './serving.js';
-import type { Speeds, System } from './system.js';
+import { limitMsOf, type Speeds, type System } from './system.js';
 
 const run = promisify(execFile);
 const version = '4.1.1';
@@ -23,6 +24,8 @@ export const kafka: System = {
   settings:
     'KRaft; one partition with three replicas, `min.insync.replicas=2`, `acks=all`; `linger.ms=0` for single appends, `linger.ms=5` and `batch.size=1048576` for batches; its Java client',
   sync: 'in the memory of all replicas in sync at the acknowledgement; the system writes it to disk later',
+  // The JVM compiles for over a minute on two cores, and its rate can pause on the way.
+  warmUp: { minMs: 90_000, maxMs: 150_000 },
   async prepare(signal) {
     // The client is compiled when it starts, so a runtime without a compiler is not enough.
     const { stdout } = await run('javac', ['-version']).catch(() => ({ stdout: '' }));
@@ -35,11 +38,10 @@ export const kafka: System = {
     classPath = join(await download(jars, list, signal), '*');
     return undefined;
   },
-  async measure(cluster, { warmUpMs, measuredMs }, signal) {
+  async start(cluster, signal) {
     await startKafka(cluster, signal);
-    const args = [...(await javaClientArgs(cluster, clientProgram)), String(warmUpMs), String(measuredMs)];
-    const { stdout } = await run('java', args, { signal });
-    return JSON.parse(stdout.trim().split('\n').at(-1)!) as Speeds;
+    const driver = new Driver(['java', ...(await javaClientArgs(cluster, clientProgram))], signal);
+    return (durations) => driver.ask<Speeds>(`${durations.leadInMs} ${durations.measuredMs}`, limitMsOf(durations));
   },
 };
 

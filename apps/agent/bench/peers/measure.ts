@@ -1,5 +1,5 @@
 import { createHistogram } from 'node:perf_hooks';
-import type { Durations, Speed, Speeds } from './system.js';
+import type { Durations, Measure, Speed, Speeds } from './system.js';
 
 /** The value of every record. */
 export const value: Buffer = Buffer.alloc(256, 'x');
@@ -14,9 +14,10 @@ export interface PeerClient {
     readonly inFlight: number;
     readonly append: () => Promise<unknown>;
   };
-  /** Reads this number of records from the beginning. */
+  /** Reads this number of records. */
   read(records: number): Promise<void>;
-  close(): Promise<void>;
+  /** Removes all records, so that the disk does not fill. */
+  clear?(): Promise<unknown>;
 }
 
 interface Run {
@@ -31,30 +32,29 @@ const warmUpAppends = 5000;
 /** One read has at most this number of records. */
 const readRecordsMax = 200_000;
 
-/** Measures all cases, and closes the client. */
-export async function measureClient(client: PeerClient, durations: Durations): Promise<Speeds> {
+export function measureOf(client: PeerClient): Measure {
+  return (durations) => measureClient(client, durations);
+}
+
+async function measureClient(client: PeerClient, durations: Durations): Promise<Speeds> {
   let records = 0;
   const measure = async (act: () => Promise<unknown>, recordsPerAct: number, inFlight: number): Promise<Speed> => {
-    await run(act, inFlight, durations.warmUpMs);
+    await run(act, inFlight, durations.leadInMs);
     const { acts, elapsedMs, ...latencies } = await run(act, inFlight, durations.measuredMs);
     records += acts * recordsPerAct;
     return { recordsPerSecond: Math.round((acts * recordsPerAct * 1000) / elapsedMs), ...latencies };
   };
   const append = (): Promise<unknown> => client.append();
-  try {
-    await warmUp(client, durations.warmUpMs);
-    const appends = {
-      one: await measure(append, 1, 1),
-      inFlight64: await measure(append, 1, 64),
-      inFlight1000: await measure(append, 1, 1000),
-      most: await measure(() => client.batches.append(), client.batches.records, client.batches.inFlight),
-    };
-    const toRead = Math.min(records, readRecordsMax);
-    const read = await measure(() => client.read(toRead), toRead, 1);
-    return { ...appends, read: { ...read, p50Ms: null, p99Ms: null } };
-  } finally {
-    await client.close();
-  }
+  const appends = {
+    one: await measure(append, 1, 1),
+    inFlight64: await measure(append, 1, 64),
+    inFlight1000: await measure(append, 1, 1000),
+    most: await measure(() => client.batches.append(), client.batches.records, client.batches.inFlight),
+  };
+  const toRead = Math.min(records, readRecordsMax);
+  const read = await measure(() => client.read(toRead), toRead, 1);
+  await client.clear?.();
+  return { ...appends, read: { ...read, p50Ms: null, p99Ms: null } };
 }
 
 /** Compilers optimize the servers and the client while there is load. */

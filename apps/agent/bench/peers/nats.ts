@@ -1,8 +1,8 @@
 import { writeFile } from 'node:fs/promises';
-import { jetstream, jetstreamManager } from '@nats-io/jetstream';
-import { connect, type NatsConnection } from '@nats-io/transport-node';
+import { AckPolicy, DeliverPolicy, type JetStreamManager, jetstream, jetstreamManager } from '@nats-io/jetstream';
+import { connect, createInbox, type NatsConnection, nanos } from '@nats-io/transport-node';
 import type { NodeProcess, ProcessCluster } from '../../faults/cluster.js';
-import { measureClient, value } from './measure.js';
+import { measureOf, value } from './measure.js';
 import { build, type GoProgram, pathOf } from './programs.js';
 import { whenServing } from './serving.js';
 import type { System } from './system.js';
@@ -28,41 +28,84 @@ export const nats: System = natsWith(
 function natsWith(variant: string, jetStream: object, sync: string): System {
   return {
     title: `NATS ${program.version}, ${variant}`,
-    settings: 'a JetStream stream in files, with three replicas; atomic batches of 1,000 messages, 8 in flight',
+    settings:
+      'a JetStream stream in files, with three replicas; atomic batches of 1,000 messages, 8 in flight; a push consumer without acknowledgements',
     sync,
     async prepare(signal) {
       await build(program, signal);
       return undefined;
     },
-    async measure(cluster, durations) {
+    async start(cluster) {
       await Promise.all(cluster.nodes.map((node) => start(cluster, node, jetStream)));
       const connection = await connectToLeader(cluster);
       const client = jetstream(connection, { timeout: timeoutMs });
-      return await measureClient(
-        {
-          append: () => client.publish(stream, value),
-          batches: {
-            records: batchRecords,
-            inFlight: 8,
-            async append() {
-              const batch = await client.startBatch(stream, value);
-              for (let at = 2; at < batchRecords; at += 1) batch.add(stream, value);
-              await batch.commit(stream, value);
-            },
+      const manager = await client.jetstreamManager();
+      return measureOf({
+        append: () => publish(connection),
+        batches: {
+          records: batchRecords,
+          inFlight: 8,
+          async append() {
+            const batch = await client.startBatch(stream, value);
+            for (let at = 2; at < batchRecords; at += 1) batch.add(stream, value);
+            await batch.commit(stream, value);
           },
-          async read(records) {
-            const consumer = await client.consumers.get(stream);
-            let found = 0;
-            const messages = await consumer.consume({ max_messages: 10_000 });
-            for await (const _ of messages) if (++found === records) break;
-            await consumer.delete();
-          },
-          close: () => connection.close(),
         },
-        durations,
-      );
+        read: (records) => read(connection, manager, records),
+        clear: () => manager.streams.purge(stream),
+      });
     },
   };
+}
+
+/** The request of JetStream's `publish`, without that method's work for each message. */
+async function publish(connection: NatsConnection): Promise<void> {
+  const answer = await connection.request(stream, value, { timeout: timeoutMs });
+  if ('error' in answer.json<object>()) throw new Error(`expected an acknowledgement, got ${answer.string()}`);
+}
+
+/**
+ * A plain subscription with a callback takes less than half the processor time of the client's
+ * ordered consumer. It reads the last records, because the server would send ahead of any others.
+ */
+async function read(connection: NatsConnection, manager: JetStreamManager, records: number): Promise<void> {
+  const { state } = await manager.streams.info(stream);
+  const { name, inbox } = await addConsumer(manager, connection.info!.server_name, state.last_seq - records + 1);
+  let found = 0;
+  const subscription = connection.subscribe(inbox, {
+    callback(error, message) {
+      if (error !== null) subscription.unsubscribe();
+      // Flow control and heartbeats have no data.
+      else if (message.data.length === 0) message.respond();
+      else if (++found === records) subscription.unsubscribe();
+    },
+  });
+  await subscription.closed;
+  if (found !== records) throw new Error(`expected to read ${records} records, got ${found}`);
+  await manager.consumers.delete(stream, name);
+}
+
+/** NATS places a consumer on a random node. Tries until no message has to be forwarded. */
+async function addConsumer(
+  manager: JetStreamManager,
+  node: string,
+  firstSequence: number,
+): Promise<{ readonly name: string; readonly inbox: string }> {
+  for (;;) {
+    const inbox = createInbox();
+    const { name, cluster } = await manager.consumers.add(stream, {
+      deliver_subject: inbox,
+      deliver_policy: DeliverPolicy.StartSequence,
+      opt_start_seq: firstSequence,
+      ack_policy: AckPolicy.None,
+      flow_control: true,
+      idle_heartbeat: nanos(timeoutMs),
+      mem_storage: true,
+      num_replicas: 1,
+    });
+    if (cluster?.leader === node) return { name, inbox };
+    await manager.consumers.delete(stream, name);
+  }
 }
 
 /** Its configuration file accepts JSON. */

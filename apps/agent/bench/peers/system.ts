@@ -18,8 +18,21 @@ export type Speeds = Readonly<Record<CaseName, Speed>>;
 
 /** How long each case runs, before and while it is measured. */
 export interface Durations {
-  readonly warmUpMs: number;
+  readonly leadInMs: number;
   readonly measuredMs: number;
+}
+
+/** The time after which a {@link Measure} has failed. */
+export function limitMsOf({ leadInMs, measuredMs }: Durations): number {
+  return 90_000 + caseNames.length * (leadInMs + measuredMs);
+}
+
+/** Runs each case once. */
+export type Measure = (durations: Durations) => Promise<Speeds>;
+
+export interface WarmUpLimits {
+  readonly minMs: number;
+  readonly maxMs: number;
 }
 
 /** A system that the benchmark compares. */
@@ -30,6 +43,8 @@ export interface System {
   readonly settings: string;
   /** When an acknowledged record is on disk, for people. */
   readonly sync: string;
+  /** For a system that needs longer than the others. */
+  readonly warmUp?: WarmUpLimits;
   /**
    * Downloads or builds the programs, if this did not happen before.
    *
@@ -37,9 +52,9 @@ export interface System {
    */
   prepare(signal: AbortSignal): Promise<string | undefined>;
   /**
-   * Starts the system and measures all cases.
+   * Starts the system and its client.
    *
    * @param cluster has certificates and ports for three nodes. The caller ends their processes
    */
-  measure(cluster: ProcessCluster, durations: Durations, signal: AbortSignal): Promise<Speeds>;
+  start(cluster: ProcessCluster, signal: AbortSignal): Promise<Measure>;
 }

@@ -5,7 +5,7 @@ it('measures all systems in three rounds by default', () => {
   expect(parseFlags([])).toEqual({
     systems: ['commitlog', 'etcd', 'natsSync', 'nats', 'kafka'],
     rounds: 3,
-    seconds: 5,
+    seconds: 3,
     json: false,
   });
 });
