@@ -12,6 +12,7 @@ import {
 import type { Broker } from '@commitlog/broker';
 import { untilAborted } from '@commitlog/runtime';
 import type { AppendObserver } from '../observability/request-metrics.js';
+import { Answers, handleBundle } from './bundles.js';
 import { concurrently } from './concurrently.js';
 import { callOf, type Listener, serversOf } from './listener.js';
 import { answerAppend, answerOpenProducer, readOptionsOf, readResponseOf } from './log-messages.js';
@@ -80,7 +81,7 @@ export class ManyLogsService implements Handlers<typeof manyLogsV1.ManyLogsDefin
     // Requests that wait listen for the end of the call, and there may be thousands.
     setMaxListeners(0, context.signal);
     const session = broker.session(context);
-    const answers = new Answers(responses);
+    const answers = new Answers<manyLogsV1.AppendManyResponse>(responses);
     let unansweredBytes = 0;
     /** The result of a request, or why it is refused. */
     const resultOf = async (bytes: number, work: () => Promise<AppendResult>): Promise<AppendResult> => {
@@ -98,7 +99,7 @@ export class ManyLogsService implements Handlers<typeof manyLogsV1.ManyLogsDefin
       }
     };
     /** The last response for each log that has unanswered batches. */
-    const last = new Map<string, Promise<void>>();
+    const last = new Map<string, Promise<AppendResult>>();
     const append = async (number: bigint, request: logV1.AppendRequest): Promise<void> => {
       const { log, batch } = request;
       const before = last.get(log);
@@ -107,13 +108,12 @@ export class ManyLogsService implements Handlers<typeof manyLogsV1.ManyLogsDefin
         batch.length + requestBytes,
         async () => (await answerAppend(session, request, context, addressOf)).result,
       );
-      const responded = Promise.all([appended, before]).then(([result]) => {
-        ended(result);
-        return answers.write({ number, result });
-      });
-      last.set(log, responded);
-      await responded;
-      if (last.get(log) === responded) last.delete(log);
+      const inOrder = before === undefined ? appended : Promise.all([appended, before]).then(([result]) => result);
+      last.set(log, inOrder);
+      const result = await inOrder;
+      if (last.get(log) === inOrder) last.delete(log);
+      ended(result);
+      await answers.write({ number, result });
     };
     const openProducer = async (number: bigint, request: logV1.OpenProducerRequest): Promise<void> => {
       const result = await resultOf(requestBytes, async () => ({
@@ -122,8 +122,11 @@ export class ManyLogsService implements Handlers<typeof manyLogsV1.ManyLogsDefin
       }));
       await answers.write({ number, result });
     };
-    const handle = async ({ number, action }: manyLogsV1.AppendManyRequest): Promise<void> => {
+    const handle = async ({ number, action, acceptsBundles }: manyLogsV1.AppendManyRequest): Promise<void> => {
+      if (acceptsBundles) answers.useBundles();
       switch (action?.$case) {
+        case 'bundle':
+          return await handleBundle(action.value, handle);
         case 'append':
           return await append(number, action.value);
         case 'openProducer':
@@ -141,7 +144,7 @@ export class ManyLogsService implements Handlers<typeof manyLogsV1.ManyLogsDefin
     responses: Outgoing<manyLogsV1.ReadManyResponse>,
   ): Promise<void> {
     const reads = new Map<bigint, OpenRead>();
-    const answers = new Answers(responses);
+    const answers = new Answers<manyLogsV1.ReadManyResponse>(responses);
     const { broker, features } = this.#with;
     const { signal } = context;
     // Not `AbortSignal.any` for each read: Node.js 20 would remember all reads until the call ends.
@@ -173,7 +176,10 @@ export class ManyLogsService implements Handlers<typeof manyLogsV1.ManyLogsDefin
         for await (const slice of session.read(callOf(request.log, request.logId), options)) {
           await read.accepted();
           session.require('consume', request.log);
-          await answers.write({ number, result: { $case: 'response', value: readResponseOf(slice) } });
+          await answers.write(
+            { number, result: { $case: 'response', value: readResponseOf(slice) } },
+            slice.bytes.length,
+          );
         }
       } catch (error) {
         if (!read.signal.aborted) end = statusOf(error);
@@ -183,8 +189,11 @@ export class ManyLogsService implements Handlers<typeof manyLogsV1.ManyLogsDefin
       const status = read.signal.aborted ? revoked : end;
       if (status !== undefined) await answers.write({ number, result: { $case: 'end', value: status } });
     };
-    const handle = async ({ number, action }: manyLogsV1.ReadManyRequest): Promise<void> => {
+    const handle = async ({ number, action, acceptsBundles }: manyLogsV1.ReadManyRequest): Promise<void> => {
+      if (acceptsBundles) answers.useBundles();
       switch (action?.$case) {
+        case 'bundle':
+          return await handleBundle(action.value, handle);
         case 'read':
           return await begin(number, action.value);
         case 'more':
@@ -196,26 +205,6 @@ export class ManyLogsService implements Handlers<typeof manyLogsV1.ManyLogsDefin
       }
     };
     await concurrently(requests, handle, () => answers.written);
-  }
-}
-
-/**
- * Sends the responses of all logs one after the other. If they were sent independently, every log
- * would add one as soon as there is space for any, and thousands would wait in memory.
- */
-class Answers<Response> {
-  /** Resolves when the client has read enough responses to get another one. Never rejects. */
-  written: Promise<void> = Promise.resolve();
-  readonly #responses: Outgoing<Response>;
-
-  constructor(responses: Outgoing<Response>) {
-    this.#responses = responses;
-  }
-
-  write(response: Response): Promise<void> {
-    const written = this.written.then(() => this.#responses.write(response));
-    this.written = written.catch(() => {});
-    return written;
   }
 }
 

@@ -93,6 +93,46 @@ it('answers the appends to one log in order, and does not let other logs wait', 
   await done;
 });
 
+const appendTo = (log: string, at = 0) =>
+  AppendManyRequest.fromPartial({ number: BigInt(at), action: { $case: 'append', value: { log } } });
+const bundleOf = (messages: manyLogsV1.AppendManyRequest[]): manyLogsV1.AppendManyRequest => ({
+  number: 0n,
+  acceptsBundles: true,
+  action: { $case: 'bundle', value: { messages } },
+});
+
+it('checks each request of a bundle, and answers without waiting for a slow log', async () => {
+  let offset = 0;
+  const append = async ({ log }: Call) => (log === 'slow' ? await new Promise(() => {}) : appendedAt(offset++));
+  const client = stream<manyLogsV1.AppendManyRequest, manyLogsV1.AppendManyResponse>();
+  void serviceWith({ append }).appendMany(client.requests, contextOf(new AbortController().signal), client.responses);
+
+  await client.send(bundleOf(['slow', 'secret', 'a', 'a'].map(appendTo)));
+
+  const messages = [
+    { number: 1n, result: { $case: 'error' } },
+    { number: 2n, result: { value: { baseOffset: 0n } } },
+    { number: 3n, result: { value: { baseOffset: 1n } } },
+  ];
+  await expect.poll(() => client.received).toMatchObject([{ result: { value: { messages } } }]);
+});
+
+it.each([
+  ['got 1001', Array.from({ length: 1000 }, () => appendTo('a'))],
+  ['got another bundle', [bundleOf([])]],
+  ['got none', [AppendManyRequest.fromPartial({})]],
+])('appends nothing of an invalid bundle: %s', async (message, more) => {
+  const logs: string[] = [];
+  const service = serviceWith({ append: ({ log }) => appendedAt(logs.push(log)) });
+  const client = stream<manyLogsV1.AppendManyRequest, manyLogsV1.AppendManyResponse>();
+  await client.send(bundleOf([appendTo('a'), ...more]));
+
+  const done = service.appendMany(client.requests, contextOf(new AbortController().signal), client.responses);
+
+  await expect(done).rejects.toThrow(message);
+  expect(logs).toEqual([]);
+});
+
 it('refuses batches above its limit, and accepts those of other logs', async () => {
   const append = async () => appendedAt(0);
   const service = serviceWith({ append });
@@ -115,7 +155,7 @@ it('sends as many responses of a read as the client accepts, and ends a read alo
     async *read({ log }: Call, _: ReadOptions, { signal }: Caller) {
       try {
         if (log === 'missing') throw new ApiError('LOG_NOT_FOUND', 'there is no such log');
-        for (let nextOffset = 1; !signal.aborted; nextOffset += 1) yield { nextOffset, endOffset: 9 };
+        for (let nextOffset = 1; !signal.aborted; nextOffset += 1) yield { bytes: Buffer.alloc(0), nextOffset, endOffset: 9 };
       } finally {
         ended.push(log);
       }

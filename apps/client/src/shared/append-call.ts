@@ -203,7 +203,7 @@ class AppendStream implements LogStream, User {
 
   answered(number: bigint, result: Result): void {
     this.unanswered.delete(number);
-    this.#inbox.push(result?.$case === 'opened' ? { result: undefined } : { result });
+    this.#inbox.push({ result: result?.$case === 'appended' || result?.$case === 'error' ? result : undefined });
   }
 
   failed(error: ApiError): void {

@@ -49,14 +49,34 @@ export interface LogLocation {
 export interface AppendManyRequest {
   /** Chosen by the client. The response has the same number. */
   number: bigint;
-  action: { $case: "append"; value: AppendRequest } | { $case: "openProducer"; value: OpenProducerRequest } | undefined;
+  action:
+    | { $case: "append"; value: AppendRequest }
+    | { $case: "openProducer"; value: OpenProducerRequest }
+    | //
+    /** Several requests. Send this only after the server has sent a bundle on this stream. */
+    { $case: "bundle"; value: AppendManyRequests }
+    | undefined;
+  /** Asks the server to send all further responses in bundles. Earlier releases ignore it. */
+  acceptsBundles?: boolean | undefined;
+}
+
+export interface AppendManyRequests {
+  /** At most 1,000, none of them a bundle. They count as if they were sent one after the other. */
+  messages: AppendManyRequest[];
 }
 
 export interface AppendManyResponse {
   number: bigint;
   result: { $case: "appended"; value: Appended } | { $case: "opened"; value: OpenProducerResponse } | //
   /** Why this request was refused. The stream continues. */
-  { $case: "error"; value: Status } | undefined;
+  { $case: "error"; value: Status } | //
+  /** Several responses, if the client accepts bundles. `number` is unused then. */
+  { $case: "bundle"; value: AppendManyResponses } | undefined;
+}
+
+export interface AppendManyResponses {
+  /** 1 to 1,000, in order, none of them a bundle. */
+  messages: AppendManyResponse[];
 }
 
 export interface ReadManyRequest {
@@ -72,7 +92,17 @@ export interface ReadManyRequest {
     | //
     /** Ends the read. Must be true. */
     { $case: "cancel"; value: boolean }
+    | //
+    /** Several requests. Send this only after the server has sent a bundle on this stream. */
+    { $case: "bundle"; value: ReadManyRequests }
     | undefined;
+  /** Asks the server to send all further responses in bundles. Earlier releases ignore it. */
+  acceptsBundles?: boolean | undefined;
+}
+
+export interface ReadManyRequests {
+  /** At most 1,000, none of them a bundle. They count as if they were sent one after the other. */
+  messages: ReadManyRequest[];
 }
 
 export interface ReadManyResponse {
@@ -80,7 +110,14 @@ export interface ReadManyResponse {
   number: bigint;
   result: { $case: "response"; value: ReadResponse } | //
   /** The read has ended. The code is 0 if it was successful. */
-  { $case: "end"; value: Status } | undefined;
+  { $case: "end"; value: Status } | //
+  /** Several responses, if the client accepts bundles. `number` is unused then. */
+  { $case: "bundle"; value: ReadManyResponses } | undefined;
+}
+
+export interface ReadManyResponses {
+  /** 1 to 1,000, in order, none of them a bundle. */
+  messages: ReadManyResponse[];
 }
 
 function createBaseLocateLogsRequest(): LocateLogsRequest {
@@ -338,7 +375,7 @@ export const LogLocation: MessageFns<LogLocation> = {
 };
 
 function createBaseAppendManyRequest(): AppendManyRequest {
-  return { number: 0n, action: undefined };
+  return { number: 0n, action: undefined, acceptsBundles: undefined };
 }
 
 export const AppendManyRequest: MessageFns<AppendManyRequest> = {
@@ -356,6 +393,12 @@ export const AppendManyRequest: MessageFns<AppendManyRequest> = {
       case "openProducer":
         OpenProducerRequest.encode(message.action.value, writer.uint32(98).fork()).join();
         break;
+      case "bundle":
+        AppendManyRequests.encode(message.action.value, writer.uint32(106).fork()).join();
+        break;
+    }
+    if (message.acceptsBundles !== undefined) {
+      writer.uint32(112).bool(message.acceptsBundles);
     }
     return writer;
   },
@@ -397,6 +440,22 @@ export const AppendManyRequest: MessageFns<AppendManyRequest> = {
             message.action = { $case: "openProducer", value: OpenProducerRequest.decode(reader, reader.uint32()) };
             continue;
           }
+          case 13: {
+            if (tag !== 106) {
+              break;
+            }
+
+            message.action = { $case: "bundle", value: AppendManyRequests.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 14: {
+            if (tag !== 112) {
+              break;
+            }
+
+            message.acceptsBundles = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -428,7 +487,69 @@ export const AppendManyRequest: MessageFns<AppendManyRequest> = {
         }
         break;
       }
+      case "bundle": {
+        if (object.action?.value !== undefined && object.action?.value !== null) {
+          message.action = { $case: "bundle", value: AppendManyRequests.fromPartial(object.action.value) };
+        }
+        break;
+      }
     }
+    message.acceptsBundles = object.acceptsBundles ?? undefined;
+    return message;
+  },
+};
+
+function createBaseAppendManyRequests(): AppendManyRequests {
+  return { messages: [] };
+}
+
+export const AppendManyRequests: MessageFns<AppendManyRequests> = {
+  encode(message: AppendManyRequests, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.messages) {
+      AppendManyRequest.encode(v!, writer.uint32(82).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): AppendManyRequests {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseAppendManyRequests();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.messages.push(AppendManyRequest.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<AppendManyRequests>, I>>(base?: I): AppendManyRequests {
+    return AppendManyRequests.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<AppendManyRequests>, I>>(object: I): AppendManyRequests {
+    const message = createBaseAppendManyRequests();
+    message.messages = object.messages?.map((e) => AppendManyRequest.fromPartial(e)) || [];
     return message;
   },
 };
@@ -454,6 +575,9 @@ export const AppendManyResponse: MessageFns<AppendManyResponse> = {
         break;
       case "error":
         Status.encode(message.result.value, writer.uint32(106).fork()).join();
+        break;
+      case "bundle":
+        AppendManyResponses.encode(message.result.value, writer.uint32(114).fork()).join();
         break;
     }
     return writer;
@@ -504,6 +628,14 @@ export const AppendManyResponse: MessageFns<AppendManyResponse> = {
             message.result = { $case: "error", value: Status.decode(reader, reader.uint32()) };
             continue;
           }
+          case 14: {
+            if (tag !== 114) {
+              break;
+            }
+
+            message.result = { $case: "bundle", value: AppendManyResponses.decode(reader, reader.uint32()) };
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -541,13 +673,74 @@ export const AppendManyResponse: MessageFns<AppendManyResponse> = {
         }
         break;
       }
+      case "bundle": {
+        if (object.result?.value !== undefined && object.result?.value !== null) {
+          message.result = { $case: "bundle", value: AppendManyResponses.fromPartial(object.result.value) };
+        }
+        break;
+      }
     }
     return message;
   },
 };
 
+function createBaseAppendManyResponses(): AppendManyResponses {
+  return { messages: [] };
+}
+
+export const AppendManyResponses: MessageFns<AppendManyResponses> = {
+  encode(message: AppendManyResponses, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.messages) {
+      AppendManyResponse.encode(v!, writer.uint32(82).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): AppendManyResponses {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseAppendManyResponses();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.messages.push(AppendManyResponse.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<AppendManyResponses>, I>>(base?: I): AppendManyResponses {
+    return AppendManyResponses.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<AppendManyResponses>, I>>(object: I): AppendManyResponses {
+    const message = createBaseAppendManyResponses();
+    message.messages = object.messages?.map((e) => AppendManyResponse.fromPartial(e)) || [];
+    return message;
+  },
+};
+
 function createBaseReadManyRequest(): ReadManyRequest {
-  return { number: 0n, action: undefined };
+  return { number: 0n, action: undefined, acceptsBundles: undefined };
 }
 
 export const ReadManyRequest: MessageFns<ReadManyRequest> = {
@@ -568,6 +761,12 @@ export const ReadManyRequest: MessageFns<ReadManyRequest> = {
       case "cancel":
         writer.uint32(104).bool(message.action.value);
         break;
+      case "bundle":
+        ReadManyRequests.encode(message.action.value, writer.uint32(114).fork()).join();
+        break;
+    }
+    if (message.acceptsBundles !== undefined) {
+      writer.uint32(120).bool(message.acceptsBundles);
     }
     return writer;
   },
@@ -617,6 +816,22 @@ export const ReadManyRequest: MessageFns<ReadManyRequest> = {
             message.action = { $case: "cancel", value: reader.bool() };
             continue;
           }
+          case 14: {
+            if (tag !== 114) {
+              break;
+            }
+
+            message.action = { $case: "bundle", value: ReadManyRequests.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 15: {
+            if (tag !== 120) {
+              break;
+            }
+
+            message.acceptsBundles = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -654,7 +869,69 @@ export const ReadManyRequest: MessageFns<ReadManyRequest> = {
         }
         break;
       }
+      case "bundle": {
+        if (object.action?.value !== undefined && object.action?.value !== null) {
+          message.action = { $case: "bundle", value: ReadManyRequests.fromPartial(object.action.value) };
+        }
+        break;
+      }
     }
+    message.acceptsBundles = object.acceptsBundles ?? undefined;
+    return message;
+  },
+};
+
+function createBaseReadManyRequests(): ReadManyRequests {
+  return { messages: [] };
+}
+
+export const ReadManyRequests: MessageFns<ReadManyRequests> = {
+  encode(message: ReadManyRequests, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.messages) {
+      ReadManyRequest.encode(v!, writer.uint32(82).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ReadManyRequests {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseReadManyRequests();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.messages.push(ReadManyRequest.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<ReadManyRequests>, I>>(base?: I): ReadManyRequests {
+    return ReadManyRequests.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<ReadManyRequests>, I>>(object: I): ReadManyRequests {
+    const message = createBaseReadManyRequests();
+    message.messages = object.messages?.map((e) => ReadManyRequest.fromPartial(e)) || [];
     return message;
   },
 };
@@ -677,6 +954,9 @@ export const ReadManyResponse: MessageFns<ReadManyResponse> = {
         break;
       case "end":
         Status.encode(message.result.value, writer.uint32(98).fork()).join();
+        break;
+      case "bundle":
+        ReadManyResponses.encode(message.result.value, writer.uint32(106).fork()).join();
         break;
     }
     return writer;
@@ -719,6 +999,14 @@ export const ReadManyResponse: MessageFns<ReadManyResponse> = {
             message.result = { $case: "end", value: Status.decode(reader, reader.uint32()) };
             continue;
           }
+          case 13: {
+            if (tag !== 106) {
+              break;
+            }
+
+            message.result = { $case: "bundle", value: ReadManyResponses.decode(reader, reader.uint32()) };
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -750,7 +1038,68 @@ export const ReadManyResponse: MessageFns<ReadManyResponse> = {
         }
         break;
       }
+      case "bundle": {
+        if (object.result?.value !== undefined && object.result?.value !== null) {
+          message.result = { $case: "bundle", value: ReadManyResponses.fromPartial(object.result.value) };
+        }
+        break;
+      }
     }
+    return message;
+  },
+};
+
+function createBaseReadManyResponses(): ReadManyResponses {
+  return { messages: [] };
+}
+
+export const ReadManyResponses: MessageFns<ReadManyResponses> = {
+  encode(message: ReadManyResponses, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.messages) {
+      ReadManyResponse.encode(v!, writer.uint32(82).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ReadManyResponses {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseReadManyResponses();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.messages.push(ReadManyResponse.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<ReadManyResponses>, I>>(base?: I): ReadManyResponses {
+    return ReadManyResponses.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<ReadManyResponses>, I>>(object: I): ReadManyResponses {
+    const message = createBaseReadManyResponses();
+    message.messages = object.messages?.map((e) => ReadManyResponse.fromPartial(e)) || [];
     return message;
   },
 };
