@@ -181,6 +181,10 @@ export class KvStore implements Store {
     return { entries, revision: state.revision, hasMore: false };
   }
 
+  version(): symbol | undefined {
+    return this.#end === undefined ? this.#machine.state.history.version : undefined;
+  }
+
   /** @throws KvError `invalid` at once, and the errors of {@link Store.watch} while iterating */
   watch(options: WatchOptions = {}): AsyncGenerator<Change, void, undefined> {
     requireObject('options', options);

@@ -29,6 +29,8 @@ type RecentLog = Pick<StoredEntry, 'log' | 'revision'>;
 const inTouchMs = 1000;
 /** Number of logs that are remembered by name. */
 const recentMax = 10_000;
+/** Number of logs whose entries are kept decoded. */
+const cachedMax = 4096;
 
 /** Finds logs. `Catalog` describes the methods. */
 export class Lookup {
@@ -37,6 +39,7 @@ export class Lookup {
   #confirmedMs = Number.NEGATIVE_INFINITY;
   /** The logs that were found last, by name. */
   readonly #recent: Map<string, RecentLog> = new Map();
+  #cached: { readonly version: symbol; readonly entries: Map<string, CatalogEntry> } | undefined;
 
   constructor(components: LookupComponents) {
     this.#with = components;
@@ -46,14 +49,12 @@ export class Lookup {
     name: string,
     { isCurrent = false, hasForksOnly = false, hasExpired = hasForksOnly }: FindOptions = {},
   ): Promise<CatalogEntry | undefined> {
-    const { store, clock, defaultEntry } = this.#with;
+    const { clock, defaultEntry } = this.#with;
     if (name === defaultLog) return defaultEntry?.();
-    const stored = await findStored(store, name, { isCurrent });
-    if (isCurrent) this.#remember(name, stored);
-    if (stored === undefined) return undefined;
-    if (!hasForksOnly && isForksOnly(stored.log)) return undefined;
-    if (!hasExpired && isExpired(stored.log, clock.wallMs())) return undefined;
-    return await servedEntry(store, entryOf(stored));
+    const entry = (isCurrent ? undefined : this.#cache()?.get(name)) ?? (await this.#read(name, isCurrent));
+    if (entry === undefined) return undefined;
+    if (!hasForksOnly && isForksOnly(entry.log)) return undefined;
+    return !hasExpired && isExpired(entry.log, clock.wallMs()) ? undefined : entry;
   }
 
   async findById(id: string): Promise<CatalogEntry | undefined> {
@@ -75,6 +76,27 @@ export class Lookup {
     if (!isUnchanged) this.#recent.delete(name);
     const log = isUnchanged ? recent.log : found && decodeLog(found);
     return log?.name === name && this.#isInUse(log);
+  }
+
+  async #read(name: string, isCurrent: boolean): Promise<CatalogEntry | undefined> {
+    const { store } = this.#with;
+    // If the store changes during the read, the result goes into a cache that is no longer used.
+    const cache = this.#cache();
+    const stored = await findStored(store, name, { isCurrent });
+    if (isCurrent) this.#remember(name, stored);
+    if (stored === undefined) return undefined;
+    const entry = await servedEntry(store, entryOf(stored));
+    if (cache?.size === cachedMax) cache.clear();
+    cache?.set(entry.log.name, entry);
+    return entry;
+  }
+
+  /** The entries that were read since this node's copy last changed, by name. */
+  #cache(): Map<string, CatalogEntry> | undefined {
+    const version = this.#with.store.version?.();
+    if (version === undefined) return undefined;
+    if (this.#cached?.version !== version) this.#cached = { version, entries: new Map() };
+    return this.#cached.entries;
   }
 
   /** Keeps the result of a read that the leader of the catalog has confirmed. */

@@ -17,7 +17,7 @@ import type { SystemStore } from './system-store.js';
 
 export interface SystemClientComponents {
   /** This node's member; `undefined` until it is open. */
-  readonly store: () => Pick<Store, 'get' | 'range' | 'watch'> | undefined;
+  readonly store: () => Pick<Store, 'get' | 'range' | 'version' | 'watch'> | undefined;
   /** Whether that member is a follower whose disk is full. Default: never. */
   readonly isFullFollower?: () => boolean;
   readonly leader: SystemLeader;
@@ -59,6 +59,10 @@ export class SystemClient implements SystemStore {
 
   range(options: RangeOptions = {}): Promise<Page> {
     return this.#read(() => requireOpen(this.#with.store()).range(options), options.signal);
+  }
+
+  version(): symbol | undefined {
+    return this.#with.store()?.version();
   }
 
   /** Waits until this node's member is open, however long that takes. */

@@ -5,6 +5,8 @@ import type { Store, Transaction, TransactionResult } from '@commitlog/kv';
  * this node's member, and are linearizable by default. Writes go to the leader.
  */
 export type SystemStore = Pick<Store, 'get' | 'range' | 'watch'> & {
+  /** See {@link Store.version}. Without it, no read is cached. */
+  version?(): symbol | undefined;
   /**
    * Takes effect at most once, although this node repeats it until it has an answer.
    *
@@ -18,6 +20,7 @@ export function localStore(store: Store): SystemStore {
   return {
     get: (key, options) => store.get(key, options),
     range: (options) => store.range(options),
+    version: () => store.version(),
     watch: (options) => store.watch(options),
     transact: (transaction) => store.transact(transaction),
   };

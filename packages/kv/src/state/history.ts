@@ -29,6 +29,7 @@ export class History {
   #gone = 0;
   #bytes = 0;
   #next: number;
+  #version = Symbol();
 
   /** @param revision the last revision before this history */
   constructor(limits: HistoryLimits, revision = 0) {
@@ -41,6 +42,11 @@ export class History {
     return this.#next - (this.#changes.length - this.#gone);
   }
 
+  /** Replaced by each change of a key that can be watched. */
+  get version(): symbol {
+    return this.#version;
+  }
+
   /** The events of a revision between `first` and the present one. */
   at(revision: number): readonly StateEvent[] | undefined {
     return revision < this.first ? undefined : this.#changes[this.#gone + revision - this.first];
@@ -49,6 +55,7 @@ export class History {
   /** Adds the events of the next revision, in any order. */
   add(events: readonly StateEvent[], timeMs: number): void {
     const kept = this.#kept(events);
+    if (kept.length > 0) this.#version = Symbol();
     let bytes = kept.length === 0 ? emptyChangeBytes : changeBytes;
     for (const event of kept) bytes += event.value === undefined ? event.key.length + deletionBytes : sizeOf(event);
     this.#changes.push(kept);
