@@ -46,6 +46,8 @@ export const protocolNumbers = {
   restoredSmallLogs: 12,
   /** Dead letters that are replayed to one consumer group. */
   groupReplays: 12,
+  /** Frames without JSON for the usual messages of many Raft groups. */
+  packedFrames: 12,
   /** Partitioned logs that have a record in the catalog. */
   partitionedLogs: 12,
 } as const;
