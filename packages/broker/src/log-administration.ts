@@ -13,13 +13,13 @@ import {
   type DeletedLog,
   isForksOnly,
   type NameOptions,
-  partitionNames,
   startOf,
 } from '@commitlog/catalog/internal';
 import type { Call, Caller } from './calls/call.js';
 import { withCatalog } from './calls/catalog-errors.js';
 import { anyAction, type Permissions } from './calls/permissions.js';
 import type { LogInfo } from './calls/read-types.js';
+import { type PageOptions, PartitionedAdministration, pageLogs } from './partitioned-administration.js';
 import { needsUpgrade, withApiErrors } from './routing/errors.js';
 import type { LogRouter } from './routing/log-router.js';
 import { missingLog } from './routing/missing-log.js';
@@ -32,14 +32,7 @@ export interface LogAdministrationComponents {
   readonly router: Pick<LogRouter, 'read' | 'lead'>;
 }
 
-export interface ListOptions {
-  readonly prefix: string;
-  /** The `next` of the previous page, or empty. */
-  readonly after: string;
-  /** At most 1,000. 0 means 100. */
-  readonly limit: number;
-  /** Lists the deleted logs instead. */
-  readonly isDeleted: boolean;
+export interface ListOptions extends PageOptions {
   /** Also lists the deleted logs that forks still read. */
   readonly hasForksOnly: boolean;
 }
@@ -47,8 +40,6 @@ export interface ListOptions {
 type Naming = Pick<NameOptions, 'isForced'>;
 type Condition = Pick<ChangeOptions, 'unchangedSince'>;
 
-/** Number of logs on a page, by default and at most. */
-const pageLogs = { default: 100, max: 1000 };
 const idPattern = /^[\w-]{1,64}$/;
 
 /**
@@ -66,6 +57,11 @@ export class LogAdministration {
     this.#with = components;
   }
 
+  /** The same for partitioned logs. The other methods act on one log, and refuse their names. */
+  get partitioned(): PartitionedAdministration {
+    return new PartitionedAdministration(this.#caller, this.#permissions, this.#catalog);
+  }
+
   /** Creates a log, or returns the one that has this name and these settings. */
   async create(
     log: string,
@@ -78,32 +74,8 @@ export class LogAdministration {
     if (Object.keys(purpose).length > 0 && !this.#with.features.has('requests')) {
       throw needsUpgrade('types and times to live of logs');
     }
-    const options = { ...naming, signal: this.#caller.signal };
+    const options = { ...naming, mayReplacePartition: true, signal: this.#caller.signal };
     return await withCatalog(() => this.#catalog.create(name, settings, purpose, options), name);
-  }
-
-  /** Opens the partitions of a log with any permission, or creates them with `admin`. */
-  async openPartitions(
-    log: string,
-    count: number,
-    settings: Partial<LogSettings> = {},
-    naming: Naming = {},
-  ): Promise<readonly CatalogLog[]> {
-    const { mayUse, signal } = this.#caller;
-    const name = requireLogName(log);
-    return await withCatalog(async () => {
-      const names = partitionNames(name, count);
-      const refuse = (partition: string, action: string): never => {
-        throw this.#permissions.denied(`not ${action} log "${partition}"`, { log: partition });
-      };
-      // First, so that the answer does not tell whether the logs exist.
-      if (!names.some((each) => mayUse(each, anyAction))) refuse(names[0]!, 'use');
-      const onCreate = (): void => {
-        const refused = names.find((each) => !mayUse(each, ['admin']));
-        if (refused !== undefined) refuse(refused, 'create');
-      };
-      return await this.#catalog.openPartitions(name, { ...naming, count, settings, onCreate, signal });
-    }, name);
   }
 
   /** One page of the logs that the caller may use. `next` is empty on the last page. */

@@ -9,7 +9,8 @@ export { contentTypeOf } from './logs/deletion.js';
 export { logsMax } from './logs/log-count.js';
 export { defaultSettings } from './logs/log-settings.js';
 export { type NameSearch, searchNames } from './logs/name-search.js';
-export { partitionName, partitionNames } from './logs/partitions.js';
+export { partitionNames } from './logs/partitions.js';
+export { TaskSweeper } from './partitioned/task-sweeper.js';
 export { balancingMoves, leaderChanges } from './placement/balance.js';
 export { CopyLimit } from './placement/copy-limit.js';
 export { type DrainProgress, drainProgress } from './placement/drain-progress.js';
@@ -51,6 +52,7 @@ export {
   startOf,
 } from './records/catalog-records.js';
 export type { ChangeOptions, DeletedLog, NameOptions } from './records/catalog-types.js';
+export { findPartitioned, parsePartition, partitionedNameOf, partitionsText } from './records/partitioned-records.js';
 export { decodeSeal, isPending, nameOf, type PendingSeal, sealsPrefix } from './records/pending-seals.js';
 export { ReplicaRegister } from './records/replica-register.js';
 export { transact } from './records/transact.js';

@@ -6,6 +6,7 @@ export type { PlacerComponents, PlacerInit } from './placer.js';
 export type {
   Cancellation,
   ChangeOptions,
+  CreateOptions,
   DeletedLog,
   FindOptions,
   NameOptions,

@@ -1,8 +1,9 @@
 import { type CallContext, type Handlers, logsV1, requireInteger } from '@commitlog/api';
 import type { Tokens } from '@commitlog/auth/server';
 import { type Broker, type LogAdministration, withAddress } from '@commitlog/broker';
-import type { CatalogLog, LogPurpose, LogSettings } from '@commitlog/catalog';
-import { contentTypeOf, isForksOnly } from '@commitlog/catalog/internal';
+import type { CatalogLog, LogPurpose, LogSettings, PartitionedLog } from '@commitlog/catalog';
+import { contentTypeOf, isForksOnly, partitionedNameOf } from '@commitlog/catalog/internal';
+import { defaultContentType } from '@commitlog/runtime';
 import { createToken } from './create-token.js';
 import { type AddressOf, guarded } from './listener.js';
 
@@ -83,8 +84,83 @@ export class LogsService implements Handlers<typeof logsV1.LogsDefinition> {
     context: CallContext,
   ): Promise<logsV1.OpenPartitionsResponse> {
     const { name, partitions, force: isForced } = request;
-    const logs = await this.#logs(context).openPartitions(name, partitions, settingsOf(request), { isForced });
+    const wanted = { count: partitions, hash: 'crc32', settings: settingsOf(request) };
+    const { logs } = await this.#logs(context).partitioned.open(name, wanted, { isForced });
     return { logs: logs.map(described) };
+  }
+
+  async createPartitionedLog(
+    request: logsV1.CreatePartitionedLogRequest,
+    context: CallContext,
+  ): Promise<logsV1.CreatePartitionedLogResponse> {
+    const { name, partitions: count, hash, contentType, force: isForced } = request;
+    const wanted = { count, hash, contentType, settings: settingsOf(request) };
+    const { partitioned, logs } = await this.#logs(context).partitioned.open(name, wanted, { isForced });
+    return { partitioned: partitioned && describedPartitioned(partitioned), logs: logs.map(described) };
+  }
+
+  async adoptPartitions(
+    request: logsV1.AdoptPartitionsRequest,
+    context: CallContext,
+  ): Promise<logsV1.AdoptPartitionsResponse> {
+    const { name, partitions: count, hash } = request;
+    return { partitioned: describedPartitioned(await this.#logs(context).partitioned.adopt(name, { count, hash })) };
+  }
+
+  async describePartitionedLog(
+    request: logsV1.DescribePartitionedLogRequest,
+    context: CallContext,
+  ): Promise<logsV1.DescribePartitionedLogResponse> {
+    const { partitioned, logs, revision } = await this.#logs(context).partitioned.describe(request.name);
+    return {
+      partitioned: describedPartitioned(partitioned),
+      logs: logs.flatMap((log) => (log === undefined ? [] : described(log))),
+      missing: logs.flatMap((log, index) => (log === undefined ? index : [])),
+      revision,
+    };
+  }
+
+  async listPartitionedLogs(
+    request: logsV1.ListPartitionedLogsRequest,
+    context: CallContext,
+  ): Promise<logsV1.ListPartitionedLogsResponse> {
+    const { prefix, after, limit, deleted: isDeleted } = request;
+    const { logs, next } = await this.#logs(context).partitioned.list({ prefix, after, limit, isDeleted });
+    return { partitioned: logs.map(describedPartitioned), next };
+  }
+
+  async changePartitionedLog(
+    request: logsV1.ChangePartitionedLogRequest,
+    context: CallContext,
+  ): Promise<logsV1.ChangePartitionedLogResponse> {
+    const { name, unchangedSince } = request;
+    const changed = await this.#logs(context).partitioned.change(name, settingsOf(request), { unchangedSince });
+    return { partitioned: describedPartitioned(changed) };
+  }
+
+  async deletePartitionedLog(
+    request: logsV1.DeletePartitionedLogRequest,
+    context: CallContext,
+  ): Promise<logsV1.DeletePartitionedLogResponse> {
+    const { name, unchangedSince } = request;
+    const deleted = await this.#logs(context).partitioned.delete(name, { unchangedSince });
+    return { partitioned: describedPartitioned(deleted), isPending: deleted.isSealPending };
+  }
+
+  async undeletePartitionedLog(
+    request: logsV1.UndeletePartitionedLogRequest,
+    context: CallContext,
+  ): Promise<logsV1.UndeletePartitionedLogResponse> {
+    const { name, newName, force: isForced } = request;
+    const undeleted = await this.#logs(context).partitioned.undelete(name, newName || undefined, { isForced });
+    return { partitioned: describedPartitioned(undeleted) };
+  }
+
+  async purgePartitionedLog(
+    request: logsV1.PurgePartitionedLogRequest,
+    context: CallContext,
+  ): Promise<logsV1.PurgePartitionedLogResponse> {
+    return { partitioned: describedPartitioned(await this.#logs(context).partitioned.purge(request.name, request.id)) };
   }
 
   createToken(request: logsV1.CreateTokenRequest, context: CallContext): Promise<logsV1.CreateTokenResponse> {
@@ -97,20 +173,14 @@ export class LogsService implements Handlers<typeof logsV1.LogsDefinition> {
 }
 
 function described(log: CatalogLog): logsV1.LogDescription {
-  const { name, id, state, settings, createdMs, stream, deadLettersOf } = log;
-  const { replicas, retention } = settings;
+  const { name, id, state, settings, createdMs, stream, deadLettersOf, partition } = log;
   const { ttlSeconds, expiresAtMs, fork, forksOnlyMs } = stream ?? {};
   const deletedMs = log.deletedMs ?? forksOnlyMs;
-  const { maxAgeMs, maxBytes } = retention;
   return {
     log: name,
     id,
     state: isForksOnly(log) ? LogState.DELETED : stateOf[state],
-    replicas,
-    retention: {
-      ...(maxAgeMs !== undefined && { maxAgeMs: BigInt(maxAgeMs) }),
-      ...(maxBytes !== undefined && { maxBytes: BigInt(maxBytes) }),
-    },
+    ...describedSettings(settings),
     createTimeMs: BigInt(createdMs),
     ...(deletedMs !== undefined && { deleteTimeMs: BigInt(deletedMs) }),
     ...(deadLettersOf !== undefined && { deadLettersOf }),
@@ -121,6 +191,37 @@ function described(log: CatalogLog): logsV1.LogDescription {
       ...{ sourceId: fork.source, offset: BigInt(fork.offset) },
       requestedOffset: BigInt(fork.asked.offset),
       requestedSubOffset: BigInt(fork.asked.subOffset),
+    },
+    partition: partition && {
+      name: partitionedNameOf(log)!,
+      id: partition.of,
+      index: partition.index,
+      partitions: partition.count,
+      hash: partition.hash,
+    },
+  };
+}
+
+function describedPartitioned(log: PartitionedLog): logsV1.PartitionedLogDescription {
+  const { name, id, count: partitions, hash, settings, contentType = defaultContentType, createdMs, deletedMs } = log;
+  return {
+    ...{ name, id, partitions, hash, contentType },
+    ...describedSettings(settings),
+    createTimeMs: BigInt(createdMs),
+    ...(deletedMs !== undefined && { deleteTimeMs: BigInt(deletedMs) }),
+  };
+}
+
+function describedSettings({
+  replicas,
+  retention,
+}: LogSettings): Pick<logsV1.LogDescription, 'replicas' | 'retention'> {
+  const { maxAgeMs, maxBytes } = retention;
+  return {
+    replicas,
+    retention: {
+      ...(maxAgeMs !== undefined && { maxAgeMs: BigInt(maxAgeMs) }),
+      ...(maxBytes !== undefined && { maxBytes: BigInt(maxBytes) }),
     },
   };
 }

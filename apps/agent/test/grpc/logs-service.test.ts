@@ -106,15 +106,16 @@ describe('the service that manages logs', () => {
   });
 
   it('opens partitions with any permission, and creates them only with admin', async () => {
-    const service = serviceWith();
+    const system = await TestSystem.open('partitions');
+    const service = serviceWith(system.catalog);
     const request = { name: 'orders', partitions: 2, retention: undefined };
     const user = contextOf((log, actions = []) => log.startsWith('orders/') && actions.includes('produce'));
-    await expect(service.openPartitions(request, user)).rejects.toMatchObject({
+    await expect(system.result(service.openPartitions(request, user))).rejects.toMatchObject({
       code: 'PERMISSION_DENIED',
-      message: '"alice" may not create log "orders/0"',
+      message: expect.stringMatching(/^"alice" may not admin on log "orders\/0": .*"orders\/\*"$/),
     });
-    await service.openPartitions(request, contextOf());
-    const { logs } = await service.openPartitions(request, user);
+    await system.result(service.openPartitions(request, contextOf()));
+    const { logs } = await system.result(service.openPartitions(request, user));
     expect(logs.map(({ log }) => log)).toEqual(['orders/0', 'orders/1']);
     const stranger = service.openPartitions(
       request,

@@ -10,6 +10,8 @@ const codes: Readonly<Record<CatalogErrorCode, ApiErrorCode>> = {
   invalid: 'INVALID_REQUEST',
   'default-log': 'INVALID_REQUEST',
   'too-many-logs': 'RESOURCE_EXHAUSTED',
+  'needs-upgrade': 'FAILED_PRECONDITION',
+  unfinished: 'OUTCOME_UNKNOWN',
   unavailable: 'UNAVAILABLE',
 };
 

@@ -2,11 +2,13 @@ import { ApiError, defaultLog, type replicasV1 } from '@commitlog/api';
 import type { CatalogLog, CatalogReplica } from '@commitlog/catalog';
 import {
   encodeLog,
+  findPartitioned,
   findStored,
   isPlaced,
   keys,
   memberOf,
   notFound,
+  partitionsText,
   putReplica,
   readEntry,
   type StoredEntry,
@@ -124,7 +126,12 @@ export class LogRecovery {
       throw new ApiError('FAILED_PRECONDITION', message);
     }
     const found = await findStored(store, this.#name, { isCurrent: true });
-    if (found === undefined) throw notFound(`"${this.#name}"`);
+    if (found === undefined) {
+      const all = await findPartitioned(store, this.#name, { isCurrent: false });
+      if (all === undefined) throw notFound(`"${this.#name}"`);
+      const message = `${partitionsText(all.log)}: recover each one that \`commitlog cluster status\` reports as stopped`;
+      throw new ApiError('LOG_NOT_FOUND', message, { metadata: { log: this.#name, partitions: all.log.count } });
+    }
     if (!isPlaced(found.log)) {
       throw new ApiError('FAILED_PRECONDITION', `the log "${this.#name}" has no records yet, so it needs no recovery`);
     }

@@ -19,6 +19,7 @@ import {
   onlyCopiesOn,
   type PendingSeal,
   riskOf,
+  TaskSweeper,
 } from '@commitlog/catalog/internal';
 import type { SystemGroup, SystemStore } from '@commitlog/cluster';
 import { abortedAfter, CompleteMark, decodeClusterState, type Group, JoinedStore } from '@commitlog/cluster/internal';
@@ -86,6 +87,7 @@ export class NodeLogs {
   readonly catchUp: CatchUp;
   readonly #nodes: () => Nodes;
   readonly #placer: Placer;
+  readonly #sweeper: TaskSweeper;
   readonly #loads: LogLoads;
   readonly #logger: Logger;
   readonly #clock: Clock;
@@ -154,8 +156,15 @@ export class NodeLogs {
     const catalog = new SystemCatalog({
       ...{ store, random, nodes, zones, defaultEntry, isSharing, isSealing, completeSeal },
       ...{ clock: catalogClock, latestMs, isClockTrusted },
+      isPartitioning: () => features.has('partitionedLogs'),
     });
     this.catalog = catalog;
+    this.#sweeper = new TaskSweeper({
+      partitioned: catalog.partitioned,
+      isLeader: () => system.isLeader,
+      clock,
+      logger,
+    });
     this.nodeRecords = new NodeRecords({ store });
     this.changes = new LogChanges({ clock });
     const mark = new CompleteMark(init.dir.slice(0, init.dir.lastIndexOf('/')), components);
@@ -210,6 +219,7 @@ export class NodeLogs {
     this.#loads.start();
     this.catchUp.start();
     this.sealer.start();
+    this.#sweeper.start();
     this.#checkRegularly();
   }
 
@@ -272,6 +282,7 @@ export class NodeLogs {
     this.#loads.stop();
     this.catchUp.stop();
     this.sealer.stop();
+    this.#sweeper.stop();
     await this.replicas.close();
   }
 

@@ -104,9 +104,9 @@ export function unstored(name: string): ApiError {
   return new ApiError('UNAVAILABLE', `no node stores log "${name}" at present: try again`, { retryAfterMs });
 }
 
-/** Whether a call has failed because the log does not exist. */
+/** Whether a log does not exist, and no partitioned log reserves its name. */
 export function isMissing(error: unknown): boolean {
-  return error instanceof ApiError && error.code === 'LOG_NOT_FOUND';
+  return error instanceof ApiError && error.code === 'LOG_NOT_FOUND' && error.metadata.partitioned === undefined;
 }
 
 /** Whether another node may have an answer. */

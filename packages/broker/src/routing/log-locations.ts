@@ -8,7 +8,7 @@ import { withCatalog } from '../calls/catalog-errors.js';
 import { Permissions } from '../calls/permissions.js';
 import type { LogLocation } from '../calls/read-types.js';
 import type { LogRouter } from './log-router.js';
-import { missingLog } from './missing-log.js';
+import { missingLog, reservedName } from './missing-log.js';
 import type { Logs } from './routes.js';
 
 export interface LogLocationsComponents {
@@ -91,6 +91,8 @@ class Search {
     const entry = await this.#find(name);
     if (entry !== undefined && entry.log.state !== 'created') return this.#locationOf(entry);
     if (entry === undefined && !this.#with.router.wouldCreate(name, this.#caller)) throw await this.#missingLog(name);
+    const reserved = entry === undefined && (await reservedName(name, this.#logs.catalog));
+    if (reserved) throw reserved;
     // Nothing was appended yet. Without the permission, the append itself is refused.
     if (!isForAppend || !mayUse(name, ['produce'])) return nowhere;
     const { catalog } = this.#logs;

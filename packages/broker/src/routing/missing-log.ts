@@ -1,6 +1,6 @@
-import { ApiError, defaultLog } from '@commitlog/api';
+import { ApiError, defaultLog, partitionName } from '@commitlog/api';
 import type { Catalog } from '@commitlog/catalog';
-import { partitionName } from '@commitlog/catalog/internal';
+import { parsePartition, partitionsText } from '@commitlog/catalog/internal';
 import type { Caller } from '../calls/call.js';
 import { anyAction } from '../calls/permissions.js';
 
@@ -18,7 +18,7 @@ const mistakesMax = 3;
 
 /**
  * The error for a log that does not exist. It names similar logs that the caller may use, and the
- * command that creates the log. For the name of a partitioned log, it names a partition instead.
+ * command that creates the log. For the name of a partitioned log, it names the partitions instead.
  * For a deleted partition, it names the command that restores it.
  *
  * @param catalog absent if the cluster has only `default`
@@ -26,15 +26,15 @@ const mistakesMax = 3;
 export async function missingLog(
   name: string,
   { mayUse, timesForwarded }: Pick<Caller, 'mayUse' | 'timesForwarded'>,
-  catalog?: Pick<Catalog, 'list'>,
+  catalog?: Pick<Catalog, 'list' | 'partitioned'>,
 ): Promise<ApiError> {
   const notFound = (message: string): ApiError => new ApiError('LOG_NOT_FOUND', message, { metadata: { log: name } });
   // Only the first node knows which names the client may see.
   if (timesForwarded > 0) return notFound(`there is no log "${name}"`);
-  const partition = partitionName(name, 0);
-  if (catalog !== undefined && (await exists(partition, catalog)) && mayUse(partition, anyAction)) {
-    // The catalog does not mark partitions, so the name is the only evidence.
-    const hint = `if it is a partitioned log, use one partition, such as "${partition}". A consumer group reads all of them as "${name}/*"`;
+  const reserved = catalog && mayUse(name, anyAction) ? await reservedName(name, catalog) : undefined;
+  if (reserved !== undefined) return reserved;
+  if (catalog !== undefined && (await mayBePartitioned(name, mayUse, catalog))) {
+    const hint = `if it is a partitioned log, ${adoptionText(name)}. Until then, use one partition, such as "${partitionName(name, 0)}". A consumer group reads all of them as "${name}/*"`;
     return notFound(`there is no log "${name}": ${hint}`);
   }
   const names = catalog === undefined ? [defaultLog] : await namesNear(name, catalog);
@@ -49,7 +49,7 @@ export async function missingLog(
   if (similar.includes(name)) return notFound(`there was no log "${name}" when the call began: try again`);
   if (catalog !== undefined && mayUse(name, anyAction) && (await isDeletedPartition(name, catalog))) {
     // A new log would lack the records and settings of the partition, and prevent its undeletion.
-    return notFound(`there is no log "${name}": it was deleted. Restore it with \`commitlog log undelete ${name}\``);
+    return notFound(`there is no log "${name}": ${undeletionText(name)}`);
   }
   const command = `create it with \`commitlog log create ${name}\``;
   const mayCreate = catalog !== undefined && mayUse(name, ['admin']);
@@ -62,16 +62,77 @@ export async function missingLog(
   return notFound(`there is no log "${name}"${hint}`);
 }
 
-async function exists(name: string, catalog: Pick<Catalog, 'list'>): Promise<boolean> {
-  const { logs } = await catalog.list({ prefix: name, limit: 1 });
-  return logs[0]?.name === name;
+/**
+ * The error for a missing log whose name a partitioned log reserves. No append creates such a log.
+ * The caller must have a permission for the name.
+ */
+export async function reservedName(
+  name: string,
+  catalog: Pick<Catalog, 'list' | 'partitioned'>,
+): Promise<ApiError | undefined> {
+  const same = await catalog.partitioned.find(name);
+  if (same !== undefined) {
+    const message = `${partitionsText(same)}, and this call needs one log: name a partition. Records with a key belong to its partition, which client.partitioned('${name}') selects`;
+    return new ApiError('LOG_NOT_FOUND', message, {
+      metadata: { log: name, partitioned: name, partitions: same.count },
+    });
+  }
+  const place = parsePartition(name);
+  const parent = place && (await catalog.partitioned.find(place.name));
+  if (place === undefined || parent === undefined) return undefined;
+  let hint = partitionsText(parent);
+  if (place.index < parent.count) {
+    hint = (await isDeletedPartition(name, catalog))
+      ? undeletionText(name)
+      : `this partition of "${parent.name}" is gone. Replace it with \`commitlog log create ${name}\``;
+  }
+  return new ApiError('LOG_NOT_FOUND', `there is no log "${name}": ${hint}`, {
+    metadata: { log: name, partitioned: parent.name },
+  });
+}
+
+/** The error for a partitioned log that does not exist. */
+export async function missingPartitioned(
+  name: string,
+  { mayUse }: Pick<Caller, 'mayUse'>,
+  catalog: Pick<Catalog, 'list' | 'find'>,
+): Promise<ApiError> {
+  let hint = `create it with \`commitlog log create ${name} --partitions N\``;
+  if (mayUse(name, anyAction) && (await catalog.find(name))) hint = 'the log with this name has no partitions';
+  else if (await mayBePartitioned(name, mayUse, catalog))
+    hint = `if "${partitionName(name, 0)}" is its first partition, ${adoptionText(name)}`;
+  return new ApiError('LOG_NOT_FOUND', `there is no partitioned log "${name}": ${hint}`, { metadata: { log: name } });
+}
+
+/** Earlier releases have not marked partitions, so the name is the only evidence. */
+async function mayBePartitioned(
+  name: string,
+  mayUse: Caller['mayUse'],
+  catalog: Pick<Catalog, 'list'>,
+): Promise<boolean> {
+  const first = partitionName(name, 0);
+  const [log] = (await catalog.list({ prefix: first, limit: 1 })).logs;
+  return log?.name === first && log.partition === undefined && mayUse(first, anyAction);
+}
+
+function adoptionText(name: string): string {
+  return `\`commitlog log adopt ${name} --partitions N\` (in the SDK: logs.adopt) makes its name work`;
+}
+
+function undeletionText(name: string): string {
+  return `it was deleted. Restore it with \`commitlog log undelete ${name}\``;
 }
 
 /** Whether the name is like that of a partition, and a log with it can be undeleted. */
 async function isDeletedPartition(name: string, catalog: Pick<Catalog, 'list'>): Promise<boolean> {
   if (!/\/\d+$/.test(name)) return false;
   const [log] = (await catalog.list({ prefix: name, isDeleted: true, limit: 1 })).logs;
-  return log?.name === name && log.stream?.fork === undefined && log.stream?.expiresAtMs === undefined;
+  return (
+    log?.name === name &&
+    !log.partition?.isDeletedWithAll &&
+    log.stream?.fork === undefined &&
+    log.stream?.expiresAtMs === undefined
+  );
 }
 
 /** Names with the same first letter, small or capital, which is rarely the wrong one. */

@@ -23,7 +23,7 @@ test('does not tell a caller without permission that the log exists now', async 
 
 test('advises to undelete a deleted partition, if the caller may know of it', async () => {
   const system = await TestSystem.open('partition');
-  await system.result(system.catalog.openPartitions('orders', { count: 11, settings: {}, onCreate() {} }));
+  await system.result(system.catalog.partitioned.open('orders', { count: 11 }));
   await system.result(system.catalog.delete('orders/10'));
   const messageOf = async (name: string, isAllowed: boolean): Promise<string> =>
     (await system.result(missingLog(name, { mayUse: () => isAllowed, timesForwarded: 0 }, system.catalog))).message;

@@ -3,12 +3,13 @@ import type { SystemStore } from '@commitlog/cluster';
 import { pagesOf, revisionOf } from '@commitlog/cluster/internal';
 import { type Change, KvError } from '@commitlog/kv';
 import { defaultContentType, sleep } from '@commitlog/runtime';
-import { CatalogError, notFound } from '../records/catalog-error.js';
+import { PartitionedLogs } from '../partitioned/partitioned-logs.js';
+import { CatalogError, conflict, notFound } from '../records/catalog-error.js';
 import {
   decodeLog,
   entryOf,
   findStored,
-  isForksOnly,
+  isChanged,
   isHidden,
   isPlaced,
   keys,
@@ -16,7 +17,6 @@ import {
   ownCopy,
   prefixes,
   putLog,
-  readDeadLetterLogs,
   readEntry,
   type StoredEntry,
   servedEntry,
@@ -28,6 +28,7 @@ import type {
   CatalogEntry,
   CatalogLog,
   ChangeOptions,
+  CreateOptions,
   DeletedLog,
   FindOptions,
   LogPurpose,
@@ -37,29 +38,23 @@ import type {
   OpenedLog,
   OpenOptions,
 } from '../records/catalog-types.js';
-import { type Plan, transact } from '../records/transact.js';
+import { type Plan, transact, transactionOf } from '../records/transact.js';
 import { Activation, type ActivationComponents } from './activation.js';
 import { Creation } from './creation.js';
 import { DeadLetterLogs } from './dead-letter-logs.js';
 import { deletion } from './deletion.js';
 import { LogCount } from './log-count.js';
 import { LogNames, type LogNamesComponents } from './log-names.js';
-import {
-  hasPurpose,
-  hasSettings,
-  purposeText,
-  requireName,
-  requireSettings,
-  requireTtl,
-  settingsText,
-} from './log-settings.js';
+import { existing, hasSettings, requireName, requireSettings, requireTtl } from './log-settings.js';
 import { Lookup, type LookupComponents } from './lookup.js';
-import { findPartitions, partitionNames } from './partitions.js';
 import { urgentPurge } from './purges.js';
+import { renamed } from './reserved-names.js';
 
 export interface SystemCatalogComponents extends ActivationComponents, LogNamesComponents, LookupComponents {
   /** Limits the number of logs. Default: the usual limits. */
   readonly count?: LogCount;
+  /** Whether all nodes know the records of partitioned logs. Default: true. */
+  readonly isPartitioning?: () => boolean;
 }
 
 type ListOptions = Parameters<Catalog['list']>[0];
@@ -73,6 +68,7 @@ const pageMax = 1000;
  * the deletion of a log, one takes effect, and the other sees it.
  */
 export class SystemCatalog implements Catalog {
+  readonly partitioned: PartitionedLogs;
   readonly #with: SystemCatalogComponents;
   readonly #store: SystemStore;
   readonly #count: LogCount;
@@ -89,18 +85,11 @@ export class SystemCatalog implements Catalog {
     this.#activation = new Activation(components);
     this.#names = new LogNames(components);
     this.#lookup = new Lookup(components);
-    this.#creation = new Creation({
-      ...components,
-      count: this.#count,
-      names: this.#names,
-      activation: this.#activation,
-    });
-    this.#deadLetterLogs = new DeadLetterLogs({
-      ...components,
-      count: this.#count,
-      names: this.#names,
-      creation: this.#creation,
-    });
+    const shared = { ...components, count: this.#count, names: this.#names };
+    const creation = new Creation({ ...shared, activation: this.#activation });
+    this.#creation = creation;
+    this.#deadLetterLogs = new DeadLetterLogs({ ...shared, creation });
+    this.partitioned = new PartitionedLogs({ ...shared, creation, deadLetterLogs: this.#deadLetterLogs });
   }
 
   find(name: string, options?: FindOptions): Promise<CatalogEntry | undefined> {
@@ -160,7 +149,7 @@ export class SystemCatalog implements Catalog {
     name: string,
     settings: Partial<LogSettings>,
     purpose: LogPurpose = {},
-    options: NameOptions = {},
+    options: CreateOptions = {},
   ): Promise<CatalogLog> {
     requireTtl(purpose.ttlSeconds);
     const { deadLettersOf, ...stream } = purpose;
@@ -193,23 +182,6 @@ export class SystemCatalog implements Catalog {
       const { hasContent: _, ...stream } = stored.log.stream;
       const condition = { key: keys.log(id), modRevision: stored.revision };
       return { result: undefined, transaction: { if: [condition], do: [putLog({ ...stored.log, stream })] } };
-    });
-  }
-
-  async openPartitions(
-    name: string,
-    { count, settings, onCreate, ...options }: Parameters<Catalog['openPartitions']>[1],
-  ): Promise<readonly CatalogLog[]> {
-    requireSettings(settings);
-    const names = partitionNames(name, count);
-    requireName(names.at(-1)!);
-    return await this.#transact(options, async () => {
-      const found = await findPartitions(this.#names, { name, count });
-      if (found.length > 0) return { result: found.map((log) => existing(log, settings, {})) };
-      onCreate();
-      const wanted = names.map((each) => ({ name: each, settings }));
-      const { result, transaction } = await this.#creation.plan(wanted, options);
-      return { result: result.map(({ log }) => log), transaction };
     });
   }
 
@@ -259,7 +231,7 @@ export class SystemCatalog implements Catalog {
       if (found === undefined || found.log.isCarrier || found.log.state === 'purged') {
         throw notFound(`with the id "${id}"`);
       }
-      const { deletedMs: _, isDeletedWithSource: _withSource, ...log } = found.log;
+      const { log } = found;
       const name = as ?? log.name;
       if (log.state !== 'deleted') {
         // The repetition of a call whose answer was lost.
@@ -280,7 +252,8 @@ export class SystemCatalog implements Catalog {
         throw new CatalogError('invalid', message, { field: 'log' });
       }
       await this.#count.requireRoomAgain(name);
-      const undeleted: CatalogLog = { ...log, name, state: isPlaced(log) ? 'active' : 'created' };
+      const { deletedMs: _, isDeletedWithSource: _withSource, ...named } = await renamed(this.#store, log, name);
+      const undeleted: CatalogLog = { ...named, state: isPlaced(log) ? 'active' : 'created' };
       const naming = await this.#names.naming(undeleted, options);
       const letters = await this.#deadLetterLogs.undeletion(undeleted);
       return {
@@ -310,10 +283,7 @@ export class SystemCatalog implements Catalog {
           `the log with the id "${id}" is not a deleted log "${name}": it was not purged`,
         );
       }
-      const letters = await readDeadLetterLogs(this.#store, found.log);
-      const purges = [found, ...letters.filter(({ log }) => log.state === 'deleted')].map(urgentPurge);
-      const transaction = { if: purges.flatMap((each) => each.if ?? []), do: purges.flatMap((each) => each.do ?? []) };
-      return { result: found.log, transaction };
+      return { result: found.log, transaction: transactionOf(await urgentPurge(this.#store, found)) };
     });
   }
 
@@ -416,33 +386,10 @@ export class SystemCatalog implements Catalog {
   }
 }
 
-function isChanged({ revision }: StoredEntry, { unchangedSince }: ChangeOptions): boolean {
-  return unchangedSince !== undefined && revision > unchangedSince;
-}
-
-function conflict(name: string, { unchangedSince }: ChangeOptions): CatalogError {
-  const message = `the log "${name}" has changed since revision ${unchangedSince}, so the call had no effect: try again with the current revision`;
-  return new CatalogError('changed', message);
-}
-
 /** The id of the log that a key belongs to. */
 function logOf(key: string): string | undefined {
   const [kind, id] = key.split('/', 2);
   return kind === 'logs' || kind === 'replicas' ? id : undefined;
-}
-
-/** @throws CatalogError `exists` if the log has other settings than the given ones */
-function existing(log: CatalogLog, settings: Partial<LogSettings>, purpose: LogPurpose): CatalogLog {
-  if (isForksOnly(log)) {
-    const message = `"${log.name}" was deleted, and keeps its name as long as it has forks: use another name`;
-    throw new CatalogError('exists', message);
-  }
-  if (!hasSettings(log.settings, settings)) {
-    const message = `there is a log "${log.name}" with other settings (${settingsText(log.settings)}): change it, or use another name`;
-    throw new CatalogError('exists', message);
-  }
-  if (hasPurpose(log, purpose)) return log;
-  throw new CatalogError('exists', `there is a log "${log.name}" with ${purposeText(log)}: use another name`);
 }
 
 function refuseDefault(name: string, advice: string): void {

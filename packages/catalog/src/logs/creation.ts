@@ -1,15 +1,30 @@
-import { defaultLog } from '@commitlog/api';
+import { defaultLog, partitionName } from '@commitlog/api';
 import { newId } from '@commitlog/cluster/internal';
-import type { Condition, Operation } from '@commitlog/kv';
 import type { Random } from '@commitlog/runtime';
 import { CatalogError } from '../records/catalog-error.js';
 import { entryOf, findStored, isHidden, keys, putLog, readEntry, servedEntry } from '../records/catalog-records.js';
-import type { CatalogEntry, CatalogLog, LogSettings, OpenedLog, OpenOptions } from '../records/catalog-types.js';
-import { type Plan, transact } from '../records/transact.js';
+import type {
+  CatalogEntry,
+  CatalogLog,
+  CreateOptions,
+  LogSettings,
+  OpenedLog,
+  OpenOptions,
+  PartitionedLog,
+} from '../records/catalog-types.js';
+import { findPartitioned, parsePartition, partitionsText, placeIn } from '../records/partitioned-records.js';
+import { type Part, type Plan, transact } from '../records/transact.js';
 import type { Activation } from './activation.js';
 import type { LogCount } from './log-count.js';
 import type { LogNames } from './log-names.js';
-import { defaultSettings, requireName, requireSettings, requireStream, requireType } from './log-settings.js';
+import {
+  defaultSettings,
+  hasPurpose,
+  requireName,
+  requireSettings,
+  requireStream,
+  requireType,
+} from './log-settings.js';
 import type { LookupComponents } from './lookup.js';
 
 interface CreationComponents extends LookupComponents {
@@ -20,19 +35,13 @@ interface CreationComponents extends LookupComponents {
 }
 
 /** What the creator of a log chooses. */
-interface WantedLog extends Pick<CatalogLog, 'name' | 'stream' | 'deadLettersOf'> {
+interface WantedLog extends Pick<CatalogLog, 'name' | 'stream' | 'deadLettersOf' | 'partition'> {
   readonly settings: Partial<LogSettings>;
 }
 
-interface CreationOptions extends OpenOptions {
+interface CreationOptions extends OpenOptions, CreateOptions {
   /** Saves a round trip for a new name, and may cost a failed transaction for an existing one. */
   readonly isLikelyNew?: boolean;
-}
-
-/** A part of a transaction. */
-interface Part {
-  readonly conditions: readonly Condition[];
-  readonly operations: readonly Operation[];
 }
 
 /** Creates logs of every kind: plain logs, partitions, streams and forks. */
@@ -64,7 +73,8 @@ export class Creation {
       const found = seemsFree ? undefined : await names.ownerOf(name, { isCurrent: true });
       seemsFree = false;
       if (found !== undefined) return { result: { entry: await servedEntry(store, entryOf(found)), isNew: false } };
-      const { result, transaction } = await this.plan([wanted], options);
+      const placed = options.mayReplacePartition ? await this.#placed(wanted) : wanted;
+      const { result, transaction } = await this.plan([placed], options);
       return { result: { entry: result[0]!, isNew: true }, transaction };
     };
     return await transact(store, attempt, options);
@@ -77,8 +87,8 @@ export class Creation {
    * fork is gone
    */
   async plan(wanted: readonly WantedLog[], options: OpenOptions): Promise<Required<Plan<readonly CatalogEntry[]>>> {
-    const logs: CatalogLog[] = [];
-    for (const each of wanted) logs.push(await this.#newLog(each));
+    await this.#with.count.requireRoom(...wanted.map(({ name }) => name));
+    const logs = wanted.map((each) => this.newLog(each));
     const parts = await Promise.all(logs.map((log) => this.#writing(log, options)));
     return {
       result: parts.map(({ entry }) => entry),
@@ -89,9 +99,8 @@ export class Creation {
     };
   }
 
-  async #newLog({ name, settings, ...purpose }: WantedLog): Promise<CatalogLog> {
-    const { count, clock, random } = this.#with;
-    await count.requireRoom(name);
+  newLog({ name, settings, ...purpose }: WantedLog): CatalogLog {
+    const { clock, random } = this.#with;
     return {
       id: newId(random),
       name,
@@ -101,6 +110,20 @@ export class Creation {
       createdMs: clock.wallMs(),
       ...purpose,
     };
+  }
+
+  /** A log with the name of a deleted partition becomes that partition. */
+  async #placed(wanted: WantedLog): Promise<WantedLog> {
+    const place = parsePartition(wanted.name);
+    const all = place && (await findPartitioned(this.#with.store, place.name, { isCurrent: false }))?.log;
+    if (place === undefined || all === undefined || place.index >= all.count) return wanted;
+    const partition = wantedPartition(all, place.index);
+    if (hasPurpose(partition, wanted.stream ?? {}))
+      return { ...partition, settings: { ...all.settings, ...wanted.settings } };
+    throw new CatalogError(
+      'exists',
+      `${partitionsText(all)}: create "${wanted.name}" without a type or a time to live`,
+    );
   }
 
   async #writing(log: CatalogLog, options: OpenOptions): Promise<Part & { readonly entry: CatalogEntry }> {
@@ -138,4 +161,14 @@ export class Creation {
       operations: [putLog(stored.log), { kind: 'put', key: keys.fork(source, id), value: Buffer.alloc(0) }],
     };
   }
+}
+
+export function wantedPartition(all: PartitionedLog, index: number): WantedLog {
+  const { name, settings, contentType } = all;
+  return {
+    name: partitionName(name, index),
+    settings,
+    partition: placeIn(all, index),
+    ...(contentType !== undefined && { stream: { contentType } }),
+  };
 }

@@ -12,11 +12,11 @@ import {
   type StoredEntry,
 } from '../records/catalog-records.js';
 import type { CatalogLog } from '../records/catalog-types.js';
-import { type Plan, transact } from '../records/transact.js';
+import { type Part, type Plan, transact } from '../records/transact.js';
 import type { Creation } from './creation.js';
 import { isLive } from './deletion.js';
 import type { LogCount } from './log-count.js';
-import type { LogNames, Naming } from './log-names.js';
+import type { LogNames } from './log-names.js';
 import type { LookupComponents } from './lookup.js';
 
 interface DeadLetterLogsComponents extends LookupComponents {
@@ -72,7 +72,7 @@ export class DeadLetterLogs {
    *
    * @param source with the name that it gets
    */
-  async undeletion(source: CatalogLog): Promise<Naming> {
+  async undeletion(source: CatalogLog): Promise<Part> {
     const { store, count, names } = this.#with;
     const conditions: Condition[] = [];
     const operations: Operation[] = [];
@@ -166,7 +166,7 @@ async function firstOf<Result>(
       const result = await use(name);
       if (result !== undefined) return result;
     } catch (error) {
-      if (!(error instanceof CatalogError && error.code === 'unsealed')) throw error;
+      if (!(error instanceof CatalogError && ['unsealed', 'exists'].includes(error.code))) throw error;
     }
   }
   const message = `other logs have all names for the dead letters of "${source.name}": delete "${namesFor(source)[0]}"`;

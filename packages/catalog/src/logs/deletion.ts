@@ -121,6 +121,6 @@ function forksOnly(log: CatalogLog, nowMs: number): CatalogLog {
 }
 
 /** The MIME type of a log's records. The SDK writes any bytes. */
-export function contentTypeOf({ stream }: CatalogLog): string {
+export function contentTypeOf({ stream }: Pick<CatalogLog, 'stream'>): string {
   return stream?.contentType ?? defaultContentType;
 }

@@ -55,36 +55,39 @@ export class LogCount {
   }
 
   /**
-   * Counts a new log. Calls with the same name compete for one log, so they count once.
+   * Counts new logs, all or none. Calls with the same name compete for one log, so they count once.
    *
    * @throws CatalogError `too-many-logs`; errors of the store
    */
-  async requireRoom(name: string): Promise<void> {
+  async requireRoom(...names: readonly string[]): Promise<void> {
     await this.#load();
     const { liveBytesMax, deletedBytesMax } = this.#limits;
     const { logs, bytes } = this.#deleted;
     const excessBytes = Math.max(0, bytes - deletedBytesMax);
     if (this.#live.bytes + excessBytes >= liveBytesMax) throw this.#refusal('the catalog of logs is full');
-    this.#admit(name, excessBytes === 0 ? 0 : Math.ceil((logs * excessBytes) / bytes));
+    this.#admit(names, excessBytes === 0 ? 0 : Math.ceil((logs * excessBytes) / bytes));
   }
 
-  /** The same for a log that is undeleted. It has its space in the catalog already. */
-  async requireRoomAgain(name: string): Promise<void> {
+  /** The same for logs that are undeleted. They have their space in the catalog already. */
+  async requireRoomAgain(...names: readonly string[]): Promise<void> {
     await this.#load();
-    this.#admit(name, 0);
+    this.#admit(names, 0);
   }
 
   /** @param excess the number of deleted logs that count as live ones */
-  #admit(name: string, excess: number): void {
+  #admit(names: readonly string[], excess: number): void {
     const nowMs = this.#with.clock.monotonicMs();
     for (const [other, sinceMs] of this.#pending) {
       if (nowMs - sinceMs < pendingMs) break;
       this.#pending.delete(other);
     }
-    this.#pending.delete(name);
+    for (const name of names) this.#pending.delete(name);
     const { logsMax: max } = this.#limits;
-    if (this.#live.logs + excess + this.#pending.size >= max) throw this.#refusal(`the cluster has ${max} logs`);
-    this.#pending.set(name, nowMs);
+    const room = max - this.#live.logs - excess - this.#pending.size;
+    if (room <= 0) throw this.#refusal(`the cluster has ${max} logs`);
+    if (room < names.length)
+      throw this.#refusal(`with ${names.length} partitions, the cluster would have more than ${max} logs`);
+    for (const name of names) this.#pending.set(name, nowMs);
   }
 
   #refusal(problem: string): CatalogError {

@@ -1,22 +1,17 @@
-import type { Condition, Operation } from '@commitlog/kv';
+import type { Condition } from '@commitlog/kv';
 import { CatalogError } from '../records/catalog-error.js';
 import { findStored, isExpired, isForksOnly, keys, ownCopy, type StoredEntry } from '../records/catalog-records.js';
 import type { CatalogLog, NameOptions } from '../records/catalog-types.js';
 import { decodeSeal, isPending, type PendingSeal, releaseName, sealKey } from '../records/pending-seals.js';
-import { transact } from '../records/transact.js';
+import { joined, type Part, transact } from '../records/transact.js';
 import { type DeletionComponents, deletion } from './deletion.js';
+import { unreserved } from './reserved-names.js';
 
 export interface LogNamesComponents extends DeletionComponents {
   /** Returns whether a deleted log was sealed in time. Needed with `isSealing`. */
   readonly completeSeal?: (seal: PendingSeal) => Promise<boolean>;
   /** Whether this node may delete logs for their age. Default: true. */
   readonly isClockTrusted?: (() => boolean) | undefined;
-}
-
-/** The part of a transaction that gives a name to a log. */
-export interface Naming {
-  readonly conditions: readonly Condition[];
-  readonly operations: readonly Operation[];
 }
 
 /** Gives names to logs. A name is free once its previous log is deleted and sealed. */
@@ -50,21 +45,38 @@ export class LogNames {
   /**
    * Plans to give a log a name that has no owner.
    *
+   * @throws CatalogError `exists` if a partitioned log reserves it, and as `vacancy` does
+   */
+  async naming(log: Pick<CatalogLog, 'id' | 'name' | 'partition'>, options: NameOptions = {}): Promise<Part> {
+    return joined([await unreserved(this.#with.store, log), await this.reservedNaming(log, options)]);
+  }
+
+  /** The same for a caller that has reserved the name. */
+  async reservedNaming(log: Pick<CatalogLog, 'id' | 'name'>, options: NameOptions): Promise<Part> {
+    const { conditions, operations } = await this.vacancy(log, options);
+    return {
+      conditions,
+      operations: [{ kind: 'put', key: keys.name(log.name), value: Buffer.from(log.id) }, ...operations],
+    };
+  }
+
+  /**
+   * Plans the check that no other log has a name.
+   *
    * @throws CatalogError `unsealed` if the previous log with the name may still accept appends
    */
-  async naming({ id, name }: Pick<CatalogLog, 'id' | 'name'>, { isForced = false }: NameOptions = {}): Promise<Naming> {
+  async vacancy({ id, name }: Pick<CatalogLog, 'id' | 'name'>, { isForced = false }: NameOptions): Promise<Part> {
     const { store, completeSeal } = this.#with;
     const key = sealKey(name);
     const isFree: Condition = { key: keys.name(name), modRevision: 0 };
-    const put: Operation = { kind: 'put', key: keys.name(name), value: Buffer.from(id) };
     // The transaction checks that there is none, so this node's copy is enough for that.
     const found = (await store.get(key, ownCopy)) && (await store.get(key));
     const seal = found && decodeSeal(found);
     if (seal !== undefined && (isForced || seal.log === id)) {
-      return { conditions: [isFree, isPending(seal)], operations: [put, ...releaseName(seal)] };
+      return { conditions: [isFree, isPending(seal)], operations: releaseName(seal) };
     }
     if (seal !== undefined && !(await completeSeal?.(seal))) throw unsealed(name);
-    return { conditions: [isFree, { key, modRevision: 0 }], operations: [put] };
+    return { conditions: [isFree, { key, modRevision: 0 }], operations: [] };
   }
 }
 

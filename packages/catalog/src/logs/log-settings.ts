@@ -1,6 +1,7 @@
 import { isLogName, logNameProblem } from '@commitlog/api';
 import { byteUnits, mediaTypeOf, quantityText, timeUnits } from '@commitlog/runtime';
 import { CatalogError } from '../records/catalog-error.js';
+import { isForksOnly } from '../records/catalog-records.js';
 import type { CatalogLog, LogPurpose, LogSettings, LogStream } from '../records/catalog-types.js';
 import { contentTypeOf } from './deletion.js';
 
@@ -31,7 +32,7 @@ export function hasSettings(log: LogSettings, { replicas, retention }: Partial<L
 }
 
 /** Settings as a person reads them in an error message. */
-export function settingsText({ replicas, retention }: LogSettings): string {
+function settingsText({ replicas, retention }: LogSettings): string {
   const { maxAgeMs, maxBytes } = retention;
   const limits = [
     maxAgeMs && `records of the last ${quantityText(maxAgeMs, timeUnits)}`,
@@ -68,17 +69,31 @@ export function requireTtl(ttlSeconds: number | undefined): void {
 }
 
 /** Whether a log has the type and the time to live that are given. */
-export function hasPurpose(log: CatalogLog, { contentType, ttlSeconds }: LogPurpose): boolean {
+export function hasPurpose(log: Pick<CatalogLog, 'stream'>, { contentType, ttlSeconds }: LogPurpose): boolean {
   if (contentType !== undefined && mediaTypeOf(contentType) !== mediaTypeOf(contentTypeOf(log))) return false;
   return ttlSeconds === undefined || ttlSeconds === log.stream?.ttlSeconds;
 }
 
 /** Type and time to live as a person reads them in an error message. */
-export function purposeText(log: CatalogLog): string {
+function purposeText(log: CatalogLog): string {
   const ttlSeconds = log.stream?.ttlSeconds;
   const ttl =
     ttlSeconds === undefined ? 'no time to live' : `the time to live ${quantityText(ttlSeconds * 1000, timeUnits)}`;
   return `the type ${mediaTypeOf(contentTypeOf(log))} and ${ttl}`;
+}
+
+/** @throws CatalogError `exists` if the log has other settings than the given ones */
+export function existing(log: CatalogLog, settings: Partial<LogSettings>, purpose: LogPurpose): CatalogLog {
+  if (isForksOnly(log)) {
+    const message = `"${log.name}" was deleted, and keeps its name as long as it has forks: use another name`;
+    throw new CatalogError('exists', message);
+  }
+  if (!hasSettings(log.settings, settings)) {
+    const message = `there is a log "${log.name}" with other settings (${settingsText(log.settings)}): change it, or use another name`;
+    throw new CatalogError('exists', message);
+  }
+  if (hasPurpose(log, purpose)) return log;
+  throw new CatalogError('exists', `there is a log "${log.name}" with ${purposeText(log)}: use another name`);
 }
 
 function invalid(field: string, expected: string, got: unknown): CatalogError {

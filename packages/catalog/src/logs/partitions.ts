@@ -1,9 +1,7 @@
+import { partitionName, partitionsMax } from '@commitlog/api';
 import { CatalogError } from '../records/catalog-error.js';
 import type { CatalogLog } from '../records/catalog-types.js';
 import type { LogNames } from './log-names.js';
-
-/** Maximum number of partitions. One transaction of the catalog creates all of them. */
-const partitionsMax = 256;
 
 /**
  * The names of the logs in a partitioned log.
@@ -20,7 +18,7 @@ export function partitionNames(name: string, count: number): readonly string[] {
 }
 
 /**
- * Reads the partitions that exist, with every change that was answered before the call.
+ * Reads partitions that are ordinary logs, with every change that was answered before the call.
  *
  * @returns all of them, or none
  * @throws CatalogError `exists` if there is another number of them: a key would select another log
@@ -39,8 +37,11 @@ export async function findPartitions(
   }
   if (logs.length === 0 || logs.length === count) return logs;
   const found = logs.length > partitionsMax ? `more than ${partitionsMax}` : logs.length;
-  const message = `"${name}" has ${found} partitions, expected ${count}: with another number, the records of a key would be in two logs. Use the same number, or another name. If the last ones were deleted, undelete them`;
-  throw new CatalogError('exists', message);
+  throw new CatalogError('exists', `${otherCount(name, found, count)}. If the last ones were deleted, undelete them`);
+}
+
+export function otherCount(name: string, found: number | string, expected: number): string {
+  return `"${name}" has ${found} partitions, expected ${expected}: with another number, the records of a key would be in two logs. Use the same number, or another name`;
 }
 
 /** Reads the first `count` partitions and those that follow without a gap, one after the other. */
@@ -52,9 +53,4 @@ async function readPartitions(names: LogNames, name: string, count: number): Pro
     if (found !== undefined) logs.push(found.log);
   }
   return logs;
-}
-
-/** The name of one log in a partitioned log. */
-export function partitionName(name: string, at: number): string {
-  return `${name}/${at}`;
 }

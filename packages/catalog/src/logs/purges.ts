@@ -1,9 +1,18 @@
 import type { SystemStore } from '@commitlog/cluster';
 import type { Transaction } from '@commitlog/kv';
 import type { Logger } from '@commitlog/runtime';
-import { encodeLog, entryChange, keys, putReplica, readEntry, type StoredEntry } from '../records/catalog-records.js';
+import {
+  encodeLog,
+  entryChange,
+  keys,
+  putReplica,
+  readDeadLetterLogs,
+  readEntry,
+  type StoredEntry,
+} from '../records/catalog-records.js';
 import type { CatalogEntry, CatalogLog } from '../records/catalog-types.js';
-import { transact } from '../records/transact.js';
+import { readPartitioned, recordChange } from '../records/partitioned-records.js';
+import { type Part, transact, transactionOf } from '../records/transact.js';
 
 export interface PurgesInit {
   /** Time for which the records of a deleted log are kept, in ms. */
@@ -91,7 +100,18 @@ export class Purges {
       if (stored === undefined) this.#forget(id);
       const dueMs = stored && this.#dueMsOf(stored);
       if (stored === undefined || dueMs === undefined || dueMs > nowMs) return { result: undefined };
-      const { name } = stored.log;
+      const { name, state, partition } = stored.log;
+      const all =
+        state === 'deleted' &&
+        partition?.isDeletedWithAll &&
+        (await readPartitioned(store, partition.of, { isCurrent: false }));
+      // The record goes first, so that an undeletion gets all partitions or none.
+      if (all)
+        return {
+          result: undefined,
+          ...(all.task === undefined &&
+            all.log.deletedMs !== undefined && { transaction: transactionOf(recordChange(all, undefined)) }),
+        };
       if (isStoredNowhere(stored)) return { result: `"${name}" is deleted completely`, transaction: removal(stored) };
       return { result: `the data of "${name}" is deleted`, transaction: purge(stored, stored.log) };
     });
@@ -105,13 +125,18 @@ export class Purges {
 }
 
 /**
- * Purges a deleted log, and makes its carrier erase the records from the shared files at once. A
- * log that has moved is given to its former carrier again, which may still have its first records.
+ * Purges a deleted log with its dead letters, and makes their carriers erase the records from the
+ * shared files at once. A log that has moved is given to its former carrier again, which may still
+ * have its first records.
  */
-export function urgentPurge(stored: StoredEntry): Transaction {
-  const { log } = stored;
-  const carrier = log.carrier ?? log.formerCarrier;
-  return purge(stored, carrier === undefined ? log : { ...log, carrier, isUrgent: true });
+export async function urgentPurge(store: SystemStore, source: StoredEntry): Promise<Part> {
+  const letters = await readDeadLetterLogs(store, source.log);
+  const purges = [source, ...letters.filter(({ log }) => log.state === 'deleted')].map((stored) => {
+    const { log } = stored;
+    const carrier = log.carrier ?? log.formerCarrier;
+    return purge(stored, carrier === undefined ? log : { ...log, carrier, isUrgent: true });
+  });
+  return { conditions: purges.flatMap((each) => each.if ?? []), operations: purges.flatMap((each) => each.do ?? []) };
 }
 
 /** Tells the nodes to delete the data of a log. */

@@ -1,3 +1,5 @@
+import type { ChangeOptions } from './catalog-types.js';
+
 /** Error codes of the catalog, for programs. The message explains the problem and the remedy. */
 export type CatalogErrorCode =
   /** There is no such log, or it can no longer be undeleted. */
@@ -14,6 +16,10 @@ export type CatalogErrorCode =
   | 'default-log'
   /** There are too many logs, deleted ones included. */
   | 'too-many-logs'
+  /** Some nodes run a release that does not know what the call would store. */
+  | 'needs-upgrade'
+  /** The change of a partitioned log is recorded, and has not reached all partitions yet. */
+  | 'unfinished'
   /** No node can take a replica, or others change the log at the same time: try again. */
   | 'unavailable';
 
@@ -32,4 +38,9 @@ export class CatalogError extends Error {
 
 export function notFound(which: string): CatalogError {
   return new CatalogError('not-found', `there is no log ${which}: list the logs, or create it`);
+}
+
+export function conflict(name: string, { unchangedSince }: ChangeOptions): CatalogError {
+  const message = `the log "${name}" has changed since revision ${unchangedSince}, so the call had no effect: try again with the current revision`;
+  return new CatalogError('changed', message);
 }

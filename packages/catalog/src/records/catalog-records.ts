@@ -1,10 +1,10 @@
-import { isLogName } from '@commitlog/api';
+import { isLogName, partitionHashes } from '@commitlog/api';
 import type { SystemStore } from '@commitlog/cluster';
 import type { KeyValue, Operation, ReadOptions, Transaction } from '@commitlog/kv';
 import { type MemberId, memberId } from '@commitlog/raft';
 import { bufferOf } from '@commitlog/runtime';
 import * as z from 'zod';
-import type { CatalogEntry, CatalogLog, CatalogReplica } from './catalog-types.js';
+import type { CatalogEntry, CatalogLog, CatalogReplica, ChangeOptions, LogSettings } from './catalog-types.js';
 
 /** Keys in the store of the system group. */
 export const keys = {
@@ -41,6 +41,11 @@ export interface StoredReplica {
   readonly revision: number;
 }
 
+export const settingsRecord: z.ZodType<LogSettings> = z.looseObject({
+  replicas: z.union([z.literal(1), z.literal(3), z.literal(5)]),
+  retention: z.looseObject({ maxAgeMs: z.number().exactOptional(), maxBytes: z.number().exactOptional() }),
+});
+
 /*
  * Unknown fields are kept, because a later release may have written them, and a record is always
  * written as a whole.
@@ -52,10 +57,7 @@ const logRecord = z.looseObject({
   formerCarrier: z.string().exactOptional(),
   isUrgent: z.boolean().exactOptional(),
   isCarrier: z.boolean().exactOptional(),
-  settings: z.looseObject({
-    replicas: z.union([z.literal(1), z.literal(3), z.literal(5)]),
-    retention: z.looseObject({ maxAgeMs: z.number().exactOptional(), maxBytes: z.number().exactOptional() }),
-  }),
+  settings: settingsRecord,
   state: z.enum(['created', 'active', 'deleted', 'purged']),
   createdMs: z.number(),
   deletedMs: z.number().exactOptional(),
@@ -85,6 +87,15 @@ const logRecord = z.looseObject({
   deadLettersOf: z.string().exactOptional(),
   deadLetterLogs: z.array(z.string()).exactOptional(),
   isDeletedWithSource: z.boolean().exactOptional(),
+  partition: z
+    .looseObject({
+      of: z.string(),
+      index: z.number(),
+      count: z.number(),
+      hash: z.enum(partitionHashes),
+      isDeletedWithAll: z.boolean().exactOptional(),
+    })
+    .exactOptional(),
 });
 
 /** Whether a log was deleted, and is kept only because forks read it. */
@@ -136,7 +147,7 @@ export function entryChange({ log, revision, replicas }: StoredEntry, operations
 const parsedMax = 512;
 
 /** Requests to a log read the same records again and again, so recent results are shared. */
-function parserOf<T>(schema: z.ZodType<T>): (value: Uint8Array) => T {
+export function parserOf<T>(schema: z.ZodType<T>): (value: Uint8Array) => T {
   const parsed = new Map<string, T>();
   return (value) => {
     const text = textOf(value);
@@ -269,4 +280,8 @@ export function isHidden(log: CatalogLog, nowMs: number): boolean {
 
 export function putLog(log: CatalogLog): Operation {
   return { kind: 'put', key: keys.log(log.id), value: encodeLog(log) };
+}
+
+export function isChanged({ revision }: Pick<StoredEntry, 'revision'>, { unchangedSince }: ChangeOptions): boolean {
+  return unchangedSince !== undefined && revision > unchangedSince;
 }

@@ -149,6 +149,11 @@ export interface NameOptions extends Cancellation {
   readonly isForced?: boolean | undefined;
 }
 
+export interface CreateOptions extends NameOptions {
+  /** Lets the new log take the place of a deleted partition. Default: false. */
+  readonly mayReplacePartition?: boolean;
+}
+
 export interface FindOptions {
   /**
    * Contains every change that was answered before the call. Default: reads this node's copy, which
@@ -264,6 +269,7 @@ export interface PartitionedCatalog {
  * `CatalogError`, or with a `KvError` if the system group cannot answer.
  */
 export interface Catalog {
+  readonly partitioned: PartitionedCatalog;
   /** A log by its name. */
   find(name: string, options?: FindOptions): Promise<CatalogEntry | undefined>;
   /** A log in any state, except `default`, as this node's copy has it. */
@@ -296,7 +302,7 @@ export interface Catalog {
     name: string,
     settings: Partial<LogSettings>,
     purpose?: LogPurpose,
-    options?: NameOptions,
+    options?: CreateOptions,
   ): Promise<CatalogLog>;
   /**
    * Creates a log with the default settings, or returns the log that has the name, for the caller
@@ -314,19 +320,6 @@ export interface Catalog {
   findDeadLetters(sourceId: string): Promise<readonly CatalogLog[]>;
   /** A stream that was created with content, and did not get it, exists without it from now on. */
   showStream(id: string): Promise<void>;
-  /**
-   * Opens the logs `<name>/0`, `<name>/1` and so on, or creates all of them if there are none.
-   * Fails with `exists` if there is another number of them, or if they have other settings.
-   */
-  openPartitions(
-    name: string,
-    options: NameOptions & {
-      readonly count: number;
-      readonly settings: Partial<LogSettings>;
-      /** Called before the logs are created. Throws an error if that is not allowed. */
-      readonly onCreate: () => void;
-    },
-  ): Promise<readonly CatalogLog[]>;
   /** The current revision, for {@link ChangeOptions}. */
   revision(): Promise<number>;
   /** Replaces the given settings, `retention` as a whole. */

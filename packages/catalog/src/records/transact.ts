@@ -1,5 +1,5 @@
 import type { SystemStore } from '@commitlog/cluster';
-import type { Transaction } from '@commitlog/kv';
+import type { Condition, Operation, Transaction } from '@commitlog/kv';
 import { CatalogError } from './catalog-error.js';
 
 /** A result, and the transaction that makes it true; without one, it is true already. */
@@ -8,8 +8,24 @@ export interface Plan<Result> {
   readonly transaction?: Transaction;
 }
 
+/** A part of a transaction. */
+export interface Part {
+  readonly conditions: readonly Condition[];
+  readonly operations: readonly Operation[];
+}
+
+export const nothing: Part = { conditions: [], operations: [] };
+
+export function joined(parts: readonly Part[]): Part {
+  return { conditions: parts.flatMap((part) => part.conditions), operations: parts.flatMap((part) => part.operations) };
+}
+
+export function transactionOf({ conditions, operations }: Part): Transaction {
+  return { if: conditions, do: operations };
+}
+
 /** Each failed attempt means that another one succeeded. */
-const attemptsMax = 20;
+export const attemptsMax = 20;
 
 /**
  * Makes a change that depends on what it reads: reads and plans again until no other change comes
@@ -29,5 +45,9 @@ export async function transact<Result>(
     options.signal?.throwIfAborted();
     if ((await store.transact(transaction, options)).succeeded) return result;
   }
-  throw new CatalogError('unavailable', 'others change the same log at the same time: try again');
+  throw contended();
+}
+
+export function contended(): CatalogError {
+  return new CatalogError('unavailable', 'others change the same log at the same time: try again');
 }

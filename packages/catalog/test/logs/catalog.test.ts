@@ -21,18 +21,21 @@ test('creates a log once, and refuses other settings for it', async () => {
   await expect(system.result(catalog.create('a b', {}))).rejects.toMatchObject({ code: 'invalid', field: 'name' });
 });
 
-test('creates all partitions at once, and refuses another number of them', async () => {
+test.each([false, true])('refuses another number of partitions (with a record: %s)', async (isPartitioning) => {
   const system = await TestSystem.open('partitions');
+  system.isPartitioning = isPartitioning;
   const { catalog } = system;
   const open = (count: number, onCreate = () => {}) =>
-    system.result(catalog.openPartitions('orders', { count, settings: { replicas: 1 }, onCreate }));
+    system.result(catalog.partitioned.open('orders', { count, settings: { replicas: 1 } }, { onCreate }));
   const outcomes = await Promise.all([3, 4].map((count) => open(count).catch((error: { code: string }) => error.code)));
   const count = outcomes[0] === 'exists' ? 4 : 3;
   expect(outcomes).toContain('exists');
 
   const existing = await open(count, () => expect.unreachable());
 
-  expect(existing.map(({ name }) => name)).toEqual(['orders/0', 'orders/1', 'orders/2', 'orders/3'].slice(0, count));
+  expect(existing.logs.map(({ name }) => name)).toEqual(
+    ['orders/0', 'orders/1', 'orders/2', 'orders/3'].slice(0, count),
+  );
   expect(outcomes).toContainEqual(existing);
   for (const other of [1, count + 1]) {
     const message = expect.stringContaining(`"orders" has ${count} partitions, expected ${other}`);
@@ -40,25 +43,25 @@ test('creates all partitions at once, and refuses another number of them', async
   }
   await system.result(catalog.delete('orders/1'));
   await expect(open(count)).rejects.toMatchObject({ message: expect.stringContaining('"orders/1" is missing') });
-  await expect(open(257)).rejects.toMatchObject({ code: 'invalid', field: 'partitions' });
+  await expect(open(1025)).rejects.toMatchObject({ code: 'invalid', field: 'partitions' });
 });
 
 test('finds partitions that another call creates while it reads them', async () => {
   const system = await TestSystem.open('partitions meanwhile');
   const { store } = system;
-  const options = { count: 3, settings: {}, onCreate: () => {} };
+  const options = { count: 3 };
   let created: Promise<unknown> | undefined;
   const overtaken = system.catalogOn({
     ...store,
     get: async (key, how) => {
       const found = await store.get(key, how);
-      created ??= system.catalog.openPartitions('orders', options);
+      created ??= system.catalog.partitioned.open('orders', options);
       await created;
       return found;
     },
   });
 
-  const found = await system.result(overtaken.openPartitions('orders', options));
+  const found = await system.result(overtaken.partitioned.open('orders', options));
 
   expect(found).toEqual(await created);
 });
@@ -206,7 +209,7 @@ test('counts a log once when several calls create it at the same time', async ()
   for (let at = 0; at < others.length; at += 1000) {
     await system.result(store.transact({ do: others.slice(at, at + 1000) }));
   }
-  const open = () => catalog.openPartitions('orders', { count: 3, settings: {}, onCreate: () => {} });
+  const open = () => catalog.partitioned.open('orders', { count: 3 });
 
   const [one, other] = await system.result(Promise.all([open(), open()]));
 
@@ -238,7 +241,7 @@ test('changes nothing for a caller that has gone', async () => {
 
   for (const call of [
     () => catalog.create('new', {}, {}, gone),
-    () => catalog.openPartitions('new', { count: 2, settings: {}, onCreate: () => {}, ...gone }),
+    () => catalog.partitioned.open('new', { count: 2 }, gone),
     () => catalog.change('orders', { retention: { maxAgeMs: 1000 } }, gone),
     () => catalog.delete('orders', gone),
     () => catalog.undelete(id, undefined, gone),

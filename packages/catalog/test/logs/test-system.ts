@@ -24,6 +24,8 @@ export class TestSystem extends TestStore {
   zones: Zones = new Map();
   /** Size up to which logs share a Raft group. */
   smallBytesMax = 0;
+  /** Whether all nodes know the records of partitioned logs. */
+  isPartitioning = true;
   readonly catalog: SystemCatalog = this.catalogOn(this.store);
 
   catalogOn(store: SystemStore): SystemCatalog {
@@ -32,6 +34,7 @@ export class TestSystem extends TestStore {
       ...{ store, clock, random: random.fork('catalog') },
       ...{ defaultEntry: () => defaultEntry, nodes: () => this.nodes, zones: () => this.zones },
       isSharing: () => this.smallBytesMax > 0,
+      isPartitioning: () => this.isPartitioning,
     });
   }
 

@@ -10,6 +10,8 @@ import type {
 
 /** A catalog in memory. Each log that gets an append is stored on the same nodes. */
 export class MemoryCatalog implements Catalog {
+  /** It has no partitioned logs. */
+  readonly partitioned = { find: async () => undefined } as unknown as Catalog['partitioned'];
   readonly #logs: CatalogLog[] = [];
   readonly #nodes: readonly string[];
 
@@ -72,15 +74,6 @@ export class MemoryCatalog implements Catalog {
     const log = { id, name, group: id, settings: { replicas, retention }, state: 'created', createdMs: 1 } as const;
     this.#logs.push(log);
     return log;
-  }
-
-  async openPartitions(
-    name: string,
-    { count, settings, onCreate }: Parameters<Catalog['openPartitions']>[1],
-  ): Promise<readonly CatalogLog[]> {
-    const names = Array.from({ length: count }, (_, at) => `${name}/${at}`);
-    if ((await this.find(names[0]!)) === undefined) onCreate();
-    return await Promise.all(names.map((each) => this.create(each, settings)));
   }
 
   async revision(): Promise<number> {

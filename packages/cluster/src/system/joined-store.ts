@@ -48,6 +48,10 @@ export class JoinedStore implements SystemStore {
     return this.#store.range(options);
   }
 
+  version(): symbol | undefined {
+    return this.#store.version?.();
+  }
+
   watch(options?: WatchOptions): AsyncGenerator<Change, void, undefined> {
     return this.#store.watch(options);
   }
@@ -93,19 +97,19 @@ export class JoinedStore implements SystemStore {
   }
 
   /**
-   * Takes the next calls: those that can share a transaction, because no two of them use the same
-   * key, and the others, which run by themselves.
+   * Takes the next calls: those that can share a transaction, because none of them uses a key that
+   * an earlier one changes, and the others, which run by themselves.
    */
   #next(): { readonly together: readonly Call[]; readonly later: readonly Call[] } {
-    const used = new Set<string>();
+    const changed = new Set<string>();
     const together: Call[] = [];
     const later: Call[] = [];
     for (const call of this.#waiting.splice(0, joinedMax)) {
       const keys = keysOf(call.transaction);
-      if (keys === undefined || keys.some((key) => used.has(key))) later.push(call);
+      if (keys === undefined || keys.some((key) => changed.has(key))) later.push(call);
       else {
         together.push(call);
-        for (const key of keys) used.add(key);
+        for (const operation of call.transaction.do ?? []) if ('key' in operation) changed.add(operation.key);
       }
     }
     return { together: together.length > 0 ? together : later.splice(0, 1), later };

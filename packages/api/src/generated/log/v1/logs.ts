@@ -64,7 +64,47 @@ export interface LogDescription {
     | bigint
     | undefined;
   /** Only for a fork. */
-  fork: LogFork | undefined;
+  fork:
+    | LogFork
+    | undefined;
+  /** Only for a partition of a partitioned log. */
+  partition?: LogPartition | undefined;
+}
+
+/** The place of a log in a partitioned log. */
+export interface LogPartition {
+  /** Name and id of the partitioned log. */
+  name: string;
+  id: string;
+  /** Number of this partition, from 0. */
+  index: number;
+  /** As in PartitionedLogDescription. */
+  partitions: number;
+  hash: string;
+}
+
+/**
+ * Logs that divide records by key. Calls for one log answer its name with LOG_NOT_FOUND, and give
+ * the number of partitions as `partitions`.
+ */
+export interface PartitionedLogDescription {
+  name: string;
+  /** Random and unique. */
+  id: string;
+  /** Number of partitions. It never changes. */
+  partitions: number;
+  /**
+   * A record belongs to the partition whose number is the hash of its key modulo `partitions`.
+   * `crc32`: as in zlib. `murmur2`: as in Kafka's Java client, without the highest bit. A client
+   * must not append if it does not know the hash.
+   */
+  hash: string;
+  /** As in LogDescription. ChangeLog can give one partition other settings. */
+  replicas: number;
+  retention: Retention | undefined;
+  contentType: string;
+  createTimeMs: bigint;
+  deleteTimeMs?: bigint | undefined;
 }
 
 /** A log whose first records are those of another one. */
@@ -242,7 +282,7 @@ export interface TrimLogResponse {
 export interface OpenPartitionsRequest {
   /** With the rules of log names. */
   name: string;
-  /** Number of partitions: 1 to 256. */
+  /** Number of partitions: 1 to 1,024. */
   partitions: number;
   /** Settings of each log, as in CreateLogRequest. */
   replicas?: number | undefined;
@@ -256,6 +296,123 @@ export interface OpenPartitionsRequest {
 export interface OpenPartitionsResponse {
   /** In the order of their numbers. */
   logs: LogDescription[];
+}
+
+export interface CreatePartitionedLogRequest {
+  /** With the rules of log names. */
+  name: string;
+  /** Number of partitions: 1 to 1,024. */
+  partitions: number;
+  /** As in PartitionedLogDescription. Absent: that of the existing log, or `crc32`. */
+  hash?:
+    | string
+    | undefined;
+  /** As in CreateLogRequest. */
+  replicas?: number | undefined;
+  retention: Retention | undefined;
+  contentType?: string | undefined;
+  force?: boolean | undefined;
+}
+
+export interface CreatePartitionedLogResponse {
+  /**
+   * Absent if the partitions are ordinary logs, with the hash `crc32`: they existed before, a log
+   * has the name, or some nodes run an earlier release. See AdoptPartitions.
+   */
+  partitioned:
+    | PartitionedLogDescription
+    | undefined;
+  /** All partitions, in the order of their numbers. */
+  logs: LogDescription[];
+}
+
+export interface AdoptPartitionsRequest {
+  name: string;
+  /** The number that the producers use. Exactly these logs must exist. */
+  partitions: number;
+  /** The hash that the producers use. Absent: `crc32`. */
+  hash?: string | undefined;
+}
+
+export interface AdoptPartitionsResponse {
+  partitioned: PartitionedLogDescription | undefined;
+}
+
+export interface DescribePartitionedLogRequest {
+  name: string;
+}
+
+export interface DescribePartitionedLogResponse {
+  partitioned:
+    | PartitionedLogDescription
+    | undefined;
+  /** The partitions that exist, in the order of their numbers. */
+  logs: LogDescription[];
+  /** The numbers of the partitions that DeleteLog has deleted. */
+  missing: number[];
+  /** As in DescribeLogResponse. */
+  revision: bigint;
+}
+
+/** As ListLogsRequest. */
+export interface ListPartitionedLogsRequest {
+  prefix: string;
+  after: string;
+  limit: number;
+  deleted: boolean;
+}
+
+export interface ListPartitionedLogsResponse {
+  partitioned: PartitionedLogDescription[];
+  /** As in ListLogsResponse. */
+  next: string;
+}
+
+/** As ChangeLogRequest. */
+export interface ChangePartitionedLogRequest {
+  name: string;
+  replicas?: number | undefined;
+  retention: Retention | undefined;
+  unchangedSince?: bigint | undefined;
+}
+
+export interface ChangePartitionedLogResponse {
+  partitioned: PartitionedLogDescription | undefined;
+}
+
+/** As DeleteLogRequest. */
+export interface DeletePartitionedLogRequest {
+  name: string;
+  unchangedSince?: bigint | undefined;
+}
+
+export interface DeletePartitionedLogResponse {
+  partitioned:
+    | PartitionedLogDescription
+    | undefined;
+  /** As in DeleteLogResponse, for at least one partition. */
+  isPending?: boolean | undefined;
+}
+
+/** As UndeleteLogRequest. */
+export interface UndeletePartitionedLogRequest {
+  name: string;
+  newName: string;
+  force?: boolean | undefined;
+}
+
+export interface UndeletePartitionedLogResponse {
+  partitioned: PartitionedLogDescription | undefined;
+}
+
+/** As PurgeLogRequest. */
+export interface PurgePartitionedLogRequest {
+  name: string;
+  id: string;
+}
+
+export interface PurgePartitionedLogResponse {
+  partitioned: PartitionedLogDescription | undefined;
 }
 
 export interface CreateTokenRequest {
@@ -365,6 +522,7 @@ function createBaseLogDescription(): LogDescription {
     ttlMs: undefined,
     expireTimeMs: undefined,
     fork: undefined,
+    partition: undefined,
   };
 }
 
@@ -417,6 +575,9 @@ export const LogDescription: MessageFns<LogDescription> = {
     }
     if (message.fork !== undefined) {
       LogFork.encode(message.fork, writer.uint32(170).fork()).join();
+    }
+    if (message.partition !== undefined) {
+      LogPartition.encode(message.partition, writer.uint32(178).fork()).join();
     }
     return writer;
   },
@@ -530,6 +691,14 @@ export const LogDescription: MessageFns<LogDescription> = {
             message.fork = LogFork.decode(reader, reader.uint32());
             continue;
           }
+          case 22: {
+            if (tag !== 178) {
+              break;
+            }
+
+            message.partition = LogPartition.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -567,6 +736,285 @@ export const LogDescription: MessageFns<LogDescription> = {
       ? BigInt(object.expireTimeMs)
       : undefined;
     message.fork = (object.fork !== undefined && object.fork !== null) ? LogFork.fromPartial(object.fork) : undefined;
+    message.partition = (object.partition !== undefined && object.partition !== null)
+      ? LogPartition.fromPartial(object.partition)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseLogPartition(): LogPartition {
+  return { name: "", id: "", index: 0, partitions: 0, hash: "" };
+}
+
+export const LogPartition: MessageFns<LogPartition> = {
+  encode(message: LogPartition, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(82).string(message.name);
+    }
+    if (message.id !== "") {
+      writer.uint32(90).string(message.id);
+    }
+    if (message.index !== 0) {
+      writer.uint32(96).uint32(message.index);
+    }
+    if (message.partitions !== 0) {
+      writer.uint32(104).uint32(message.partitions);
+    }
+    if (message.hash !== "") {
+      writer.uint32(114).string(message.hash);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): LogPartition {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseLogPartition();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 11: {
+            if (tag !== 90) {
+              break;
+            }
+
+            message.id = reader.string();
+            continue;
+          }
+          case 12: {
+            if (tag !== 96) {
+              break;
+            }
+
+            message.index = reader.uint32();
+            continue;
+          }
+          case 13: {
+            if (tag !== 104) {
+              break;
+            }
+
+            message.partitions = reader.uint32();
+            continue;
+          }
+          case 14: {
+            if (tag !== 114) {
+              break;
+            }
+
+            message.hash = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<LogPartition>, I>>(base?: I): LogPartition {
+    return LogPartition.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<LogPartition>, I>>(object: I): LogPartition {
+    const message = createBaseLogPartition();
+    message.name = object.name ?? "";
+    message.id = object.id ?? "";
+    message.index = object.index ?? 0;
+    message.partitions = object.partitions ?? 0;
+    message.hash = object.hash ?? "";
+    return message;
+  },
+};
+
+function createBasePartitionedLogDescription(): PartitionedLogDescription {
+  return {
+    name: "",
+    id: "",
+    partitions: 0,
+    hash: "",
+    replicas: 0,
+    retention: undefined,
+    contentType: "",
+    createTimeMs: 0n,
+    deleteTimeMs: undefined,
+  };
+}
+
+export const PartitionedLogDescription: MessageFns<PartitionedLogDescription> = {
+  encode(message: PartitionedLogDescription, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(82).string(message.name);
+    }
+    if (message.id !== "") {
+      writer.uint32(90).string(message.id);
+    }
+    if (message.partitions !== 0) {
+      writer.uint32(96).uint32(message.partitions);
+    }
+    if (message.hash !== "") {
+      writer.uint32(106).string(message.hash);
+    }
+    if (message.replicas !== 0) {
+      writer.uint32(112).uint32(message.replicas);
+    }
+    if (message.retention !== undefined) {
+      Retention.encode(message.retention, writer.uint32(122).fork()).join();
+    }
+    if (message.contentType !== "") {
+      writer.uint32(130).string(message.contentType);
+    }
+    if (message.createTimeMs !== 0n) {
+      if (BigInt.asIntN(64, message.createTimeMs) !== message.createTimeMs) {
+        throw new globalThis.Error("value provided for field message.createTimeMs of type int64 too large");
+      }
+      writer.uint32(136).int64(message.createTimeMs);
+    }
+    if (message.deleteTimeMs !== undefined) {
+      if (BigInt.asIntN(64, message.deleteTimeMs) !== message.deleteTimeMs) {
+        throw new globalThis.Error("value provided for field message.deleteTimeMs of type int64 too large");
+      }
+      writer.uint32(144).int64(message.deleteTimeMs);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): PartitionedLogDescription {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBasePartitionedLogDescription();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 11: {
+            if (tag !== 90) {
+              break;
+            }
+
+            message.id = reader.string();
+            continue;
+          }
+          case 12: {
+            if (tag !== 96) {
+              break;
+            }
+
+            message.partitions = reader.uint32();
+            continue;
+          }
+          case 13: {
+            if (tag !== 106) {
+              break;
+            }
+
+            message.hash = reader.string();
+            continue;
+          }
+          case 14: {
+            if (tag !== 112) {
+              break;
+            }
+
+            message.replicas = reader.uint32();
+            continue;
+          }
+          case 15: {
+            if (tag !== 122) {
+              break;
+            }
+
+            message.retention = Retention.decode(reader, reader.uint32());
+            continue;
+          }
+          case 16: {
+            if (tag !== 130) {
+              break;
+            }
+
+            message.contentType = reader.string();
+            continue;
+          }
+          case 17: {
+            if (tag !== 136) {
+              break;
+            }
+
+            message.createTimeMs = reader.int64() as bigint;
+            continue;
+          }
+          case 18: {
+            if (tag !== 144) {
+              break;
+            }
+
+            message.deleteTimeMs = reader.int64() as bigint;
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<PartitionedLogDescription>, I>>(base?: I): PartitionedLogDescription {
+    return PartitionedLogDescription.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<PartitionedLogDescription>, I>>(object: I): PartitionedLogDescription {
+    const message = createBasePartitionedLogDescription();
+    message.name = object.name ?? "";
+    message.id = object.id ?? "";
+    message.partitions = object.partitions ?? 0;
+    message.hash = object.hash ?? "";
+    message.replicas = object.replicas ?? 0;
+    message.retention = (object.retention !== undefined && object.retention !== null)
+      ? Retention.fromPartial(object.retention)
+      : undefined;
+    message.contentType = object.contentType ?? "";
+    message.createTimeMs = (object.createTimeMs !== undefined && object.createTimeMs !== null)
+      ? BigInt(object.createTimeMs)
+      : 0n;
+    message.deleteTimeMs = (object.deleteTimeMs !== undefined && object.deleteTimeMs !== null)
+      ? BigInt(object.deleteTimeMs)
+      : undefined;
     return message;
   },
 };
@@ -2097,6 +2545,1235 @@ export const OpenPartitionsResponse: MessageFns<OpenPartitionsResponse> = {
   },
 };
 
+function createBaseCreatePartitionedLogRequest(): CreatePartitionedLogRequest {
+  return {
+    name: "",
+    partitions: 0,
+    hash: undefined,
+    replicas: undefined,
+    retention: undefined,
+    contentType: undefined,
+    force: undefined,
+  };
+}
+
+export const CreatePartitionedLogRequest: MessageFns<CreatePartitionedLogRequest> = {
+  encode(message: CreatePartitionedLogRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(82).string(message.name);
+    }
+    if (message.partitions !== 0) {
+      writer.uint32(88).uint32(message.partitions);
+    }
+    if (message.hash !== undefined) {
+      writer.uint32(98).string(message.hash);
+    }
+    if (message.replicas !== undefined) {
+      writer.uint32(104).uint32(message.replicas);
+    }
+    if (message.retention !== undefined) {
+      Retention.encode(message.retention, writer.uint32(114).fork()).join();
+    }
+    if (message.contentType !== undefined) {
+      writer.uint32(122).string(message.contentType);
+    }
+    if (message.force !== undefined) {
+      writer.uint32(128).bool(message.force);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CreatePartitionedLogRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCreatePartitionedLogRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 11: {
+            if (tag !== 88) {
+              break;
+            }
+
+            message.partitions = reader.uint32();
+            continue;
+          }
+          case 12: {
+            if (tag !== 98) {
+              break;
+            }
+
+            message.hash = reader.string();
+            continue;
+          }
+          case 13: {
+            if (tag !== 104) {
+              break;
+            }
+
+            message.replicas = reader.uint32();
+            continue;
+          }
+          case 14: {
+            if (tag !== 114) {
+              break;
+            }
+
+            message.retention = Retention.decode(reader, reader.uint32());
+            continue;
+          }
+          case 15: {
+            if (tag !== 122) {
+              break;
+            }
+
+            message.contentType = reader.string();
+            continue;
+          }
+          case 16: {
+            if (tag !== 128) {
+              break;
+            }
+
+            message.force = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<CreatePartitionedLogRequest>, I>>(base?: I): CreatePartitionedLogRequest {
+    return CreatePartitionedLogRequest.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<CreatePartitionedLogRequest>, I>>(object: I): CreatePartitionedLogRequest {
+    const message = createBaseCreatePartitionedLogRequest();
+    message.name = object.name ?? "";
+    message.partitions = object.partitions ?? 0;
+    message.hash = object.hash ?? undefined;
+    message.replicas = object.replicas ?? undefined;
+    message.retention = (object.retention !== undefined && object.retention !== null)
+      ? Retention.fromPartial(object.retention)
+      : undefined;
+    message.contentType = object.contentType ?? undefined;
+    message.force = object.force ?? undefined;
+    return message;
+  },
+};
+
+function createBaseCreatePartitionedLogResponse(): CreatePartitionedLogResponse {
+  return { partitioned: undefined, logs: [] };
+}
+
+export const CreatePartitionedLogResponse: MessageFns<CreatePartitionedLogResponse> = {
+  encode(message: CreatePartitionedLogResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.partitioned !== undefined) {
+      PartitionedLogDescription.encode(message.partitioned, writer.uint32(82).fork()).join();
+    }
+    for (const v of message.logs) {
+      LogDescription.encode(v!, writer.uint32(90).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CreatePartitionedLogResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCreatePartitionedLogResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.partitioned = PartitionedLogDescription.decode(reader, reader.uint32());
+            continue;
+          }
+          case 11: {
+            if (tag !== 90) {
+              break;
+            }
+
+            message.logs.push(LogDescription.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<CreatePartitionedLogResponse>, I>>(base?: I): CreatePartitionedLogResponse {
+    return CreatePartitionedLogResponse.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<CreatePartitionedLogResponse>, I>>(object: I): CreatePartitionedLogResponse {
+    const message = createBaseCreatePartitionedLogResponse();
+    message.partitioned = (object.partitioned !== undefined && object.partitioned !== null)
+      ? PartitionedLogDescription.fromPartial(object.partitioned)
+      : undefined;
+    message.logs = object.logs?.map((e) => LogDescription.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseAdoptPartitionsRequest(): AdoptPartitionsRequest {
+  return { name: "", partitions: 0, hash: undefined };
+}
+
+export const AdoptPartitionsRequest: MessageFns<AdoptPartitionsRequest> = {
+  encode(message: AdoptPartitionsRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(82).string(message.name);
+    }
+    if (message.partitions !== 0) {
+      writer.uint32(88).uint32(message.partitions);
+    }
+    if (message.hash !== undefined) {
+      writer.uint32(98).string(message.hash);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): AdoptPartitionsRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseAdoptPartitionsRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 11: {
+            if (tag !== 88) {
+              break;
+            }
+
+            message.partitions = reader.uint32();
+            continue;
+          }
+          case 12: {
+            if (tag !== 98) {
+              break;
+            }
+
+            message.hash = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<AdoptPartitionsRequest>, I>>(base?: I): AdoptPartitionsRequest {
+    return AdoptPartitionsRequest.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<AdoptPartitionsRequest>, I>>(object: I): AdoptPartitionsRequest {
+    const message = createBaseAdoptPartitionsRequest();
+    message.name = object.name ?? "";
+    message.partitions = object.partitions ?? 0;
+    message.hash = object.hash ?? undefined;
+    return message;
+  },
+};
+
+function createBaseAdoptPartitionsResponse(): AdoptPartitionsResponse {
+  return { partitioned: undefined };
+}
+
+export const AdoptPartitionsResponse: MessageFns<AdoptPartitionsResponse> = {
+  encode(message: AdoptPartitionsResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.partitioned !== undefined) {
+      PartitionedLogDescription.encode(message.partitioned, writer.uint32(82).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): AdoptPartitionsResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseAdoptPartitionsResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.partitioned = PartitionedLogDescription.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<AdoptPartitionsResponse>, I>>(base?: I): AdoptPartitionsResponse {
+    return AdoptPartitionsResponse.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<AdoptPartitionsResponse>, I>>(object: I): AdoptPartitionsResponse {
+    const message = createBaseAdoptPartitionsResponse();
+    message.partitioned = (object.partitioned !== undefined && object.partitioned !== null)
+      ? PartitionedLogDescription.fromPartial(object.partitioned)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseDescribePartitionedLogRequest(): DescribePartitionedLogRequest {
+  return { name: "" };
+}
+
+export const DescribePartitionedLogRequest: MessageFns<DescribePartitionedLogRequest> = {
+  encode(message: DescribePartitionedLogRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(82).string(message.name);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): DescribePartitionedLogRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseDescribePartitionedLogRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<DescribePartitionedLogRequest>, I>>(base?: I): DescribePartitionedLogRequest {
+    return DescribePartitionedLogRequest.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<DescribePartitionedLogRequest>, I>>(
+    object: I,
+  ): DescribePartitionedLogRequest {
+    const message = createBaseDescribePartitionedLogRequest();
+    message.name = object.name ?? "";
+    return message;
+  },
+};
+
+function createBaseDescribePartitionedLogResponse(): DescribePartitionedLogResponse {
+  return { partitioned: undefined, logs: [], missing: [], revision: 0n };
+}
+
+export const DescribePartitionedLogResponse: MessageFns<DescribePartitionedLogResponse> = {
+  encode(message: DescribePartitionedLogResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.partitioned !== undefined) {
+      PartitionedLogDescription.encode(message.partitioned, writer.uint32(82).fork()).join();
+    }
+    for (const v of message.logs) {
+      LogDescription.encode(v!, writer.uint32(90).fork()).join();
+    }
+    if (message.missing.length !== 0) {
+      writer.uint32(98).fork();
+      for (const v of message.missing) {
+        writer.uint32(v);
+      }
+      writer.join();
+    }
+    if (message.revision !== 0n) {
+      if (BigInt.asUintN(64, message.revision) !== message.revision) {
+        throw new globalThis.Error("value provided for field message.revision of type uint64 too large");
+      }
+      writer.uint32(104).uint64(message.revision);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): DescribePartitionedLogResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseDescribePartitionedLogResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.partitioned = PartitionedLogDescription.decode(reader, reader.uint32());
+            continue;
+          }
+          case 11: {
+            if (tag !== 90) {
+              break;
+            }
+
+            message.logs.push(LogDescription.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 12: {
+            if (tag === 96) {
+              message.missing.push(reader.uint32());
+
+              continue;
+            }
+
+            if (tag === 98) {
+              const end2 = reader.uint32() + reader.pos;
+              while (reader.pos < end2) {
+                message.missing.push(reader.uint32());
+              }
+
+              continue;
+            }
+
+            break;
+          }
+          case 13: {
+            if (tag !== 104) {
+              break;
+            }
+
+            message.revision = reader.uint64() as bigint;
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<DescribePartitionedLogResponse>, I>>(base?: I): DescribePartitionedLogResponse {
+    return DescribePartitionedLogResponse.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<DescribePartitionedLogResponse>, I>>(
+    object: I,
+  ): DescribePartitionedLogResponse {
+    const message = createBaseDescribePartitionedLogResponse();
+    message.partitioned = (object.partitioned !== undefined && object.partitioned !== null)
+      ? PartitionedLogDescription.fromPartial(object.partitioned)
+      : undefined;
+    message.logs = object.logs?.map((e) => LogDescription.fromPartial(e)) || [];
+    message.missing = object.missing?.map((e) => e) || [];
+    message.revision = (object.revision !== undefined && object.revision !== null) ? BigInt(object.revision) : 0n;
+    return message;
+  },
+};
+
+function createBaseListPartitionedLogsRequest(): ListPartitionedLogsRequest {
+  return { prefix: "", after: "", limit: 0, deleted: false };
+}
+
+export const ListPartitionedLogsRequest: MessageFns<ListPartitionedLogsRequest> = {
+  encode(message: ListPartitionedLogsRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.prefix !== "") {
+      writer.uint32(82).string(message.prefix);
+    }
+    if (message.after !== "") {
+      writer.uint32(90).string(message.after);
+    }
+    if (message.limit !== 0) {
+      writer.uint32(96).uint32(message.limit);
+    }
+    if (message.deleted !== false) {
+      writer.uint32(104).bool(message.deleted);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ListPartitionedLogsRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseListPartitionedLogsRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.prefix = reader.string();
+            continue;
+          }
+          case 11: {
+            if (tag !== 90) {
+              break;
+            }
+
+            message.after = reader.string();
+            continue;
+          }
+          case 12: {
+            if (tag !== 96) {
+              break;
+            }
+
+            message.limit = reader.uint32();
+            continue;
+          }
+          case 13: {
+            if (tag !== 104) {
+              break;
+            }
+
+            message.deleted = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<ListPartitionedLogsRequest>, I>>(base?: I): ListPartitionedLogsRequest {
+    return ListPartitionedLogsRequest.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<ListPartitionedLogsRequest>, I>>(object: I): ListPartitionedLogsRequest {
+    const message = createBaseListPartitionedLogsRequest();
+    message.prefix = object.prefix ?? "";
+    message.after = object.after ?? "";
+    message.limit = object.limit ?? 0;
+    message.deleted = object.deleted ?? false;
+    return message;
+  },
+};
+
+function createBaseListPartitionedLogsResponse(): ListPartitionedLogsResponse {
+  return { partitioned: [], next: "" };
+}
+
+export const ListPartitionedLogsResponse: MessageFns<ListPartitionedLogsResponse> = {
+  encode(message: ListPartitionedLogsResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.partitioned) {
+      PartitionedLogDescription.encode(v!, writer.uint32(82).fork()).join();
+    }
+    if (message.next !== "") {
+      writer.uint32(90).string(message.next);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ListPartitionedLogsResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseListPartitionedLogsResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.partitioned.push(PartitionedLogDescription.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 11: {
+            if (tag !== 90) {
+              break;
+            }
+
+            message.next = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<ListPartitionedLogsResponse>, I>>(base?: I): ListPartitionedLogsResponse {
+    return ListPartitionedLogsResponse.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<ListPartitionedLogsResponse>, I>>(object: I): ListPartitionedLogsResponse {
+    const message = createBaseListPartitionedLogsResponse();
+    message.partitioned = object.partitioned?.map((e) => PartitionedLogDescription.fromPartial(e)) || [];
+    message.next = object.next ?? "";
+    return message;
+  },
+};
+
+function createBaseChangePartitionedLogRequest(): ChangePartitionedLogRequest {
+  return { name: "", replicas: undefined, retention: undefined, unchangedSince: undefined };
+}
+
+export const ChangePartitionedLogRequest: MessageFns<ChangePartitionedLogRequest> = {
+  encode(message: ChangePartitionedLogRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(82).string(message.name);
+    }
+    if (message.replicas !== undefined) {
+      writer.uint32(88).uint32(message.replicas);
+    }
+    if (message.retention !== undefined) {
+      Retention.encode(message.retention, writer.uint32(98).fork()).join();
+    }
+    if (message.unchangedSince !== undefined) {
+      if (BigInt.asUintN(64, message.unchangedSince) !== message.unchangedSince) {
+        throw new globalThis.Error("value provided for field message.unchangedSince of type uint64 too large");
+      }
+      writer.uint32(104).uint64(message.unchangedSince);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ChangePartitionedLogRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseChangePartitionedLogRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 11: {
+            if (tag !== 88) {
+              break;
+            }
+
+            message.replicas = reader.uint32();
+            continue;
+          }
+          case 12: {
+            if (tag !== 98) {
+              break;
+            }
+
+            message.retention = Retention.decode(reader, reader.uint32());
+            continue;
+          }
+          case 13: {
+            if (tag !== 104) {
+              break;
+            }
+
+            message.unchangedSince = reader.uint64() as bigint;
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<ChangePartitionedLogRequest>, I>>(base?: I): ChangePartitionedLogRequest {
+    return ChangePartitionedLogRequest.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<ChangePartitionedLogRequest>, I>>(object: I): ChangePartitionedLogRequest {
+    const message = createBaseChangePartitionedLogRequest();
+    message.name = object.name ?? "";
+    message.replicas = object.replicas ?? undefined;
+    message.retention = (object.retention !== undefined && object.retention !== null)
+      ? Retention.fromPartial(object.retention)
+      : undefined;
+    message.unchangedSince = (object.unchangedSince !== undefined && object.unchangedSince !== null)
+      ? BigInt(object.unchangedSince)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseChangePartitionedLogResponse(): ChangePartitionedLogResponse {
+  return { partitioned: undefined };
+}
+
+export const ChangePartitionedLogResponse: MessageFns<ChangePartitionedLogResponse> = {
+  encode(message: ChangePartitionedLogResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.partitioned !== undefined) {
+      PartitionedLogDescription.encode(message.partitioned, writer.uint32(82).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ChangePartitionedLogResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseChangePartitionedLogResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.partitioned = PartitionedLogDescription.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<ChangePartitionedLogResponse>, I>>(base?: I): ChangePartitionedLogResponse {
+    return ChangePartitionedLogResponse.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<ChangePartitionedLogResponse>, I>>(object: I): ChangePartitionedLogResponse {
+    const message = createBaseChangePartitionedLogResponse();
+    message.partitioned = (object.partitioned !== undefined && object.partitioned !== null)
+      ? PartitionedLogDescription.fromPartial(object.partitioned)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseDeletePartitionedLogRequest(): DeletePartitionedLogRequest {
+  return { name: "", unchangedSince: undefined };
+}
+
+export const DeletePartitionedLogRequest: MessageFns<DeletePartitionedLogRequest> = {
+  encode(message: DeletePartitionedLogRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(82).string(message.name);
+    }
+    if (message.unchangedSince !== undefined) {
+      if (BigInt.asUintN(64, message.unchangedSince) !== message.unchangedSince) {
+        throw new globalThis.Error("value provided for field message.unchangedSince of type uint64 too large");
+      }
+      writer.uint32(88).uint64(message.unchangedSince);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): DeletePartitionedLogRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseDeletePartitionedLogRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 11: {
+            if (tag !== 88) {
+              break;
+            }
+
+            message.unchangedSince = reader.uint64() as bigint;
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<DeletePartitionedLogRequest>, I>>(base?: I): DeletePartitionedLogRequest {
+    return DeletePartitionedLogRequest.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<DeletePartitionedLogRequest>, I>>(object: I): DeletePartitionedLogRequest {
+    const message = createBaseDeletePartitionedLogRequest();
+    message.name = object.name ?? "";
+    message.unchangedSince = (object.unchangedSince !== undefined && object.unchangedSince !== null)
+      ? BigInt(object.unchangedSince)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseDeletePartitionedLogResponse(): DeletePartitionedLogResponse {
+  return { partitioned: undefined, isPending: undefined };
+}
+
+export const DeletePartitionedLogResponse: MessageFns<DeletePartitionedLogResponse> = {
+  encode(message: DeletePartitionedLogResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.partitioned !== undefined) {
+      PartitionedLogDescription.encode(message.partitioned, writer.uint32(82).fork()).join();
+    }
+    if (message.isPending !== undefined) {
+      writer.uint32(88).bool(message.isPending);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): DeletePartitionedLogResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseDeletePartitionedLogResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.partitioned = PartitionedLogDescription.decode(reader, reader.uint32());
+            continue;
+          }
+          case 11: {
+            if (tag !== 88) {
+              break;
+            }
+
+            message.isPending = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<DeletePartitionedLogResponse>, I>>(base?: I): DeletePartitionedLogResponse {
+    return DeletePartitionedLogResponse.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<DeletePartitionedLogResponse>, I>>(object: I): DeletePartitionedLogResponse {
+    const message = createBaseDeletePartitionedLogResponse();
+    message.partitioned = (object.partitioned !== undefined && object.partitioned !== null)
+      ? PartitionedLogDescription.fromPartial(object.partitioned)
+      : undefined;
+    message.isPending = object.isPending ?? undefined;
+    return message;
+  },
+};
+
+function createBaseUndeletePartitionedLogRequest(): UndeletePartitionedLogRequest {
+  return { name: "", newName: "", force: undefined };
+}
+
+export const UndeletePartitionedLogRequest: MessageFns<UndeletePartitionedLogRequest> = {
+  encode(message: UndeletePartitionedLogRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(82).string(message.name);
+    }
+    if (message.newName !== "") {
+      writer.uint32(90).string(message.newName);
+    }
+    if (message.force !== undefined) {
+      writer.uint32(96).bool(message.force);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): UndeletePartitionedLogRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseUndeletePartitionedLogRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 11: {
+            if (tag !== 90) {
+              break;
+            }
+
+            message.newName = reader.string();
+            continue;
+          }
+          case 12: {
+            if (tag !== 96) {
+              break;
+            }
+
+            message.force = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<UndeletePartitionedLogRequest>, I>>(base?: I): UndeletePartitionedLogRequest {
+    return UndeletePartitionedLogRequest.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<UndeletePartitionedLogRequest>, I>>(
+    object: I,
+  ): UndeletePartitionedLogRequest {
+    const message = createBaseUndeletePartitionedLogRequest();
+    message.name = object.name ?? "";
+    message.newName = object.newName ?? "";
+    message.force = object.force ?? undefined;
+    return message;
+  },
+};
+
+function createBaseUndeletePartitionedLogResponse(): UndeletePartitionedLogResponse {
+  return { partitioned: undefined };
+}
+
+export const UndeletePartitionedLogResponse: MessageFns<UndeletePartitionedLogResponse> = {
+  encode(message: UndeletePartitionedLogResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.partitioned !== undefined) {
+      PartitionedLogDescription.encode(message.partitioned, writer.uint32(82).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): UndeletePartitionedLogResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseUndeletePartitionedLogResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.partitioned = PartitionedLogDescription.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<UndeletePartitionedLogResponse>, I>>(base?: I): UndeletePartitionedLogResponse {
+    return UndeletePartitionedLogResponse.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<UndeletePartitionedLogResponse>, I>>(
+    object: I,
+  ): UndeletePartitionedLogResponse {
+    const message = createBaseUndeletePartitionedLogResponse();
+    message.partitioned = (object.partitioned !== undefined && object.partitioned !== null)
+      ? PartitionedLogDescription.fromPartial(object.partitioned)
+      : undefined;
+    return message;
+  },
+};
+
+function createBasePurgePartitionedLogRequest(): PurgePartitionedLogRequest {
+  return { name: "", id: "" };
+}
+
+export const PurgePartitionedLogRequest: MessageFns<PurgePartitionedLogRequest> = {
+  encode(message: PurgePartitionedLogRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(82).string(message.name);
+    }
+    if (message.id !== "") {
+      writer.uint32(90).string(message.id);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): PurgePartitionedLogRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBasePurgePartitionedLogRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 11: {
+            if (tag !== 90) {
+              break;
+            }
+
+            message.id = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<PurgePartitionedLogRequest>, I>>(base?: I): PurgePartitionedLogRequest {
+    return PurgePartitionedLogRequest.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<PurgePartitionedLogRequest>, I>>(object: I): PurgePartitionedLogRequest {
+    const message = createBasePurgePartitionedLogRequest();
+    message.name = object.name ?? "";
+    message.id = object.id ?? "";
+    return message;
+  },
+};
+
+function createBasePurgePartitionedLogResponse(): PurgePartitionedLogResponse {
+  return { partitioned: undefined };
+}
+
+export const PurgePartitionedLogResponse: MessageFns<PurgePartitionedLogResponse> = {
+  encode(message: PurgePartitionedLogResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.partitioned !== undefined) {
+      PartitionedLogDescription.encode(message.partitioned, writer.uint32(82).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): PurgePartitionedLogResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBasePurgePartitionedLogResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.partitioned = PartitionedLogDescription.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<PurgePartitionedLogResponse>, I>>(base?: I): PurgePartitionedLogResponse {
+    return PurgePartitionedLogResponse.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<PurgePartitionedLogResponse>, I>>(object: I): PurgePartitionedLogResponse {
+    const message = createBasePurgePartitionedLogResponse();
+    message.partitioned = (object.partitioned !== undefined && object.partitioned !== null)
+      ? PartitionedLogDescription.fromPartial(object.partitioned)
+      : undefined;
+    return message;
+  },
+};
+
 function createBaseCreateTokenRequest(): CreateTokenRequest {
   return { logs: [], actions: [], ttlMs: 0n };
 }
@@ -2347,17 +4024,125 @@ export const LogsDefinition = {
       options: { _unknownFields: { 407290: [new Uint8Array([5, 97, 100, 109, 105, 110]) as Uint8Array] } },
     },
     /**
-     * Opens a partitioned log: the logs `orders/0`, `orders/1` and so on for the name `orders`. A
-     * record belongs to the log whose number is the CRC-32 of its key, as in zlib, modulo the number
-     * of logs. The first call creates all of them, for which the caller needs the permission `admin`
-     * for each. Later calls need any permission for one of them. Returns ALREADY_EXISTS if there is
-     * another number of logs, because the records of a key would then be in two logs.
+     * CreatePartitionedLog for clients that know only the hash `crc32`. Returns ALREADY_EXISTS for a
+     * log with another hash. Servers of earlier releases have only this method.
      */
     openPartitions: {
       name: "OpenPartitions",
       requestType: OpenPartitionsRequest as typeof OpenPartitionsRequest,
       requestStream: false,
       responseType: OpenPartitionsResponse as typeof OpenPartitionsResponse,
+      responseStream: false,
+      options: {
+        _unknownFields: {
+          407290: [new Uint8Array([13, 97, 117, 116, 104, 101, 110, 116, 105, 99, 97, 116, 101, 100]) as Uint8Array],
+        },
+      },
+    },
+    /**
+     * Creates a partitioned log: the logs `orders/0`, `orders/1` and so on for the name `orders`.
+     * That needs the permission `admin` for each. If it exists, any permission for one of them is
+     * enough. Returns ALREADY_EXISTS if it differs from the request, or lacks a partition.
+     */
+    createPartitionedLog: {
+      name: "CreatePartitionedLog",
+      requestType: CreatePartitionedLogRequest as typeof CreatePartitionedLogRequest,
+      requestStream: false,
+      responseType: CreatePartitionedLogResponse as typeof CreatePartitionedLogResponse,
+      responseStream: false,
+      options: {
+        _unknownFields: {
+          407290: [new Uint8Array([13, 97, 117, 116, 104, 101, 110, 116, 105, 99, 97, 116, 101, 100]) as Uint8Array],
+        },
+      },
+    },
+    /**
+     * Makes the existing logs `orders/0`, `orders/1` and so on a partitioned log. They keep their
+     * records and settings. Needs `admin` for each, as do the calls that change a partitioned log.
+     */
+    adoptPartitions: {
+      name: "AdoptPartitions",
+      requestType: AdoptPartitionsRequest as typeof AdoptPartitionsRequest,
+      requestStream: false,
+      responseType: AdoptPartitionsResponse as typeof AdoptPartitionsResponse,
+      responseStream: false,
+      options: {
+        _unknownFields: {
+          407290: [new Uint8Array([13, 97, 117, 116, 104, 101, 110, 116, 105, 99, 97, 116, 101, 100]) as Uint8Array],
+        },
+      },
+    },
+    /** Returns a partitioned log and its partitions. Needs any permission for one of them. */
+    describePartitionedLog: {
+      name: "DescribePartitionedLog",
+      requestType: DescribePartitionedLogRequest as typeof DescribePartitionedLogRequest,
+      requestStream: false,
+      responseType: DescribePartitionedLogResponse as typeof DescribePartitionedLogResponse,
+      responseStream: false,
+      options: {
+        _unknownFields: {
+          407290: [new Uint8Array([13, 97, 117, 116, 104, 101, 110, 116, 105, 99, 97, 116, 101, 100]) as Uint8Array],
+        },
+      },
+    },
+    /** Lists the partitioned logs of which the caller may use a partition, ordered by name. */
+    listPartitionedLogs: {
+      name: "ListPartitionedLogs",
+      requestType: ListPartitionedLogsRequest as typeof ListPartitionedLogsRequest,
+      requestStream: false,
+      responseType: ListPartitionedLogsResponse as typeof ListPartitionedLogsResponse,
+      responseStream: false,
+      options: {
+        _unknownFields: {
+          407290: [new Uint8Array([13, 97, 117, 116, 104, 101, 110, 116, 105, 99, 97, 116, 101, 100]) as Uint8Array],
+        },
+      },
+    },
+    /** As ChangeLog, for all partitions or none. */
+    changePartitionedLog: {
+      name: "ChangePartitionedLog",
+      requestType: ChangePartitionedLogRequest as typeof ChangePartitionedLogRequest,
+      requestStream: false,
+      responseType: ChangePartitionedLogResponse as typeof ChangePartitionedLogResponse,
+      responseStream: false,
+      options: {
+        _unknownFields: {
+          407290: [new Uint8Array([13, 97, 117, 116, 104, 101, 110, 116, 105, 99, 97, 116, 101, 100]) as Uint8Array],
+        },
+      },
+    },
+    /** As DeleteLog, for all partitions or none. */
+    deletePartitionedLog: {
+      name: "DeletePartitionedLog",
+      requestType: DeletePartitionedLogRequest as typeof DeletePartitionedLogRequest,
+      requestStream: false,
+      responseType: DeletePartitionedLogResponse as typeof DeletePartitionedLogResponse,
+      responseStream: false,
+      options: {
+        _unknownFields: {
+          407290: [new Uint8Array([13, 97, 117, 116, 104, 101, 110, 116, 105, 99, 97, 116, 101, 100]) as Uint8Array],
+        },
+      },
+    },
+    /** As UndeleteLog, for the partitions that DeletePartitionedLog has deleted. */
+    undeletePartitionedLog: {
+      name: "UndeletePartitionedLog",
+      requestType: UndeletePartitionedLogRequest as typeof UndeletePartitionedLogRequest,
+      requestStream: false,
+      responseType: UndeletePartitionedLogResponse as typeof UndeletePartitionedLogResponse,
+      responseStream: false,
+      options: {
+        _unknownFields: {
+          407290: [new Uint8Array([13, 97, 117, 116, 104, 101, 110, 116, 105, 99, 97, 116, 101, 100]) as Uint8Array],
+        },
+      },
+    },
+    /** As PurgeLog, for all partitions or none. */
+    purgePartitionedLog: {
+      name: "PurgePartitionedLog",
+      requestType: PurgePartitionedLogRequest as typeof PurgePartitionedLogRequest,
+      requestStream: false,
+      responseType: PurgePartitionedLogResponse as typeof PurgePartitionedLogResponse,
       responseStream: false,
       options: {
         _unknownFields: {

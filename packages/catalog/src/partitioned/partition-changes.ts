@@ -1,0 +1,174 @@
+import { partitionName } from '@commitlog/api';
+import { pagesOf } from '@commitlog/cluster/internal';
+import { mediaTypeOf } from '@commitlog/runtime';
+import { type Creation, wantedPartition } from '../logs/creation.js';
+import type { DeadLetterLogs } from '../logs/dead-letter-logs.js';
+import { contentTypeOf, type DeletionComponents, deletion, isLive } from '../logs/deletion.js';
+import type { LogNames } from '../logs/log-names.js';
+import { urgentPurge } from '../logs/purges.js';
+import { CatalogError } from '../records/catalog-error.js';
+import {
+  findStored,
+  isForksOnly,
+  isPlaced,
+  keys,
+  ownCopy,
+  prefixes,
+  putLog,
+  readEntry,
+  type StoredEntry,
+} from '../records/catalog-records.js';
+import type { CatalogLog, PartitionedLog } from '../records/catalog-types.js';
+import { findPartitioned, partitionedPrefixes, placeIn, type Task } from '../records/partitioned-records.js';
+import { joined, nothing, type Part } from '../records/transact.js';
+
+export interface PartitionChangesComponents extends DeletionComponents {
+  readonly names: LogNames;
+  readonly creation: Creation;
+  readonly deadLetterLogs: DeadLetterLogs;
+}
+
+const known = { isCurrent: false } as const;
+
+/** What each kind of task does to one partition. It reads this node's copy of the catalog. */
+export class PartitionChanges {
+  readonly #with: PartitionChangesComponents;
+
+  constructor(components: PartitionChangesComponents) {
+    this.#with = components;
+  }
+
+  /** A partition, unless it is deleted. */
+  async live({ id, name }: PartitionedLog, index: number): Promise<StoredEntry | undefined> {
+    const found = await findStored(this.#with.store, partitionName(name, index), known);
+    return found?.log.partition?.of === id && isLive(found.log) ? found : undefined;
+  }
+
+  /** The logs that are this partition, or were and are not purged yet. */
+  async *logsOf({ id, name }: PartitionedLog, index: number): AsyncGenerator<StoredEntry, void, undefined> {
+    const { store } = this.#with;
+    const named = await findStored(store, partitionName(name, index), known);
+    if (named?.log.partition?.of === id) yield named;
+    const prefix = `${prefixes.deleted}${partitionName(name, index)} `;
+    for await (const { entries } of pagesOf({ prefix, ...ownCopy }, this.#with)) {
+      for (const { key } of entries) {
+        const found = await readEntry(store, key.slice(prefix.length), known);
+        if (found?.log.partition?.of === id && found.log.state === 'deleted') yield found;
+      }
+    }
+  }
+
+  /**
+   * Checks that a task can be done for a partition. That stays true once the names are reserved.
+   *
+   * @returns the conditions under which it is true without a reservation
+   * @throws CatalogError
+   */
+  async check(all: PartitionedLog, task: Task, index: number): Promise<Part> {
+    if (task.kind === 'change' || task.kind === 'delete') return nothing;
+    const { store, names } = this.#with;
+    const name = partitionName(all.name, index);
+    const owner = await names.ownerOf(name, known);
+    const isOwn = owner?.log.partition?.of === all.id;
+    if (task.kind === 'purge') {
+      if (!isOwn) return nothing;
+      throw new CatalogError('exists', `forks still read "${name}", so nothing was purged: delete them first`);
+    }
+    if (task.kind === 'adopt') {
+      requireAdoptable(owner?.log, name, all);
+      return { conditions: [{ key: keys.log(owner!.log.id), modRevision: owner!.revision }], operations: [] };
+    }
+    if (isOwn) return nothing;
+    if (owner !== undefined || (await findPartitioned(store, name, known)) !== undefined) {
+      throw new CatalogError('exists', `there is another log "${name}": use another name than "${all.name}"`);
+    }
+    const id = task.kind === 'create' ? '' : (await this.#deleted(all, task, index))?.log.id;
+    if (id !== undefined) await names.vacancy({ id, name }, task);
+    const free = [keys.name(name), `${partitionedPrefixes.names}${name}`];
+    return { conditions: free.map((key) => ({ key, modRevision: 0 })), operations: [] };
+  }
+
+  /** Plans a task for one partition. A partition that was deleted by its own name is left out. */
+  async plan(all: PartitionedLog, task: Task, index: number): Promise<Part> {
+    const { store, names, creation } = this.#with;
+    switch (task.kind) {
+      case 'create': {
+        const log = creation.newLog(wantedPartition(all, index));
+        return joined([await names.reservedNaming(log, task), { conditions: [], operations: [putLog(log)] }]);
+      }
+      case 'adopt': {
+        const found = await findStored(store, partitionName(all.name, index), known);
+        return found ? rewriting(found, { ...found.log, partition: placeIn(all, index) }) : nothing;
+      }
+      case 'change': {
+        const found = await this.live(all, index);
+        const changed = Object.fromEntries(task.changed!.map((field) => [field, all.settings[field]]));
+        return found ? rewriting(found, { ...found.log, settings: { ...found.log.settings, ...changed } }) : nothing;
+      }
+      case 'delete': {
+        const found = await this.live(all, index);
+        const partition = { ...placeIn(all, index), isDeletedWithAll: true };
+        return found ? await deletion({ ...found, log: { ...found.log, partition } }, this.#with) : nothing;
+      }
+      case 'undelete': {
+        const found = await this.#deleted(all, task, index);
+        return found ? await this.#undeletion(found, all, task) : nothing;
+      }
+      case 'purge': {
+        const found = await this.#deleted(all, task, index);
+        return found ? await urgentPurge(store, found) : nothing;
+      }
+    }
+  }
+
+  /** The partition that was deleted together with the others. */
+  async #deleted(
+    all: PartitionedLog,
+    { formerName = all.name }: Task,
+    index: number,
+  ): Promise<StoredEntry | undefined> {
+    for await (const found of this.logsOf({ ...all, name: formerName }, index)) {
+      if (found.log.partition?.isDeletedWithAll) return found;
+    }
+    return undefined;
+  }
+
+  async #undeletion(stored: StoredEntry, all: PartitionedLog, task: Task): Promise<Part> {
+    const { names, deadLetterLogs } = this.#with;
+    const { deletedMs: _, ...old } = stored.log;
+    const { forksOnlyMs: _since, ...stream } = old.stream ?? { contentType: contentTypeOf(old) };
+    const { index } = old.partition!;
+    const log: CatalogLog = {
+      ...old,
+      ...(old.stream && { stream }),
+      name: partitionName(all.name, index),
+      partition: placeIn(all, index),
+      state: isPlaced(old) ? 'active' : 'created',
+    };
+    const parts = [rewriting(stored, log), await deadLetterLogs.undeletion(log)];
+    // A log that forks read has kept its name.
+    if (isForksOnly(old) && old.name === log.name) return joined(parts);
+    const key = isForksOnly(old) ? keys.name(old.name) : keys.deleted(old);
+    return joined([
+      ...parts,
+      { conditions: [], operations: [{ kind: 'delete', key }] },
+      await names.reservedNaming(log, task),
+    ]);
+  }
+}
+
+function rewriting({ revision }: StoredEntry, log: CatalogLog): Part {
+  return { conditions: [{ key: keys.log(log.id), modRevision: revision }], operations: [putLog(log)] };
+}
+
+function requireAdoptable(log: CatalogLog | undefined, name: string, all: PartitionedLog): void {
+  const refusal = (why: string): CatalogError =>
+    new CatalogError('invalid', `"${name}" cannot become a partition, because ${why}`, { field: 'name' });
+  if (log === undefined || !isLive(log)) throw refusal('it was deleted');
+  const { fork, ttlSeconds, expiresAtMs } = log.stream ?? {};
+  if (fork !== undefined) throw refusal('it is a fork');
+  if (ttlSeconds !== undefined || expiresAtMs !== undefined) throw refusal('it expires');
+  if (log.deadLettersOf !== undefined) throw refusal('it has the dead letters of another log');
+  const [type, wanted] = [contentTypeOf(log), contentTypeOf(wantedPartition(all, 0))].map((each) => mediaTypeOf(each));
+  if (type !== wanted) throw refusal(`it has the type ${type}, and the first partition has ${wanted}`);
+}

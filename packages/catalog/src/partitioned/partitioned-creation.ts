@@ -1,0 +1,231 @@
+import { defaultLog, isPartitionHash, type PartitionHash, partitionHashes, partitionName } from '@commitlog/api';
+import { newId } from '@commitlog/cluster/internal';
+import type { Random } from '@commitlog/runtime';
+import type { LogCount } from '../logs/log-count.js';
+import { defaultSettings, existing, requireName, requireSettings, requireType } from '../logs/log-settings.js';
+import { findPartitions, otherCount, partitionNames } from '../logs/partitions.js';
+import { unreserved } from '../logs/reserved-names.js';
+import { CatalogError } from '../records/catalog-error.js';
+import type {
+  Cancellation,
+  CatalogLog,
+  NameOptions,
+  OpenedPartitions,
+  PartitionedCatalog,
+  PartitionedEntry,
+  PartitionedLog,
+  WantedPartitions,
+} from '../records/catalog-types.js';
+import { findPartitioned, recordChange, type StoredPartitioned, type Task } from '../records/partitioned-records.js';
+import { attemptsMax, contended, joined, type Part, transactionOf } from '../records/transact.js';
+import type { PartitionChangesComponents } from './partition-changes.js';
+import type { Tasks } from './tasks.js';
+
+export interface PartitionedComponents extends PartitionChangesComponents {
+  readonly random: Random;
+  readonly count: LogCount;
+  /** Whether all nodes know the records of partitioned logs. Default: true. */
+  readonly isPartitioning?: () => boolean;
+}
+
+/** A partitioned log without a task, and its partitions. */
+export interface Resolved extends PartitionedEntry {
+  readonly stored: StoredPartitioned;
+}
+
+interface PartitionedCreationComponents extends PartitionedComponents {
+  readonly tasks: Tasks;
+  readonly resolve: (name: string, options: Cancellation) => Promise<Resolved | undefined>;
+}
+
+type OpenOptions = NonNullable<Parameters<PartitionedCatalog['open']>[2]>;
+/** The result of a call, or a change after which the call looks again. */
+type Progress<Result> = { readonly result: Result } | Part;
+
+/** Maximum number of partitions without a record. One transaction creates all of them. */
+const ordinaryMax = 256;
+
+/** Gives names to partitioned logs. `PartitionedCatalog` describes the methods. */
+export class PartitionedCreation {
+  readonly #with: PartitionedCreationComponents;
+
+  constructor(components: PartitionedCreationComponents) {
+    this.#with = components;
+  }
+
+  async open(name: string, wanted: WantedPartitions, options: OpenOptions): Promise<OpenedPartitions> {
+    requireWanted(name, wanted);
+    return await this.#pursue<OpenedPartitions>(name, options, async (found) => {
+      if (found === undefined) return await this.#opening(name, wanted, options);
+      const { partitioned, logs, stored } = found;
+      requireHash(partitioned, wanted);
+      if (logs.every((log) => log === undefined)) {
+        // Programs of earlier releases delete one partition after the other, and begin again.
+        options.onCreate?.();
+        return recordChange(stored, undefined);
+      }
+      requireCount(partitioned, wanted);
+      if (logs.includes(undefined)) throw missing(name, logs.indexOf(undefined));
+      return { result: { partitioned, logs: logs.map((log) => asWanted(log!, wanted)) } };
+    });
+  }
+
+  async adopt(name: string, wanted: WantedPartitions, options: Cancellation): Promise<PartitionedLog> {
+    requireWanted(name, wanted);
+    if (this.#with.isPartitioning?.() === false) throw needsUpgrade('to adopt partitions');
+    return await this.#pursue(name, options, async (found) => {
+      if (found !== undefined) {
+        requireHash(found.partitioned, wanted);
+        requireCount(found.partitioned, wanted);
+        return { result: found.partitioned };
+      }
+      const [first] = await findPartitions(this.#with.names, { name, count: wanted.count });
+      if (first === undefined) {
+        const message = `there is no log "${partitionName(name, 0)}" to adopt: use \`commitlog log create ${name} --partitions ${wanted.count}\``;
+        throw new CatalogError('not-found', message);
+      }
+      const log = this.#newLog(name, { ...wanted, settings: first.settings, contentType: first.stream?.contentType });
+      return await this.#naming(undefined, log, { kind: 'adopt' });
+    });
+  }
+
+  async undelete(id: string, as: string | undefined, options: NameOptions): Promise<PartitionedLog> {
+    const { tasks, count } = this.#with;
+    const read = async (): Promise<StoredPartitioned> => {
+      const stored = await tasks.finish(id, options);
+      if (stored !== undefined) return stored;
+      throw new CatalogError('not-found', `the partitioned log with the id "${id}" is purged`);
+    };
+    const name = as ?? (await read()).log.name;
+    return await this.#pursue(name, options, async () => {
+      const stored = await read();
+      const { log } = stored;
+      if (log.deletedMs === undefined) {
+        if (log.name === name) return { result: log };
+        throw new CatalogError('exists', `the log is not deleted: its name is "${log.name}"`);
+      }
+      requireWanted(name, { count: log.count });
+      const task = { kind: 'undelete', formerName: log.name, isForced: options.isForced === true } as const;
+      const naming = await this.#naming(stored, { ...log, name }, task);
+      await count.requireRoomAgain(...partitionNames(name, log.count));
+      return naming;
+    });
+  }
+
+  /** Makes changes until `plan` has a result. A task that was given up is so begun again. */
+  async #pursue<Result>(
+    name: string,
+    options: Cancellation,
+    plan: (found: Resolved | undefined) => Promise<Progress<Result>>,
+  ): Promise<Result> {
+    const { store, resolve } = this.#with;
+    for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
+      const found = await resolve(name, options);
+      const [planned] = await Promise.allSettled([plan(found)]);
+      // The plan may have seen some of the partitions that another call creates.
+      if (found === undefined && (await findPartitioned(store, name, { isCurrent: false }))) continue;
+      if (planned.status === 'rejected') throw planned.reason;
+      if ('result' in planned.value) return planned.value.result;
+      options.signal?.throwIfAborted();
+      await store.transact(transactionOf(planned.value), options);
+    }
+    throw contended();
+  }
+
+  /** Opens or creates partitions whose name has no record. */
+  async #opening(name: string, wanted: WantedPartitions, options: OpenOptions): Promise<Progress<OpenedPartitions>> {
+    const { names, creation, isPartitioning } = this.#with;
+    const { count, hash = 'crc32', settings = {}, contentType } = wanted;
+    const logs = await findPartitions(names, { name, count });
+    if (logs.length > 0) {
+      if (hash === 'crc32') return { result: { logs: logs.map((log) => asWanted(log, wanted)) } };
+      const message = `the partitions of "${name}" are ordinary logs, for which clients use the hash crc32. If their producers use ${hash}, run \`commitlog log adopt ${name} --partitions ${count} --hash ${hash}\``;
+      throw new CatalogError('exists', message);
+    }
+    options.onCreate?.();
+    const isUpgraded = isPartitioning?.() !== false;
+    const isOfEarlierRelease = hash === 'crc32' && count <= ordinaryMax && contentType === undefined;
+    if (isOfEarlierRelease && (!isUpgraded || (await this.#isTaken(name)))) {
+      const { transaction } = await creation.plan(
+        partitionNames(name, count).map((each) => ({ name: each, settings })),
+        options,
+      );
+      return { conditions: transaction.if!, operations: transaction.do! };
+    }
+    if (!isUpgraded)
+      throw needsUpgrade(
+        `for partitions with a content type, another hash than crc32, or more than ${ordinaryMax} of them`,
+      );
+    const naming = await this.#naming(undefined, this.#newLog(name, wanted), {
+      kind: 'create',
+      isForced: options.isForced === true,
+    });
+    await this.#with.count.requireRoom(...partitionNames(name, count));
+    return naming;
+  }
+
+  /** Plans to reserve the names of a log, and to begin its task. */
+  async #naming(before: StoredPartitioned | undefined, log: PartitionedLog, task: Omit<Task, 'next'>): Promise<Part> {
+    const { store, names, tasks } = this.#with;
+    if (await this.#isTaken(log.name)) {
+      throw new CatalogError(
+        'exists',
+        `there is a log "${log.name}" without partitions, which keeps its name: delete it, or use another name`,
+      );
+    }
+    return joined([
+      await unreserved(store, log),
+      await names.vacancy(log, task),
+      await tasks.begin(before, log, { ...task, isTentative: true }),
+    ]);
+  }
+
+  async #isTaken(name: string): Promise<boolean> {
+    return name === defaultLog || (await this.#with.names.ownerOf(name, { isCurrent: false })) !== undefined;
+  }
+
+  #newLog(name: string, { count, hash = 'crc32', settings, contentType }: WantedPartitions): PartitionedLog {
+    const { random, clock } = this.#with;
+    return {
+      ...{ id: newId(random), name, count, hash: hash as PartitionHash },
+      settings: { ...defaultSettings, ...settings },
+      ...(contentType !== undefined && { contentType }),
+      createdMs: clock.wallMs(),
+    };
+  }
+}
+
+function requireWanted(name: string, { count, hash, settings = {}, contentType }: WantedPartitions): void {
+  requireSettings(settings);
+  requireName(partitionNames(name, count).at(-1)!);
+  if (contentType !== undefined) requireType(contentType);
+  if (hash === undefined || isPartitionHash(hash)) return;
+  const message = `hash: expected ${partitionHashes.join(' or ')}, got ${JSON.stringify(hash.slice(0, 64))}`;
+  throw new CatalogError('invalid', message, { field: 'hash' });
+}
+
+function requireHash({ name, hash }: PartitionedLog, wanted: WantedPartitions): void {
+  if (wanted.hash === undefined || wanted.hash === hash) return;
+  const message = `"${name}" selects partitions by the hash ${hash}, expected ${wanted.hash}: the records of a key would be in two logs. Use ${hash}, with a client that knows it`;
+  throw new CatalogError('exists', message);
+}
+
+function requireCount({ name, count }: PartitionedLog, wanted: WantedPartitions): void {
+  if (wanted.count !== count) throw new CatalogError('exists', otherCount(name, count, wanted.count));
+}
+
+function asWanted(log: CatalogLog, { settings = {}, contentType }: WantedPartitions): CatalogLog {
+  return existing(log, settings, contentType === undefined ? {} : { contentType });
+}
+
+function missing(name: string, index: number): CatalogError {
+  const message = `"${partitionName(name, index)}" is missing among the partitions of "${name}": undelete it, or create it again without its records`;
+  return new CatalogError('exists', message);
+}
+
+function needsUpgrade(what: string): CatalogError {
+  return new CatalogError(
+    'needs-upgrade',
+    `all nodes must run a newer release ${what}: \`commitlog cluster status\` names the older ones`,
+  );
+}

@@ -1,0 +1,225 @@
+import { pagesOf } from '@commitlog/cluster/internal';
+import type { LogNamesComponents } from '../logs/log-names.js';
+import { hasSettings, requireSettings } from '../logs/log-settings.js';
+import { CatalogError, conflict, notFound } from '../records/catalog-error.js';
+import { isChanged, logsPerTurn, ownCopy, readEntry, textOf } from '../records/catalog-records.js';
+import type {
+  Cancellation,
+  ChangeOptions,
+  LogSettings,
+  NameOptions,
+  OpenedPartitions,
+  PartitionedCatalog,
+  PartitionedLog,
+  WantedPartitions,
+} from '../records/catalog-types.js';
+import {
+  decodePartitioned,
+  findPartitioned,
+  isUndeletable,
+  isUsable,
+  partitionedPrefixes,
+  readPartitioned,
+  recordChange,
+  type StoredPartitioned,
+  type Task,
+} from '../records/partitioned-records.js';
+import { decodeSeal, type PendingSeal, sealKey } from '../records/pending-seals.js';
+import { attemptsMax, contended, transact, transactionOf } from '../records/transact.js';
+import { PartitionChanges } from './partition-changes.js';
+import { type PartitionedComponents, PartitionedCreation, type Resolved } from './partitioned-creation.js';
+import { mapPartitions, Tasks } from './tasks.js';
+
+/** The log after a call, and the task that makes it so. Without a task, it is so already. */
+interface Decision {
+  readonly log: PartitionedLog;
+  readonly task?: Omit<Task, 'next'>;
+}
+
+const known = { isCurrent: false } as const;
+
+/** The partitioned logs in the store of the system group. */
+export class PartitionedLogs implements PartitionedCatalog {
+  readonly #with: PartitionedComponents & LogNamesComponents;
+  readonly #changes: PartitionChanges;
+  readonly #tasks: Tasks;
+  readonly #creation: PartitionedCreation;
+
+  constructor(components: PartitionedComponents & LogNamesComponents) {
+    this.#with = components;
+    this.#changes = new PartitionChanges(components);
+    this.#tasks = new Tasks({ ...components, changes: this.#changes });
+    this.#creation = new PartitionedCreation({
+      ...components,
+      tasks: this.#tasks,
+      resolve: (name, options) => this.resolve(name, options),
+    });
+  }
+
+  async find(
+    name: string,
+    { isCurrent = false }: Parameters<PartitionedCatalog['find']>[1] = {},
+  ): Promise<PartitionedLog | undefined> {
+    const stored = await findPartitioned(this.#with.store, name, { isCurrent });
+    return stored && isUsable(stored) ? stored.log : undefined;
+  }
+
+  /** Completes an open task first, so that the caller never sees half of a change. */
+  async resolve(name: string, options: Cancellation = {}): Promise<Resolved | undefined> {
+    const { store, clock } = this.#with;
+    for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
+      const stored = await findPartitioned(store, name, { isCurrent: true });
+      if (stored === undefined) return undefined;
+      const { log: partitioned, task, revision } = stored;
+      if (task !== undefined) {
+        await this.#tasks.finish(partitioned.id, options);
+        continue;
+      }
+      const logs = await mapPartitions(
+        partitioned,
+        clock,
+        async (index) => (await this.#changes.live(partitioned, index))?.log,
+      );
+      if ((await readPartitioned(store, partitioned.id, known))?.revision === revision)
+        return { partitioned, logs, stored };
+    }
+    throw contended();
+  }
+
+  async *list(
+    options: Parameters<PartitionedCatalog['list']>[0] = {},
+  ): AsyncGenerator<PartitionedLog, void, undefined> {
+    const { prefix = '', after = '', isDeleted = false } = options;
+    const index = isDeleted ? partitionedPrefixes.deleted : partitionedPrefixes.names;
+    for await (const stored of this.#indexed({ prefix: `${index}${prefix}`, after: `${index}${after}` })) {
+      if (isDeleted ? isUndeletable(stored) : isUsable(stored)) yield stored.log;
+    }
+  }
+
+  open(
+    name: string,
+    wanted: WantedPartitions,
+    options: Parameters<PartitionedCatalog['open']>[2] = {},
+  ): Promise<OpenedPartitions> {
+    return this.#creation.open(name, wanted, options);
+  }
+
+  adopt(name: string, wanted: WantedPartitions, options: Cancellation = {}): Promise<PartitionedLog> {
+    return this.#creation.adopt(name, wanted, options);
+  }
+
+  undelete(id: string, as?: string, options: NameOptions = {}): Promise<PartitionedLog> {
+    return this.#creation.undelete(id, as, options);
+  }
+
+  async change(id: string, settings: Partial<LogSettings>, options: ChangeOptions = {}): Promise<PartitionedLog> {
+    requireSettings(settings);
+    return await this.#run(id, options, (stored) => {
+      const log = requireLive(stored);
+      if (isChanged(stored, options)) {
+        if (hasSettings(log.settings, settings)) return { log };
+        throw conflict(log.name, options);
+      }
+      const changed = Object.keys(settings) as (keyof LogSettings)[];
+      return { log: { ...log, settings: { ...log.settings, ...settings } }, task: { kind: 'change', changed } };
+    });
+  }
+
+  async delete(id: string, options: ChangeOptions = {}): ReturnType<PartitionedCatalog['delete']> {
+    const { clock, latestMs } = this.#with;
+    const deleted = await this.#run(id, options, (stored) => {
+      const log = requireLive(stored);
+      if (isChanged(stored, options)) throw conflict(log.name, options);
+      return { log: { ...log, deletedMs: latestMs?.() ?? clock.wallMs() }, task: { kind: 'delete' } };
+    });
+    // The deletion is recorded, so an error means only that the leader must complete the seals.
+    return (await this.#seal(deleted).catch(() => false)) ? deleted : { ...deleted, isSealPending: true };
+  }
+
+  purge(id: string, options: Cancellation = {}): Promise<PartitionedLog> {
+    return this.#run(id, options, ({ log }) => {
+      if (log.deletedMs !== undefined) return { log, task: { kind: 'purge' } };
+      throw new CatalogError('exists', `the log "${log.name}" with the id "${id}" is not deleted: it was not purged`);
+    });
+  }
+
+  /** The logs with an open task, as this node's copy has them. */
+  unfinished(): AsyncIterable<StoredPartitioned> {
+    return this.#indexed({ prefix: partitionedPrefixes.tasks, ...ownCopy });
+  }
+
+  /** Does the remaining steps of a log's task. */
+  async finish(id: string, options?: Cancellation): Promise<void> {
+    await this.#tasks.finish(id, options);
+  }
+
+  /** Removes the records of logs whose partitions were all purged, one by one. */
+  async removeEmpty(): Promise<void> {
+    const range = { prefix: partitionedPrefixes.logs, limit: logsPerTurn, ...ownCopy };
+    for await (const { entries } of pagesOf(range, this.#with)) {
+      for (const stored of entries.map(decodePartitioned)) {
+        if (stored.task !== undefined || (await this.#hasLogs(stored.log))) continue;
+        await this.#with.store.transact(transactionOf(recordChange(stored, undefined)));
+      }
+    }
+  }
+
+  async #hasLogs(log: PartitionedLog): Promise<boolean> {
+    for (let index = 0; index < log.count; index += 1) {
+      for await (const _ of this.#changes.logsOf(log, index)) return true;
+    }
+    return false;
+  }
+
+  async *#indexed(range: Parameters<typeof pagesOf>[0]): AsyncGenerator<StoredPartitioned, void, undefined> {
+    for await (const { entries } of pagesOf({ ...range, limit: logsPerTurn }, this.#with)) {
+      for (const { value } of entries) {
+        const stored = await readPartitioned(this.#with.store, textOf(value), known);
+        if (stored !== undefined) yield stored;
+      }
+    }
+  }
+
+  /** Decides a task after the previous one is complete, and completes it too. */
+  async #run(
+    id: string,
+    options: Cancellation,
+    decide: (stored: StoredPartitioned) => Decision,
+  ): Promise<PartitionedLog> {
+    const plan = async () => {
+      const stored = await this.#tasks.finish(id, options);
+      if (stored === undefined) throw notFound(`with the id "${id}"`);
+      const { log, task } = decide(stored);
+      return { result: log, ...(task && { transaction: transactionOf(await this.#tasks.begin(stored, log, task)) }) };
+    };
+    const log = await transact(this.#with.store, plan, options);
+    try {
+      await this.#tasks.finish(id);
+    } catch (error) {
+      // The error of a step says that nothing was written, which is not true of the call.
+      const message = `the change of "${log.name}" is recorded, and the cluster completes it for all partitions. A step has failed: ${(error as Error).message}`;
+      throw new CatalogError('unfinished', message);
+    }
+    return log;
+  }
+
+  /** @returns whether the partitions and their dead-letter logs were sealed in time */
+  async #seal({ id, name }: PartitionedLog): Promise<boolean> {
+    const { store, completeSeal } = this.#with;
+    const complete = async (seal: PendingSeal): Promise<boolean | undefined> => {
+      const log = (await readEntry(store, seal.log, known))?.log;
+      const source = log?.deadLettersOf === undefined ? log : (await readEntry(store, log.deadLettersOf, known))?.log;
+      return source?.partition?.of !== id || (await completeSeal?.(seal));
+    };
+    const range = { prefix: sealKey(`${name}/`), limit: logsPerTurn, ...ownCopy };
+    for await (const { entries } of pagesOf(range, this.#with)) {
+      if (!(await Promise.all(entries.map(decodeSeal).map(complete))).every(Boolean)) return false;
+    }
+    return true;
+  }
+}
+
+function requireLive({ log }: StoredPartitioned): PartitionedLog {
+  if (log.deletedMs === undefined) return log;
+  throw notFound(`"${log.name}"`);
+}

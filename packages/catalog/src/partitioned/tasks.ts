@@ -1,0 +1,125 @@
+import type { SystemStore } from '@commitlog/cluster';
+import { type Clock, sleep } from '@commitlog/runtime';
+import { CatalogError } from '../records/catalog-error.js';
+import { logsPerTurn } from '../records/catalog-records.js';
+import type { Cancellation, PartitionedLog } from '../records/catalog-types.js';
+import {
+  type PartitionedRecord,
+  readPartitioned,
+  recordChange,
+  type StoredPartitioned,
+  type Task,
+} from '../records/partitioned-records.js';
+import { joined, type Part, transact, transactionOf } from '../records/transact.js';
+import type { PartitionChanges } from './partition-changes.js';
+
+interface TasksComponents {
+  readonly store: SystemStore;
+  readonly clock: Clock;
+  readonly changes: PartitionChanges;
+}
+
+/** Number of partitions in a step. The reserve of a full disk is enough to delete and purge them. */
+export const stepPartitions = 16;
+/** A step ends early at this size, if its partitions have many dead-letter logs. */
+const stepOperationsMax = 256;
+
+/**
+ * Takes a change of a partitioned log to its partitions, which do not fit into one transaction.
+ * Each step also writes its progress to the record. So any node can continue, and several at once.
+ */
+export class Tasks {
+  readonly #with: TasksComponents;
+
+  constructor(components: TasksComponents) {
+    this.#with = components;
+  }
+
+  /**
+   * Plans the transaction that decides a task. If one step is enough, it does the whole task.
+   * Otherwise it writes only the record, which a full disk refuses: the steps would use up its
+   * reserve halfway.
+   *
+   * @throws CatalogError if the task cannot be done
+   */
+  async begin(before: StoredPartitioned | undefined, log: PartitionedLog, wanted: Omit<Task, 'next'>): Promise<Part> {
+    const task = { ...wanted, next: 0 };
+    const checks = await this.#check(log, task);
+    if (log.count <= stepPartitions) {
+      const { part, after } = await this.#step(log, task);
+      if (after?.task === undefined) return joined([checks, part, recordChange(before, after)]);
+    }
+    return recordChange(before, { log, task });
+  }
+
+  /** Does the remaining steps of a log's task, if it has one. @returns the current record */
+  async finish(id: string, options: Cancellation = {}): Promise<StoredPartitioned | undefined> {
+    const { store } = this.#with;
+    for (;;) {
+      const stored = await readPartitioned(store, id, { isCurrent: true });
+      if (stored?.task === undefined) return stored;
+      const { task, revision } = stored;
+      let attempts = 0;
+      const plan = async () => {
+        attempts += 1;
+        const current = attempts === 1 ? stored : await readPartitioned(store, id, { isCurrent: true });
+        // Another node has done this step.
+        if (current?.revision !== revision) return { result: undefined };
+        return { result: undefined, transaction: transactionOf(await this.#next(stored, task)) };
+      };
+      await transact(store, plan, options);
+    }
+  }
+
+  async #next(stored: StoredPartitioned, { isTentative, ...task }: Task): Promise<Part> {
+    const { log } = stored;
+    try {
+      if (isTentative) await this.#check(log, task);
+    } catch (error) {
+      if (!(error instanceof CatalogError)) throw error;
+      // No partition has changed yet. The caller tries again, and then gets this error.
+      return recordChange(stored, task.kind === 'undelete' ? { log: { ...log, name: task.formerName! } } : undefined);
+    }
+    const { part, after } = await this.#step(log, task);
+    return joined([part, recordChange(stored, after)]);
+  }
+
+  async #check(log: PartitionedLog, task: Task): Promise<Part> {
+    const { changes, clock } = this.#with;
+    return joined(await mapPartitions(log, clock, (index) => changes.check(log, task, index)));
+  }
+
+  async #step(
+    log: PartitionedLog,
+    task: Task,
+  ): Promise<{ readonly part: Part; readonly after: PartitionedRecord | undefined }> {
+    const end = Math.min(task.next + stepPartitions, log.count);
+    const parts: Part[] = [];
+    let { next } = task;
+    for (let operations = 0; next < end && operations < stepOperationsMax; next += 1) {
+      parts.push(await this.#with.changes.plan(log, task, next));
+      operations += parts.at(-1)!.operations.length;
+    }
+    return { part: joined(parts), after: next < log.count ? { log, task: { ...task, next } } : finished(log, task) };
+  }
+}
+
+function finished(log: PartitionedLog, { kind }: Task): PartitionedRecord | undefined {
+  if (kind === 'purge') return undefined;
+  const { deletedMs: _, ...live } = log;
+  return { log: kind === 'undelete' ? live : log };
+}
+
+/** Reads something for each partition, and lets other work run in between. */
+export async function mapPartitions<Result>(
+  { count }: Pick<PartitionedLog, 'count'>,
+  clock: Clock,
+  read: (index: number) => Promise<Result>,
+): Promise<Result[]> {
+  const results: Result[] = [];
+  for (let index = 0; index < count; index += 1) {
+    if (index % logsPerTurn === logsPerTurn - 1) await sleep(0, clock);
+    results.push(await read(index));
+  }
+  return results;
+}

@@ -1,0 +1,158 @@
+import { isLogName, partitionHashes, partitionsMax } from '@commitlog/api';
+import type { SystemStore } from '@commitlog/cluster';
+import type { KeyValue, Operation } from '@commitlog/kv';
+import * as z from 'zod';
+import { ownCopy, parserOf, settingsRecord, textOf } from './catalog-records.js';
+import type { CatalogLog, LogPartition, LogSettings, PartitionedLog } from './catalog-types.js';
+import type { Part } from './transact.js';
+
+/** Begins the keys of partitioned logs. All but `logs` are indexes, whose values are ids. */
+export const partitionedPrefixes = {
+  logs: 'partitioned/logs/',
+  names: 'partitioned/names/',
+  deleted: 'partitioned/deleted/',
+  tasks: 'partitioned/tasks/',
+} as const;
+
+/** A change of a partitioned log that has not reached all partitions yet. */
+export interface Task {
+  readonly kind: 'create' | 'adopt' | 'change' | 'delete' | 'undelete' | 'purge';
+  /** The partitions below this number are done. */
+  readonly next: number;
+  /** The names are reserved, but another log may have taken one just before. */
+  readonly isTentative?: boolean;
+  /** As in `NameOptions`. */
+  readonly isForced?: boolean;
+  /** For `change`: the settings to replace. */
+  readonly changed?: readonly (keyof LogSettings)[];
+  /** For `undelete`: the name under which the log was deleted. */
+  readonly formerName?: string;
+}
+
+export interface PartitionedRecord {
+  readonly log: PartitionedLog;
+  readonly task?: Task | undefined;
+}
+
+/** A record, and the revision that last changed it. */
+export interface StoredPartitioned extends PartitionedRecord {
+  readonly revision: number;
+}
+
+/** Keeps unknown fields, as the record of a log does. */
+const parse = parserOf(
+  z.looseObject({
+    name: z.string(),
+    count: z.number(),
+    hash: z.enum(partitionHashes),
+    settings: settingsRecord,
+    contentType: z.string().exactOptional(),
+    createdMs: z.number(),
+    deletedMs: z.number().exactOptional(),
+    task: z
+      .looseObject({
+        kind: z.enum(['create', 'adopt', 'change', 'delete', 'undelete', 'purge']),
+        next: z.number(),
+        isTentative: z.boolean().exactOptional(),
+        isForced: z.boolean().exactOptional(),
+        changed: z.array(z.enum(['replicas', 'retention'])).exactOptional(),
+        formerName: z.string().exactOptional(),
+      })
+      .exactOptional(),
+  }),
+);
+
+export function decodePartitioned({ key, value, modRevision }: KeyValue): StoredPartitioned {
+  const { task, ...log } = parse(value);
+  return { log: { id: key.slice(partitionedPrefixes.logs.length), ...log }, task, revision: modRevision };
+}
+
+/** `isCurrent`: with every change that was answered before the call. */
+export async function readPartitioned(
+  store: SystemStore,
+  id: string,
+  { isCurrent }: { readonly isCurrent: boolean },
+): Promise<StoredPartitioned | undefined> {
+  const found = await store.get(`${partitionedPrefixes.logs}${id}`, isCurrent ? {} : ownCopy);
+  return found && decodePartitioned(found);
+}
+
+/** The record that owns a name, also while the log is created or deleted. */
+export async function findPartitioned(
+  store: SystemStore,
+  name: string,
+  { isCurrent }: { readonly isCurrent: boolean },
+): Promise<StoredPartitioned | undefined> {
+  // The store refuses a very long key.
+  if (!isLogName(name)) return undefined;
+  const found = await store.get(`${partitionedPrefixes.names}${name}`, isCurrent ? {} : ownCopy);
+  const stored = found && (await readPartitioned(store, textOf(found.value), { isCurrent: false }));
+  return stored?.log.name === name && ownsName(stored) ? stored : undefined;
+}
+
+/** Whether a log exists for clients. */
+export function isUsable({ log, task }: PartitionedRecord): boolean {
+  return log.deletedMs === undefined && (task === undefined || task.kind === 'change');
+}
+
+/** Whether a log can be undeleted. */
+export function isUndeletable({ log, task }: PartitionedRecord): boolean {
+  return log.deletedMs !== undefined && (task === undefined || task.kind === 'delete');
+}
+
+function ownsName({ log, task }: PartitionedRecord): boolean {
+  return task === undefined ? log.deletedMs === undefined : task.kind !== 'purge';
+}
+
+/** Replaces, adds or removes a record together with its indexes, unless it has changed. */
+export function recordChange(before: StoredPartitioned | undefined, after: PartitionedRecord | undefined): Part {
+  const { id, ...fields } = (after ?? before)!.log;
+  const key = `${partitionedPrefixes.logs}${id}`;
+  const [had, has] = [indexesOf(before), indexesOf(after)];
+  const put = (key: string, text: string): Operation => ({ kind: 'put', key, value: Buffer.from(text) });
+  const remove = (key: string): Operation => ({ kind: 'delete', key });
+  return {
+    conditions: [{ key, modRevision: before?.revision ?? 0 }],
+    operations: [
+      after === undefined ? remove(key) : put(key, JSON.stringify({ ...fields, task: after.task })),
+      ...had.filter((index) => !has.includes(index)).map(remove),
+      ...has.filter((index) => !had.includes(index)).map((index) => put(index, id)),
+    ],
+  };
+}
+
+/** Writes a partitioned log to a new catalog. Its logs need the field `partition`. */
+export function partitionedRecords(log: PartitionedLog): readonly Operation[] {
+  return recordChange(undefined, { log }).operations;
+}
+
+function indexesOf(record: PartitionedRecord | undefined): readonly string[] {
+  if (record === undefined) return [];
+  const { id, name } = record.log;
+  return [
+    ...(ownsName(record) ? [`${partitionedPrefixes.names}${name}`] : []),
+    ...(isUndeletable(record) ? [`${partitionedPrefixes.deleted}${name} ${id}`] : []),
+    ...(record.task === undefined ? [] : [`${partitionedPrefixes.tasks}${id}`]),
+  ];
+}
+
+/** Splits a name that a partition can have, such as `orders/3`. */
+export function parsePartition(name: string): { readonly name: string; readonly index: number } | undefined {
+  const [, parent, digits] = /^(.+)\/(0|[1-9]\d{0,3})$/.exec(name) ?? [];
+  return parent !== undefined && Number(digits) < partitionsMax ? { name: parent, index: Number(digits) } : undefined;
+}
+
+/** The name of the partitioned log that a log belongs to. */
+export function partitionedNameOf({ name, partition }: CatalogLog): string | undefined {
+  return partition && name.slice(0, name.lastIndexOf('/'));
+}
+
+export function placeIn({ id, count, hash }: PartitionedLog, index: number): LogPartition {
+  return { of: id, index, count, hash };
+}
+
+/** Begins the errors of calls that need one log. */
+export function partitionsText({ name, count }: PartitionedLog): string {
+  const names = count === 1 ? `partition "${name}/0"` : `partitions "${name}/0" to "${name}/${count - 1}"`;
+  return `"${name}" is a partitioned log, with the ${names}`;
+}
