@@ -134,6 +134,7 @@ const exposedHeaders = [
   'stream-ttl',
   'stream-expires-at',
   'stream-sse-data-encoding',
+  'record-partition',
   'producer-epoch',
   'producer-seq',
   'producer-expected-seq',

@@ -11,6 +11,7 @@
 
 export { defaultContentType, isJson, mediaTypeOf } from '@commitlog/runtime';
 export type { Authorize, Refusal, StreamAction, Visit, Visitor } from './access.js';
+export { type Body, BodyMemory, readBody } from './body.js';
 export { StreamError, type StreamErrorCode } from './errors.js';
 export { createGateway } from './gateway.js';
 export { MemoryStreamStore } from './memory-store.js';
@@ -25,6 +26,7 @@ export type {
   Fork,
   NewStream,
   Page,
+  Partitions,
   ProducerRequest,
   Read,
   StreamSettings,

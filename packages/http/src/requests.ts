@@ -1,4 +1,4 @@
-import type { Buffer } from 'node:buffer';
+import { Buffer, isUtf8 } from 'node:buffer';
 import { defaultContentType, isJson } from '@commitlog/runtime';
 import type { FastifyRequest } from 'fastify';
 import { HttpError } from './http-error.js';
@@ -51,6 +51,7 @@ export function newStream(headers: RequestHeaders, body: Buffer): NewStream {
   const fork = forkOf(headers);
   const contentType = headers['content-type'] ?? (fork === undefined ? defaultContentType : undefined);
   const values = valuesOf(contentType, body);
+  const key = keyOf(headers);
   const ttl = single(headers, 'stream-ttl');
   const expiresAt = single(headers, 'stream-expires-at');
   if (ttl !== undefined && expiresAt !== undefined) {
@@ -61,6 +62,7 @@ export function newStream(headers: RequestHeaders, body: Buffer): NewStream {
     ...(ttl !== undefined && { ttlSeconds: wholeNumber('Stream-TTL', ttl) }),
     ...(expiresAt !== undefined && { expiresAtMs: timestamp(expiresAt) }),
     ...(values.length > 0 && { values }),
+    ...(key !== undefined && { key }),
     ...(fork !== undefined && { fork }),
     isClosed: closes(headers),
   };
@@ -101,7 +103,9 @@ export function appendOf(headers: RequestHeaders, body: Buffer): Append {
   const close = closes(headers);
   const producer = producerOf(headers);
   const streamSequence = single(headers, 'stream-seq');
+  const key = keyOf(headers);
   const optional = {
+    ...(key !== undefined && { key }),
     ...(producer !== undefined && { producer }),
     ...(streamSequence !== undefined && { streamSequence }),
   };
@@ -114,6 +118,23 @@ export function appendOf(headers: RequestHeaders, body: Buffer): Append {
   const values = valuesOf(contentType, body);
   if (values.length === 0) throw new HttpError(400, 'the JSON array is empty: send at least one element');
   return { values, contentType, close, ...optional };
+}
+
+/**
+ * The bytes of `Record-Key`, which is percent-encoded. Plain UTF-8, as curl sends it, is accepted
+ * too. Browsers send Latin-1, which would give the same text another partition.
+ *
+ * @throws HttpError 400
+ */
+export function keyOf(headers: RequestHeaders): Buffer | undefined {
+  // Node.js gives each byte of a header as one character.
+  const text = single(headers, 'record-key');
+  if (text === undefined) return undefined;
+  if (/%(?![\da-f]{2})/i.test(text) || !isUtf8(Buffer.from(text, 'latin1'))) {
+    throw new HttpError(400, 'Record-Key must be percent-encoded, as by encodeURIComponent: write "%" as %25');
+  }
+  const decoded = text.replace(/%(..)/g, (_, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)));
+  return Buffer.from(decoded, 'latin1');
 }
 
 function producerOf(headers: RequestHeaders): ProducerRequest | undefined {

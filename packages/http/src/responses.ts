@@ -67,7 +67,10 @@ export function bodyOf({ contentType, values }: Page): Buffer {
 }
 
 /** The response to a POST. @throws HttpError if it did not take effect */
-export function appendResponse({ values, contentType, producer, close }: Append, result: AppendResult): Response {
+export function appendResponse(
+  { values, contentType, producer, close, isRouted }: Append,
+  result: AppendResult,
+): Response {
   switch (result.outcome) {
     case 'appended':
     case 'duplicate': {
@@ -92,11 +95,17 @@ export function appendResponse({ values, contentType, producer, close }: Append,
       });
     case 'epoch-start':
       throw new HttpError(400, 'the first request of a new Producer-Epoch must have Producer-Seq: 0');
-    case 'gap':
-      throw new HttpError(409, `requests of the producer are missing: expected Producer-Seq ${result.expected}`, {
-        'producer-expected-seq': String(result.expected),
-        'producer-received-seq': String(producer?.sequence),
-      });
+    case 'gap': {
+      const hint = isRouted ? '. In a partitioned log, count from 0 for each Record-Key' : '';
+      throw new HttpError(
+        409,
+        `requests of the producer are missing: expected Producer-Seq ${result.expected}${hint}`,
+        {
+          'producer-expected-seq': String(result.expected),
+          'producer-received-seq': String(producer?.sequence),
+        },
+      );
+    }
     case 'stream-sequence':
       throw new HttpError(409, `Stream-Seq must be greater than ${JSON.stringify(result.last)}, the last one`);
   }

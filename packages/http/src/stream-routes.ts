@@ -4,21 +4,25 @@ import type { FastifyReply, FastifyRequest } from 'fastify';
 import type { StreamAction, Visitor } from './access.js';
 import { BodyMemory, readBody, requireUnencoded } from './body.js';
 import { isText } from './content-type.js';
+import { StreamError } from './errors.js';
 import { EventReader } from './event-reader.js';
 import { HttpError } from './http-error.js';
 import { LiveReads } from './live-reads.js';
 import { nextPage } from './long-poll.js';
 import { nextCursor } from './offset.js';
+import { needsPartition, routedAppend } from './partition-routing.js';
 import { onRequestEnd } from './request-end.js';
-import { appendOf, newStream, type ReadRequest, readRequest, streamPaths } from './requests.js';
+import { appendOf, keyOf, newStream, type ReadRequest, readRequest, streamPaths } from './requests.js';
 import { appendResponse, pageResponse, type Response, stateHeaders } from './responses.js';
 import type { GatewayComponents, GatewaySettings } from './settings.js';
-import type { Caller, Page, StreamStore } from './stream-store.js';
+import type { Caller, Page, Partitions, StreamStore } from './stream-store.js';
 import { Tails } from './tails.js';
 
 /** A request with the client that sent it. */
 interface Call {
   readonly name: string;
+  /** For a POST with a key to a partitioned log: the stream that gets it. */
+  readonly partition: string | undefined;
   readonly request: FastifyRequest;
   readonly reply: FastifyReply;
   readonly visitor: Visitor;
@@ -71,6 +75,9 @@ export class StreamRoutes {
     try {
       response = await this.#respond(call);
     } catch (error) {
+      const isMissing = error instanceof StreamError && error.code === 'not-found' && call.partition === undefined;
+      const partitions = isMissing ? await this.#knownPartitions(call) : undefined;
+      if (partitions !== undefined) throw needsPartition(call.name, partitions);
       // A store may wrap the reason for which its work was cancelled.
       throw error instanceof Error && error.cause === clientGone ? clientGone : error;
     }
@@ -100,9 +107,29 @@ export class StreamRoutes {
     atEnd(() => visitor.done());
     const { '*': name } = request.params as { '*': string };
     if (name === '') throw new HttpError(404, `the name of the stream is missing: use ${streamPaths[0]}<name>`);
-    requirePermission(visitor, actions[method]!, name);
+    const caller = { subject: visitor.subject, signal: gone.signal };
+    const key = method === 'POST' ? keyOf(headers) : undefined;
+    const partition = key && (await this.#store.partitionsOf?.(name, { isCurrent: true }, caller))?.of(key);
+    const call = { name, partition, request, reply, visitor, caller, atEnd };
+    if (!visitor.may(actions[method]!, partition ?? name)) throw await this.#denial(call, key !== undefined);
     if (name.startsWith('__ds/')) throw new HttpError(501, 'this server has no subscriptions: read the stream instead');
-    return { name, request, reply, visitor, caller: { subject: visitor.subject, signal: gone.signal }, atEnd };
+    return call;
+  }
+
+  /** Only a visitor that may use a partition learns that the log exists. */
+  async #denial(call: Call, hasKey: boolean): Promise<HttpError> {
+    const { name, request, visitor } = call;
+    const action = actions[request.method]!;
+    const denial = unauthorized(action, name, visitor.subject);
+    if (hasKey)
+      return new HttpError(401, `${denial.message}. A partitioned log needs it for "${name}/*"`, denial.headers);
+    const partitions = await this.#knownPartitions(call);
+    return partitions && visitor.may(action, partitions.first) ? needsPartition(name, partitions) : denial;
+  }
+
+  /** Only improves an error, so it never fails itself. */
+  async #knownPartitions({ name, caller }: Call): Promise<Partitions | undefined> {
+    return await this.#store.partitionsOf?.(name, { isCurrent: false }, caller).catch(() => undefined);
   }
 
   /**
@@ -157,9 +184,13 @@ export class StreamRoutes {
   }
 
   async #append(call: Call): Promise<Response> {
-    const { name, request, caller } = call;
-    const append = appendOf(request.headers, await this.#body(call));
-    return appendResponse(append, await this.#store.append(name, append, caller));
+    const { name, partition, request, reply, caller } = call;
+    let append = appendOf(request.headers, await this.#body(call));
+    if (partition !== undefined) {
+      append = routedAppend(append, partition);
+      reply.header('record-partition', partition);
+    }
+    return appendResponse(append, await this.#store.append(partition ?? name, append, caller));
   }
 
   async #body({ request: { body, headers, raw }, reply, caller, atEnd }: Call): Promise<Buffer> {

@@ -38,6 +38,24 @@ export interface StreamStore {
    * @throws StreamError `not-found` when the stream is deleted or expires
    */
   follow(name: string, follow: Follow, caller: Caller): AsyncIterable<Page>;
+  /**
+   * The partitions, if the name is that of a partitioned log. Such a name is no stream. The gateway
+   * has checked no permission yet.
+   *
+   * @param options `isCurrent`: whether a log that was created a moment ago must be found
+   */
+  partitionsOf?(
+    name: string,
+    options: { readonly isCurrent: boolean },
+    caller: Caller,
+  ): Promise<Partitions | undefined>;
+}
+
+/** The names of streams that divide records by key. */
+export interface Partitions {
+  readonly first: string;
+  readonly last: string;
+  of(key: Uint8Array): string;
 }
 
 /** On whose behalf the gateway calls. It has checked the permission. */
@@ -65,6 +83,8 @@ export interface StreamSettings {
 export interface NewStream extends Partial<StreamSettings> {
   /** Its first records. */
   readonly values?: readonly Uint8Array[];
+  /** The key of each of them. */
+  readonly key?: Uint8Array;
   /** Nothing can be appended after `values`. */
   readonly isClosed?: boolean;
   /** Begin with the records of another stream. What `StreamSettings` lacks comes from there. */
@@ -102,6 +122,10 @@ export interface CreatedStream extends StreamState {
 export interface Append {
   /** One record each. Without values the stream is only closed. */
   readonly values: readonly Uint8Array[];
+  /** The key of each record. */
+  readonly key?: Uint8Array;
+  /** `partitionsOf` has chosen the stream. Refuse the append if the key no longer belongs there. */
+  readonly isRouted?: boolean;
   /** Required with values; it must equal the stream's. */
   readonly contentType?: string;
   /** Close the stream after the values. */
