@@ -22,6 +22,7 @@ import {
   requireMembers,
   requireWish,
 } from './requests.js';
+import { reportedResults } from './restored-cursors.js';
 import { type FindGroup, Rounds } from './rounds.js';
 import { isPrefix, Selections } from './selections.js';
 import { StreamedMembers } from './streamed-members.js';
@@ -293,7 +294,15 @@ interface Heard {
 
 function assignedOf(log: string, logId: string, stored: StoredCursor): groupsV1.AssignedLog {
   const { epoch, cursor, skipped, resetEpoch, crashes } = stored;
-  const assigned = { log, logId, epoch, cursor: BigInt(cursor), skipped: BigInt(skipped), resetEpoch };
+  const assigned = {
+    log,
+    logId,
+    epoch,
+    cursor: BigInt(cursor),
+    skipped: BigInt(skipped),
+    resetEpoch,
+    ...reportedResults(stored),
+  };
   return crashes === undefined ? assigned : { ...assigned, losses: crashes.losses, deaths: reportedDeaths(stored) };
 }
 

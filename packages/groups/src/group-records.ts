@@ -53,6 +53,8 @@ export interface StoredCursor {
   readonly resetEpoch: number;
   /** The name of the log that the last owner writes its results to. */
   readonly outputLog?: string | undefined;
+  /** After a restore, by partition of the output: the offset up to which it has its results. */
+  readonly restoredResults?: Readonly<Record<string, number>> | undefined;
   /** Whether the last owner can process dead letters that are replayed to this group alone. */
   readonly takesReplays?: boolean | undefined;
   /** Where the unfinished replays of this log end, by the ids of its dead-letter logs. */
@@ -111,7 +113,23 @@ export function firstCursor({ createdMs }: StoredGroup): StoredCursor {
 export function resetCursor(stored: StoredCursor, cursor: number): StoredCursor {
   const epoch = stored.epoch + 1;
   const skippedBefore = stored.skippedBefore + stored.skipped;
-  return { ...stored, cursor, epoch, resetEpoch: epoch, skipped: 0, skippedBefore, crashes: undefined };
+  return {
+    ...stored,
+    cursor,
+    epoch,
+    resetEpoch: epoch,
+    skipped: 0,
+    skippedBefore,
+    crashes: undefined,
+    restoredResults: undefined,
+  };
+}
+
+/** The restored results of a cursor, until it has passed them all. */
+export function resultsAhead({ restoredResults, cursor }: StoredCursor): StoredCursor['restoredResults'] {
+  return restoredResults && Object.values(restoredResults).some((offset) => offset > cursor)
+    ? restoredResults
+    : undefined;
 }
 
 // Unknown fields are kept, because a later release may have written them.
@@ -139,6 +157,7 @@ const cursorRecord = z.looseObject({
   skippedBefore: z.number().default(0),
   resetEpoch: z.number().default(0),
   outputLog: z.string().optional(),
+  restoredResults: z.record(z.string(), z.number()).optional(),
   takesReplays: z.boolean().optional(),
   replayEnds: z.record(z.string(), z.number()).optional(),
   crashes: crashesRecord.optional(),

@@ -1,5 +1,6 @@
+import { type groupsV1, partitionName, partitionsMax } from '@commitlog/api';
 import { type RecordView, type ResultSource, records, resultSourceOf } from '@commitlog/record';
-import { firstCursor, type StoredCursor, type Subscription } from './group-records.js';
+import { firstCursor, resultsAhead, type StoredCursor, type Subscription } from './group-records.js';
 
 export interface GroupToRestore {
   readonly name: string;
@@ -38,6 +39,12 @@ interface LastResult extends ResultSource {
   readonly output: Output;
 }
 
+/** The last results for one input, by partition. A plain output has the key `undefined`. */
+type LastResults = Map<number | undefined, LastResult>;
+
+/** Where a group continues. */
+type Place = Pick<StoredCursor, 'restoredResults'> & { readonly cursor: number | undefined };
+
 /** A false source header in an output must not use up the epochs of a cursor. */
 const epochsAheadMax = 1_000_000;
 
@@ -45,13 +52,16 @@ const epochsAheadMax = 1_000_000;
  * Decides where consumer groups continue after a restore. A stored cursor is older than the results
  * of `transform`. A running cluster finds the last result through the group's producer, but a
  * restore keeps no producers. So each cursor moves to the last result that was restored.
+ *
+ * The partitions of an output were copied at different moments. There the cursor stays, and notes
+ * how far each partition is ahead of it.
  */
 export class RestoredCursors {
   /** Where a group does not continue with exactly one result for each record. */
   readonly warnings: string[] = [];
   readonly #groups: ReadonlyMap<string, GroupToRestore>;
   /** By the name of the group, then by the former id of the input log. */
-  readonly #lastResults: ReadonlyMap<string, Map<string, LastResult>>;
+  readonly #lastResults: ReadonlyMap<string, Map<string, LastResults>>;
   /** The lowest cursor of all groups, by the former id of the log. */
   readonly #lowest: Map<string, number> = new Map();
   /** The names of logs with results that no cursor can move to. */
@@ -84,16 +94,19 @@ export class RestoredCursors {
     const first = firstCursor({ createdMs: nowMs });
     const cursors = new Map<string, StoredCursor>();
     for (const log of new Set([...group.cursors.keys(), ...results.keys()])) {
-      const [input, result] = [inputs.get(log), results.get(log)];
+      const [input, last] = [inputs.get(log), results.get(log)];
       if (input === undefined) continue;
-      const cursor = result === undefined ? group.cursors.get(log) : this.#cursorAfter(result, group, input);
+      const { cursor, ...others } =
+        last === undefined ? { cursor: group.cursors.get(log) } : this.#placeAfter(last, group, input);
       if (cursor === undefined) continue;
       // `default` keeps its id. Its former results must not count in the next restore.
-      const epoch = Math.min(Math.max(first.epoch, (result?.epoch ?? 0) + 1), first.epoch + epochsAheadMax);
+      const laterEpochs = [...(last?.values() ?? [])].map((result) => result.epoch + 1);
+      const epoch = Math.min(Math.max(first.epoch, ...laterEpochs), first.epoch + epochsAheadMax);
       const outputLog = group.outputs?.get(log);
       const takesReplays = group.takesReplays?.get(log);
       cursors.set(log, {
         ...first,
+        ...others,
         outputLog,
         takesReplays,
         epoch,
@@ -113,11 +126,33 @@ export class RestoredCursors {
     if (writer === undefined && nextOffset > (this.#lowest.get(logId) ?? nextOffset)) this.#warnOfRepetition(output);
     if (writer?.log !== output.name) return;
     const expected = this.#groups.get(writer.group)?.outputs?.get(logId);
-    if (expected !== undefined && expected !== output.name) return;
+    const isPlain = expected === undefined || expected === output.name;
+    const partition = isPlain ? undefined : source.step && partitionIn(expected, output.name);
+    if (!isPlain && partition === undefined) return;
     const results = this.#lastResults.get(writer.group);
-    const known = results?.get(logId);
+    const ofInput: LastResults = results?.get(logId) ?? new Map();
+    const known = ofInput.get(partition);
     const isLater = known === undefined || (epoch - known.epoch || nextOffset - known.nextOffset) > 0;
-    if (isLater) results?.set(logId, { ...source, output });
+    if (isLater) results?.set(logId, ofInput.set(partition, { ...source, output }));
+  }
+
+  #placeAfter(last: LastResults, group: GroupToRestore, input: Input): Place {
+    const plain = last.get(undefined);
+    if (plain !== undefined) return { cursor: this.#cursorAfter(plain, group, input) };
+    const { logId } = [...last.values()][0]!;
+    const stored = group.cursors.get(logId);
+    if (stored === undefined) {
+      this.warnings.push(
+        `the group "${group.name}" continues at the start of "${input.name}", because it began during the backup: reset it if it had begun elsewhere`,
+      );
+    }
+    // Where the group would continue if each partition were its only output.
+    const places = [...last].map(([partition, result]) => {
+      return [partition, Math.min(this.#cursorAfter(result, group, input) ?? 0, input.nextOffset)] as const;
+    });
+    const cursor = Math.min(stored ?? 0, ...places.map(([, offset]) => offset));
+    const ahead = places.filter(([, offset]) => offset > cursor);
+    return { cursor, ...(ahead.length > 0 && { restoredResults: Object.fromEntries(ahead) }) };
   }
 
   #cursorAfter(
@@ -153,4 +188,18 @@ export class RestoredCursors {
       `the log "${name}" may get some results of a transform twice: they come from an earlier release, are newer than the stored group, or the backup lacks dead letters`,
     );
   }
+}
+
+/** The restored results of a cursor, for its owner. */
+export function reportedResults(stored: StoredCursor): Pick<groupsV1.AssignedLog, 'restoredResults'> | undefined {
+  const ahead = resultsAhead(stored);
+  if (ahead === undefined) return undefined;
+  const length = Math.max(...Object.keys(ahead).map(Number)) + 1;
+  return { restoredResults: { nextOffsets: Array.from({ length }, (_, partition) => BigInt(ahead[partition] ?? 0)) } };
+}
+
+/** The number of a log in a partitioned log; `undefined` if its name is not that of a partition. */
+function partitionIn(partitioned: string, log: string): number | undefined {
+  const partition = Number(log.slice(partitioned.length + 1)) >>> 0;
+  return partition < partitionsMax && log === partitionName(partitioned, partition) ? partition : undefined;
 }

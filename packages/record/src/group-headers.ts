@@ -62,15 +62,28 @@ export function replayedHeaders(headers: readonly RecordHeader[]): readonly Reco
  * @param epoch the epoch of the group's assignment
  * @param writer the names of the group and of the output log. A restore needs them, because it
  *   keeps no producers
+ * @param step only in a partition, and with `writer`
  */
 export function sourceHeaderOf(
   logId: string,
   nextOffset: number,
   epoch: number,
   writer?: ResultSource['writer'],
+  step?: ResultStep,
 ): RecordHeader {
   const names = writer === undefined ? '' : ` ${writer.group} ${writer.log}`;
-  return { key: sourceHeader, value: Buffer.from(`${logId} ${nextOffset} ${epoch}${names}`) };
+  const shared = step === undefined ? '' : ` ${step.firstOffset} ${step.partitions} ${step.checksum}`;
+  return { key: sourceHeader, value: Buffer.from(`${logId} ${nextOffset} ${epoch}${names}${shared}`) };
+}
+
+/** Describes the batches that a group writes to a partitioned log at the same time. */
+export interface ResultStep {
+  /** The first input offset that they cover. All partitions have the results before it. */
+  readonly firstOffset: number;
+  /** Number of partitions with results of this step. */
+  readonly partitions: number;
+  /** Covers the input offset and the partition of each result. */
+  readonly checksum: number;
 }
 
 /** The content of the header that {@link sourceHeaderOf} creates. */
@@ -84,17 +97,37 @@ export interface ResultSource {
    * of a result, such as a dead letter.
    */
   readonly writer?: { readonly group: string; readonly log: string };
+  /** Only if the output is a partitioned log. */
+  readonly step?: ResultStep;
 }
 
 /** @returns `undefined` if a record has no valid source header */
 export function resultSourceOf(headers: readonly RecordHeader[]): ResultSource | undefined {
   const value = headers.findLast(({ key }) => key === sourceHeader)?.value;
   if (value === undefined) return undefined;
-  const [logId = '', offsetText, epochText, group, log] = Buffer.from(value).toString().split(' ');
+  const [logId = '', offsetText, epochText, group, log, ...rest] = Buffer.from(value).toString().split(' ');
   const [nextOffset, epoch] = [Number(offsetText), Number(epochText)];
   const isValid = Number.isSafeInteger(nextOffset) && nextOffset >= 0 && epoch === epoch >>> 0;
   if (!isValid) return undefined;
-  return { logId, nextOffset, epoch, ...(group !== undefined && log !== undefined && { writer: { group, log } }) };
+  if (group === undefined || log === undefined) return { logId, nextOffset, epoch };
+  const [firstOffset = -1, partitions = -1, checksum = -1] = rest.map(Number);
+  const hasStep = [firstOffset, partitions, checksum].every((each) => Number.isSafeInteger(each) && each >= 0);
+  return {
+    logId,
+    nextOffset,
+    epoch,
+    writer: { group, log },
+    ...(hasStep && { step: { firstOffset, partitions, checksum } }),
+  };
+}
+
+/** The source header of a result, if it is for this input log and not older than its last reset. */
+export function currentSourceOf(
+  headers: readonly RecordHeader[],
+  { logId, resetEpoch }: { readonly logId: string; readonly resetEpoch: number },
+): ResultSource | undefined {
+  const source = resultSourceOf(headers);
+  return source?.logId === logId && source.epoch >= resetEpoch ? source : undefined;
 }
 
 /**
@@ -103,8 +136,7 @@ export function resultSourceOf(headers: readonly RecordHeader[]): ResultSource |
  */
 export function inputOffsetAfter(
   headers: readonly RecordHeader[],
-  { logId, resetEpoch }: { readonly logId: string; readonly resetEpoch: number },
+  input: { readonly logId: string; readonly resetEpoch: number },
 ): number {
-  const source = resultSourceOf(headers);
-  return source?.logId === logId && source.epoch >= resetEpoch ? source.nextOffset : 0;
+  return currentSourceOf(headers, input)?.nextOffset ?? 0;
 }

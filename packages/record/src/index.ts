@@ -22,11 +22,13 @@ export { checkBatch, checkHeader } from './check.js';
 export { compressBatch, decompressBatch, plainLengthOf } from './compression.js';
 export { BatchError, type BatchErrorCode, type BatchErrorValues } from './errors.js';
 export {
+  currentSourceOf,
   deadLetterHeaders,
   inputOffsetAfter,
   isDeadLetterOf,
   originalHeaders,
   type ResultSource,
+  type ResultStep,
   replayedHeaders,
   replayGroupOf,
   resultSourceOf,

@@ -176,7 +176,17 @@ export interface AssignedLog {
     | Deaths
     | undefined;
   /** Present if this is the replay of the log's dead letters. It has a `log_id` of its own. */
-  replay?: AssignedReplay | undefined;
+  replay?:
+    | AssignedReplay
+    | undefined;
+  /** Present after a restore, while partitions of the output have results beyond the cursor. */
+  restoredResults?: RestoredResults | undefined;
+}
+
+/** A restore keeps no producers, which would name the last result in each partition. */
+export interface RestoredResults {
+  /** By partition: the input offset up to which it has its results. */
+  nextOffsets: bigint[];
 }
 
 /** Read these letters with ReadDeadLetters. The cursor is an offset in the dead-letter log. */
@@ -1319,6 +1329,7 @@ function createBaseAssignedLog(): AssignedLog {
     losses: undefined,
     deaths: undefined,
     replay: undefined,
+    restoredResults: undefined,
   };
 }
 
@@ -1356,6 +1367,9 @@ export const AssignedLog: MessageFns<AssignedLog> = {
     }
     if (message.replay !== undefined) {
       AssignedReplay.encode(message.replay, writer.uint32(322).fork()).join();
+    }
+    if (message.restoredResults !== undefined) {
+      RestoredResults.encode(message.restoredResults, writer.uint32(402).fork()).join();
     }
     return writer;
   },
@@ -1445,6 +1459,14 @@ export const AssignedLog: MessageFns<AssignedLog> = {
             message.replay = AssignedReplay.decode(reader, reader.uint32());
             continue;
           }
+          case 50: {
+            if (tag !== 402) {
+              break;
+            }
+
+            message.restoredResults = RestoredResults.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1475,6 +1497,81 @@ export const AssignedLog: MessageFns<AssignedLog> = {
     message.replay = (object.replay !== undefined && object.replay !== null)
       ? AssignedReplay.fromPartial(object.replay)
       : undefined;
+    message.restoredResults = (object.restoredResults !== undefined && object.restoredResults !== null)
+      ? RestoredResults.fromPartial(object.restoredResults)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseRestoredResults(): RestoredResults {
+  return { nextOffsets: [] };
+}
+
+export const RestoredResults: MessageFns<RestoredResults> = {
+  encode(message: RestoredResults, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.nextOffsets.length !== 0) {
+      writer.uint32(82).fork();
+      for (const v of message.nextOffsets) {
+        if (BigInt.asUintN(64, v) !== v) {
+          throw new globalThis.Error("a value provided in array field nextOffsets of type uint64 is too large");
+        }
+        writer.uint64(v);
+      }
+      writer.join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RestoredResults {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRestoredResults();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag === 80) {
+              message.nextOffsets.push(reader.uint64() as bigint);
+
+              continue;
+            }
+
+            if (tag === 82) {
+              const end2 = reader.uint32() + reader.pos;
+              while (reader.pos < end2) {
+                message.nextOffsets.push(reader.uint64() as bigint);
+              }
+
+              continue;
+            }
+
+            break;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<RestoredResults>, I>>(base?: I): RestoredResults {
+    return RestoredResults.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<RestoredResults>, I>>(object: I): RestoredResults {
+    const message = createBaseRestoredResults();
+    message.nextOffsets = object.nextOffsets?.map((e) => BigInt(e)) || [];
     return message;
   },
 };
