@@ -9,14 +9,13 @@ import type { HandlerContext } from '../src/handler.js';
 import { ClientWorld, type ClientWorldComponents } from './client-world.js';
 import type { History } from './history.js';
 import { placeOf } from './log-model.js';
+import { outputName, resultsOf } from './output.js';
 import type { Plan } from './plan.js';
 import { SimulatedProcess } from './process.js';
 
 export const groupName = 'workers';
 /** The logs that the group reads. */
 export const inputPrefix = 'in/';
-/** The log that it writes. */
-export const outputName = 'out';
 
 /** Maximum time of a slow handler, which is longer than a lease, in ms. */
 const slowMs = 6000;
@@ -81,7 +80,7 @@ export class Application {
         ? consumer.run(handle)
         : consumer.transform({ to: outputName, codec: text() }, async (record, context) => {
             await handle(record, context);
-            return { value: record.value };
+            return resultsOf(record.value, this.#world.plan);
           });
     running.catch((error: unknown) =>
       this.#world.violated('consumers continue', `${this.process.name}: ${String((error as Error).stack)}`),

@@ -5,12 +5,13 @@ import type { SeededRandom, Sometimes } from '@commitlog/simulation';
 import type { World } from '@commitlog/simulation/cluster';
 import { CommitlogError } from '../src/errors.js';
 import { afterUnblocked } from '../src/group/sync-stream.js';
-import type { BatchSource, GroupProducer, GroupWorld } from '../src/group/world.js';
+import type { BatchSource, GroupProducer, GroupWorld, OutputLogs } from '../src/group/world.js';
 import type { StoredBatch } from '../src/read/stream.js';
 import type { Coordinators } from './coordinators.js';
 import type { History } from './history.js';
 import { placeOf } from './log-model.js';
 import type { Logs } from './logs.js';
+import { outputOf } from './output.js';
 import type { Plan } from './plan.js';
 import type { SimulatedProcess } from './process.js';
 
@@ -66,6 +67,10 @@ export class ClientWorld implements GroupWorld {
 
   async append(log: string, record: RecordInput): Promise<void> {
     await this.#call(appendMsMax, async () => this.#with.logs.get(log).append([record]));
+  }
+
+  async findOutput(): Promise<OutputLogs> {
+    return await this.#call(appendMsMax, async () => outputOf(this.#with.world.plan));
   }
 
   async get(log: string, offset: number): Promise<RecordView> {

@@ -11,6 +11,8 @@ export interface Plan extends StoreViewPlan {
   readonly isBursty: boolean;
   /** `transform`: the members write each record to another log, exactly once. */
   readonly use: 'run' | 'transform';
+  /** Number of partitions of the output; 0: it is a plain log. */
+  readonly partitions: number;
   readonly concurrency: number | 'key';
   /** Maximum time that a handler takes, in ms. */
   readonly handlerMsMax: number;
@@ -42,6 +44,7 @@ export function drawPlan(seed: string): Plan {
   const handlers = randomOf(seed).fork('handlers');
   return {
     use,
+    partitions: use === 'transform' ? randomOf(seed).fork('output').pick([0, 2, 5]) : 0,
     // Results are written in order.
     concurrency: use === 'run' ? random.pick([1, 1, 5, 'key'] as const) : 1,
     processes: random.pick([2, 3, 4]),

@@ -2,12 +2,12 @@ import { decodeGroup, groupKeys } from '@commitlog/agent/components';
 import { Sometimes } from '@commitlog/simulation';
 import { type RunComponents, runWorld, World } from '@commitlog/simulation/cluster';
 import type { SeedResult } from '@commitlog/simulation/swarm';
-import { Application, groupName, inputPrefix, outputName } from './application.js';
+import { Application, groupName, inputPrefix } from './application.js';
 import { Coordinators } from './coordinators.js';
 import { CursorView } from './cursor-view.js';
 import { History } from './history.js';
-import { placeOf } from './log-model.js';
 import { Logs } from './logs.js';
+import { checkOutput, outputOf } from './output.js';
 import { drawPlan, type Plan, randomOf } from './plan.js';
 import { states } from './states.js';
 import { StoreModel } from './store-model.js';
@@ -84,7 +84,7 @@ class GroupRun {
 
   async run(): Promise<void> {
     const { plan } = this.#world;
-    this.#logs.create(outputName);
+    const outputs = outputOf(plan).logs.map(({ log }) => this.#logs.create(log));
     for (let at = 0; at < plan.logs; at += 1) this.#logs.create(`${inputPrefix}${at}`);
     for (let at = 0; at < plan.processes; at += 1) this.#start();
     // While owners and coordinators change faster than a lease ends, a group processes little.
@@ -99,7 +99,8 @@ class GroupRun {
     await this.#heal();
     await this.#handOver();
     for (const log of this.#inputs) this.history.requireAll(log.id, log.end);
-    if (plan.use === 'transform') this.#checkOutput();
+    const { history, sometimes } = this;
+    if (plan.use === 'transform') checkOutput(this.#inputs, outputs, { world: this.#world, history, sometimes });
     await this.#stop();
   }
 
@@ -255,20 +256,6 @@ class GroupRun {
     if (await this.#world.until(hasMoved, blockedMs + 2000))
       this.#world.violated('a blocked process keeps its logs', `a log has moved while ${process.name} was blocked`);
     this.sometimes.reached('a blocked process kept its logs');
-  }
-
-  /** The output has each record once, and those of one log in order. */
-  #checkOutput(): void {
-    const { history } = this;
-    const last = new Map<string, number>();
-    for (const { value } of this.#logs.get(outputName).records) {
-      const { logId, offset } = placeOf(value);
-      const before = last.get(logId) ?? -1;
-      if (offset <= before) this.#world.violated('exactly once', `${logId}#${offset} is written after #${before}`);
-      last.set(logId, offset);
-      history.written(logId, offset);
-    }
-    for (const log of this.#inputs) history.requireWritten(log.id, log.end);
   }
 
   async #stop(): Promise<void> {

@@ -21,6 +21,7 @@ export const states: readonly string[] = [
   'a request arrived late',
   'a replaced member reported a cursor',
   'a log got another owner',
+  'an owner completed the results of another',
   'a group was reset',
   'the coordinator was replaced',
   'cursors were stored together',

@@ -2,9 +2,9 @@ import type { Cluster } from './cluster/directory.js';
 import type { Codec } from './codec.js';
 import type { Consumer, ConsumerSettings } from './group/consumer.js';
 import type { Groups } from './groups.js';
-import type { LogSettings, Logs, NameOptions } from './logs.js';
+import type { Logs, PartitionedLogSettings, PartitionHash } from './logs.js';
 import type { Producer, ProducerSettings } from './producer.js';
-import type { Reading, ReadOptions } from './reading.js';
+import type { InPartition, PartitionedReading, PartitionedReadOptions, Reading, ReadOptions } from './reading.js';
 import type {
   AppendBatchOptions,
   Appended,
@@ -95,20 +95,20 @@ export interface Commitlog<T = Uint8Array> {
 
   /**
    * Opens a partitioned log: several logs that share records by key, for more throughput than one
-   * log has. The first call creates them, and needs the permission `admin` for each. All programs
-   * must give the same number of partitions, which cannot be changed.
+   * log has. With a number of partitions, the first call creates them, and needs the permission
+   * `admin` for each. The number cannot be changed.
    *
    * ```ts
    * const orders = await client.partitioned('orders', 8); // orders/0 to orders/7
    * await orders.append(Buffer.from('tea'), { key: 'table 4' });
    * ```
    *
-   * @param partitions 1 to 256
+   * @param partitions 1 to 1,024. Default: the log must exist
    * @param settings of each partition. Default: as for `logs.create`
    * @throws CommitlogError `LOG_EXISTS` if there is another number of partitions, or if they have
-   * other settings
+   * other settings; `LOG_NOT_FOUND` without a number, if the log or a partition is missing
    */
-  partitioned(name: string, partitions: number, settings?: LogSettings & NameOptions): Promise<PartitionedLog<T>>;
+  partitioned(name: string, partitions?: number, settings?: PartitionedLogSettings): Promise<PartitionedLog<T>>;
 
   /**
    * Joins a consumer group: the cluster stores how far it is in each log, and shares its logs among
@@ -151,6 +151,7 @@ export interface KeyedAppendOptions extends AppendOptions {
 export interface PartitionedLog<T> {
   /** For example `orders`, with the partitions `orders/0`, `orders/1` and so on. */
   readonly name: string;
+  readonly hash: PartitionHash;
   /** The logs, in the order of their numbers. */
   readonly partitions: readonly Commitlog<T>[];
 
@@ -158,9 +159,12 @@ export interface PartitionedLog<T> {
   partitionOf(key: Uint8Array | string): Commitlog<T>;
 
   /**
-   * Appends a record to the partition of its key. Resolves with the position in that log.
+   * Appends a record to the partition of its key. Resolves with that partition and the position.
    *
    * @throws CommitlogError (rejected) as {@link Commitlog.append} does
    */
-  append(value: T, options: KeyedAppendOptions): Promise<Appended>;
+  append(value: T, options: KeyedAppendOptions): Promise<Appended & InPartition>;
+
+  /** Reads all partitions: `for await (const { partition, value } of orders.read())`. */
+  read(options?: PartitionedReadOptions): PartitionedReading<T>;
 }

@@ -2,7 +2,8 @@
  * What the client needs only for servers of earlier releases.
  *
  * - `801d7c4` has only the log `default` and the service `log.v1.Log`.
- * - `2df7f95f` does not mark a refusal of JSON in the error's metadata.
+ * - `2df7f95f` does not mark a refusal of JSON in the error's metadata, and has only
+ *   `OpenPartitions` for partitioned logs.
  */
 import { ApiError, type logV1, type ServiceClient } from '@commitlog/api/client';
 import { CommitlogError } from './errors.js';

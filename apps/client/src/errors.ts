@@ -86,6 +86,7 @@ export interface CommitlogErrorValues {
   readonly actual?: number | undefined;
   readonly start?: number | undefined;
   readonly end?: number | undefined;
+  readonly partition?: number | undefined;
   readonly cause?: unknown;
 }
 
@@ -109,15 +110,17 @@ export class CommitlogError extends Error {
   declare readonly start?: number;
   /** For `OFFSET_OUT_OF_RANGE` and `LOG_CLOSED`: the offset after the last record. */
   declare readonly end?: number;
+  /** The number of the partition that is missing, or whose read has failed. */
+  declare readonly partition?: number;
 
   constructor(code: CommitlogErrorCode, message: string, values: CommitlogErrorValues = {}) {
     super(message, values.cause === undefined ? undefined : { cause: values.cause });
     this.name = 'CommitlogError';
     this.code = code;
     this.retryable = values.retryable ?? false;
-    const { outcome, offset, expected, actual, start, end } = values;
+    const { outcome, offset, expected, actual, start, end, partition } = values;
     // Set only existing values, so that a printed error shows no others.
-    for (const [name, value] of Object.entries({ outcome, offset, expected, actual, start, end })) {
+    for (const [name, value] of Object.entries({ outcome, offset, expected, actual, start, end, partition })) {
       if (value !== undefined) Object.defineProperty(this, name, { value, enumerable: true });
     }
   }

@@ -1,4 +1,4 @@
-import type { groupsV1, ServiceClient } from '@commitlog/api/client';
+import { type groupsV1, isLogName, type ServiceClient } from '@commitlog/api/client';
 import { sleep } from '@commitlog/runtime';
 import { type AnyServerOptions, askAnyServer, type CallTimeout, type Condition } from './any-server.js';
 import { CommitlogError } from './errors.js';
@@ -14,6 +14,7 @@ import type {
   ResetOptions,
 } from './groups.js';
 import { optionsCheck, requireOptions } from './options.js';
+import { describePartitioned } from './partitions-client.js';
 import type { Session } from './session.js';
 import { requireSettings } from './settings.js';
 
@@ -91,6 +92,9 @@ export class GroupsClient implements Groups {
     const { logs } = await this.describe(group, { lag: false });
     // Without a warning, a misspelled name looks like a log without dead letters.
     for (const log of [...wanted].filter((name) => !logs.some((each) => each.log === name))) {
+      const partitions = await this.#partitionsOf(log);
+      for (const partition of partitions) wanted.add(partition);
+      if (logs.some((each) => partitions.includes(each.log))) continue;
       const warning = `group "${group}" does not read a log ${JSON.stringify(log)}: \`commitlog group describe ${group}\` lists its logs`;
       yield { log, replayed: 0, waiting: 0, skipped: 0, toSource: false, isLast: true, warnings: [warning] };
     }
@@ -122,6 +126,13 @@ export class GroupsClient implements Groups {
         after = next;
       } while (after !== '');
     }
+  }
+
+  /** @returns an empty list unless a partitioned log has this name */
+  async #partitionsOf(name: string): Promise<readonly string[]> {
+    if (typeof name !== 'string' || !isLogName(name)) return [];
+    const found = await this.#call((_, how) => describePartitioned(this.#session, name, how));
+    return found?.logs.map(({ log }) => log) ?? [];
   }
 
   async delete(name: string): Promise<void> {

@@ -96,7 +96,7 @@ export interface ResetOptions {
 }
 
 export interface ReplayOptions {
-  /** Names of the logs that the dead letters come from. Default: all logs of the group. */
+  /** The logs or partitioned logs that the dead letters come from. Default: all of the group. */
   readonly logs?: readonly string[];
   /** Append the letters to these logs, where all groups get them again. Default: false. */
   readonly toSource?: boolean;

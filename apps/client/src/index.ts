@@ -45,21 +45,32 @@ export type {
 } from './groups.js';
 export type { HandlerContext, Output, OutputRecord } from './handler.js';
 export type {
+  AdoptOptions,
   DeletedLog,
   ListOptions,
   LogDescription,
   LogDetails,
   LogFork,
+  LogPartition,
   LogSettings,
   LogState,
   Logs,
   NameOptions,
   NewLogSettings,
+  PartitionedLogSettings,
+  PartitionHash,
   Retention,
 } from './logs.js';
 export { connect } from './node/connect.js';
 export type { Producer, ProducerSettings } from './producer.js';
-export type { ReadFrom, Reading, ReadOptions } from './reading.js';
+export type {
+  InPartition,
+  PartitionedReading,
+  PartitionedReadOptions,
+  ReadFrom,
+  Reading,
+  ReadOptions,
+} from './reading.js';
 export type {
   AppendBatchOptions,
   Appended,

@@ -13,10 +13,11 @@ import { consumersOf } from './group/consumers.js';
 import { requireGroupName, wireFrom } from './group/settings.js';
 import type { Groups } from './groups.js';
 import { GroupsClient } from './groups-client.js';
-import type { LogSettings, Logs, NameOptions } from './logs.js';
+import type { Logs, PartitionedLogSettings } from './logs.js';
 import { LogsClient } from './logs-client.js';
 import { optionsCheck } from './options.js';
 import { Partitions } from './partitioned-log.js';
+import { PartitionsClient } from './partitions-client.js';
 import type { Producer, ProducerSettings } from './producer.js';
 import { LogReading } from './read/log-reading.js';
 import type { ReadFrom, Reading, ReadOptions } from './reading.js';
@@ -205,13 +206,20 @@ export class LogHandle<T> implements Commitlog<T> {
 
   async partitioned(
     name: string,
-    partitions: number,
-    settings: LogSettings & NameOptions = {},
+    partitions?: number,
+    settings: PartitionedLogSettings = {},
   ): Promise<PartitionedLog<T>> {
-    const names = await new LogsClient(this.#session).openPartitions(name, partitions, settings);
+    if (partitions === undefined && Object.values(settings ?? {}).some((value) => value !== undefined)) {
+      throw invalid('partitions: expected a number, because settings are for creating the log');
+    }
+    const client = new PartitionsClient(this.#session);
+    const { hash, logs } = await (partitions === undefined
+      ? client.open(name)
+      : client.create(name, partitions, settings));
     return new Partitions(
       name,
-      names.map((each) => this.log(each)),
+      hash,
+      logs.map(({ log }) => this.log(log)),
     );
   }
 

@@ -1,22 +1,31 @@
 import { inspect } from 'node:util';
-import { isLogName, logNameProblem, logsV1, type ServiceClient } from '@commitlog/api/client';
+import type { logsV1, ServiceClient } from '@commitlog/api/client';
 import { type AnyServerOptions, askAnyServer, type CallTimeout, type Condition } from './any-server.js';
-import { settingsIgnored } from './earlier-releases.js';
+import { isOfEarlierRelease, settingsIgnored } from './earlier-releases.js';
 import { CommitlogError } from './errors.js';
+import {
+  described,
+  describedPartitioned,
+  forceOf,
+  invalid,
+  msOf,
+  named,
+  returnedSettings,
+  wireSettings,
+} from './log-messages.js';
 import type {
+  AdoptOptions,
   DeletedLog,
   ListOptions,
   LogDescription,
   LogDetails,
-  LogFork,
   LogSettings,
-  LogState,
   Logs,
   NameOptions,
   NewLogSettings,
-  Retention,
 } from './logs.js';
 import { optionsCheck, requireOptions } from './options.js';
+import { describePartitioned, isMissingOrDenied, PartitionsClient } from './partitions-client.js';
 import type { Session } from './session.js';
 import { requireSettings } from './settings.js';
 import type { Token, TokenSettings } from './tokens.js';
@@ -24,11 +33,13 @@ import type { Token, TokenSettings } from './tokens.js';
 type Client = ServiceClient<typeof logsV1.LogsDefinition>;
 type Call<T> = (client: Client, how: CallTimeout, condition: Condition) => Promise<T>;
 
-const partitionsMax = 256;
-const durationMs = { ms: 1, s: 1000, min: 60_000, h: 3_600_000, d: 86_400_000 };
-const requireLogSettings = optionsCheck<LogSettings>('replicas', 'retention');
-const requireNewLogSettings = optionsCheck<NewLogSettings>('contentType', 'ttl');
-const requireRetention = optionsCheck<NonNullable<LogSettings['retention']>>('maxAge', 'maxAgeMs', 'maxBytes');
+/** A log or a partitioned log, and the revision of the catalog at which it was read. */
+interface Found {
+  readonly log: LogDetails;
+  readonly revision: bigint | undefined;
+}
+
+const requireNewLogSettings = optionsCheck<NewLogSettings>('contentType', 'ttl', 'partitions');
 const requireTokenSettings = optionsCheck<TokenSettings>('ttl');
 
 /** Manages logs through any server of the cluster. */
@@ -41,7 +52,9 @@ export class LogsClient implements Logs {
 
   async create(name: string, settings: NewLogSettings = {}): Promise<LogDescription> {
     requireNewLogSettings(settings);
-    const { contentType, ttl } = settings;
+    const { contentType, ttl, partitions, hash } = settings;
+    if (partitions !== undefined) return await this.#createPartitioned(name, partitions, settings);
+    if (hash !== undefined) throw invalid('hash: expected it only together with `partitions`');
     const ttlMs = ttl === undefined ? undefined : BigInt(msOf('ttl', ttl));
     const request = { log: named(name), ...wireSettings(settings), contentType, ttlMs, force: forceOf(settings) };
     const { log } = await this.#call((client, how) => client.createLog(request, how));
@@ -51,37 +64,32 @@ export class LogsClient implements Logs {
     return described(log);
   }
 
-  /** @returns the names of the partitions */
-  async openPartitions(
-    name: string,
-    partitions: number,
-    settings: LogSettings & NameOptions,
-  ): Promise<readonly string[]> {
-    if (!(Number.isSafeInteger(partitions) && partitions >= 1 && partitions <= partitionsMax)) {
-      throw invalid(`partitions: expected a whole number from 1 to ${partitionsMax}, got ${String(partitions)}`);
-    }
-    const request = { name: named(name), partitions, ...wireSettings(settings), force: forceOf(settings) };
-    const options = { feature: 'open partitioned logs' };
-    const { logs } = await this.#call((client, how) => client.openPartitions(request, how), options);
-    return logs.map(({ log }) => log);
+  async #createPartitioned(name: string, partitions: number, settings: NewLogSettings): Promise<LogDescription> {
+    const { partitioned } = await new PartitionsClient(this.#session).create(name, partitions, settings);
+    if (partitioned !== undefined) return describedPartitioned(partitioned);
+    const message = `${name}/0 to ${name}/${partitions - 1} exist as ordinary logs: use \`partitioned('${name}', ${partitions})\`, or \`logs.adopt\` once all nodes are upgraded and no log has the name "${name}"`;
+    throw new CommitlogError('LOG_EXISTS', message);
+  }
+
+  async adopt(name: string, options: AdoptOptions): Promise<LogDescription> {
+    return describedPartitioned(await new PartitionsClient(this.#session).adopt(name, options));
   }
 
   async *list(options: ListOptions = {}): AsyncGenerator<LogDescription, void, undefined> {
     requireOptions(options);
-    const { prefix = '', deleted = false, forkSources } = options;
+    const { prefix = '', deleted = false, forkSources, partitioned = false } = options;
     for (let after = '', isFirst = true; isFirst || after !== ''; isFirst = false) {
       const request = { prefix, deleted, after, limit: 0, forkSources };
-      const { logs, next } = await this.#call((client, how) => client.listLogs(request, how), { isShortRead: true });
-      yield* logs.map(described);
+      const page = partitioned ? partitionedPage : logsPage;
+      const { logs, next } = await this.#call((client, how) => page(client, request, how), { isShortRead: true });
+      yield* logs;
       after = next;
     }
   }
 
   async describe(name: string): Promise<LogDetails> {
-    const request = { log: named(name) };
-    const { log, replicas } = await this.#call((client, how) => client.describeLog(request, how));
-    const servers = replicas.filter(({ isLeaving }) => !isLeaving).map(({ nodeId }) => nodeId);
-    return { ...described(log), servers };
+    named(name);
+    return (await this.#call((_, how) => this.#find(name, how))).log;
   }
 
   async change(name: string, settings: Parameters<Logs['change']>[1]): Promise<LogDescription> {
@@ -91,15 +99,18 @@ export class LogsClient implements Logs {
     };
     const describe = this.#describer(name);
     let request = requestOf(typeof settings === 'function' ? {} : settings);
+    let isPartitioned = false;
     const readCondition = async (how: CallTimeout): Promise<Condition> => {
       const { log, revision } = await describe(how);
-      if (typeof settings === 'function') request = requestOf(returnedSettings(settings(described(log))));
+      isPartitioned = log.partitions !== undefined;
+      if (typeof settings === 'function') request = requestOf(returnedSettings(settings(log)));
       return { unchangedSince: revision };
     };
-    const { log } = await this.#call((client, how, condition) => client.changeLog({ ...request, ...condition }, how), {
-      readCondition,
-    });
-    return described(log);
+    const change: Call<LogDescription> = async (client, how, condition) =>
+      isPartitioned
+        ? describedPartitioned((await client.changePartitionedLog({ name, ...request, ...condition }, how)).partitioned)
+        : described((await client.changeLog({ ...request, ...condition }, how)).log);
+    return await this.#call(change, { readCondition });
   }
 
   async trim(name: string, options: { readonly before: number }): Promise<number> {
@@ -109,7 +120,13 @@ export class LogsClient implements Logs {
     }
     const request = { log: named(name), beforeOffset: BigInt(before) };
     const describe = this.#describer(name);
-    const readCondition = async (how: CallTimeout): Promise<Condition> => ({ logId: (await describe(how)).log?.id });
+    const readCondition = async (how: CallTimeout): Promise<Condition> => {
+      const { id, partitions } = (await describe(how)).log;
+      if (partitions === undefined) return { logId: id };
+      throw invalid(
+        `each partition of "${name}" has its own offsets: trim one of ${name}/0 to ${name}/${partitions - 1}`,
+      );
+    };
     const { startOffset } = await this.#call(
       (client, how, condition) => client.trimLog({ ...request, ...condition }, how),
       { feature: 'trim logs', readCondition },
@@ -120,23 +137,37 @@ export class LogsClient implements Logs {
   async delete(name: string): Promise<DeletedLog> {
     const request = { log: named(name) };
     const describe = this.#describer(name);
-    const { log, isPending } = await this.#call(
-      (client, how, condition) => client.deleteLog({ ...request, ...condition }, how),
-      {
-        isRepeatable: false,
-        readCondition: async (how) => ({ unchangedSince: (await describe(how)).revision }),
-      },
-    );
-    return { ...described(log), ...(isPending && { isPending }) };
+    let isPartitioned = false;
+    const readCondition = async (how: CallTimeout): Promise<Condition> => {
+      const { log, revision } = await describe(how);
+      isPartitioned = log.partitions !== undefined;
+      return { unchangedSince: revision };
+    };
+    const remove: Call<DeletedLog> = async (client, how, condition) => {
+      if (isPartitioned) {
+        const { partitioned, isPending } = await client.deletePartitionedLog({ name, ...condition }, how);
+        return { ...describedPartitioned(partitioned), ...(isPending && { isPending }) };
+      }
+      const { log, isPending } = await client.deleteLog({ ...request, ...condition }, how);
+      return { ...described(log), ...(isPending && { isPending }) };
+    };
+    return await this.#call(remove, { isRepeatable: false, readCondition });
   }
 
   async undelete(name: string, options: NameOptions & { readonly as?: string } = {}): Promise<LogDescription> {
     requireOptions(options);
     const { as } = options;
     const request = { log: named(name), newName: as === undefined ? '' : named(as), force: forceOf(options) };
-    return described(
-      (await this.#call((client, how) => client.undeleteLog(request, how), { isRepeatable: false })).log,
-    );
+    let isPartitioned = false;
+    const readCondition = async (how: CallTimeout): Promise<Condition> => {
+      isPartitioned = await this.#isLastDeletedPartitioned(name, how);
+      return {};
+    };
+    const undelete: Call<LogDescription> = async (client, how) =>
+      isPartitioned
+        ? describedPartitioned((await client.undeletePartitionedLog({ name, ...request }, how)).partitioned)
+        : described((await client.undeleteLog(request, how)).log);
+    return await this.#call(undelete, { isRepeatable: false, readCondition });
   }
 
   async purge(name: string, options: { readonly id?: string } = {}): Promise<readonly string[]> {
@@ -148,8 +179,13 @@ export class LogsClient implements Logs {
       throw invalid(`options: expected { id } with the id of a deleted log, got ${inspect(options)}`);
     }
     const purged: string[] = [];
-    for (const logId of id === undefined ? await this.#deletedIds(log) : [id]) {
-      if (await this.#purge({ log, logId })) purged.push(logId);
+    const partitionedIds = await this.#deletedIds(log, { partitioned: true });
+    for (const logId of id === undefined ? [...(await this.#deletedIds(log)), ...partitionedIds] : [id]) {
+      const purge: Call<unknown> = (client, how) =>
+        partitionedIds.includes(logId)
+          ? client.purgePartitionedLog({ name, id: logId }, how)
+          : client.purgeLog({ log, logId }, how);
+      if (await this.#purge(purge)) purged.push(logId);
     }
     return purged;
   }
@@ -163,9 +199,19 @@ export class LogsClient implements Logs {
     return { token, expireTimeMs: Number(expireTimeMs) };
   }
 
-  async #deletedIds(name: string): Promise<readonly string[]> {
+  /** Both a log and a partitioned log may have had the name. */
+  async #isLastDeletedPartitioned(name: string, how: CallTimeout): Promise<boolean> {
+    const lastMsOf = async (page: typeof logsPage): Promise<number> => {
+      const { logs } = await page(this.#session.logs, { prefix: name, deleted: true, after: '', limit: 0 }, how);
+      return Math.max(0, ...logs.filter((log) => log.name === name).map(({ deleteTimeMs = 0 }) => deleteTimeMs));
+    };
+    const partitionedMs = await lastMsOf(partitionedPage);
+    return partitionedMs > 0 && partitionedMs >= (await lastMsOf(logsPage));
+  }
+
+  async #deletedIds(name: string, kind: Pick<ListOptions, 'partitioned'> = {}): Promise<readonly string[]> {
     const ids: string[] = [];
-    for await (const log of this.list({ prefix: name, deleted: true })) {
+    for await (const log of this.list({ prefix: name, deleted: true, ...kind })) {
       // Logs with exactly this name come first.
       if (log.name !== name) break;
       ids.push(log.id);
@@ -174,11 +220,11 @@ export class LogsClient implements Logs {
   }
 
   /** @returns false if the log was gone before */
-  async #purge(request: logsV1.PurgeLogRequest): Promise<boolean> {
+  async #purge(purge: Call<unknown>): Promise<boolean> {
     let attempts = 0;
-    const attempt: Call<unknown> = (client, how) => {
+    const attempt: Call<unknown> = (...values) => {
       attempts += 1;
-      return client.purgeLog(request, how);
+      return purge(...values);
     };
     try {
       await this.#call(attempt, { feature: 'purge logs' });
@@ -190,13 +236,30 @@ export class LogsClient implements Logs {
     }
   }
 
+  /** One attempt. Asks for a plain log first, so that the usual case takes one call. */
+  async #find(name: string, how: CallTimeout): Promise<Found> {
+    try {
+      const { log, replicas, revision } = await this.#session.logs.describeLog({ log: name }, how);
+      const servers = replicas.filter(({ isLeaving }) => !isLeaving).map(({ nodeId }) => nodeId);
+      return { log: { ...described(log), servers }, revision };
+    } catch (error) {
+      const found = isMissingOrDenied(error) && (await describePartitioned(this.#session, name, how));
+      if (!found) throw error;
+      const { partitioned, logs, missing, revision } = found;
+      return {
+        log: { ...describedPartitioned(partitioned), servers: [], logs: logs.map(described), missing },
+        revision,
+      };
+    }
+  }
+
   /** Describes a log for each attempt of a call, and refuses a new log with the same name. */
-  #describer(name: string): (how: CallTimeout) => Promise<logsV1.DescribeLogResponse> {
+  #describer(name: string): (how: CallTimeout) => Promise<Found> {
     let id: string | undefined;
     return async (how) => {
-      const response = await this.#session.logs.describeLog({ log: name }, how);
-      id ??= response.log?.id;
-      if (response.log?.id === id) return response;
+      const response = await this.#find(name, how);
+      id ??= response.log.id;
+      if (response.log.id === id) return response;
       const message = `the log "${name}" was deleted and created again during the call: the new log is unchanged`;
       throw new CommitlogError('LOG_NOT_FOUND', message);
     };
@@ -211,100 +274,23 @@ export class LogsClient implements Logs {
   }
 }
 
-/** @throws CommitlogError `INVALID_ARGUMENT` */
-function named(name: string): string {
-  if (typeof name === 'string' && isLogName(name)) return name;
-  throw invalid(logNameProblem(String(name)));
+interface Page {
+  readonly logs: readonly LogDescription[];
+  readonly next: string;
 }
 
-/** The text `'false'` must not skip a guard. */
-function forceOf({ force }: NameOptions): boolean | undefined {
-  if (force === undefined || typeof force === 'boolean') return force;
-  throw invalid(`force: expected true or false, got ${inspect(force)}`);
+async function logsPage(client: Client, request: logsV1.ListLogsRequest, how: CallTimeout): Promise<Page> {
+  const { logs, next } = await client.listLogs(request, how);
+  return { logs: logs.map(described), next };
 }
 
-/** Checks the result of a function. Its `maxAge` replaces a `maxAgeMs` copied from the log. */
-function returnedSettings(settings: LogSettings): LogSettings {
-  if (settings instanceof Promise) throw invalid('expected settings, got a promise: use a function that is not async');
-  if (settings?.retention?.maxAge === undefined) return settings;
-  const { maxAgeMs: _, ...retention } = settings.retention;
-  return { ...settings, retention };
-}
-
-function wireSettings(settings: LogSettings): Pick<logsV1.CreateLogRequest, 'replicas' | 'retention'> {
-  requireLogSettings(settings);
-  const { replicas, retention } = settings;
-  if (replicas !== undefined && ![1, 3, 5].includes(replicas)) {
-    throw invalid(`replicas: expected 1, 3 or 5, got ${String(replicas)}`);
+async function partitionedPage(client: Client, request: logsV1.ListLogsRequest, how: CallTimeout): Promise<Page> {
+  try {
+    const { partitioned, next } = await client.listPartitionedLogs(request, how);
+    return { logs: partitioned.map(describedPartitioned), next };
+  } catch (error) {
+    // A cluster stores partitioned logs only after all of its nodes were upgraded.
+    if (isOfEarlierRelease(error)) return { logs: [], next: '' };
+    throw error;
   }
-  if (retention === undefined) return { replicas, retention };
-  // Any other value would mean "no limits", and `change` would remove the limits of the log.
-  if (typeof retention !== 'object' || retention === null) {
-    throw invalid(`retention: expected an object such as { maxAge: '30d' }, got ${inspect(retention)}`);
-  }
-  requireRetention(retention);
-  const {
-    maxAge,
-    maxAgeMs = maxAge === undefined ? undefined : msOf('retention.maxAge', maxAge),
-    maxBytes,
-  } = retention;
-  const [other] = Object.entries(retention).find(([, value]) => value !== undefined) ?? [];
-  if (maxAgeMs === undefined && maxBytes === undefined && other !== undefined) {
-    throw invalid(`retention: expected maxAge, maxAgeMs or maxBytes, got "${other}". Use {} for no limits`);
-  }
-  return {
-    replicas,
-    retention: { maxAgeMs: wireLimit('maxAgeMs', maxAgeMs), maxBytes: wireLimit('maxBytes', maxBytes) },
-  };
-}
-
-function wireLimit(name: string, value: number | undefined): bigint | undefined {
-  if (value === undefined) return undefined;
-  if (Number.isSafeInteger(value) && value > 0) return BigInt(value);
-  throw invalid(`retention.${name}: expected a whole number from 1 up, got ${value}`);
-}
-
-function msOf(name: string, text: string): number {
-  const [, digits, unit] = /^(\d+(?:\.\d+)?)(ms|s|min|h|d)$/.exec(text) ?? [];
-  if (unit !== undefined) return Math.round(Number(digits) * durationMs[unit as keyof typeof durationMs]);
-  throw invalid(`${name}: expected a duration such as '30d' or '12h', got ${JSON.stringify(text)}`);
-}
-
-const states: Readonly<Partial<Record<logsV1.LogState, LogState>>> = {
-  [logsV1.LogState.CREATED]: 'created',
-  [logsV1.LogState.DELETED]: 'deleted',
-};
-
-function described(log: logsV1.LogDescription | undefined): LogDescription {
-  if (log === undefined) throw new CommitlogError('INTERNAL', 'the server sent a response without a log');
-  const { log: name, id, state, replicas, retention, createTimeMs, deleteTimeMs, deadLettersOf } = log;
-  const { contentType = 'application/octet-stream', ttlMs, expireTimeMs, fork } = log;
-  return {
-    ...{ name, id, replicas },
-    state: states[state] ?? 'active',
-    retention: retentionOf(retention),
-    createTimeMs: Number(createTimeMs),
-    contentType,
-    ...(ttlMs !== undefined && { ttlMs: Number(ttlMs) }),
-    ...(expireTimeMs !== undefined && { expireTimeMs: Number(expireTimeMs) }),
-    ...(fork !== undefined && { fork: forkOf(fork) }),
-    ...(deleteTimeMs !== undefined && { deleteTimeMs: Number(deleteTimeMs) }),
-    ...(deadLettersOf !== undefined && { deadLettersOf }),
-  };
-}
-
-function forkOf({ sourceId, offset, requestedOffset, requestedSubOffset }: logsV1.LogFork): LogFork {
-  const requested = { offset: Number(requestedOffset), subOffset: Number(requestedSubOffset) };
-  return { source: sourceId, offset: Number(offset), requested };
-}
-
-function retentionOf({ maxAgeMs, maxBytes }: logsV1.Retention = {}): Retention {
-  return {
-    ...(maxAgeMs !== undefined && { maxAgeMs: Number(maxAgeMs) }),
-    ...(maxBytes !== undefined && { maxBytes: Number(maxBytes) }),
-  };
-}
-
-function invalid(message: string): CommitlogError {
-  return new CommitlogError('INVALID_ARGUMENT', message);
 }

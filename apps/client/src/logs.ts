@@ -1,6 +1,9 @@
 import type { Duration } from './duration.js';
 import type { Token, TokenSettings } from './tokens.js';
 
+/** Selects the partition of a key: CRC-32 as in zlib, or murmur2 as in Kafka's Java client. */
+export type PartitionHash = 'crc32' | 'murmur2';
+
 /** Which records a log removes. Without a limit, it keeps all. */
 export interface Retention {
   /** Maximum age of a record, in milliseconds. */
@@ -41,6 +44,31 @@ export interface NewLogSettings extends LogSettings, NameOptions {
    * it, and no HTTP client has read it. Default: it is kept.
    */
   readonly ttl?: Duration;
+  /** Creates a partitioned log with this number of partitions: 1 to 1,024. It has no `ttl`. */
+  readonly partitions?: number;
+  /** Only for a partitioned log. Default: that of the existing log, or `crc32`. */
+  readonly hash?: PartitionHash;
+}
+
+/** Settings of a partitioned log. Retention limits apply to each partition. */
+export type PartitionedLogSettings = Omit<NewLogSettings, 'ttl' | 'partitions'>;
+
+/** How the producers of existing logs divide their records. */
+export interface AdoptOptions {
+  /** Exactly this number of logs must exist. */
+  readonly partitions: number;
+  /** Default: `crc32`. */
+  readonly hash?: PartitionHash;
+}
+
+/** The place of a log in a partitioned log. All fields but `index` describe the latter. */
+export interface LogPartition {
+  readonly name: string;
+  readonly id: string;
+  /** Number of this partition, from 0. */
+  readonly index: number;
+  readonly partitions: number;
+  readonly hash: PartitionHash;
 }
 
 /** Settings of a log. */
@@ -57,7 +85,7 @@ export interface LogSettings {
  */
 export type LogState = 'created' | 'active' | 'deleted';
 
-/** A log of the cluster. */
+/** A log of the cluster, or a partitioned log. */
 export interface LogDescription {
   readonly name: string;
   /** Random and unique: a new log with an old name has another id. */
@@ -79,6 +107,12 @@ export interface LogDescription {
   readonly deleteTimeMs?: number;
   /** Only for a dead-letter log: the id of the log that its records come from. */
   readonly deadLettersOf?: string;
+  /** Only for a partitioned log: the number of its partitions. */
+  readonly partitions?: number;
+  /** Only for a partitioned log. */
+  readonly hash?: PartitionHash;
+  /** Only for a partition. */
+  readonly partition?: LogPartition;
 }
 
 /** A log that was just deleted. */
@@ -92,8 +126,12 @@ export interface DeletedLog extends LogDescription {
 
 /** A log, and the servers that store it. */
 export interface LogDetails extends LogDescription {
-  /** Ids of the servers; none until the first append. */
+  /** Ids of the servers; none until the first append, and none for a partitioned log. */
   readonly servers: readonly string[];
+  /** Only for a partitioned log: the partitions that exist, in the order of their numbers. */
+  readonly logs?: readonly LogDescription[];
+  /** Only for a partitioned log: the numbers of partitions that were deleted by their own names. */
+  readonly missing?: readonly number[];
 }
 
 export interface ListOptions {
@@ -103,12 +141,17 @@ export interface ListOptions {
   readonly deleted?: boolean;
   /** List deleted logs whose records forks still read, too. */
   readonly forkSources?: boolean;
+  /** List the partitioned logs, instead of plain logs and partitions. */
+  readonly partitioned?: boolean;
 }
 
 /**
  * The management of a cluster's logs. All calls but `list` and
  * `createToken` need the permission `admin` for the log.
  * Each call settles within `deadlineMs` and fails only with a `CommitlogError`.
+ *
+ * With the name of a partitioned log, a call affects all partitions or none, and needs the
+ * permission for each. `trim` and `createToken` take only the names of partitions.
  */
 export interface Logs {
   /**
@@ -117,6 +160,11 @@ export interface Logs {
    * @throws CommitlogError `LOG_EXISTS` if there is one with other settings; `DELETION_PENDING`
    */
   create(name: string, settings?: NewLogSettings): Promise<LogDescription>;
+  /**
+   * Makes the existing logs `<name>/0`, `<name>/1` and so on a partitioned log, so that its name
+   * works in all calls. They keep their records and settings, and running programs continue.
+   */
+  adopt(name: string, options: AdoptOptions): Promise<LogDescription>;
   /** The logs that this client may append to, read or manage, ordered by name. */
   list(options?: ListOptions): AsyncIterable<LogDescription>;
   describe(name: string): Promise<LogDetails>;

@@ -1,32 +1,87 @@
-import { crc32 } from 'node:zlib';
+import { inspect } from 'node:util';
+import { type PartitionHash, type Partitioning, partitionOf } from '@commitlog/api/client';
 import type { Commitlog, KeyedAppendOptions, PartitionedLog } from './commitlog.js';
 import { CommitlogError } from './errors.js';
 import { rejected } from './failures.js';
+import { optionsCheck } from './options.js';
+import { PartitionsReading } from './read/partitions-reading.js';
+import type { InPartition, PartitionedReading, PartitionedReadOptions, ReadOptions } from './reading.js';
 import type { Appended } from './record.js';
 
-/** Selects partitions as all clients must: by the CRC-32 of the key. */
+const requireReadOptions = optionsCheck<PartitionedReadOptions>('offsets');
+
+/** Appends to the partition of a key, and reads all partitions. */
 export class Partitions<T> implements PartitionedLog<T> {
   readonly name: string;
+  readonly hash: PartitionHash;
   readonly partitions: readonly Commitlog<T>[];
+  readonly #partitioning: Partitioning;
 
-  constructor(name: string, partitions: readonly Commitlog<T>[]) {
+  constructor(name: string, hash: PartitionHash, partitions: readonly Commitlog<T>[]) {
     this.name = name;
+    this.hash = hash;
     this.partitions = partitions;
+    this.#partitioning = { count: partitions.length, hash };
   }
 
   partitionOf(key: Uint8Array | string): Commitlog<T> {
-    if (typeof key !== 'string' && !(key instanceof Uint8Array)) {
-      const message = `key: expected text or bytes, which select the partition, got ${String(key)}`;
-      throw new CommitlogError('INVALID_ARGUMENT', message, { outcome: 'not-applied' });
-    }
-    return this.partitions[crc32(key) % this.partitions.length]!;
+    return this.partitions[this.#numberOf(key)]!;
   }
 
-  append(value: T, options: KeyedAppendOptions): Promise<Appended> {
+  append(value: T, options: KeyedAppendOptions): Promise<Appended & InPartition> {
     try {
-      return this.partitionOf(options?.key).append(value, options);
+      const partition = this.#numberOf(options?.key);
+      const appended: Promise<Appended & InPartition> = this.partitions[partition]!.append(value, options).then(
+        ({ offset, term, timeMs }) => ({ offset, term, timeMs, partition }),
+        (error: unknown) => {
+          // Avoid an unhandled rejection when no caller awaits this promise.
+          appended.catch(() => {});
+          throw error;
+        },
+      );
+      return appended;
     } catch (error) {
       return rejected(error);
     }
   }
+
+  read(options: PartitionedReadOptions = {}): PartitionedReading<T> {
+    this.#requireForAll(options);
+    const { offsets, limit, signal, follow = false } = options;
+    const readings = this.partitions.map((log, partition) => {
+      const offset = offsets?.[partition];
+      return log.read({
+        ...options,
+        ...(offset !== undefined && { from: { offset } }),
+        // Node.js warns of a signal with many listeners.
+        ...(signal instanceof AbortSignal && { signal: AbortSignal.any([signal]) }),
+      });
+    });
+    return new PartitionsReading({ name: this.name, readings, follow, limit, signal });
+  }
+
+  #numberOf(key: Uint8Array | string): number {
+    if (typeof key === 'string' || key instanceof Uint8Array) return partitionOf(key, this.#partitioning);
+    throw invalid(`key: expected text or bytes, which select the partition, got ${String(key)}`);
+  }
+
+  /** Refuses options that make sense for only one log. */
+  #requireForAll(options: PartitionedReadOptions): void {
+    requireReadOptions(options);
+    const { from, atLeast, logId } = options as ReadOptions;
+    const count = this.partitions.length;
+    if ('offset' in Object(from) || atLeast !== undefined || logId !== undefined) {
+      throw invalid(
+        `from.offset, atLeast and logId belong to one log, but "${this.name}" has the partitions ${this.name}/0 to ${this.name}/${count - 1}: use \`offsets\` or \`consistency\`, or read one of \`partitions\``,
+      );
+    }
+    const { offsets = [] } = options;
+    const isValid = (offset?: number): boolean => offset === undefined || (Number.isSafeInteger(offset) && offset >= 0);
+    if (Array.isArray(offsets) && offsets.length <= count && offsets.every(isValid)) return;
+    throw invalid(`offsets: expected a list of up to ${count} offsets, by partition, got ${inspect(offsets)}`);
+  }
+}
+
+function invalid(message: string): CommitlogError {
+  return new CommitlogError('INVALID_ARGUMENT', message, { outcome: 'not-applied' });
 }

@@ -103,3 +103,29 @@ export interface Reading<T> extends AsyncIterable<LogRecord<T>> {
   close(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
 }
+
+/** Part of the records and acknowledgements of a partitioned log. */
+export interface InPartition {
+  /** Number of the partition, from 0. Each has its own offsets. */
+  readonly partition: number;
+}
+
+/** As {@link ReadOptions}. `limit` counts the records of all partitions together. */
+export interface PartitionedReadOptions
+  extends Pick<ReadOptions, 'cursor' | 'follow' | 'limit' | 'consistency' | 'signal'> {
+  /** Where to begin in each partition. Default `'start'`. */
+  readonly from?: Exclude<ReadFrom, { readonly offset: number }>;
+  /** The first offset to read, by partition. Partitions without one begin at `from`. */
+  readonly offsets?: readonly (number | undefined)[];
+}
+
+/**
+ * Reads all partitions, each as a {@link Reading} does. Records of different partitions have no
+ * order. If one partition fails, the read throws an error with its number as `partition`.
+ */
+export interface PartitionedReading<T>
+  extends AsyncIterable<LogRecord<T> & InPartition>,
+    Pick<Reading<T>, 'saveError' | 'close' | typeof Symbol.asyncDispose> {
+  /** Iterates over batches, which is faster. The read must have no `limit`. */
+  batches(): AsyncIterable<RecordBatch<T> & InPartition>;
+}

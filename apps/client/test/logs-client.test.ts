@@ -38,7 +38,7 @@ async function serve(answer: () => { log: logsV1.LogDescription }, onDescribe = 
   const none = () => Promise.reject(new Error('not here'));
   const describeLog = () => {
     onDescribe();
-    return { log: undefined, replicas: [] };
+    return { log: logsV1.LogDescription.fromPartial({}), replicas: [] };
   };
   const server = new ApiServer(
     { address: '127.0.0.1:0' },
@@ -48,6 +48,9 @@ async function serve(answer: () => { log: logsV1.LogDescription }, onDescribe = 
     ...{ listLogs: none, describeLog, changeLog: none, undeleteLog: none },
     ...{ createLog: answer, deleteLog: answer },
     ...{ createToken: none, trimLog: none, purgeLog: none, openPartitions: none },
+    ...{ createPartitionedLog: none, describePartitionedLog: none, listPartitionedLogs: none, adoptPartitions: none },
+    ...{ changePartitionedLog: none, deletePartitionedLog: none, undeletePartitionedLog: none },
+    purgePartitionedLog: none,
   });
   server.serve(logV1.LogDefinition, {
     ...{ produce: none, produceStream: none, consume: none, consumeStream: none, append: none, read: none },

@@ -63,8 +63,41 @@ export const mutants: readonly Mutant[] = [
     patches: [
       {
         file: 'apps/client/src/group/group-output.ts',
-        find: 'return inputOffsetAfter(last?.headers ?? [], this.#input);',
-        replace: 'return 0;',
+        find: 'return { last: currentSourceOf(last?.headers ?? [], this.#input) };',
+        replace: 'return {};',
+      },
+    ],
+  },
+  {
+    name: 'interrupted-step-counts-as-done',
+    trap: 'the next owner continues after a step that has reached only some partitions',
+    patches: [
+      {
+        file: 'apps/client/src/group/step-history.ts',
+        find: 'step === undefined || reached.length === step.partitions',
+        replace: 'reached.length > 0',
+      },
+    ],
+  },
+  {
+    name: 'interrupted-step-written-again',
+    trap: 'the next owner writes an interrupted step to the partitions that have it, too',
+    patches: [
+      {
+        file: 'apps/client/src/group/step-writer.ts',
+        find: 'if (history?.has(route)) continue;',
+        replace: '',
+      },
+    ],
+  },
+  {
+    name: 'step-done-with-one-partition',
+    trap: 'the cursor moves past a step that one of its partitions lacks',
+    patches: [
+      {
+        file: 'apps/client/src/group/step-writer.ts',
+        find: '(await Promise.all(writes)).every(Boolean)',
+        replace: 'writes.length === 0 || (await Promise.all(writes)).some(Boolean)',
       },
     ],
   },

@@ -13,8 +13,8 @@ export interface ConsumerSettings<T> {
    */
   readonly group: string;
   /**
-   * Names of logs, and prefixes followed by `*`, such as `orders/*`. At most 100. They also match
-   * logs that are created later.
+   * Names of logs and partitioned logs, and prefixes followed by `*`, such as `shops/*`. At most
+   * 100. They also match logs that are created later.
    */
   readonly logs: string | readonly string[];
   /** Converts values. Default: the codec of the client. */
@@ -123,7 +123,7 @@ export interface ConsumedLog {
 
 /** Where {@link Consumer.transform} writes. */
 export interface TransformTarget<U> {
-  /** Name of the output log. It needs the permission `produce`. */
+  /** Name of a log or a partitioned log. It needs the permissions `produce` and `consume`. */
   readonly to: string;
   /**
    * Id of the output log. If another log has its name, `transform` fails with `LOG_NOT_FOUND`.
@@ -183,6 +183,11 @@ export interface Consumer<T> extends AsyncIterable<ConsumedRecord<T>> {
    * and, before another one takes over, the output log was deleted, its retention has removed the
    * last results, or 100,000 other producers have appended to it. The same holds if a consumer
    * closed or gave up a log while its appends failed.
+   *
+   * **In a partitioned log,** each result goes to the partition of its key. Each run of the handler
+   * for a record must return the same keys, because a later run completes the partitions that an
+   * interrupted one has not reached. Values may differ. A result without a key stops the consumer
+   * with `INVALID_ARGUMENT`, and a detected change of keys with `HANDLER_FAILED`.
    */
   transform<U>(
     target: TransformTarget<U>,

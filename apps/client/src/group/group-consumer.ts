@@ -2,6 +2,7 @@ import { Buffer } from 'node:buffer';
 import { inspect } from 'node:util';
 import type { groupsV1 } from '@commitlog/api/client';
 import type { RecordView } from '@commitlog/record';
+import { TaskLimit } from '@commitlog/runtime';
 import { Changes } from '../changes.js';
 import { type ConsumerObserver, unobserved } from '../consumer-observer.js';
 import { CommitlogError } from '../errors.js';
@@ -13,7 +14,6 @@ import type { LogRecord, RecordBatch } from '../record.js';
 import { Attempts } from './attempts.js';
 import { BatchProcessor } from './batch-processor.js';
 import type { ConsumedLog, Consumer, ConsumerCallbacks, TransformTarget } from './consumer.js';
-import { GroupOutput } from './group-output.js';
 import { type ConsumedRecord, RecordIteration } from './iteration.js';
 import { LogWorker } from './log-worker.js';
 import { Member } from './member.js';
@@ -22,12 +22,20 @@ import { ReadBudget } from './read-ahead.js';
 import type { ReadTurns } from './read-turns.js';
 import { RecordProcessor } from './record-processor.js';
 import { ReplayReading } from './replay-reading.js';
-import { type CheckedSettings, canRead, requireHandler, requireTarget } from './settings.js';
+import {
+  type CheckedSettings,
+  canRead,
+  partitionedOf,
+  requireHandler,
+  requireTarget,
+  requireUnread,
+} from './settings.js';
+import { StepWriter } from './step-writer.js';
 import type { GroupSyncs } from './syncs.js';
 import { TransformProcessor } from './transform-processor.js';
 import { reportUnawaited } from './unawaited.js';
 import type { Processor } from './worker-control.js';
-import type { GroupWorld } from './world.js';
+import type { GroupWorld, OutputLogs } from './world.js';
 
 /** What the consumers of one client share. */
 export interface GroupComponents {
@@ -39,6 +47,8 @@ export interface GroupComponents {
 
 /** Number of answers without a matching log before the warning. The log may be on its way. */
 const unmatchedSyncsMax = 2;
+/** Number of calls that `transform` makes to its output at the same time. */
+const outputCallsMax = 512;
 
 /** A member of a group, and the work on its logs. */
 export class GroupConsumer<T> implements Consumer<T> {
@@ -51,7 +61,7 @@ export class GroupConsumer<T> implements Consumer<T> {
   /** Those of them that replay dead letters. */
   readonly #replayWorkers = new Set<LogWorker>();
   readonly #observer: ConsumerObserver;
-  readonly #pauses = new Pauses();
+  readonly #pauses = new Pauses((log) => partitionedOf(log, this.#settings));
   readonly #changes = new Changes();
   #unmatchedSyncs = 0;
   #member: Member | undefined;
@@ -114,15 +124,32 @@ export class GroupConsumer<T> implements Consumer<T> {
       requireTarget(target, this.#settings);
       requireHandler(handler);
     };
+    const components = {
+      ...{ world, calls: new TaskLimit(outputCallsMax), findOutput: this.#outputFinder(target), fail: this.#fail },
+      onError: (error: CommitlogError) => this.#tell('error', error),
+      warn: (error: CommitlogError) => this.#warn(error),
+    };
     const processorOf: ProcessorOf = (worker, attempts) => {
       const init = { codec, handler: this.#observer.transformer(handler), outputCodec: target.codec };
-      const output = new GroupOutput({ group, log: target.to, logId: target.toId }, worker, {
-        ...{ world, fail: this.#fail, onError: (error) => this.#tell('error', error) },
-      });
+      const output = new StepWriter({ group, to: target.to }, worker, components);
       return new TransformProcessor(init, worker, { attempts, output, clock: world.clock, fail: this.#fail });
     };
     // The target is not checked yet.
     return this.#start('transform', check, processorOf, target?.to);
+  }
+
+  /** All input logs share the first answer. */
+  #outputFinder(target: TransformTarget<unknown>): () => Promise<OutputLogs> {
+    let found: Promise<OutputLogs> | undefined;
+    return async () => {
+      found ??= this.#with.world.findOutput(target.to, target.toId).catch((error: unknown) => {
+        found = undefined;
+        throw error;
+      });
+      const output = await found;
+      for (const { log } of output.logs) requireUnread('to', log, this.#settings);
+      return output;
+    };
   }
 
   [Symbol.asyncIterator](): AsyncIterator<ConsumedRecord<T>, undefined> {
@@ -162,6 +189,10 @@ export class GroupConsumer<T> implements Consumer<T> {
       throw invalid(`offset: expected a whole number from 0 to 2^53 − 1, got ${inspect(offset)}`);
     }
     const worker = this.#shownWorkers.find(({ assigned }) => assigned.log === log);
+    const partition = this.logs.find((each) => partitionedOf(each.log, this.#settings) === log);
+    if (worker === undefined && partition !== undefined) {
+      throw invalid(`each partition of ${inspect(log)} has its own offsets: name one, such as '${partition.log}'`);
+    }
     if (worker === undefined) throw invalid(`this consumer does not have the log ${inspect(log)}: see \`logs\``);
     worker.seek(offset);
   }

@@ -1,10 +1,17 @@
-import { inputOffsetAfter, type RecordInput, type RecordView, replayGroupOf, sourceHeaderOf } from '@commitlog/record';
-import { sleep } from '@commitlog/runtime';
-import { Backoff } from '../backoff.js';
+import {
+  currentSourceOf,
+  inputOffsetAfter,
+  type RecordInput,
+  type RecordView,
+  type ResultSource,
+  type ResultStep,
+  replayGroupOf,
+  sourceHeaderOf,
+} from '@commitlog/record';
 import { CommitlogError } from '../errors.js';
-import { isFinal } from '../failures.js';
 import type { LogWorker } from './log-worker.js';
-import type { GroupProducer, GroupWorld } from './world.js';
+import { callOutput, type OutputComponents } from './output-calls.js';
+import type { GroupProducer } from './world.js';
 
 export interface GroupOutputInit {
   readonly group: string;
@@ -12,13 +19,6 @@ export interface GroupOutputInit {
   readonly log: string;
   /** Its id. Default: any. */
   readonly logId?: string | undefined;
-}
-
-export interface GroupOutputComponents {
-  readonly world: Pick<GroupWorld, 'clock' | 'random' | 'openProducer' | 'get'>;
-  readonly onError: (error: CommitlogError) => void;
-  /** Stops the consumer. */
-  readonly fail: (error: CommitlogError) => void;
 }
 
 /** An append of a batch, whose outcome may be unknown. */
@@ -44,30 +44,28 @@ interface Attempt {
 export class GroupOutput {
   readonly #init: GroupOutputInit;
   readonly #worker: LogWorker;
-  readonly #with: GroupOutputComponents;
-  readonly #backoff: Backoff;
+  readonly #with: OutputComponents;
   #producer: GroupProducer | undefined;
   /** Offset of the producer's last record in the output log. */
   #lastOffset: number | undefined;
 
-  constructor(init: GroupOutputInit, worker: LogWorker, components: GroupOutputComponents) {
+  constructor(init: GroupOutputInit, worker: LogWorker, components: OutputComponents) {
     this.#init = init;
     this.#worker = worker;
     this.#with = components;
-    this.#backoff = new Backoff(components.world.random);
   }
 
   /**
    * Takes over from the former owner.
    *
-   * @returns the first input offset whose results are missing; `undefined` if the log was lost
+   * @returns the header of the last result that counts; `undefined` if the log was lost
    */
-  start(): Promise<number | undefined> {
+  start(): Promise<{ readonly last?: ResultSource | undefined } | undefined> {
     return this.#untilDone(async () => {
       const producer = await this.#open();
-      if (producer?.lastOffset === undefined) return producer === undefined ? undefined : 0;
+      if (producer?.lastOffset === undefined) return producer === undefined ? undefined : {};
       const last = await this.#recordAt(producer.lastOffset);
-      return inputOffsetAfter(last?.headers ?? [], this.#input);
+      return { last: currentSourceOf(last?.headers ?? [], this.#input) };
     });
   }
 
@@ -77,9 +75,9 @@ export class GroupOutput {
    * @param nextOffset the next input offset to process
    * @returns false if the log was lost: the next owner writes its own results
    */
-  async write(records: readonly RecordInput[], nextOffset: number): Promise<boolean> {
+  async write(records: readonly RecordInput[], nextOffset: number, step?: ResultStep): Promise<boolean> {
     const { logId, epoch, group } = this.#input;
-    const source = sourceHeaderOf(logId, nextOffset, epoch, { group, log: this.#init.log });
+    const source = sourceHeaderOf(logId, nextOffset, epoch, { group, log: this.#init.log }, step);
     const last = records.at(-1)!;
     const batch = [...records.slice(0, -1), { ...last, headers: [...(last.headers ?? []), source] }];
     let attempt: Attempt | undefined;
@@ -137,36 +135,20 @@ export class GroupOutput {
     return inputOffsetAfter(last.headers, this.#input) === nextOffset;
   }
 
-  /** Repeats a step until it succeeds, the log is lost or given up, or the consumer must stop. */
-  async #untilDone<R>(step: () => Promise<R | undefined>): Promise<R | undefined> {
-    const { world, onError, fail } = this.#with;
-    while (await this.#worker.owned()) {
-      try {
-        const result = await step();
-        this.#backoff.reset();
-        return result;
-      } catch (cause) {
-        const error = cause as CommitlogError;
+  /** A producer cannot be used after a failure, so the next attempt opens it again. */
+  #untilDone<R>(call: () => Promise<R | undefined>): Promise<R | undefined> {
+    return callOutput(this.#init.log, this.#worker, this.#with, () =>
+      call().catch((error: unknown) => {
         this.close();
-        if (isFinal(error)) {
-          const message = `cannot write to the log ${this.#init.log}: ${error.message}`;
-          fail(new CommitlogError(error.code, message, { cause }));
-          return undefined;
-        }
-        onError(error);
-        // Do not delay `close()` until the output log recovers. The next owner finds out whether
-        // the batch was appended.
-        if (this.#worker.isEnding) return undefined;
-        await sleep(this.#backoff.nextMs(), world.clock);
-      }
-    }
-    return undefined;
+        throw error;
+      }),
+    );
   }
 
   /** @returns `undefined` if retention has removed the record */
   async #recordAt(offset: number): Promise<Pick<RecordView, 'headers'> | undefined> {
     try {
-      return await this.#with.world.get(this.#init.log, offset);
+      return await this.#with.world.get(this.#init.log, offset, this.#init.logId);
     } catch (error) {
       const { code, message } = error as CommitlogError;
       if (code === 'OFFSET_OUT_OF_RANGE') return undefined;

@@ -1,11 +1,18 @@
 /** Which logs of a consumer are paused. The last call that covers a log decides. */
 export class Pauses {
+  readonly #partitionedOf: (log: string) => string | undefined;
   #areAllPaused = false;
-  /** The logs that differ from all others. */
+  /** The logs and partitioned logs that differ from what includes them. */
   readonly #exceptions = new Set<string>();
 
+  /** @param partitionedOf the name of the partitioned log by which the consumer reads a log */
+  constructor(partitionedOf: (log: string) => string | undefined) {
+    this.#partitionedOf = partitionedOf;
+  }
+
   has(log: string): boolean {
-    return this.#areAllPaused !== this.#exceptions.has(log);
+    const partitioned = this.#partitionedOf(log);
+    return (partitioned === undefined ? this.#areAllPaused : this.has(partitioned)) !== this.#exceptions.has(log);
   }
 
   /** @param log `undefined`: all logs, including those that the consumer gets later */
@@ -13,7 +20,12 @@ export class Pauses {
     if (log === undefined) {
       this.#areAllPaused = isPaused;
       this.#exceptions.clear();
-    } else if (isPaused === this.#areAllPaused) this.#exceptions.delete(log);
-    else this.#exceptions.add(log);
+      return;
+    }
+    for (const other of this.#exceptions) {
+      if (other === log || (other.startsWith(log) && this.#partitionedOf(other) === log))
+        this.#exceptions.delete(other);
+    }
+    if (this.has(log) !== isPaused) this.#exceptions.add(log);
   }
 }

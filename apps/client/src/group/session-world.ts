@@ -5,10 +5,11 @@ import { askAnyServer } from '../any-server.js';
 import { groupsMissing, isOfEarlierRelease } from '../earlier-releases.js';
 import { CommitlogError } from '../errors.js';
 import { isPassing, toCommitlogError } from '../failures.js';
+import { PartitionsClient } from '../partitions-client.js';
 import { BatchStream, type BatchStreamInit } from '../read/stream.js';
 import type { Session } from '../session.js';
 import { afterUnblocked, SyncStream } from './sync-stream.js';
-import type { BatchSource, GroupProducer, GroupWorld, ProducerOwner } from './world.js';
+import type { BatchSource, GroupProducer, GroupWorld, OutputLogs, ProducerOwner } from './world.js';
 
 /** The world of a client's consumers: its session. */
 export class SessionWorld implements GroupWorld {
@@ -78,9 +79,7 @@ export class SessionWorld implements GroupWorld {
     try {
       await sender.open();
       // A log that gets the name after this check does not know the producer.
-      if (logId !== undefined && logId !== (await this.#idOf(log))) {
-        throw new CommitlogError('LOG_NOT_FOUND', `the log with the id ${logId} does not have this name any more`);
-      }
+      if (logId !== undefined && logId !== (await this.#idOf(log))) throw nameLost(logId);
     } catch (error) {
       close();
       throw error;
@@ -93,9 +92,17 @@ export class SessionWorld implements GroupWorld {
     };
   }
 
-  async get(log: string, offset: number): Promise<Pick<RecordView, 'headers'>> {
+  async findOutput(name: string, id?: string): Promise<OutputLogs> {
+    const found = await new PartitionsClient(this.#session).find(name);
+    if (found === undefined) return { logs: [{ log: name, logId: id }] };
+    if (id !== undefined && id !== found.partitioned?.id) throw nameLost(id);
+    // By id, because a new log with this name may divide keys in another way.
+    return { hash: found.hash, logs: found.logs.map((each) => ({ log: each.log, logId: each.id })) };
+  }
+
+  async get(log: string, offset: number, id?: string): Promise<Pick<RecordView, 'headers'>> {
     const { signal } = new AbortController();
-    const logId = await this.#idOf(log);
+    const logId = id ?? (await this.#idOf(log));
     for await (const { bytes } of this.#read(log, { logId, signal, from: { offset }, follow: false, limit: 1 })) {
       for (const view of records(bytes)) if (view.offset === offset) return view;
     }
@@ -179,6 +186,10 @@ export class SessionWorld implements GroupWorld {
  */
 function isElsewhere(error: unknown): boolean {
   return error instanceof ApiError && ['NOT_LEADER', 'NO_LEADER', 'UNIMPLEMENTED'].includes(error.code);
+}
+
+function nameLost(id: string): CommitlogError {
+  return new CommitlogError('LOG_NOT_FOUND', `the log with the id ${id} does not have this name any more`);
 }
 
 function rethrow(error: unknown): never {

@@ -113,16 +113,25 @@ export function requireTarget(target: TransformTarget<unknown>, reads: Reads): v
  *
  * @throws CommitlogError `INVALID_ARGUMENT`
  */
-function requireUnread(setting: string, log: string, { logs, readsDeadLetters }: Reads): void {
+export function requireUnread(setting: string, log: string, { logs, readsDeadLetters }: Reads): void {
   const pattern = logs.find((name) => name.endsWith('*') && log.startsWith(name.slice(0, -1)));
   if (pattern === undefined || readsDeadLetters) return;
   throw invalid(`${setting}: expected a log that this consumer does not read, but '${pattern}' includes '${log}'`);
 }
 
 /** Whether the consumer can get a log with this name. */
-export function canRead(log: string, { logs }: Reads): boolean {
-  const matches = (name: string): boolean => (name.endsWith('*') ? log.startsWith(name.slice(0, -1)) : name === log);
-  return typeof log === 'string' && isLogName(log) && logs.some(matches);
+export function canRead(log: string, reads: Reads): boolean {
+  return typeof log === 'string' && isLogName(log) && (matches(log, reads) || partitionedOf(log, reads) !== undefined);
+}
+
+/** `orders` for `orders/3`, if the consumer can get that log only as a partition of `orders`. */
+export function partitionedOf(log: string, reads: Reads): string | undefined {
+  const name = /^(.+)\/\d+(?:\.dead)?$/.exec(log)?.[1];
+  return name !== undefined && reads.logs.includes(name) && !matches(log, reads) ? name : undefined;
+}
+
+function matches(log: string, { logs }: Reads): boolean {
+  return logs.some((name) => (name.endsWith('*') ? log.startsWith(name.slice(0, -1)) : name === log));
 }
 
 function listOf(logs: string | readonly string[]): string[] {

@@ -10,8 +10,8 @@ import { decode, wantedOf } from '../read/log-reading.js';
 import type { StoredBatch } from '../read/stream.js';
 import { type LogRecord, recordOf } from '../record.js';
 import type { Attempts } from './attempts.js';
-import type { GroupOutput } from './group-output.js';
 import type { LogWorker } from './log-worker.js';
+import type { Result, Step, StepWriter } from './step-writer.js';
 import type { Processor } from './worker-control.js';
 
 export interface TransformProcessorInit<T, U> {
@@ -22,15 +22,15 @@ export interface TransformProcessorInit<T, U> {
 
 export interface TransformProcessorComponents {
   readonly attempts: Attempts;
-  readonly output: GroupOutput;
+  readonly output: StepWriter;
   readonly clock: Clock;
   /** Stops the consumer. */
   readonly fail: (error: CommitlogError) => void;
 }
 
-/** Results that are written as one batch. */
-interface Step {
-  readonly records: RecordInput[];
+/** A step that still collects results. */
+interface OpenStep extends Step {
+  readonly results: Result[];
   bytes: number;
   /** The next input offset to process. */
   nextOffset: number;
@@ -46,7 +46,7 @@ export class TransformProcessor<T, U> implements Processor {
   readonly #with: TransformProcessorComponents;
   readonly #changes = new Changes();
   /** Results that are not being written yet. */
-  #next: Step | undefined;
+  #next: OpenStep | undefined;
   #isWriting = false;
   /** Input offset up to which the output log had the results at the start. */
   #doneOffset: number | undefined;
@@ -66,14 +66,16 @@ export class TransformProcessor<T, U> implements Processor {
       // A seek during the wait counts as one before the first batch: the cursor has not moved yet.
       const isSeeking = worker.isStopping && !worker.isEnding;
       if (doneOffset === undefined || isSeeking) return;
+      this.#doneOffset = doneOffset;
       // Only a seek back leads below the first cursor.
-      this.#doneOffset = batch.firstOffset < Number(worker.assigned.cursor) ? 0 : doneOffset;
+      if (batch.firstOffset < Number(worker.assigned.cursor)) this.#sought();
     }
     worker.processed(this.#doneOffset);
     for (const view of wantedOf(batch)) {
       if (view.offset < this.#doneOffset) continue;
       const records = await this.#resultsOf(view, batch);
-      if (records === undefined || !(await this.#add(records, view.offset + 1))) return;
+      if (records === undefined) return;
+      if (!(await (records === 'dead letter' ? this.#skip(view.offset) : this.#add(records, view.offset)))) return;
     }
   }
 
@@ -84,12 +86,25 @@ export class TransformProcessor<T, U> implements Processor {
   async settled(): Promise<void> {
     await this.idle();
     this.#with.output.close();
-    // After a seek, results are written again.
-    this.#doneOffset &&= 0;
+    if (this.#doneOffset !== undefined) this.#sought();
+  }
+
+  /** After a seek, results are written again. */
+  #sought(): void {
+    this.#doneOffset = 0;
+    this.#with.output.forgetHistory();
+  }
+
+  /** A dead letter is part of no step, so that it is not handled again with an interrupted one. */
+  async #skip(offset: number): Promise<boolean> {
+    await this.idle();
+    this.#with.output.gaveUp(offset);
+    if (!this.#isOver) this.#worker.processed(offset + 1);
+    return !this.#isOver;
   }
 
   /** @returns `undefined` if the record is still to be processed */
-  async #resultsOf(view: RecordView, batch: StoredBatch): Promise<readonly RecordInput[] | undefined> {
+  async #resultsOf(view: RecordView, batch: StoredBatch): Promise<readonly RecordInput[] | 'dead letter' | undefined> {
     const { attempts } = this.#with;
     const worker = this.#worker;
     while (!worker.isOpen) if (!(await worker.opened())) return undefined;
@@ -111,7 +126,7 @@ export class TransformProcessor<T, U> implements Processor {
         : await attempts.again(worker, { offset, error, signal }, call);
       if (outcome === 'stopped') return undefined;
       if ('value' in outcome) return outcome.value;
-      return (await attempts.giveUp(worker, view, outcome)) ? [] : undefined;
+      return (await attempts.giveUp(worker, view, outcome)) ? 'dead letter' : undefined;
     }
   }
 
@@ -129,21 +144,21 @@ export class TransformProcessor<T, U> implements Processor {
   }
 
   /** @returns false if the results cannot be written */
-  async #add(records: readonly RecordInput[], nextOffset: number): Promise<boolean> {
+  async #add(records: readonly RecordInput[], offset: number): Promise<boolean> {
     const bytes = records.reduce((sum, record) => sum + sizeOf(record), 0);
     if (records.length > 1 && bytes > stepBytesMax) {
-      const message = `the ${records.length} results for offset ${nextOffset - 1} of ${this.#worker.assigned.log} have ${bytes} bytes, expected at most ${stepBytesMax}: they are written together. Return fewer or smaller records`;
-      this.#with.fail(new CommitlogError('TOO_LARGE', message, { offset: nextOffset - 1 }));
+      const message = `the ${records.length} results for offset ${offset} of ${this.#worker.assigned.log} have ${bytes} bytes, expected at most ${stepBytesMax}: they are written together. Return fewer or smaller records`;
+      this.#with.fail(new CommitlogError('TOO_LARGE', message, { offset }));
       return false;
     }
-    while (!this.#isOver && this.#next !== undefined && !fitsInto(this.#next, records, bytes)) {
+    while (!this.#isOver && this.#next !== undefined && !fitsInto(this.#next, offset, records, bytes)) {
       await this.#changes.next();
     }
     if (this.#isOver) return false;
-    this.#next ??= { records: [], bytes: 0, nextOffset };
-    for (const record of records) this.#next.records.push(record);
+    this.#next ??= { results: [], bytes: 0, firstOffset: offset, nextOffset: offset };
+    for (const record of records) this.#next.results.push({ offset, record });
     this.#next.bytes += bytes;
-    this.#next.nextOffset = nextOffset;
+    this.#next.nextOffset = offset + 1;
     if (!this.#isWriting) void this.#write();
     return true;
   }
@@ -152,25 +167,28 @@ export class TransformProcessor<T, U> implements Processor {
   async #write(): Promise<void> {
     this.#isWriting = true;
     while (this.#next !== undefined && !this.#isOver) {
-      const { records, nextOffset } = this.#next;
+      const step = this.#next;
       this.#next = undefined;
       this.#changes.notify();
-      if (records.length > 0 && !(await this.#with.output.write(records, nextOffset))) this.#isOver = true;
-      else this.#worker.processed(nextOffset);
+      if (await this.#with.output.write(step)) this.#worker.processed(step.nextOffset);
+      else this.#isOver = true;
     }
     this.#isWriting = false;
     this.#changes.notify();
   }
 }
 
-/** A batch stores each time as its difference from the first one, which must be a safe integer. */
-function fitsInto(step: Step, records: readonly RecordInput[], bytes: number): boolean {
+/**
+ * A batch stores each time as its difference from the first one, which must be a safe integer. Any
+ * result may be the first of its partition, so each gets half of that range.
+ */
+function fitsInto(step: OpenStep, offset: number, records: readonly RecordInput[], bytes: number): boolean {
   // A program without types may give a time that is no number. The producer refuses such a record.
-  const baseTime = step.records[0]?.time;
+  const baseTime = step.results[0]?.record.time;
   const isNear =
     typeof baseTime !== 'number' ||
-    records.every(({ time }) => typeof time === 'number' && Number.isSafeInteger(time - baseTime));
-  return isNear && step.bytes + bytes <= stepBytesMax;
+    records.every(({ time }) => typeof time === 'number' && Number.isSafeInteger(2 * (time - baseTime)));
+  return isNear && offset === step.nextOffset && step.bytes + bytes <= stepBytesMax;
 }
 
 function isList<U>(output: NonNullable<Output<U>>): output is readonly OutputRecord<U>[] {

@@ -1,4 +1,4 @@
-import type { groupsV1 } from '@commitlog/api/client';
+import type { groupsV1, PartitionHash } from '@commitlog/api/client';
 import type { RecordInput, RecordView } from '@commitlog/record';
 import type { Clock, Random } from '@commitlog/runtime';
 import type { StoredBatch } from '../read/stream.js';
@@ -41,8 +41,18 @@ export interface GroupWorld {
    */
   openProducer(log: string, owner: ProducerOwner, logId?: string): Promise<GroupProducer>;
 
-  /** Reads one record. */
-  get(log: string, offset: number): Promise<Pick<RecordView, 'headers'>>;
+  /** Reads one record. Fails with `LOG_NOT_FOUND` if the log has another id than `logId`. */
+  get(log: string, offset: number, logId?: string): Promise<Pick<RecordView, 'headers'>>;
+
+  /** Finds the logs that a name stands for. `id` is that of the log or the partitioned log. */
+  findOutput(name: string, id?: string): Promise<OutputLogs>;
+}
+
+/** The output of `transform`: one log, or the partitions of a partitioned log in order. */
+export interface OutputLogs {
+  readonly logs: readonly { readonly log: string; readonly logId?: string | undefined }[];
+  /** Only for a partitioned log. */
+  readonly hash?: PartitionHash;
 }
 
 /** The input log for which a group has a producer, and its owner. */

@@ -5,7 +5,7 @@ import { GroupConsumer } from '../../src/group/group-consumer.js';
 import { ReadTurns } from '../../src/group/read-turns.js';
 import { checkedSettings } from '../../src/group/settings.js';
 import { GroupSyncs } from '../../src/group/syncs.js';
-import type { BatchSource, GroupProducer, GroupWorld, ProducerOwner } from '../../src/group/world.js';
+import type { BatchSource, GroupProducer, GroupWorld, OutputLogs, ProducerOwner } from '../../src/group/world.js';
 import { CommitlogError, type ConsumerSettings, text } from '../../src/index.js';
 
 export const leaseMs = 3000;
@@ -44,6 +44,10 @@ export class ModelWorld implements GroupWorld {
   openReadsMax = 0;
   /** By the names of the output log and of the input log. */
   readonly producers = new Map<string, ModelProducer>();
+  /** The number of partitions of each partitioned log. */
+  readonly partitioned = new Map<string, number>();
+  /** The logs whose producers cannot append. */
+  readonly stalled = new Set<string>();
   readonly #waiting = new Set<() => void>();
 
   async sync({ members }: groupsV1.SyncRequest): Promise<groupsV1.SyncResponse> {
@@ -150,7 +154,7 @@ export class ModelWorld implements GroupWorld {
       id,
       lastOffset,
       append: async (added) => {
-        const failure = this.nextAppend;
+        const failure = this.stalled.has(log) ? 'lost' : this.nextAppend;
         this.nextAppend = undefined;
         if (epoch !== producer.epoch) throw new CommitlogError('PRODUCER_FENCED', 'fenced');
         if (failure !== 'lost') producer.lastOffset = this.add(log, added);
@@ -159,6 +163,12 @@ export class ModelWorld implements GroupWorld {
       },
       close() {},
     };
+  }
+
+  async findOutput(log: string): Promise<OutputLogs> {
+    const length = this.partitioned.get(log);
+    if (length === undefined) return { logs: [{ log }] };
+    return { hash: 'crc32', logs: Array.from({ length }, (_, at) => ({ log: `${log}/${at}` })) };
   }
 
   async get(log: string, offset: number): Promise<Pick<RecordView, 'headers'>> {

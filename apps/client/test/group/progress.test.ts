@@ -42,7 +42,7 @@ async function loop(consumer: Consumer<string>, handler: Handler): Promise<void>
 
 /** Real coordinators in virtual time, without faults. The first log has `id1#0`, `id1#1`, … */
 function clusterWith(logCount: number, records: number) {
-  const plan = { ...drawPlan('1'), networkMsMax: 1, lossRate: 0, answerMsMax: 0, lagMsMax: 0 };
+  const plan = { ...drawPlan('1'), partitions: 0, networkMsMax: 1, lossRate: 0, answerMsMax: 0, lagMsMax: 0 };
   const world = new World(plan, { random: new SeededRandom(1), drain: () => setImmediate(), trace() {} });
   const [sometimes, store] = [new Sometimes(states), new StoreModel()];
   const history = new History({ world, sometimes });

@@ -1,0 +1,46 @@
+import { sleep, type TaskLimit } from '@commitlog/runtime';
+import { Backoff } from '../backoff.js';
+import { CommitlogError } from '../errors.js';
+import { isFinal } from '../failures.js';
+import type { LogWorker } from './log-worker.js';
+import type { GroupWorld } from './world.js';
+
+export interface OutputComponents {
+  readonly world: Pick<GroupWorld, 'clock' | 'random' | 'openProducer' | 'get'>;
+  /** Shared by all input logs of a consumer. While calls wait, results gather in larger batches. */
+  readonly calls: TaskLimit;
+  readonly onError: (error: CommitlogError) => void;
+  /** Stops the consumer. */
+  readonly fail: (error: CommitlogError) => void;
+}
+
+/**
+ * Repeats a call to the output of `transform` until it succeeds.
+ *
+ * @param log the name of the output, for messages
+ * @returns `undefined` if the input log was lost or given up, or the consumer must stop
+ */
+export async function callOutput<R>(
+  log: string,
+  worker: LogWorker,
+  { world, calls, onError, fail }: OutputComponents,
+  call: () => Promise<R | undefined>,
+): Promise<R | undefined> {
+  const backoff = new Backoff(world.random);
+  for (;;) {
+    try {
+      return await calls.run(async () => ((await worker.owned()) ? await call() : undefined));
+    } catch (cause) {
+      const error = cause as CommitlogError;
+      if (isFinal(error)) {
+        fail(new CommitlogError(error.code, `cannot write to the log ${log}: ${error.message}`, { cause }));
+        return undefined;
+      }
+      onError(error);
+      // Do not delay `close()` until the output log recovers. The next owner finds out whether the
+      // batch was appended.
+      if (worker.isEnding) return undefined;
+      await sleep(backoff.nextMs(), world.clock);
+    }
+  }
+}

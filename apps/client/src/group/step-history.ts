@@ -1,0 +1,104 @@
+import type { ResultSource, ResultStep } from '@commitlog/record';
+
+/** Input offsets from `firstOffset` to before `nextOffset`. */
+export interface InputRange {
+  readonly firstOffset: number;
+  readonly nextOffset: number;
+}
+
+/** Where a result goes. */
+export interface Route {
+  /** Offset of its input record. */
+  readonly offset: number;
+  readonly partition: number;
+}
+
+/** A step that has reached only some of its partitions. */
+type InterruptedStep = InputRange & ResultStep;
+
+/**
+ * What the former owners of an input log have written, according to the last result in each
+ * partition. Also checks that a handler that runs again chooses the same partitions.
+ */
+export class StepHistory {
+  /** All partitions have the results of the input before this offset. */
+  doneOffset = 0;
+  /** For each partition, the input offset up to which it has its results. */
+  readonly #nextOffsets: number[];
+  readonly #sources: ResultSource[] = [];
+  #interrupted: InterruptedStep | undefined;
+  /** The records that this owner has handled since the last one that it has skipped. */
+  #handled = { firstOffset: 0, nextOffset: 0, checksum: 0 };
+
+  /** @param restored the offsets that a restore has found, because it keeps no producers */
+  constructor(restored: readonly number[]) {
+    this.#nextOffsets = [...restored];
+  }
+
+  /** Notes the last result of a partition. */
+  add(partition: number, source: ResultSource): void {
+    this.#nextOffsets[partition] = Math.max(source.nextOffset, this.#nextOffsets[partition] ?? 0);
+    this.#sources.push(source);
+  }
+
+  /** Whether a partition is known to have results for this offset or a later one. */
+  reaches(offset: number): boolean {
+    return this.#sources.some(({ nextOffset }) => nextOffset > offset);
+  }
+
+  /** Finds the last step. Call this once all partitions were added. */
+  conclude(): void {
+    const sources = this.#sources;
+    if (sources.length === 0) return;
+    const { nextOffset, step } = sources.reduce((one, other) => (other.nextOffset > one.nextOffset ? other : one));
+    const reached = sources.filter((each) => each.nextOffset === nextOffset && each.step?.checksum === step?.checksum);
+    if (step === undefined || reached.length === step.partitions) {
+      this.doneOffset = nextOffset;
+      return;
+    }
+    // A step begins only when the one before it is in all of its partitions.
+    this.doneOffset = Math.max(...sources.map((each) => each.step?.firstOffset ?? 0));
+    this.#interrupted = { ...step, nextOffset };
+  }
+
+  /** Whether a former owner has written this result. */
+  has({ offset, partition }: Route): boolean {
+    return offset < this.doneOffset || offset < (this.#nextOffsets[partition] ?? 0);
+  }
+
+  /** Whether a former owner may have written results for this record. */
+  mayHave(offset: number): boolean {
+    return this.#nextOffsets.some((nextOffset) => offset < nextOffset);
+  }
+
+  /**
+   * Notes the next step of this owner.
+   *
+   * @returns the interrupted step, if its results have other partitions now
+   */
+  compare({ firstOffset, nextOffset }: InputRange, routes: readonly Route[]): InputRange | undefined {
+    const before = this.#handled.nextOffset === firstOffset ? this.#handled : { firstOffset, checksum: 0 };
+    this.#handled = { firstOffset: before.firstOffset, nextOffset, checksum: checksumOf(routes, before.checksum) };
+    const step = this.#interrupted;
+    if (step === undefined || nextOffset < step.nextOffset) return undefined;
+    this.#interrupted = undefined;
+    // The checksum covers the whole step.
+    if (before.firstOffset !== step.firstOffset) return undefined;
+    // The step was found only afterwards, so it has a partition that this owner did not choose.
+    if (firstOffset >= step.nextOffset) return step;
+    const repeated = routes.filter(({ offset }) => offset < step.nextOffset);
+    return checksumOf(repeated, before.checksum) === step.checksum ? undefined : step;
+  }
+}
+
+/** A sum of hashes, so that it can be computed in parts. Results store it: it must not change. */
+export function checksumOf(routes: readonly Route[], initial = 0): number {
+  return routes.reduce((sum, { offset, partition }) => (sum + mixed(mixed(offset) + partition + 1)) >>> 0, initial);
+}
+
+/** The finalizer of MurmurHash3. */
+function mixed(value: number): number {
+  const first = Math.imul(value ^ (value >>> 16), 0x85ebca6b);
+  const second = Math.imul(first ^ (first >>> 13), 0xc2b2ae35);
+  return second ^ (second >>> 16);
+}

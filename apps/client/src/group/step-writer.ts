@@ -1,0 +1,168 @@
+import { inspect } from 'node:util';
+import { partitionOf } from '@commitlog/api/client';
+import { type RecordInput, replayGroupOf } from '@commitlog/record';
+import { CommitlogError } from '../errors.js';
+import { GroupOutput } from './group-output.js';
+import type { LogWorker } from './log-worker.js';
+import { callOutput, type OutputComponents } from './output-calls.js';
+import { checksumOf, type InputRange, type Route, StepHistory } from './step-history.js';
+import type { OutputLogs } from './world.js';
+
+export interface StepWriterInit {
+  readonly group: string;
+  /** Name of the output: a log or a partitioned log. */
+  readonly to: string;
+}
+
+export interface StepWriterComponents extends OutputComponents {
+  readonly findOutput: () => Promise<OutputLogs>;
+  /** As `onError`, for a problem that a person must look at. */
+  readonly warn: (error: CommitlogError) => void;
+}
+
+/** A record that a handler has returned for the input record at `offset`. */
+export interface Result {
+  readonly offset: number;
+  readonly record: RecordInput;
+}
+
+/** The results of consecutive input records, none of which became a dead letter. */
+export interface Step extends InputRange {
+  readonly results: readonly Result[];
+}
+
+/** Number of partitions that a survey asks at a time. */
+const surveyedMax = 32;
+
+/**
+ * Writes the results for one input log exactly once, one step at a time. A step is one batch in
+ * each partition that it has results for. A plain log counts as one partition.
+ *
+ * An owner may die in the middle of a step. The next one handles the records of that step again,
+ * and leaves out the results that their partitions have. It opens a partition only to write to it,
+ * unless a former owner may have written beyond the cursor: then it surveys all.
+ */
+export class StepWriter {
+  readonly #init: StepWriterInit;
+  readonly #worker: LogWorker;
+  readonly #with: StepWriterComponents;
+  /** The partitions that were taken over from the former owner. */
+  readonly #outputs = new Map<number, GroupOutput>();
+  #target: OutputLogs = { logs: [] };
+  /** `undefined` after a seek. */
+  #history: StepHistory | undefined;
+  #isSurveyed = false;
+
+  constructor(init: StepWriterInit, worker: LogWorker, components: StepWriterComponents) {
+    this.#init = init;
+    this.#worker = worker;
+    this.#with = components;
+    this.#history = new StepHistory(worker.assigned.restoredResults?.nextOffsets.map(Number) ?? []);
+  }
+
+  /** @returns the first input offset that may lack results; `undefined` if the log was lost */
+  async start(): Promise<number | undefined> {
+    const target = await callOutput(this.#init.to, this.#worker, this.#with, this.#with.findOutput);
+    if (target === undefined) return undefined;
+    this.#target = target;
+    const surveysFirst = target.logs.length === 1 || (this.#worker.assigned.losses ?? 0) > 0;
+    if (surveysFirst && !(await this.#survey())) return undefined;
+    return this.#history?.doneOffset ?? 0;
+  }
+
+  /** @returns false if the log was lost, or the consumer must stop */
+  async write(step: Step): Promise<boolean> {
+    const routes = this.#routesOf(step);
+    if (routes === undefined) return false;
+    const partitions = new Set(routes.map(({ partition }) => partition));
+    if (!(await this.#takeOver([...partitions]))) return false;
+    const history = this.#history;
+    const isBehind = !this.#isSurveyed && history?.reaches(Number(this.#worker.assigned.cursor));
+    if (isBehind && !(await this.#survey())) return false;
+    const changed = history?.compare(step, routes);
+    if (changed !== undefined) {
+      this.#with.fail(this.#keysChanged(changed));
+      return false;
+    }
+    const batches = new Map<number, RecordInput[]>();
+    for (const route of routes) {
+      if (history?.has(route)) continue;
+      if (!batches.has(route.partition)) batches.set(route.partition, []);
+      batches.get(route.partition)!.push(route.record);
+    }
+    const { firstOffset, nextOffset } = step;
+    const shared = this.#target.hash && { firstOffset, partitions: partitions.size, checksum: checksumOf(routes) };
+    const writes = [...batches].map(([at, records]) => this.#outputs.get(at)!.write(records, nextOffset, shared));
+    return (await Promise.all(writes)).every(Boolean);
+  }
+
+  /** A record has become a dead letter. */
+  gaveUp(inputOffset: number): void {
+    if (!this.#history?.mayHave(inputOffset)) return;
+    const offset = this.#worker.originOf(inputOffset);
+    const message = `offset ${offset} of ${this.#worker.assigned.log} became a dead letter, but an interrupted run may have written results for it to ${this.#init.to}: look for them before you replay it`;
+    this.#with.warn(new CommitlogError('HANDLER_FAILED', message, { offset }));
+  }
+
+  /** From now on, results are written even if the output has them. */
+  forgetHistory(): void {
+    this.#history = undefined;
+  }
+
+  close(): void {
+    for (const output of this.#outputs.values()) output.close();
+  }
+
+  /** @returns `undefined` if the consumer must stop */
+  #routesOf({ results }: Step): (Result & Route)[] | undefined {
+    const { logs, hash } = this.#target;
+    if (hash === undefined) return results.map(({ offset, record }) => ({ offset, record, partition: 0 }));
+    const keyless = results.find(({ record }) => !(record.key instanceof Uint8Array));
+    if (keyless !== undefined) {
+      const offset = this.#worker.originOf(keyless.offset);
+      const message = `result for offset ${offset} of ${this.#worker.assigned.log}: expected a key, which selects a partition of ${this.#init.to}, got ${inspect(keyless.record.key)}. Return { value, key }`;
+      this.#with.fail(new CommitlogError('INVALID_ARGUMENT', message, { offset }));
+      return undefined;
+    }
+    const partitioning = { count: logs.length, hash };
+    return results.map(({ offset, record }) => ({ offset, record, partition: partitionOf(record.key!, partitioning) }));
+  }
+
+  /** Takes over all partitions, which ends the last step of the former owner. */
+  async #survey(): Promise<boolean> {
+    const { logs } = this.#target;
+    const others = [...logs.keys()].filter((partition) => !this.#outputs.has(partition));
+    while (others.length > 0) {
+      if (!(await this.#takeOver(others.splice(0, surveyedMax)))) return false;
+      if (others.length > 0 && this.#worker.isEnding) return false;
+    }
+    this.#isSurveyed = true;
+    this.#history?.conclude();
+    return true;
+  }
+
+  async #takeOver(partitions: readonly number[]): Promise<boolean> {
+    const takeOver = async (partition: number): Promise<boolean> => {
+      const init = { group: this.#init.group, ...this.#target.logs[partition]! };
+      const output = new GroupOutput(init, this.#worker, this.#with);
+      const found = await output.start();
+      if (found === undefined) {
+        output.close();
+        return false;
+      }
+      this.#outputs.set(partition, output);
+      if (found.last !== undefined) this.#history?.add(partition, found.last);
+      return true;
+    };
+    const missing = partitions.filter((partition) => !this.#outputs.has(partition));
+    return (await Promise.all(missing.map(takeOver))).every(Boolean);
+  }
+
+  #keysChanged({ firstOffset, nextOffset }: InputRange): CommitlogError {
+    const { group, to } = this.#init;
+    const { log, replay } = this.#worker.assigned;
+    const [input, owner] = replay ? [`the dead letters of ${log}`, replayGroupOf(group)] : [log, group];
+    const message = `the handler returned other keys for the offsets ${firstOffset} to ${nextOffset - 1} of ${input} than in an interrupted run, so ${to} may lack some of their results or have them twice. Compute keys from the record alone. Then reset the group ${owner} to offset ${firstOffset} to write these results again, or to ${nextOffset} to skip them`;
+    return new CommitlogError('HANDLER_FAILED', message, { offset: firstOffset });
+  }
+}
