@@ -169,7 +169,7 @@ it('sends as many responses of a read as the client accepts, and ends a read alo
   const seen = () =>
     client.received.splice(0).map(({ number, result }) => {
       if (result?.$case === 'response') return `${number}: ${result.value.nextOffset}`;
-      return `${number}: ${result === undefined ? '' : fromStatus(result.value).code}`;
+      return `${number}: ${result?.$case === 'end' ? fromStatus(result.value).code : ''}`;
     });
 
   await client.send(read(1n, 'a'), read(2n, 'b'), read(3n, 'missing'), read(4n, 'secret'));

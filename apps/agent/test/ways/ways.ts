@@ -118,6 +118,7 @@ export const reads = {
     const values = [];
     for await (const { result } of stream) {
       if (result!.$case === 'response') values.push(...valuesOf(result!.value));
+      else if (result!.$case === 'bundle') throw new Error('expected no bundle');
       else if (result!.value.code === 0) break;
       else throw fromStatus(result!.value);
     }

@@ -74,7 +74,7 @@ it('stops waiting when the signal is aborted', async () => {
 it('refuses a read soon if a full disk keeps its member behind', async () => {
   const system = await TestStore.open('full');
   const { clock } = system;
-  const store = () => ({ ...system.store, get: () => new Promise<never>(() => {}) });
+  const store = () => ({ ...system.store, version: () => undefined, get: () => new Promise<never>(() => {}) });
   const components = { store, isFullFollower: () => true, clock, wakeup: new Wakeup({ clock }) };
   const client = new SystemClient({ ...components, leader: {} as SystemLeader });
   const beganMs = clock.monotonicMs();
