@@ -65,6 +65,21 @@ describe.each([
   { kind: 'a small log', bytes: small },
   { kind: 'a log with its own group', bytes: 0 },
 ])('$kind', ({ bytes }) => {
+  it('is sealed with its partitioned log, whose names wait for that', async () => {
+    await start(bytes);
+    const { partitioned } = admin.catalog;
+    const { id } = (await result(partitioned.open('orders', { count: 20 }))).partitioned!;
+    const log = await nodes.create('orders/19');
+    const tryRoutes = await withOldCatalog(log);
+    expect(await result(partitioned.delete(id))).not.toHaveProperty('isSealPending');
+    expect(await tryRoutes()).toEqual(refused);
+    await result(partitioned.undelete(id));
+    for (const node of 'bc') await nodes.cutPower(node);
+    expect(await result(partitioned.delete(id))).toMatchObject({ isSealPending: true });
+    expect(await outcome(partitioned.open('orders', { count: 20 }))).toBe('unsealed');
+    expect(await outcome(partitioned.open('orders', { count: 20 }, { isForced: true }))).toBe('ok');
+  });
+
   it('is sealed through another node if its leader is out of reach', async () => {
     const log = await start(bytes);
     const tryRoutes = await withOldCatalog(log);

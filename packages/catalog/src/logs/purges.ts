@@ -101,17 +101,12 @@ export class Purges {
       const dueMs = stored && this.#dueMsOf(stored);
       if (stored === undefined || dueMs === undefined || dueMs > nowMs) return { result: undefined };
       const { name, state, partition } = stored.log;
-      const all =
-        state === 'deleted' &&
-        partition?.isDeletedWithAll &&
-        (await readPartitioned(store, partition.of, { isCurrent: false }));
-      // The record goes first, so that an undeletion gets all partitions or none.
-      if (all)
-        return {
-          result: undefined,
-          ...(all.task === undefined &&
-            all.log.deletedMs !== undefined && { transaction: transactionOf(recordChange(all, undefined)) }),
-        };
+      const isWithAll = state === 'deleted' && partition?.isDeletedWithAll;
+      const all = isWithAll ? await readPartitioned(store, partition.of, { isCurrent: false }) : undefined;
+      // The partitioned log goes first, so that an undeletion gets all partitions or none.
+      if (all?.task !== undefined) return { result: undefined };
+      if (all?.log.deletedMs !== undefined)
+        return { result: undefined, transaction: transactionOf(recordChange(all, undefined)) };
       if (isStoredNowhere(stored)) return { result: `"${name}" is deleted completely`, transaction: removal(stored) };
       return { result: `the data of "${name}" is deleted`, transaction: purge(stored, stored.log) };
     });

@@ -28,6 +28,11 @@ export interface PartitionChangesComponents extends DeletionComponents {
   readonly deadLetterLogs: DeadLetterLogs;
 }
 
+interface PartitionChange extends Part {
+  /** The partition needs another step. */
+  readonly hasMore?: boolean;
+}
+
 const known = { isCurrent: false } as const;
 
 /** What each kind of task does to one partition. It reads this node's copy of the catalog. */
@@ -88,8 +93,8 @@ export class PartitionChanges {
     return { conditions: free.map((key) => ({ key, modRevision: 0 })), operations: [] };
   }
 
-  /** Plans a task for one partition. A partition that was deleted by its own name is left out. */
-  async plan(all: PartitionedLog, task: Task, index: number): Promise<Part> {
+  /** Plans a task for one partition. Only a purge concerns one that was deleted by its own name. */
+  async plan(all: PartitionedLog, task: Task, index: number): Promise<PartitionChange> {
     const { store, names, creation } = this.#with;
     switch (task.kind) {
       case 'create': {
@@ -114,11 +119,19 @@ export class PartitionChanges {
         const found = await this.#deleted(all, task, index);
         return found ? await this.#undeletion(found, all, task) : nothing;
       }
-      case 'purge': {
-        const found = await this.#deleted(all, task, index);
-        return found ? await urgentPurge(store, found) : nothing;
-      }
+      case 'purge':
+        return await this.#purge(all, index);
     }
+  }
+
+  /** A partition that was replaced has several logs. Each step purges one of them. */
+  async #purge(all: PartitionedLog, index: number): Promise<PartitionChange> {
+    let first: Part | undefined;
+    for await (const found of this.logsOf(all, index)) {
+      if (first !== undefined) return { ...first, hasMore: true };
+      first = await urgentPurge(this.#with.store, found);
+    }
+    return first ?? nothing;
   }
 
   /** The partition that was deleted together with the others. */

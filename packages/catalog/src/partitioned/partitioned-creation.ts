@@ -19,7 +19,7 @@ import type {
 import { findPartitioned, recordChange, type StoredPartitioned, type Task } from '../records/partitioned-records.js';
 import { attemptsMax, contended, joined, type Part, transactionOf } from '../records/transact.js';
 import type { PartitionChangesComponents } from './partition-changes.js';
-import type { Tasks } from './tasks.js';
+import { afterDecision, type Tasks } from './tasks.js';
 
 export interface PartitionedComponents extends PartitionChangesComponents {
   readonly random: Random;
@@ -112,22 +112,23 @@ export class PartitionedCreation {
     });
   }
 
-  /** Makes changes until `plan` has a result. A task that was given up is so begun again. */
+  /** Makes changes until `plan` has a result. If a task was given up, `plan` finds the reason. */
   async #pursue<Result>(
     name: string,
     options: Cancellation,
     plan: (found: Resolved | undefined) => Promise<Progress<Result>>,
   ): Promise<Result> {
     const { store, resolve } = this.#with;
-    for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
-      const found = await resolve(name, options);
+    for (let attempt = 0, isDecided = false; attempt < attemptsMax; attempt += 1) {
+      const resolved = resolve(name, options);
+      const found = await (isDecided ? afterDecision(name, resolved) : resolved);
       const [planned] = await Promise.allSettled([plan(found)]);
       // The plan may have seen some of the partitions that another call creates.
       if (found === undefined && (await findPartitioned(store, name, { isCurrent: false }))) continue;
       if (planned.status === 'rejected') throw planned.reason;
       if ('result' in planned.value) return planned.value.result;
       options.signal?.throwIfAborted();
-      await store.transact(transactionOf(planned.value), options);
+      if ((await store.transact(transactionOf(planned.value), options)).succeeded) isDecided = true;
     }
     throw contended();
   }

@@ -28,7 +28,7 @@ import { decodeSeal, type PendingSeal, sealKey } from '../records/pending-seals.
 import { attemptsMax, contended, transact, transactionOf } from '../records/transact.js';
 import { PartitionChanges } from './partition-changes.js';
 import { type PartitionedComponents, PartitionedCreation, type Resolved } from './partitioned-creation.js';
-import { mapPartitions, Tasks } from './tasks.js';
+import { afterDecision, mapPartitions, Tasks } from './tasks.js';
 
 /** The log after a call, and the task that makes it so. Without a task, it is so already. */
 interface Decision {
@@ -193,13 +193,7 @@ export class PartitionedLogs implements PartitionedCatalog {
       return { result: log, ...(task && { transaction: transactionOf(await this.#tasks.begin(stored, log, task)) }) };
     };
     const log = await transact(this.#with.store, plan, options);
-    try {
-      await this.#tasks.finish(id);
-    } catch (error) {
-      // The error of a step says that nothing was written, which is not true of the call.
-      const message = `the change of "${log.name}" is recorded, and the cluster completes it for all partitions. A step has failed: ${(error as Error).message}`;
-      throw new CatalogError('unfinished', message);
-    }
+    await afterDecision(log.name, this.#tasks.finish(id));
     return log;
   }
 

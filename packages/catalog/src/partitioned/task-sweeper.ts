@@ -19,7 +19,7 @@ const removeEveryMs = 3_600_000;
 export class TaskSweeper {
   readonly #with: TaskSweeperComponents;
   readonly #stopped = new AbortController();
-  /** The revision of each open task at the last sweep, and the number of sweeps that have seen it. */
+  /** The last revision of each open task, and the number of sweeps that have seen it. */
   #seen: ReadonlyMap<string, { readonly revision: number; readonly sweeps: number }> = new Map();
   #isStarted = false;
 

@@ -1,4 +1,5 @@
 import type { SystemStore } from '@commitlog/cluster';
+import { KvError } from '@commitlog/kv';
 import { type Clock, sleep } from '@commitlog/runtime';
 import { CatalogError } from '../records/catalog-error.js';
 import { logsPerTurn } from '../records/catalog-records.js';
@@ -19,8 +20,8 @@ interface TasksComponents {
   readonly changes: PartitionChanges;
 }
 
-/** Number of partitions in a step. The reserve of a full disk is enough to delete and purge them. */
-export const stepPartitions = 16;
+/** Partitions per step. The reserve of a full disk suffices to delete and purge this many. */
+const stepPartitions = 16;
 /** A step ends early at this size, if its partitions have many dead-letter logs. */
 const stepOperationsMax = 256;
 
@@ -97,8 +98,10 @@ export class Tasks {
     const parts: Part[] = [];
     let { next } = task;
     for (let operations = 0; next < end && operations < stepOperationsMax; next += 1) {
-      parts.push(await this.#with.changes.plan(log, task, next));
-      operations += parts.at(-1)!.operations.length;
+      const change = await this.#with.changes.plan(log, task, next);
+      parts.push(change);
+      if (change.hasMore) break;
+      operations += change.operations.length;
     }
     return { part: joined(parts), after: next < log.count ? { log, task: { ...task, next } } : finished(log, task) };
   }
@@ -108,6 +111,17 @@ function finished(log: PartitionedLog, { kind }: Task): PartitionedRecord | unde
   if (kind === 'purge') return undefined;
   const { deletedMs: _, ...live } = log;
   return { log: kind === 'undelete' ? live : log };
+}
+
+/** The error of a later step says that nothing was written, which is not true of the whole call. */
+export async function afterDecision<Result>(name: string, steps: Promise<Result>): Promise<Result> {
+  try {
+    return await steps;
+  } catch (error) {
+    if (!(error instanceof KvError || error instanceof CatalogError)) throw error;
+    const message = `the change of "${name}" is recorded, and the cluster continues it for all partitions. A step has failed: ${error.message}`;
+    throw new CatalogError('unfinished', message);
+  }
 }
 
 /** Reads something for each partition, and lets other work run in between. */

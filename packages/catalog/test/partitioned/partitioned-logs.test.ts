@@ -1,0 +1,286 @@
+import { KvError } from '@commitlog/kv';
+import { describe, expect, test } from 'vitest';
+import { SystemCatalog } from '../../src/logs/catalog.js';
+import { LogCount } from '../../src/logs/log-count.js';
+import { partitionNames } from '../../src/logs/partitions.js';
+import { Purges } from '../../src/logs/purges.js';
+import { TaskSweeper } from '../../src/partitioned/task-sweeper.js';
+import { prefixes } from '../../src/records/catalog-records.js';
+import { TestSystem } from '../logs/test-system.js';
+
+const logger = { debug() {}, info() {}, warn() {}, error() {} };
+const contentType = 'application/json';
+/** Three steps. */
+const many = 33;
+
+/** Runs a test in virtual time. */
+async function run(body: (catalog: SystemCatalog, system: TestSystem) => Promise<void>): Promise<void> {
+  const system = await TestSystem.open('partitioned');
+  await system.result(body(system.catalog, system));
+}
+
+async function create(catalog: SystemCatalog, count: number): Promise<string> {
+  return (await catalog.partitioned.open('orders', { count })).partitioned!.id;
+}
+
+async function createDeleted(catalog: SystemCatalog, count: number): Promise<string> {
+  return (await catalog.partitioned.delete(await create(catalog, count))).id;
+}
+
+async function createOrdinary(catalog: SystemCatalog, count: number): Promise<string> {
+  await Promise.all(partitionNames('orders', count).map((name) => catalog.create(name, {})));
+  return '';
+}
+
+/** A catalog that calls `before` with the number of each transaction. */
+function interrupted(system: TestSystem, before: (at: number) => unknown): SystemCatalog {
+  const { store, clock, random } = system;
+  let at = -1;
+  const transact: typeof store.transact = async (transaction) => {
+    at += 1;
+    await before(at);
+    return await store.transact(transaction);
+  };
+  return new SystemCatalog({ store: { ...store, transact }, clock, random, nodes: () => system.nodes });
+}
+
+/** Counts the logs and indexes of each kind. It completes no task. */
+async function stateOf({ catalog, store }: TestSystem): Promise<Record<string, number>> {
+  const kinds = (await store.range({ prefix: 'partitioned/' })).entries.map(({ key }) => key.split('/')[1]!);
+  for (const isDeleted of [false, true]) {
+    for (const { name, state, settings, partition } of (await catalog.list({ prefix: 'o', isDeleted })).logs) {
+      kinds.push(`${name.split('/')[0]} ${state} ${settings.replicas}${partition ? '' : ' ordinary'}`);
+    }
+  }
+  return Object.fromEntries(kinds.map((kind) => [kind, kinds.filter((each) => each === kind).length]));
+}
+
+const named = { logs: 1, names: 1 };
+const tasks: Record<
+  string,
+  [typeof create, (of: SystemCatalog['partitioned'], id: string) => Promise<unknown>, object]
+> = {
+  create: [async () => '', (of) => of.open('orders', { count: many }), { ...named, 'orders created 3': many }],
+  adopt: [createOrdinary, (of) => of.adopt('orders', { count: many }), { ...named, 'orders created 3': many }],
+  change: [create, (of, id) => of.change(id, { replicas: 5 }), { ...named, 'orders created 5': many }],
+  delete: [create, (of, id) => of.delete(id), { logs: 1, deleted: 1, 'orders deleted 3': many }],
+  undelete: [createDeleted, (of, id) => of.undelete(id, 'old'), { ...named, 'old created 3': many }],
+  purge: [createDeleted, (of, id) => of.purge(id), {}],
+};
+
+describe.each(Object.entries(tasks))('%s', (_, [prepare, call, done]) => {
+  test.each([0, 1, 2, 3])('affects all partitions or none after a crash before transaction %i', async (crashAt) => {
+    const system = await TestSystem.open('crash');
+    const id = await system.result(prepare(system.catalog, many));
+    const before = await system.result(stateOf(system));
+    const dying = interrupted(system, (at) => at === crashAt && Promise.reject(new KvError('closed', 'crash')));
+    await expect(system.result(call(dying.partitioned, id))).rejects.toMatchObject({
+      code: crashAt === 0 ? 'closed' : 'unfinished',
+    });
+
+    // A former leader may still work, too.
+    const sweepers = [system.catalog, dying].map(
+      ({ partitioned }) => new TaskSweeper({ partitioned, isLeader: () => true, clock: system.clock, logger }),
+    );
+    for (const sweeper of sweepers) sweeper.start();
+    const isOpen = async () => (await system.store.range({ prefix: 'partitioned/tasks/' })).entries.length > 0;
+    for (let turn = 0; turn < 1000 && (await system.result(isOpen())); turn += 1) system.clock.advance(100);
+
+    expect(await system.result(stateOf(system))).toEqual(crashAt === 0 ? before : done);
+  });
+});
+
+describe.each([3, many])('with %i partitions', (count) => {
+  const last = `orders/${count - 1}`;
+
+  test.each([false, true])('gives up if another log takes a name first (undelete: %s)', (isUndelete) =>
+    run(async (catalog, system) => {
+      const id = isUndelete ? await createDeleted(catalog, count) : '';
+      const before = await stateOf(system);
+      const late = interrupted(system, (at) => at === 0 && catalog.create(`old/${count - 1}`, {})).partitioned;
+      await expect(isUndelete ? late.undelete(id, 'old') : late.open('old', { count })).rejects.toMatchObject({
+        code: 'exists',
+      });
+      expect(await stateOf(system)).toEqual({ ...before, 'old created 3 ordinary': 1 });
+    }),
+  );
+
+  test('creates one log for concurrent calls', () =>
+    run(async (catalog) => {
+      expect(new Set(await Promise.all([1, 2, 3].map(() => create(catalog, count)))).size).toBe(1);
+    }));
+
+  test('deletes a partition that comes back just before the deletion of all', () =>
+    run(async (catalog, system) => {
+      const id = await create(catalog, count);
+      const one = await catalog.delete(last);
+      await interrupted(system, (at) => at === 0 && catalog.undelete(one.id)).partitioned.delete(id);
+      expect(await stateOf(system)).toEqual({ logs: 1, deleted: 1, 'orders deleted 3': count });
+    }));
+
+  test('undeletes dead letters and sources of forks, but no partition that was deleted before', () =>
+    run(async (catalog) => {
+      const { partitioned, logs } = await catalog.partitioned.open('orders', { count, contentType });
+      const { id } = partitioned!;
+      const letters = await catalog.openDeadLetters(logs[0]!.id);
+      const fork = { source: logs[1]!.id, offset: 0, asked: { offset: 0, subOffset: 0 } };
+      await catalog.openStream('fork', { contentType, fork });
+      await catalog.delete(last);
+      for (const name of ['orders', 'old']) {
+        await catalog.partitioned.delete(id);
+        expect((await catalog.list({ prefix: 'o' })).logs).toEqual([]);
+        await expect(catalog.partitioned.purge(id)).rejects.toThrow('forks still read "orders/1"');
+        await expect(catalog.undelete(logs[0]!.id)).rejects.toThrow('undelete "orders"');
+        await catalog.partitioned.undelete(id, name);
+        const ids = (await catalog.partitioned.resolve(name))!.logs.map((log) => log?.id);
+        expect(ids).toEqual([...logs.slice(0, -1).map((log) => log.id), undefined]);
+        expect((await catalog.find(`${name}/0.dead`))?.log.id).toBe(letters.id);
+      }
+      await create(catalog, count);
+    }));
+});
+
+test.each(['orders', 'orders/1', 'orders/3', 'orders/1023'])('reserves the name "%s"', (name) =>
+  run(async (catalog) => {
+    await create(catalog, 3);
+    await catalog.delete('orders/1');
+    await catalog.create('other', {});
+    const { id } = await catalog.delete('other');
+    const refusal = '"orders" is a partitioned log, with the partitions "orders/0" to "orders/2"';
+    await expect(catalog.create(name, {})).rejects.toThrow(refusal);
+    await expect(catalog.openStream(name, { contentType })).rejects.toThrow(refusal);
+    await expect(catalog.undelete(id, name)).rejects.toThrow(refusal);
+    await expect(catalog.partitioned.open(name, { count: 2 })).rejects.toMatchObject({ code: 'exists' });
+  }),
+);
+
+test.each(['orders', 'orders/3'])('refuses a log "%s" that was planned before the reservation', (name) =>
+  run(async (catalog, system) => {
+    const late = interrupted(system, (at) => at === 0 && create(catalog, 3));
+    await expect(late.create(name, {})).rejects.toMatchObject({ code: 'exists' });
+  }),
+);
+
+test('keeps its count when the last partition is deleted, and lets a new log replace it', () =>
+  run(async (catalog) => {
+    const wanted = { count: 3, contentType, settings: { replicas: 1 } } as const;
+    await catalog.partitioned.open('orders', wanted);
+    const { id } = await catalog.delete('orders/2');
+    await expect(create(catalog, 2)).rejects.toThrow('has 3 partitions');
+    await expect(create(catalog, 3)).rejects.toThrow('"orders/2" is missing');
+    expect(await catalog.undelete(id, 'aside')).not.toHaveProperty('partition');
+    const log = await catalog.create('orders/2', {}, {}, { mayReplacePartition: true });
+    expect((await catalog.partitioned.open('orders', wanted)).logs[2]).toEqual(log);
+  }));
+
+test('purges the partitions that were deleted or replaced before, too', () =>
+  run(async (catalog, system) => {
+    const id = await create(catalog, 3);
+    for (const name of ['orders/0', 'orders/2']) await catalog.delete(name);
+    await catalog.create('orders/2', {}, {}, { mayReplacePartition: true });
+    await catalog.partitioned.delete(id);
+    await catalog.partitioned.purge(id);
+    expect(await stateOf(system)).toEqual({});
+  }));
+
+test('begins again, or is forgotten, after all partitions were deleted one by one', () =>
+  run(async (catalog) => {
+    await create(catalog, 2);
+    for (const name of partitionNames('orders', 2)) await catalog.delete(name);
+    await create(catalog, 1);
+    const log = await catalog.delete('orders/0');
+    await catalog.partitioned.removeEmpty();
+    expect(await catalog.partitioned.find('orders')).toMatchObject({ count: 1 });
+    await catalog.purge(log);
+    await catalog.partitioned.removeEmpty();
+    expect(await catalog.partitioned.find('orders')).toBeUndefined();
+  }));
+
+test('stores no record before all nodes know it, and none for existing logs unless asked', () =>
+  run(async ({ partitioned }, system) => {
+    system.isPartitioning = false;
+    const count = 2;
+    for (const wanted of [{ count: 257 }, { count, hash: 'murmur2' }, { count, contentType }]) {
+      await expect(partitioned.open('orders', wanted)).rejects.toMatchObject({ code: 'needs-upgrade' });
+    }
+    const { logs } = await partitioned.open('orders', { count });
+    await expect(partitioned.adopt('orders', { count })).rejects.toMatchObject({ code: 'needs-upgrade' });
+    system.isPartitioning = true;
+    expect(await partitioned.open('orders', { count })).toEqual({ logs });
+    await expect(partitioned.adopt('orders', { count: 1 })).rejects.toThrow('has 2 partitions');
+    await partitioned.adopt('orders', { count, hash: 'murmur2' });
+    expect(await partitioned.open('orders', { count })).toMatchObject({ logs, partitioned: { hash: 'murmur2' } });
+    await expect(partitioned.open('orders', { count, hash: 'crc32' })).rejects.toThrow('by the hash murmur2');
+  }));
+
+test('leaves its name to an ordinary log, and creates 256 partitions as earlier releases do', () =>
+  run(async (catalog) => {
+    await catalog.create('orders', {});
+    expect(await catalog.partitioned.open('orders', { count: 256 })).not.toHaveProperty('partitioned');
+    await expect(catalog.partitioned.adopt('orders', { count: 256 })).rejects.toThrow('keeps its name');
+  }));
+
+test.each([{ ttlSeconds: 5 }, { contentType }])('does not adopt a log that differs by %j', (purpose) =>
+  run(async (catalog) => {
+    await catalog.create('orders/0', {});
+    await catalog.create('orders/1', {}, purpose);
+    await expect(catalog.partitioned.adopt('orders', { count: 2 })).rejects.toThrow('"orders/1" cannot become');
+  }),
+);
+
+test('changes only the given settings, and refuses a late request', () =>
+  run(async (catalog) => {
+    const id = await create(catalog, 2);
+    const condition = { unchangedSince: BigInt(await catalog.revision()) };
+    const retention = { maxBytes: 5 };
+    await catalog.change('orders/1', { replicas: 1 });
+    await catalog.partitioned.change(id, { retention }, condition);
+    await expect(catalog.partitioned.change(id, { retention: {} }, condition)).rejects.toMatchObject({
+      code: 'changed',
+    });
+    await expect(catalog.partitioned.delete(id, condition)).rejects.toMatchObject({ code: 'changed' });
+    const { logs } = (await catalog.partitioned.resolve('orders'))!;
+    expect(logs.map((log) => log?.settings)).toEqual([3, 1].map((replicas) => ({ replicas, retention })));
+  }));
+
+test('creates nothing if the partitions exceed the limit of logs', () =>
+  run(async (_, system) => {
+    const { store, clock, random } = system;
+    const count = new LogCount({ logsMax: many - 1 }, system);
+    const catalog = new SystemCatalog({ store, clock, random, count, nodes: () => system.nodes });
+    await expect(create(catalog, many)).rejects.toMatchObject({ code: 'too-many-logs' });
+    expect(await stateOf(system)).toEqual({});
+    await catalog.create('other', {});
+  }));
+
+test.each([0, 1])('undeletes all or none if the time is over before transaction %i', (overAt) =>
+  run(async (catalog, system) => {
+    const id = await createDeleted(catalog, many);
+    const purges = new Purges({ keepDeletedMs: 0 }, { store: system.store, logger });
+    purges.note({ log: (await catalog.list({ isDeleted: true })).logs[0]!, replicas: [] });
+    const { partitioned } = interrupted(system, async (at) => {
+      for (let check = 0; at === overAt && check < 2; check += 1) await purges.check(system.clock.wallMs());
+    });
+    await Promise.allSettled([partitioned.undelete(id)]);
+    expect(await stateOf(system)).toEqual(
+      [{ 'orders deleted 3': many - 1 }, { ...named, 'orders created 3': many }][overAt],
+    );
+  }),
+);
+
+test('on a full disk, deletes and purges 16 partitions, and leaves a larger log whole', async () => {
+  const system = await TestSystem.open('full', { essentialPrefixes: [prefixes.deleted] });
+  const { catalog, disk } = system;
+  const large = await system.result(create(catalog, many));
+  const before = await system.result(stateOf(system));
+  const { partitioned, logs } = await system.result(catalog.partitioned.open('old', { count: 16 }));
+  await system.result(Promise.all(logs.map(({ id }) => catalog.activate(id))));
+  disk.capacityBytes = disk.usedBytes;
+  await system.until('a full disk', () => system.member.member.status.isStorageRefusing);
+
+  await expect(system.result(catalog.partitioned.delete(large))).rejects.toThrow('are full');
+  await system.result(catalog.partitioned.delete(partitioned!.id));
+  await system.result(catalog.partitioned.purge(partitioned!.id));
+
+  expect(await system.result(stateOf(system))).toEqual(before);
+});
