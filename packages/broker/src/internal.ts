@@ -8,6 +8,7 @@ export { toStoreError, withCatalog } from './calls/catalog-errors.js';
 export { anyAction } from './calls/permissions.js';
 export { formerSourceOf, isSourceDenied } from './calls/source-denials.js';
 export { localSession, type RecordSession } from './local-session.js';
+export { partitionPermissionsText } from './partitioned-administration.js';
 export { StallWatch } from './reads/stall-watch.js';
 export { Inspection, type InspectionComponents, type Inspector } from './recovery/inspection.js';
 export { LogRecovery, type LogRecoveryComponents } from './recovery/log-recovery.js';

@@ -1,6 +1,6 @@
 import { ApiError, type groupsV1, type Principal } from '@commitlog/api';
 import { anyAction } from '@commitlog/broker/internal';
-import { ownCopy } from '@commitlog/catalog/internal';
+import { ownCopy, partitionNames } from '@commitlog/catalog/internal';
 import type { SystemStore } from '@commitlog/cluster';
 import { pagesOf, revisionOf } from '@commitlog/cluster/internal';
 import type { KeyValue } from '@commitlog/kv';
@@ -283,13 +283,15 @@ export class GroupAdministration {
 
   /** @throws ApiError `LOG_NOT_FOUND` */
   #named(names: readonly string[]): readonly IndexedLog[] {
-    if (names.length === 0) return [];
-    const byName = new Map([...this.#with.index.all()].map((log) => [log.name, log]));
-    return [...new Set(names)].map((name) => {
-      const log = byName.get(name);
-      if (log !== undefined) return log;
-      throw new ApiError('LOG_NOT_FOUND', `there is no log "${name}"`, { metadata: { log: name } });
+    const { index } = this.#with;
+    const logs = names.flatMap((name) => {
+      const [first] = index.named(name);
+      const wanted = first?.partitioned === name ? partitionNames(name, first.partitions!) : [name];
+      const missing = wanted.find((each) => index.named(each).length === 0);
+      if (missing === undefined) return index.named(name);
+      throw new ApiError('LOG_NOT_FOUND', `there is no log "${missing}"`, { metadata: { log: missing } });
     });
+    return [...new Set(logs)];
   }
 
   /**

@@ -195,7 +195,7 @@ export class GroupCoordinator {
     }
     this.#access.requireOnGroup(principal, ['join'], group);
     // Of a pattern, the member gets the logs that it may consume.
-    for (const log of wish.patterns) if (!isPrefix(log)) this.#access.requireOnLog(principal, 'consume', log);
+    for (const log of wish.patterns) if (!isPrefix(log)) this.#access.requireConsumer(principal, log, this.#index);
     const from = requireFrom(member.from);
     const request: MemberRequest = {
       group,

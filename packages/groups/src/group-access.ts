@@ -1,6 +1,7 @@
-import { ApiError, type Principal, type Security } from '@commitlog/api';
+import { ApiError, type Principal, partitionName, type Security } from '@commitlog/api';
 import { subjectOf } from '@commitlog/auth/server';
-import { isSourceDenied } from '@commitlog/broker/internal';
+import { isSourceDenied, partitionPermissionsText } from '@commitlog/broker/internal';
+import type { LogIndex } from './log-index.js';
 
 /** Decides who may do what. The names of groups and logs stand in the same column of the policy. */
 export class GroupAccess {
@@ -42,12 +43,31 @@ export class GroupAccess {
     this.#require(principal, [action], log, 'log');
   }
 
-  #require(principal: Principal, actions: readonly string[], name: string, kind: 'group' | 'log'): void {
+  /**
+   * For a member that asks for a log by its name. A partitioned log needs all its partitions.
+   *
+   * @throws ApiError `PERMISSION_DENIED`, which is audited
+   */
+  requireConsumer(principal: Principal, name: string, index: Pick<LogIndex, 'named'>): void {
+    if (this.#security === 'insecure') return;
+    const logs = index.named(name);
+    const first = partitionName(name, 0);
+    const mayConsume = (log: string): boolean => this.has(principal, ['consume'], log);
+    // The member may wait for a partitioned log that is created later.
+    if (logs.length === 0 && index.named(first).length === 0 && mayConsume(first)) return;
+    // A caller without any of the permissions does not learn that the log exists.
+    if (logs[0]?.partitioned === name && (mayConsume(name) || logs.some((log) => mayConsume(log.name)))) {
+      for (const log of logs)
+        this.#require(principal, ['consume'], log.name, 'log', `: ${partitionPermissionsText(name)}`);
+    } else this.requireOnLog(principal, 'consume', name);
+  }
+
+  #require(principal: Principal, actions: readonly string[], name: string, kind: 'group' | 'log', advice = ''): void {
     if (this.has(principal, actions, name)) return;
     const [action] = actions as [string];
     // Only this method audits.
     if (this.#security !== 'insecure') this.#security.authorizer.isAllowed(principal, action, name);
-    const message = `"${subjectOf(principal)}" may not ${actions.join(' or ')} on ${kind} "${name}"`;
+    const message = `"${subjectOf(principal)}" may not ${actions.join(' or ')} on ${kind} "${name}"${advice}`;
     throw new ApiError('PERMISSION_DENIED', message, { metadata: { action, [kind]: name } });
   }
 }

@@ -1,5 +1,5 @@
 import { defaultLog } from '@commitlog/api';
-import { decodeLog, isForksOnly, ownCopy, prefixes } from '@commitlog/catalog/internal';
+import { decodeLog, isForksOnly, ownCopy, partitionedNameOf, prefixes } from '@commitlog/catalog/internal';
 import type { SystemStore } from '@commitlog/cluster';
 import { type KeyValue, KvError } from '@commitlog/kv';
 import { type Clock, type Logger, sleep, Wakeup } from '@commitlog/runtime';
@@ -14,6 +14,9 @@ export interface IndexedLog {
   readonly isForDeadLetters: boolean;
   /** The id of the source of a dead-letter log. */
   readonly deadLettersOf?: string | undefined;
+  /** The name of the partitioned log that it belongs to, and the number of its partitions. */
+  readonly partitioned?: string | undefined;
+  readonly partitions?: number | undefined;
   /** Changes when the log is recovered. */
   readonly recovery?: string | undefined;
 }
@@ -46,6 +49,8 @@ export class LogIndex {
   readonly #logs: Map<string, IndexedLog> = new Map([[ofDefault.id, ofDefault]]);
   /** The ids of dead-letter logs in order, by the ids of their sources. */
   readonly #letters: Map<string, readonly string[]> = new Map();
+  /** The ids of the logs that each name stands for. */
+  readonly #named: Map<string, Set<string>> = new Map([[defaultLog, new Set([ofDefault.id])]]);
   readonly #closed = new AbortController();
   #loaded: Promise<void> | undefined;
 
@@ -55,6 +60,11 @@ export class LogIndex {
 
   get(id: string): IndexedLog | undefined {
     return this.#logs.get(id);
+  }
+
+  /** The log with a name, or the partitions of the partitioned log with it. */
+  named(name: string): readonly IndexedLog[] {
+    return Array.from(this.#named.get(name) ?? [], (id) => this.#logs.get(id)!);
   }
 
   /** The dead-letter logs of a log, ordered by id. Usually there is at most one. */
@@ -132,6 +142,11 @@ export class LogIndex {
       if (ids.length === 0) this.#letters.delete(source);
       else this.#letters.set(source, ids.sort());
     }
+    for (const name of namesOf(this.#logs.get(id))) {
+      const ids = this.#named.get(name)!;
+      ids.delete(id);
+      if (ids.size === 0) this.#named.delete(name);
+    }
     if (current === undefined || isDeleted) {
       this.#logs.delete(id);
     } else {
@@ -144,10 +159,18 @@ export class LogIndex {
         createdMs: log.createdMs,
         isForDeadLetters: deadLettersOf !== undefined,
         deadLettersOf,
+        partitioned: partitionedNameOf(log),
+        partitions: log.partition?.count,
         recovery,
       });
     }
+    for (const name of namesOf(this.#logs.get(id)))
+      this.#named.set(name, (this.#named.get(name) ?? new Set<string>()).add(id));
     this.#with.onChange(id);
     if (current === undefined) this.#with.onPurged(id);
   }
+}
+
+function namesOf(log: IndexedLog | undefined): readonly string[] {
+  return [log?.name, log?.partitioned].filter((name) => name !== undefined);
 }

@@ -7,7 +7,7 @@ import type { IndexedLog, LogIndex } from './log-index.js';
 
 /** The logs that a member asks for. */
 export interface Wish {
-  /** Names, and prefixes followed by `*`. */
+  /** Names of logs or partitioned logs, and prefixes followed by `*`. */
   readonly patterns: readonly string[];
   /** Patterns match the dead-letter logs instead of all others. */
   readonly matchesDeadLetters: boolean;
@@ -96,11 +96,13 @@ export function mayConsume(
 export function matcherOf({
   patterns,
   matchesDeadLetters,
-}: Wish): (log: Pick<IndexedLog, 'name' | 'isForDeadLetters'>) => boolean {
+}: Wish): (log: Pick<IndexedLog, 'name' | 'partitioned' | 'isForDeadLetters'>) => boolean {
   const names = new Set(patterns.filter((pattern) => !isPrefix(pattern)));
   const prefixes = patterns.filter(isPrefix).map((pattern) => pattern.slice(0, -1));
-  return ({ name, isForDeadLetters }) =>
-    names.has(name) || (isForDeadLetters === matchesDeadLetters && prefixes.some((prefix) => name.startsWith(prefix)));
+  return ({ name, partitioned = name, isForDeadLetters }) =>
+    names.has(name) ||
+    names.has(partitioned) ||
+    (isForDeadLetters === matchesDeadLetters && prefixes.some((prefix) => name.startsWith(prefix)));
 }
 
 /** Whether a pattern stands for all logs that begin with it, unlike a full name. */

@@ -8,7 +8,10 @@ import { type ConsumeRules, isPrefix } from './selections.js';
 import { isBacklog, subscribersOf } from './subscriptions.js';
 
 /** A log that this node stores. */
-export type LocalLog = Pick<IndexedLog, 'id' | 'name' | 'createdMs' | 'isForDeadLetters' | 'deadLettersOf'>;
+export type LocalLog = Pick<
+  IndexedLog,
+  'id' | 'name' | 'partitioned' | 'createdMs' | 'isForDeadLetters' | 'deadLettersOf'
+>;
 
 /** A group in this node's copy of the store. */
 export interface ScannedGroup extends Pick<Group, 'name' | 'record' | 'createRevision'> {
@@ -59,9 +62,11 @@ export async function* waitingLogs(
 }
 
 function matching(sorted: readonly LocalLog[], pattern: string): readonly LocalLog[] {
-  const first = isPrefix(pattern) ? pattern.slice(0, -1) : pattern;
   // All characters of names are between the space and `~`.
-  return sorted.slice(countBefore(sorted, first), countBefore(sorted, first + (isPrefix(pattern) ? '~' : ' ')));
+  const between = (first: string, last: string) =>
+    sorted.slice(countBefore(sorted, first), countBefore(sorted, first + last));
+  if (isPrefix(pattern)) return between(pattern.slice(0, -1), '~');
+  return [...between(pattern, ' '), ...between(`${pattern}/`, '~').filter((log) => log.partitioned === pattern)];
 }
 
 function countBefore(sorted: readonly LocalLog[], name: string): number {

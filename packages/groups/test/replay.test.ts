@@ -54,16 +54,12 @@ async function withLetters({ isEarlier = false } = {}) {
   });
   const { signal } = new AbortController();
   const caller = { principal, signal, deadlineMs: Number.POSITIVE_INFINITY, timesForwarded: 0, mayUse: () => true };
-  const replay = (next = '', isToSource = true) =>
+  const replay = (next = '', isToSource = true, log = 'orders/0') =>
     system.result(
-      letters.replay(
-        { group: 'billing', log: 'orders/0', isToSource, after: next },
-        caller,
-        isEarlier ? calls : undefined,
-      ),
+      letters.replay({ group: 'billing', log, isToSource, after: next }, caller, isEarlier ? calls : undefined),
     );
   const values = () => appended.flatMap((batch) => Array.from(records(batch), ({ value }) => `${value}`)).join('');
-  return { catalog, bounds, after, replay, values };
+  return { system, catalog, bounds, after, replay, values };
 }
 
 it('leaves records that fail again for the next replay, across calls', async () => {
@@ -74,6 +70,14 @@ it('leaves records that fail again for the next replay, across calls', async () 
   const { replayed, next } = await replay();
   expect(replayed).toBe(4n);
   expect(await replay(next)).toMatchObject({ replayed: 2n, next: '' });
+  expect(values()).toBe('012345');
+});
+
+it('replays the letters of the partitions by the name of a partitioned log', async () => {
+  const { system, catalog, replay, values } = await withLetters();
+  await system.result(catalog.partitioned.adopt('orders', { count: 1 }));
+  const { next } = await replay('', true, 'orders');
+  await replay(next, true, 'orders');
   expect(values()).toBe('012345');
 });
 

@@ -12,6 +12,7 @@ import type { FramesHandler, inspectionV1, membershipV1, raftV1, requestsV1, sys
 import type { NodeLogs } from '@commitlog/broker';
 import { Broker, withAddress } from '@commitlog/broker';
 import { toApiError } from '@commitlog/broker/internal';
+import { partitionedNameOf } from '@commitlog/catalog/internal';
 import { type Gossip, type Identity, Reconciler, type SystemGroup } from '@commitlog/cluster';
 import {
   GossipKeys,
@@ -237,8 +238,10 @@ export class ClusterNode implements ClientServices {
     const { log, logs, system } = this.#parts;
     if (system.opened === undefined) return [];
     const main = log.member.isLeader ? { name: logName, log } : undefined;
-    const stored = Array.from(logs.replicas.open(), ([{ id, name, createdMs, deadLettersOf }]) => {
-      return { id, name, createdMs, deadLettersOf, isForDeadLetters: deadLettersOf !== undefined };
+    const stored = Array.from(logs.replicas.open(), ([described]) => {
+      const { id, name, createdMs, deadLettersOf } = described;
+      const partitioned = partitionedNameOf(described);
+      return { id, name, partitioned, createdMs, deadLettersOf, isForDeadLetters: deadLettersOf !== undefined };
     });
     return await groupLags({
       access: new GroupAccess(this.#with.security),

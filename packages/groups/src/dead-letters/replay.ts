@@ -56,13 +56,15 @@ export class Replay {
     const after = parseContinuation(request.after);
     access.requireOnGroup(this.#caller.principal, ['join', 'admin'], group);
     await index.loaded();
-    const source = index.get((await catalog.find(log, { isCurrent: true }))?.log.id ?? '');
-    const all = index.deadLettersOf(source?.id ?? '');
+    const plain = (await catalog.find(log, { isCurrent: true }))?.log;
+    const sources = plain === undefined ? index.named(log).filter(({ partitioned }) => partitioned === log) : [plain];
+    const all = sources.flatMap(({ id }) => index.deadLettersOf(id)).sort((one, other) => (one.id < other.id ? -1 : 1));
     const [letters, following] = all.filter(({ id }) => id >= (after?.id ?? ''));
     if (after !== undefined && letters?.id !== after.id) {
       const message = `"${log}" or its dead-letter log was deleted during the replay: undelete it, and replay again`;
       throw new ApiError('LOG_NOT_FOUND', message, { metadata: { log } });
     }
+    const source = index.get(letters?.deadLettersOf ?? '');
     if (source === undefined || letters === undefined) return nothing;
     const response = await this.#replay({ group, source, letters }, request.isToSource, after?.end);
     return { ...response, next: response.next || (following?.id ?? '') };
