@@ -402,6 +402,7 @@ export class Agent {
         ...{ access, broker: node.broker, services: node, clock },
         hasLeader: () => node.view.leader !== undefined,
         findLog: (name, options) => node.logs.catalog.find(name, options),
+        findDeadLetters: (source) => node.logs.catalog.findDeadLetters(source),
         riskOf: (log) => node.logs.riskOf(log),
         searchNames: (search) => searchNames(search, { store: node.system.store, clock }),
         cursorsIn: (logs) => cursorsIn(logs, { store: node.system.store, clock }),

@@ -119,7 +119,9 @@ it('the denial of a log holds for its dead letters, and a replay needs no furthe
   for (const log of ['a/secret.dead', 'a/fork']) {
     await expect(team.log(log).get(0)).rejects.toMatchObject({ code: 'PERMISSION_DENIED' });
     expect(await get(`/streams/${log}`)).toMatch(/^403/);
-    expect(await get(`/console/records?log=${log}&offset=0`)).toMatch(/^40[13]/);
+    for (const query of ['records', 'search', 'download']) {
+      expect(await get(`/console/${query}?log=${log}&offset=0`)).toMatch(/^40[13]/);
+    }
     expect((await root.log(log).get(0)).value).toBe('tea');
   }
   expect(await get('/streams/a/open')).toMatch(/^200 public/);

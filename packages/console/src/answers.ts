@@ -11,6 +11,7 @@ export interface LogsAnswer {
   readonly mayCreate: boolean;
 }
 
+/** The offsets, size and lag of a partitioned log are the sums over its partitions. */
 export interface ShownLog {
   readonly name: string;
   /** Offsets of the oldest record, and of the next one. Absent if the log cannot be reached. */
@@ -28,6 +29,12 @@ export interface ShownLog {
    * than it should have.
    */
   readonly risk?: 'stopped' | 'fragile' | 'under-replicated';
+  /** The partitions of a partitioned log, in order, as far as the visitor may use them. */
+  readonly partitions?: readonly ShownLog[];
+  /** A partition that was deleted by its own name. Default: false. */
+  readonly isMissing?: boolean;
+  /** Its dead-letter logs, with the numbers of their records if they can be reached. */
+  readonly deadLetters?: readonly { readonly log: string; readonly count?: number }[];
 }
 
 /** Response to `console/log`: a log with its settings. */
@@ -36,6 +43,12 @@ export interface LogAnswer extends ShownLog {
   readonly groups: readonly { readonly name: string; readonly lag?: number }[];
   /** Absent if the visitor may not administer the log. */
   readonly settings?: ShownSettings;
+  /** As `log-id` of an append, it protects a new log with the same name. */
+  readonly logId?: string;
+  /** The partitioned log that this log is a partition of. */
+  readonly partitionOf?: string;
+  readonly mayAppend?: boolean;
+  readonly mayRead?: boolean;
 }
 
 /** Quantities have the form that the command line takes, such as `30d`. */
@@ -55,6 +68,8 @@ export interface ShownSettings {
   readonly contentType: string;
   /** Absent: the log is not deleted by itself. */
   readonly ttl?: string;
+  /** How a key chooses its partition. Absent unless the log is partitioned. */
+  readonly hash?: string;
 }
 
 /** Response to `console/records`: some records of a log. */
@@ -64,11 +79,34 @@ export interface RecordsAnswer {
   readonly next: number;
   /** Offset of the next record that is appended. */
   readonly end: number;
+  /** The `next` of each partition of a partitioned log. Then `next` and `end` are sums. */
+  readonly offsets?: readonly number[];
   /** With this as `log-id`, a request fails if another log has taken the name. */
   readonly logId?: string;
 }
 
+/**
+ * Response to `console/search`: the records that contain a text, in as much of a log as the budget
+ * of one request allows. `console/download` has whole records, as `consume` prints them in JSON.
+ */
+export interface SearchAnswer<Found = ShownRecord> extends Pick<RecordsAnswer, 'logId'> {
+  /** All matches within the ranges, in the order of each partition. */
+  readonly records: readonly Found[];
+  /** One for each partition, or one for a log without partitions. */
+  readonly ranges: readonly SearchedRange[];
+}
+
+/** Of the requested offsets `[start, end)`, those in `[from, to)` were searched. */
+export interface SearchedRange {
+  readonly start: number;
+  readonly from: number;
+  readonly to: number;
+  readonly end: number;
+}
+
 export interface ShownRecord {
+  /** Absent unless the request names a partitioned log. */
+  readonly partition?: number;
   readonly offset: number;
   /** When it was appended, in ms since 1970. */
   readonly timeMs: number;
@@ -109,6 +147,8 @@ export interface ShownNode {
   readonly isDataLost: boolean;
   /** Absent if the node does not answer, or does not vote. */
   readonly isDiskFull?: boolean;
+  /** The file system of its data directory. Absent if the node does not report it. */
+  readonly disk?: { readonly usedBytes: number; readonly freeBytes: number };
 }
 
 /** Response to `console/groups`: one page of the consumer groups that the visitor may use. */
@@ -126,6 +166,8 @@ export interface ShownGroup {
   readonly logs: number;
   /** Number of records to process, at least. Absent if no log can be reached. */
   readonly lag?: number;
+  /** Whether `lag` leaves out some logs. Default: false. */
+  readonly isLagPartial?: boolean;
 }
 
 /** Response to `console/group`: a consumer group with one page of its logs. */
@@ -151,6 +193,8 @@ export interface ShownMember {
 /** How far a group has processed a log. */
 export interface ShownCursor {
   readonly log: string;
+  /** The partitioned log that this log is a partition of. */
+  readonly partitionOf?: string;
   /** Host of the member that has the log. Absent if none has it. */
   readonly host?: string;
   /** The next offset to process. */
@@ -166,13 +210,19 @@ export interface ShownCursor {
  * are those of the command that does the same.
  */
 export interface ActionResults {
-  readonly 'create-log': object;
+  readonly 'create-log': {
+    /** Whether the partitions are not stored as one log, as in earlier releases. */
+    readonly areOrdinaryLogs?: boolean;
+  };
   readonly 'change-log': object;
   readonly 'trim-log': {
     /** Offset of the oldest record that is left. */
     readonly start: number;
   };
   readonly 'delete-log': { readonly isPending?: boolean };
+  /** `log` is the partition, if the request names a partitioned log. */
+  readonly 'append-log': { readonly log: string; readonly offset: number };
+  readonly 'delete-group': object;
   readonly 'reset-group': { readonly logs: readonly MovedCursor[] };
   readonly 'replay-group': {
     /** Number of dead letters that this request has replayed. */

@@ -12,6 +12,8 @@ export type {
   MovedCursor,
   NodesAnswer,
   RecordsAnswer,
+  SearchAnswer,
+  SearchedRange,
   ShownBytes,
   ShownCursor,
   ShownGroup,

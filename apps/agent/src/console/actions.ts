@@ -1,12 +1,14 @@
-import { ApiError, type groupsV1, requireLogName } from '@commitlog/api';
+import { ApiError, type groupsV1, partitionName, requireLogName } from '@commitlog/api';
 import type { LogAdministration } from '@commitlog/broker';
 import type { CatalogLog, LogSettings } from '@commitlog/catalog';
 import type { ActionResults } from '@commitlog/console';
 import { byteUnits, parseQuantity, timeUnits, type Units } from '@commitlog/runtime';
+import { appendRecord } from './append.js';
+import { createdAgain, namedLog } from './named-log.js';
+import { invalid, type Parameters, wholeNumber } from './parameters.js';
 import { replayGroup } from './replay.js';
 import { type ConsoleRequest, requirePermission } from './request.js';
 
-type Parameters = ConsoleRequest['parameters'];
 type Actions = {
   readonly [Name in keyof ActionResults]: (request: ConsoleRequest) => Promise<ActionResults[Name]>;
 };
@@ -15,7 +17,10 @@ type Actions = {
 export const actions: Actions = {
   'create-log': async (request) => {
     const { parameters } = request;
+    if (parameters.partitions !== undefined) return await createPartitioned(request);
     const { log, logs } = adminOf(request);
+    if (parameters.hash !== undefined)
+      throw invalid('hash', 'only a partitioned log has one: enter a number of partitions');
     const contentType = parameters['content-type'];
     const ttlMs = limitOf(parameters, 'ttl', timeUnits);
     await logs.create(log, settingsOf(parameters), {
@@ -41,6 +46,13 @@ export const actions: Actions = {
     );
     return isPending ? { isPending } : {};
   },
+  'append-log': appendRecord,
+  'delete-group': async (request) => {
+    const { group = '' } = request.parameters;
+    requirePermission(request, 'admin', group);
+    await request.services.groupsService.deleteGroup({ group }, request.context);
+    return {};
+  },
   'reset-group': async (request) => {
     const { parameters, context, services } = request;
     const { group = '', log } = parameters;
@@ -57,26 +69,47 @@ export const actions: Actions = {
   'replay-group': replayGroup,
 };
 
+async function createPartitioned(request: ConsoleRequest): Promise<ActionResults['create-log']> {
+  const { parameters, broker, context } = request;
+  const name = requireLogName(parameters.log ?? '');
+  // The broker checks the other partitions.
+  requirePermission(request, 'admin', partitionName(name, 0), `${name}/*`);
+  if (parameters.ttl !== undefined) throw invalid('ttl', 'a partitioned log has no time to live: leave it empty');
+  const count = wholeNumber(parameters, 'partitions');
+  const wanted = {
+    count,
+    hash: parameters.hash,
+    contentType: parameters['content-type'],
+    settings: settingsOf(parameters),
+  };
+  const { partitioned } = await broker.session(context).logs.partitioned.open(name, wanted);
+  return partitioned === undefined ? { areOrdinaryLogs: true } : {};
+}
+
+/** What single and partitioned logs have in common. */
+type Described = Pick<CatalogLog, 'id' | 'name' | 'settings'>;
+type Administration = LogAdministration | LogAdministration['partitioned'];
+
 /**
  * Makes a conditional call, and repeats it after a conflict. So it neither undoes a concurrent
  * change, nor affects a new log with the same name.
  */
-async function whileUnchanged<T>(
+async function whileUnchanged(
   request: ConsoleRequest,
-  call: (logs: LogAdministration, before: CatalogLog, revision: bigint | undefined) => Promise<T>,
-): Promise<T> {
-  const { parameters, context } = request;
-  const { log, logs } = adminOf(request);
+  call: (logs: Administration, before: Described, revision: bigint | undefined) => Promise<Described>,
+): Promise<Described & { readonly isSealPending?: boolean }> {
+  const { parameters, context, broker } = request;
+  const { name, partitioned } = await namedLog(request, 'admin');
+  const all = broker.session(context).logs;
+  const logs = partitioned === undefined ? all : all.partitioned;
   for (let id = parameters['log-id']; ; ) {
     context.signal.throwIfAborted();
-    const { log: before, revision } = await logs.describe(log);
+    const described = await logs.describe(name);
+    const before = 'log' in described ? described.log : described.partitioned;
     id ??= before.id;
-    if (before.id !== id) {
-      const message = `the log "${log}" has another id, because it was created again: reload the page`;
-      throw new ApiError('LOG_NOT_FOUND', message, { metadata: { log } });
-    }
+    if (before.id !== id) throw createdAgain(name);
     try {
-      return await call(logs, before, revision);
+      return await call(logs, before, described.revision);
     } catch (error) {
       if (!(error instanceof ApiError && error.code === 'ABORTED')) throw error;
     }
@@ -120,14 +153,4 @@ function placeOf(parameters: Parameters): groupsV1.ResetGroupRequest['to'] {
   const timeMs = Date.parse(to);
   if (!Number.isNaN(timeMs)) return { $case: 'timeMs', value: BigInt(timeMs) };
   throw invalid('to', `expected start, end, an offset or a time, got "${to.slice(0, 100)}"`);
-}
-
-function wholeNumber(parameters: Parameters, name: string): number {
-  const text = parameters[name] ?? '';
-  if (/^\d{1,15}$/.test(text)) return Number(text);
-  throw invalid(name, `expected a whole number, got "${text.slice(0, 100)}"`);
-}
-
-function invalid(field: string, message: string): ApiError {
-  return new ApiError('INVALID_REQUEST', `${field}: ${message}`, { metadata: { field } });
 }

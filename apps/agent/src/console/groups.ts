@@ -1,10 +1,12 @@
-import { ApiError, type groupsV1 } from '@commitlog/api';
+import { ApiError, type groupsV1, partitionsMax } from '@commitlog/api';
 import type { GroupAnswer, GroupsAnswer, ShownCursor, ShownGroup } from '@commitlog/console';
+import { partitionedNameOf } from './named-log.js';
 import type { ConsoleRequest } from './request.js';
 
 const pageGroups = 20;
 /** Number of logs whose lag is added up for the list of groups. */
-const summedLogs = 20;
+const summedLogs = 128;
+/** A page is longer if it would end within a partitioned log. */
 const pageLogs = 50;
 
 /** One page of the consumer groups that the visitor may use. */
@@ -25,27 +27,31 @@ export async function groupsOf(request: ConsoleRequest): Promise<GroupsAnswer> {
   }
   const shown = found.map(async (group): Promise<ShownGroup> => {
     const lags = await lagsOf(group.name, request);
-    return lags.length === 0 ? group : { ...group, lag: lags.reduce((sum, lag) => sum + lag, 0) };
+    if (lags.length === 0) return group;
+    const lag = lags.reduce((sum, each) => sum + each, 0);
+    return { ...group, lag, ...(lags.length < group.logs && { isLagPartial: true }) };
   });
   return { groups: await Promise.all(shown), next: after };
 }
 
 /** A consumer group with one page of its logs. @throws ApiError `PERMISSION_DENIED`, `GROUP_NOT_FOUND` */
 export async function groupOf(request: ConsoleRequest): Promise<GroupAnswer> {
-  const { parameters, context, services } = request;
+  const { parameters, context } = request;
   const { group: name = '', after = '' } = parameters;
   if (!context.mayUse(name, ['join', 'admin'])) {
     throw new ApiError('PERMISSION_DENIED', `you may not use the consumer group "${name}"`);
   }
-  const wanted = { group: name, after, limit: pageLogs };
-  const { logs, members, next } = await services.groupsService.describeGroup(wanted, context);
+  const { logs, members, next } = await pageOf(name, after, request);
+  const wholes = await Promise.all(logs.map(({ log }) => partitionedOf(log, request)));
   const hosts = new Map(members.map(({ memberId, host }) => [memberId, host]));
-  const shown = logs.map(({ log, deadLetterLog, deadLetters: count = 0n, memberId, cursor, lag }): ShownCursor => {
+  const shown = logs.map(({ log, deadLetterLog, deadLetters: count = 0n, memberId, cursor, lag }, at): ShownCursor => {
+    const partitionOf = wholes[at];
     const host = hosts.get(memberId);
     const deadLetters =
       deadLetterLog === undefined || count === 0n ? undefined : { log: deadLetterLog, count: Number(count) };
     return {
       ...{ log, cursor: Number(cursor) },
+      ...(partitionOf !== undefined && { partitionOf }),
       ...(host !== undefined && { host }),
       ...(lag !== undefined && { lag: Number(lag) }),
       ...(deadLetters !== undefined && { deadLetters }),
@@ -60,6 +66,29 @@ export async function groupOf(request: ConsoleRequest): Promise<GroupAnswer> {
     next,
     isAdmin: context.mayUse(name, ['admin']),
   };
+}
+
+async function pageOf(group: string, after: string, request: ConsoleRequest): Promise<groupsV1.DescribeGroupResponse> {
+  const describe = (last: string) =>
+    request.services.groupsService.describeGroup({ group, after: last, limit: pageLogs }, request.context);
+  const page = await describe(after);
+  const logs = [...page.logs];
+  const unfinished = logs.length === 0 ? undefined : await partitionedOf(logs.at(-1)!.log, request);
+  let { next } = page;
+  while (unfinished !== undefined && next !== '' && logs.length < pageLogs + partitionsMax) {
+    const following = await describe(next);
+    const rest = following.logs.filter(({ log }) => log.startsWith(`${unfinished}/`));
+    logs.push(...rest);
+    if (rest.length < following.logs.length) return { ...page, logs, next: logs.at(-1)!.log };
+    next = following.next;
+  }
+  return { ...page, logs, next };
+}
+
+/** The name of the partitioned log that a log belongs to, as far as this node knows. */
+async function partitionedOf(log: string, { findLog }: ConsoleRequest): Promise<string | undefined> {
+  const entry = await findLog(log).catch(() => undefined);
+  return entry && partitionedNameOf(entry.log);
 }
 
 function obstaclesOf(

@@ -1,36 +1,80 @@
-import { ApiError, requireLogName } from '@commitlog/api';
-import { anyAction, withCatalog } from '@commitlog/broker/internal';
-import type { CatalogEntry } from '@commitlog/catalog';
+import { ApiError, defaultLog, requireLogName } from '@commitlog/api';
+import { anyAction, formerSourceOf, withCatalog } from '@commitlog/broker/internal';
+import type { CatalogEntry, CatalogLog, PartitionedLog } from '@commitlog/catalog';
 import { contentTypeOf } from '@commitlog/catalog/internal';
-import type { LogAnswer, LogsAnswer, ShownLog, ShownSettings } from '@commitlog/console';
-import type { GroupCursor } from '@commitlog/groups/internal';
-import { byteUnits, exactText, timeUnits, untilAborted } from '@commitlog/runtime';
+import type { LogAnswer, LogsAnswer, ShownSettings } from '@commitlog/console';
+import { byteUnits, defaultContentType, exactText, timeUnits, untilAborted } from '@commitlog/runtime';
+import { figuresOf, type LogRow } from './log-figures.js';
+import { findPartition, findPartitioned, namesIn, partitionedNameOf } from './named-log.js';
 import type { ConsoleRequest } from './request.js';
 
-const pageLogs = 50;
+/** A page ends with the row that reaches one of these limits. */
+const page = { rows: 50, logs: 1000 };
 
 /** One page of the logs that the visitor may use. */
 export async function logsOf(request: ConsoleRequest): Promise<LogsAnswer> {
-  const { parameters, context, findLog, searchNames } = request;
-  const { contains: text = '', after = '' } = parameters;
-  const isWanted = (name: string): boolean => context.mayUse(name, anyAction);
-  // One more, which shows whether there is another page.
-  const names = await withCatalog(() => searchNames({ text, after, limit: pageLogs + 1, isWanted }));
-  const shownNames = names.slice(0, pageLogs);
-  // A log may have been deleted since, and keep its name for its forks.
-  const entries = (await Promise.all(shownNames.map((name) => findLog(name)))).filter((entry) => entry !== undefined);
-  const cursors = await cursorsOf(
-    entries.map(({ log }) => log),
-    request,
-  );
-  const shown = entries.map(async (entry): Promise<ShownLog> => {
-    const { name, id } = entry.log;
-    const state = await stateOf(name, request);
-    const lags = cursors.filter(({ log }) => log === id).flatMap((cursor) => lagOf(cursor, state) ?? []);
-    return { name, ...state, ...riskIn(entry, request), ...(lags.length > 0 && { lag: Math.max(...lags) }) };
+  const rows: LogRow[] = [];
+  const names: string[] = [];
+  let [last, next] = ['', ''];
+  await withCatalog(async () => {
+    for await (const { place, row } of rowsOf(request)) {
+      if (rows.length === page.rows || names.length >= page.logs) {
+        next = last;
+        break;
+      }
+      rows.push(row);
+      names.push(...row.logs.map(({ name }) => name));
+      last = place;
+    }
   });
-  const mayCreate = ['*', ...shownNames].some((name) => context.mayUse(name, ['admin']));
-  return { logs: await Promise.all(shown), next: names.length > pageLogs ? shownNames.at(-1)! : '', mayCreate };
+  const mayCreate = ['*', ...names].some((name) => request.context.mayUse(name, ['admin']));
+  return { logs: (await figuresOf(rows, request)).map(({ shown }) => shown), next, mayCreate };
+}
+
+/**
+ * The rows after the parameter `after`. A partitioned log has the place of its first partition.
+ * Partitions and dead letters have rows of their own only if the search does not find their log.
+ */
+async function* rowsOf(request: ConsoleRequest): AsyncGenerator<{ readonly place: string; readonly row: LogRow }> {
+  const { parameters, context, findLog, searchNames } = request;
+  const { contains: text = '', after: first = '' } = parameters;
+  const folded = new Set<string>();
+  const isWanted = (name: string): boolean => !folded.has(name) && context.mayUse(name, anyAction);
+  // One more, which shows whether there is another page.
+  const limit = page.rows + 1;
+  for (let after: string | undefined = first; after !== undefined; ) {
+    const names: readonly string[] = await searchNames({ text, after, limit, isWanted });
+    after = names[limit - 1];
+    for (const name of names) {
+      // A log may have been deleted since, and keep its name for its forks.
+      const entry = folded.has(name) ? undefined : await findLog(name);
+      if (entry === undefined || (await standsWithSource(entry.log, text, request))) continue;
+      const whole = partitionedNameOf(entry.log);
+      const partitioned = whole?.includes(text) ? await findPartitioned(whole, request) : undefined;
+      const row = partitioned ? await partitionsOf(partitioned, request) : { logs: [{ name, entry }] };
+      for (const log of row.logs) folded.add(log.name);
+      const isOnEarlierPage = row.logs.some((log) => log.entry !== undefined && log.name <= first);
+      if (!isOnEarlierPage) yield { place: name, row };
+    }
+  }
+}
+
+async function standsWithSource(
+  { name, deadLettersOf }: CatalogLog,
+  text: string,
+  { context, findLog }: ConsoleRequest,
+): Promise<boolean> {
+  if (deadLettersOf === undefined) return false;
+  const source = formerSourceOf(name);
+  return (
+    source.includes(text) && context.mayUse(source, anyAction) && (await findLog(source))?.log.id === deadLettersOf
+  );
+}
+
+async function partitionsOf(partitioned: PartitionedLog, request: ConsoleRequest): Promise<LogRow> {
+  const usable = namesIn(partitioned).filter((name) => request.context.mayUse(name, anyAction));
+  const logs = usable.map(async (name) => ({ name, entry: await findPartition(name, partitioned, request) }));
+  return { partitioned, logs: await Promise.all(logs) };
 }
 
 /**
@@ -41,20 +85,41 @@ export async function logsOf(request: ConsoleRequest): Promise<LogsAnswer> {
 export async function logOf(request: ConsoleRequest): Promise<LogAnswer> {
   const { parameters, context, findLog } = request;
   const name = requireLogName(parameters.log ?? '');
-  // First, so that the answer does not tell whether the log exists.
-  if (!context.mayUse(name, ['consume', 'produce', 'admin'])) {
-    throw new ApiError('PERMISSION_DENIED', `you may not use the log "${name}"`);
+  const partitioned = await findPartitioned(name, request);
+  const names = partitioned === undefined ? [name] : namesIn(partitioned);
+  // Before the lookup, so that the answer does not tell whether the log exists.
+  if (!names.some((each) => context.mayUse(each, anyAction))) {
+    throw new ApiError('PERMISSION_DENIED', `you may not use the log "${name}${partitioned ? '/*' : ''}"`);
+  }
+  const may = (action: string): boolean => names.every((each) => context.mayUse(each, [action]));
+  const answerOf = async (row: LogRow): Promise<LogAnswer> => {
+    const { shown, groups } = (await figuresOf([row], request))[0]!;
+    return { ...shown, groups, mayAppend: may('produce'), mayRead: may('consume') };
+  };
+  if (partitioned !== undefined) {
+    const row = await partitionsOf(partitioned, request);
+    const { id: logId, hash, contentType = defaultContentType } = partitioned;
+    const settings = {
+      ...settingsOf(
+        partitioned,
+        row.logs.flatMap(({ entry }) => entry?.replicas ?? []),
+      ),
+      hash,
+      contentType,
+    };
+    return { ...(await answerOf(row)), logId, ...(may('admin') && { settings }) };
   }
   const known = await withCatalog(() => findLog(name));
-  const [entry, state] = await Promise.all([descriptionOf(name, known, request), stateOf(name, request)]);
-  const cursors = await cursorsOf([entry.log], request);
-  const groups = cursors.map((cursor) => {
-    const lag = lagOf(cursor, state);
-    return { name: cursor.group, ...(lag !== undefined && { lag }) };
-  });
-  const isAdmin = context.mayUse(name, ['admin']);
-  const risk = known && riskIn(known, request);
-  return { name, ...state, ...risk, groups, ...(isAdmin && { settings: settingsOf(entry) }) };
+  const described = descriptionOf(name, known, request);
+  const row = { logs: [{ name, entry: known ?? (await described) }] };
+  const [{ log, replicas }, answer] = await Promise.all([described, answerOf(row)]);
+  const partitionOf = partitionedNameOf(log);
+  return {
+    ...answer,
+    ...(name !== defaultLog && { logId: log.id }),
+    ...(partitionOf !== undefined && { partitionOf }),
+    ...(may('admin') && { settings: { ...settingsOf(log, replicas), contentType: contentTypeOf(log) } }),
+  };
 }
 
 /** Without a leader of the catalog, this node's copy says enough to read the log. */
@@ -72,46 +137,19 @@ async function descriptionOf(
   }
 }
 
-function riskIn(entry: CatalogEntry, { riskOf }: ConsoleRequest): Pick<ShownLog, 'risk'> {
-  const risk = riskOf(entry);
-  return risk === undefined ? {} : { risk };
-}
-
-/** Offsets and size of a log; nothing if no node with the log answers. */
-async function stateOf(log: string, { broker, context }: ConsoleRequest): Promise<Omit<ShownLog, 'name'>> {
-  try {
-    const info = await untilAborted(broker.session(context).logs.info({ log }), context.signal);
-    const { startOffset: start, endOffset: end, bytes, lastAppendTimeMs: lastAppendMs } = info;
-    return { start, end, bytes, ...(lastAppendMs !== undefined && { lastAppendMs }) };
-  } catch {
-    return {};
-  }
-}
-
-/** The cursors of groups that the visitor may use. None if this node has no copy of the store. */
-async function cursorsOf(
-  logs: readonly { readonly id: string }[],
-  { context, cursorsIn }: ConsoleRequest,
-): Promise<readonly GroupCursor[]> {
-  const cursors = await cursorsIn(new Set(logs.map(({ id }) => id))).catch(() => []);
-  return cursors.filter(({ group }) => context.mayUse(group, ['join', 'admin']));
-}
-
-function lagOf({ cursor }: GroupCursor, { start, end }: Omit<ShownLog, 'name'>): number | undefined {
-  return start === undefined || end === undefined ? undefined : Math.max(end - Math.max(cursor, start), 0);
-}
-
-function settingsOf({ log, replicas }: CatalogEntry): ShownSettings {
+function settingsOf(
+  log: Pick<CatalogLog, 'id' | 'name' | 'settings' | 'stream'>,
+  replicas: CatalogEntry['replicas'],
+): Omit<ShownSettings, 'contentType'> {
   const { maxAgeMs, maxBytes } = log.settings.retention;
   const ttlSeconds = log.stream?.ttlSeconds;
   return {
     logId: log.id,
     isFixed: log.name === 'default',
     replicas: log.settings.replicas,
-    nodes: replicas.filter(({ state }) => state !== 'left').map(({ node }) => node),
+    nodes: [...new Set(replicas.filter(({ state }) => state !== 'left').map(({ node }) => node))].sort(),
     ...(maxAgeMs !== undefined && { retention: exactText(maxAgeMs, timeUnits) }),
     ...(maxBytes !== undefined && { maxBytes: exactText(maxBytes, byteUnits) }),
-    contentType: contentTypeOf(log),
     ...(ttlSeconds !== undefined && { ttl: exactText(ttlSeconds * 1000, timeUnits) }),
   };
 }

@@ -44,6 +44,9 @@ export async function nodesOf(request: ConsoleRequest): Promise<NodesAnswer> {
       role: roles[role] ?? 'not a member',
       health: healthName(health),
       ...(own && { isDiskFull: own.isDiskFull }),
+      ...(own?.diskFreeBytes !== undefined && {
+        disk: { usedBytes: Number(own.diskUsedBytes), freeBytes: Number(own.diskFreeBytes) },
+      }),
     };
   });
   const url = timelineUrl(host, timeline);

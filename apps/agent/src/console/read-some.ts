@@ -13,6 +13,8 @@ export interface SomeRecords {
   readonly next: number;
   /** Offset of the next record that is appended. */
   readonly end: number;
+  /** Size of the batches that were read. */
+  readonly bytes: number;
   /** Id of the log, for the request that continues. Absent for `default`. */
   readonly logId?: string;
 }
@@ -26,13 +28,14 @@ export async function readSome(
 ): Promise<SomeRecords> {
   const records: RecordView[] = [];
   let [next, end, bytes] = [0, 0, 0];
+  if (typeof options.from === 'object' && 'offset' in options.from) next = options.from.offset;
   let logId: string | undefined;
   // The limit is for the decompressed size.
   for await (const slice of session.read(call, { ...options, maxBytes: bytesMax, decompresses: true })) {
     logId ??= slice.logId;
     // A batch may begin before the requested offset.
     for (const record of recordsFrom(slice.bytes, next)) {
-      if (records.length < recordsMax) records.push(record);
+      if (records.push(record) === recordsMax) break;
     }
     bytes += slice.bytes.length;
     const isFull = records.length === recordsMax;
@@ -40,5 +43,5 @@ export async function readSome(
     end = slice.endOffset;
     if (isFull || bytes >= bytesMax) break;
   }
-  return { records, next, end, ...(logId !== undefined && { logId }) };
+  return { records, next, end, bytes, ...(logId !== undefined && { logId }) };
 }

@@ -1,59 +1,56 @@
-import { type Buffer, isUtf8 } from 'node:buffer';
-import { ApiError, requireLogName } from '@commitlog/api';
-import type { RecordsAnswer, ShownBytes, ShownRecord } from '@commitlog/console';
-import type { RecordView } from '@commitlog/record';
-import type { ReadFrom } from '@commitlog/replicated-log';
+import type { RecordsAnswer, ShownRecord } from '@commitlog/console';
+import { eachPartition, namedLog } from './named-log.js';
+import { invalid, placesOf, wholeNumber } from './parameters.js';
 import { readSome } from './read-some.js';
-import { type ConsoleRequest, requirePermission } from './request.js';
+import { inTimeOrder, shownRecord } from './record-forms.js';
+import type { ConsoleRequest } from './request.js';
 
 /** Maximum number of records in a response, and their size unless a single batch is larger. */
 const limits = { recordsMax: 200, bytesMax: 256 * 1024 };
-const shownBytesMax = 64 * 1024;
+/** All partitions together read at most as much as this number of logs. */
+const sharesMax = 16;
 
-/** Some records of a log. @throws ApiError `PERMISSION_DENIED`, `INVALID_REQUEST` */
+/**
+ * Some records of a log, from `offset` or `timeMs` on, or the `last` ones. Together with `offset`,
+ * `last` leaves out the records before it.
+ *
+ * @throws ApiError `PERMISSION_DENIED`, `INVALID_REQUEST`
+ */
 export async function recordsOf(request: ConsoleRequest): Promise<RecordsAnswer> {
   const { parameters, context, broker } = request;
-  const log = requireLogName(parameters.log ?? '');
-  requirePermission(request, 'consume', log);
-  const call = { log, logId: parameters['log-id'] };
-  const { records, ...place } = await readSome(broker.session(context), call, { from: fromOf(parameters) }, limits);
-  return { records: records.map(shownRecord), ...place };
+  const log = await namedLog(request, 'consume');
+  const { partitioned } = log;
+  const count = partitioned?.count ?? 1;
+  const places = placesOf(parameters, count);
+  const last = parameters.last === undefined ? undefined : wholeNumber(parameters, 'last');
+  if (places === undefined && last === undefined) throw invalid('offset', 'expected offset, last or timeMs');
+  const shareOf = (whole: number): number => Math.ceil(whole * Math.min(sharesMax / count, 1));
+  const share = { recordsMax: shareOf(limits.recordsMax), bytesMax: shareOf(limits.bytesMax) };
+  const parts = await eachPartition(log, request, async (call, partition): Promise<RecordsAnswer> => {
+    const place = places?.[partition];
+    const from = last === undefined ? place! : { last: shareOf(last) };
+    const first = typeof place === 'object' && 'offset' in place ? place.offset : 0;
+    const { records, next, bytes: _, ...rest } = await readSome(broker.session(context), call, { from }, share);
+    const shown = records
+      .filter(({ offset }) => offset >= first)
+      .map((record) => ({ ...(partitioned && { partition }), ...shownRecord(record, share.bytesMax) }));
+    return { records: shown, next: Math.max(next, first), ...rest };
+  });
+  return partitioned === undefined ? parts[0]! : { ...merged(parts, last), logId: partitioned.id };
 }
 
-/** @throws ApiError `INVALID_REQUEST` */
-function fromOf({ offset, last, timeMs }: ConsoleRequest['parameters']): ReadFrom {
-  if (offset === 'start') return 'start';
-  const text = last ?? timeMs ?? offset ?? '';
-  if (!/^\d{1,15}$/.test(text)) {
-    throw new ApiError('INVALID_REQUEST', 'expected offset, last or timeMs with a whole number');
-  }
-  if (last !== undefined) return { last: Number(text) };
-  return timeMs === undefined ? { offset: Number(text) } : { time: Number(text) };
-}
-
-function shownRecord({ offset, appendTime, key, value, headers }: RecordView): ShownRecord {
-  return {
-    offset,
-    timeMs: appendTime,
-    value: shownBytes(value),
-    ...(key !== undefined && { key: shownBytes(key) }),
-    headers: headers.map((header) => ({
-      name: header.key,
-      ...(header.value !== undefined && { value: shownBytes(header.value) }),
-    })),
-  };
-}
-
-function shownBytes(all: Buffer): ShownBytes {
-  const isCut = all.length > shownBytesMax;
-  // The last character of the part may be incomplete.
-  const part = all.subarray(0, shownBytesMax);
-  const size = { bytes: all.length, isCut };
-  const isText = isUtf8(all) && !part.some(isBinary);
-  return isText ? { text: part.toString(), ...size } : { hex: part.toString('hex'), ...size };
-}
-
-/** A control character that text does not have (WHATWG MIME Sniffing, "binary data byte"). */
-function isBinary(byte: number): boolean {
-  return byte < 0x20 && !'\t\n\f\r\u001b'.includes(String.fromCharCode(byte));
+/** The oldest records of all partitions, or the `last` ones. */
+function merged(parts: readonly RecordsAnswer[], last: number | undefined): RecordsAnswer {
+  const all = inTimeOrder(parts.flatMap(({ records }) => records));
+  const offsets = parts.map(({ next }) => next);
+  let records: readonly ShownRecord[];
+  if (last === undefined) {
+    // What a partition has after its part may be older than the further records of the others.
+    const borders = new Set(parts.filter(({ next, end }) => next < end).map((part) => part.records.at(-1)));
+    const ordered = all.findIndex((record) => borders.has(record)) + 1 || all.length;
+    records = all.splice(0, Math.min(ordered, limits.recordsMax));
+    for (const { partition, offset } of all.reverse()) offsets[partition!] = offset;
+  } else records = all.slice(Math.max(all.length - last, 0));
+  const sum = (numbers: readonly number[]): number => numbers.reduce((total, each) => total + each, 0);
+  return { records, offsets, next: sum(offsets), end: sum(parts.map(({ end }) => end)) };
 }

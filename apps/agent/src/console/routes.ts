@@ -1,16 +1,27 @@
 import { setMaxListeners } from 'node:events';
 import { ApiError, type CallContext } from '@commitlog/api';
 import { consolePage } from '@commitlog/console';
-import { type GatewayComponents, StreamError } from '@commitlog/http';
+import {
+  type Body,
+  BodyMemory,
+  type GatewayComponents,
+  readBody,
+  type StreamAction,
+  StreamError,
+} from '@commitlog/http';
+import { TaskLimit } from '@commitlog/runtime';
 import type { HttpAccess } from '../http/access.js';
 import { actions } from './actions.js';
 import { groupOf, groupsOf } from './groups.js';
 import { logOf, logsOf } from './logs.js';
 import { nodesOf } from './nodes.js';
+import { parametersIn } from './parameters.js';
 import { recordsOf } from './records.js';
 import type { Answer, ConsoleRequest } from './request.js';
+import { downloadOf, searchOf } from './search.js';
 
-export interface ConsoleComponents extends Omit<ConsoleRequest, 'parameters' | 'visitor' | 'context' | 'host'> {
+export interface ConsoleComponents
+  extends Omit<ConsoleRequest, 'parameters' | 'visitor' | 'context' | 'host' | 'searches'> {
   readonly access: Pick<HttpAccess, 'authorize'>;
   /** Whether this node knows a leader of the cluster. */
   readonly hasLeader: () => boolean;
@@ -20,6 +31,8 @@ const queries: Readonly<Record<string, Answer>> = {
   logs: logsOf,
   log: logOf,
   records: recordsOf,
+  search: searchOf,
+  download: downloadOf,
   groups: groupsOf,
   group: groupOf,
   nodes: nodesOf,
@@ -28,6 +41,9 @@ const queries: Readonly<Record<string, Answer>> = {
 const deadlineMs = 10_000;
 /** Without a leader, a query soon answers with what this node knows. */
 const leaderlessDeadlineMs = 2000;
+const bodyBytesMax = 1024 * 1024;
+/** Number of searches and downloads that a node works on at the same time. */
+const searchesMax = 4;
 
 /** Serves the console at `/console`, the data that it shows, and its actions. */
 export function consoleRoutes({
@@ -36,6 +52,8 @@ export function consoleRoutes({
   ...components
 }: ConsoleComponents): NonNullable<GatewayComponents['routes']> {
   const { clock } = components;
+  const searches = new TaskLimit(searchesMax);
+  const bodyLimits = { bytesMax: bodyBytesMax, memory: new BodyMemory(8 * bodyBytesMax), clock };
   return (server) => {
     for (const url of ['/', '/console/']) server.get(url, (_request, reply) => reply.redirect('/console'));
     server.get('/console', (_request, reply) => {
@@ -43,6 +61,8 @@ export function consoleRoutes({
       return reply.headers(headers).type('text/html; charset=utf-8').send(html);
     });
     const serve = (method: 'GET' | 'POST', what: string, answer: Answer): void => {
+      // A search has a budget of its own.
+      const isQuick = what in queries && answer !== searchOf && answer !== downloadOf;
       server.route({
         method,
         url: `/console/${what}`,
@@ -57,29 +77,36 @@ export function consoleRoutes({
           const ended = new AbortController();
           // The list of logs adds a listener for each log on its page.
           setMaxListeners(0, ended.signal);
-          const timeoutMs = method === 'GET' && !hasLeader() ? leaderlessDeadlineMs : deadlineMs;
+          const timeoutMs = isQuick && !hasLeader() ? leaderlessDeadlineMs : deadlineMs;
           const timer = clock.after(timeoutMs, () =>
             ended.abort(new ApiError('DEADLINE_EXCEEDED', 'no answer in time')),
           );
           reply.raw.once('close', () => ended.abort(new ApiError('CANCELLED', 'the visitor has left')));
+          let body: Body | undefined;
           try {
+            if (method === 'POST' && headers['content-type'] === 'application/json')
+              body = await readBody(request.raw, bodyLimits);
             const context: CallContext = {
               method: `HTTP ${what}`,
               principal: { kind: 'client', subject: visitor.subject },
               peer: remoteAddress,
               deadlineMs: clock.wallMs() + timeoutMs,
               signal: ended.signal,
-              mayUse: visitor.mayUse,
+              mayUse: (log, wanted, isRequired) =>
+                isRequired && wanted
+                  ? wanted.some((action) => visitor.may(action as StreamAction, log))
+                  : visitor.mayUse(log, wanted),
               timesForwarded: 0,
             };
-            const sent = Object.entries(request.query as object);
+            const sent = Object.entries({ ...(request.query as object), ...(body && parametersIn(`${body.bytes}`)) });
             // A repeated parameter is a list.
             const parameters = Object.fromEntries(sent.map(([name, value]) => [name, String(value)]));
             const host = String(headers.host ?? headers[':authority']);
-            return await answer({ ...components, parameters, visitor, context, host });
+            return await answer({ ...components, parameters, visitor, context, host, searches });
           } catch (error) {
             throw error instanceof ApiError ? refusalOf(error) : error;
           } finally {
+            body?.release();
             timer.cancel();
             visitor.done();
           }
@@ -87,7 +114,8 @@ export function consoleRoutes({
       });
     };
     for (const [what, answer] of Object.entries(queries)) serve('GET', what, answer);
-    for (const [what, answer] of Object.entries(actions)) serve('POST', what, answer);
+    // The offsets of many partitions do not fit into a URL.
+    for (const [what, answer] of Object.entries({ ...queries, ...actions })) serve('POST', what, answer);
   };
 }
 

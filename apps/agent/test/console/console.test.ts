@@ -2,12 +2,13 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
-import { ApiError } from '@commitlog/api';
+import { ApiError, partitionOf } from '@commitlog/api';
+import type { Caller } from '@commitlog/broker';
 import type { CatalogEntry } from '@commitlog/catalog';
-import type { LogAnswer, RecordsAnswer } from '@commitlog/console';
+import type { LogAnswer, LogsAnswer, NodesAnswer, RecordsAnswer } from '@commitlog/console';
 import { SimulatedClock } from '@commitlog/simulation';
 import { expect, it, onTestFinished } from 'vitest';
-import { logOf } from '../../src/console/logs.js';
+import { logOf, logsOf } from '../../src/console/logs.js';
 import type { ConsoleRequest } from '../../src/console/request.js';
 import { type ConsoleComponents, consoleRoutes } from '../../src/console/routes.js';
 import { createAgent } from '../../src/index.js';
@@ -28,7 +29,9 @@ async function ask(components: object, url: string, query: object): Promise<unkn
   return await handlers.get(url)!({ headers: {}, ip: '', query }, { header: () => {}, raw: { once: () => {} } });
 }
 
-it('the console shows and changes the logs of a running server', async () => {
+const noPartitions = { find: async () => undefined };
+
+async function startAgent() {
   const dir = await mkdtemp(join(tmpdir(), 'commitlog-console-'));
   const settings = {
     ...{ 'node-id': 'n1', 'data-dir': dir, bootstrap: true, insecure: true, 'target-voters': 1 },
@@ -41,12 +44,24 @@ it('the console shows and changes the logs of a running server', async () => {
     await rm(dir, { recursive: true });
   });
   await agent.start();
+  const send = async (path: string, init: RequestInit = {}): Promise<unknown> => {
+    const response = await fetch(`${agent.httpUrl}/console/${path}`, init);
+    return response.ok ? await response.json() : `${response.status} ${await response.text()}`;
+  };
+  return {
+    agent,
+    get: send,
+    act: (action: string, init: RequestInit = {}) => send(action, { method: 'POST', ...init }),
+  };
+}
+
+it('the console shows and changes the logs of a running server', async () => {
+  const { agent, get, act } = await startAgent();
   const headers = { 'content-type': 'application/json' };
   const stream = `${agent.httpUrl}/streams/chat/42`;
   expect((await fetch(stream, { method: 'PUT', headers })).status).toBe(201);
   expect((await fetch(stream, { method: 'POST', headers, body: '[{"n":1},{"n":2}]' })).ok).toBe(true);
 
-  const get = async (path: string): Promise<unknown> => (await fetch(`${agent.httpUrl}/console/${path}`)).json();
   expect(await get('logs')).toMatchObject({ logs: [{ name: 'chat/42', start: 0, end: 2 }, { name: 'default' }] });
   const recently = expect.closeTo(Date.now(), -5);
   const second = { offset: 1, timeMs: recently, value: { text: '{"n":2}', bytes: 7, isCut: false }, headers: [] };
@@ -65,13 +80,10 @@ it('the console shows and changes the logs of a running server', async () => {
     });
   expect((await fetch(`http://${agent.adminAddress}/console`)).url).toBe(`${agent.httpUrl}/console`);
   expect((await fetch(`${agent.httpUrl}/console/`)).url).toBe(`${agent.httpUrl}/console`);
+  expect(((await get('nodes')) as NodesAnswer).nodes[0]!.disk!.usedBytes).toBeGreaterThan(0);
   expect(await get('groups')).toEqual({ groups: [], next: '' });
   expect((await fetch(`${agent.httpUrl}/console/records?log=chat/42&offset=x`)).status).toBe(400);
 
-  const act = async (action: string, init: RequestInit = {}): Promise<unknown> => {
-    const response = await fetch(`${agent.httpUrl}/console/${action}`, { method: 'POST', ...init });
-    return response.ok ? await response.json() : `${response.status} ${await response.text()}`;
-  };
   expect(await act('create-log?log=orders&replicas=1&retention=30d&max-bytes=1GiB')).toEqual({});
   expect(await act('change-log?log=orders&max-bytes=unlimited')).toEqual({});
   const shown = {
@@ -88,6 +100,7 @@ it('the console shows and changes the logs of a running server', async () => {
     end: 0,
     bytes: 0,
     groups: [],
+    ...{ logId: expect.any(String), mayAppend: true, mayRead: true },
     settings: shown,
   });
   // Neither of two concurrent changes brings back the other limit.
@@ -131,6 +144,65 @@ it('the console shows and changes the logs of a running server', async () => {
   ]);
 });
 
+it('the name of a partitioned log works in each query and action', async () => {
+  const { get, act } = await startAgent();
+  const json = (body: unknown) => ({ headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) });
+  const create = 'create-log?log=orders&partitions=60&hash=murmur2&content-type=application/json';
+  await expect.poll(() => act(create), { timeout: 60_000 }).toEqual({});
+  expect(await act('create-log?log=other&partitions=2&ttl=1h')).toMatch('400 ttl:');
+  const partition = partitionOf('ada', { count: 60, hash: 'murmur2' });
+  const record = { key: 'ada', value: '"Tea"' };
+  expect(await act('append-log?log=orders', json(record))).toEqual({ log: `orders/${partition}`, offset: 0 });
+  expect(await act('append-log?log=orders', json({ value: '1' }))).toMatch('400 key: expected a key');
+  expect(await act('append-log?log=orders', json({ ...record, value: 'tea' }))).toMatch(/^400 .*takes only JSON/);
+  expect(await act('append-log?log=orders', json({ value: 1 }))).toMatch('400 body: expected');
+  expect(await act('append-log?log=orders&log-id=old', json(record))).toMatch('it was created again');
+  for (const query of ['records?last=5', 'records?timeMs=1', 'search?text=tea']) {
+    expect(await get(`${query}&log=orders`)).toMatchObject({ records: [{ partition, key: { text: 'ada' } }] });
+  }
+  expect(await get('download?log=orders&offset=start')).toMatchObject({ records: [{ partition, ...record }] });
+  expect(await get('records?log=orders&offset=0')).toMatch('an offset for each of the 60 partitions');
+
+  await act('reset-group?group=billing&log=orders&to=start');
+  const row = { name: 'orders', end: 1, lag: 1, partitions: Array(60).fill({ start: 0 }) };
+  expect(await get('logs')).toMatchObject({ logs: [{ name: 'default' }, row], next: '' });
+  expect(await get('logs?after=orders/0')).toMatchObject({ logs: [] });
+  expect(await get('logs?contains=orders/59')).toMatchObject({ logs: [{ name: 'orders/59' }] });
+  expect(await get('group?group=billing')).toMatchObject({ logs: Array(60).fill({ partitionOf: 'orders' }), next: '' });
+  expect(await act('delete-group?group=billing')).toEqual({});
+  expect(await get('groups')).toMatchObject({ groups: [] });
+
+  expect(await act('change-log?log=orders&retention=7d')).toEqual({});
+  expect(await get('log?log=orders')).toMatchObject({ settings: { retention: '7d', hash: 'murmur2' } });
+  expect(await get('log?log=orders/59')).toMatchObject({ partitionOf: 'orders', settings: { retention: '7d' } });
+  await act('delete-log?log=orders/0');
+  const { logs } = (await get('logs?contains=orders')) as LogsAnswer;
+  expect(logs[0]!.partitions![0]).toEqual({ name: 'orders/0', isMissing: true });
+  expect(await get('search?log=orders&text=tea')).toMatch('the partition "orders/0" is missing');
+  await act('delete-log?log=orders');
+  expect(await get('logs')).toMatchObject({ logs: [{ name: 'default' }] });
+});
+
+it('lists dead letters with their source, as far as the visitor may use both', async () => {
+  const dead = { ...entry, log: { ...entry.log, id: 'b', name: 'chat.dead', deadLettersOf: 'a' } };
+  const listFor = async (...usable: string[]) => {
+    const request = {
+      ...{ parameters: {}, context: { mayUse: (name: string) => usable.includes(name) } },
+      ...{ searchNames: async () => usable, cursorsIn: async () => [], riskOf: () => undefined },
+      findLog: async (name: string) => (name === 'chat' ? entry : dead),
+      findDeadLetters: async (id: string) => (id === 'a' ? [dead.log] : []),
+      broker: { session: () => ({ logs: { info: async () => ({ startOffset: 1, endOffset: 3 }) } }) },
+    };
+    return (await logsOf(request as unknown as ConsoleRequest)).logs.map(({ name, deadLetters }) => [
+      name,
+      deadLetters,
+    ]);
+  };
+  expect(await listFor('chat', 'chat.dead')).toEqual([['chat', [{ log: 'chat.dead', count: 2 }]]]);
+  expect(await listFor('chat')).toEqual([['chat', undefined]]);
+  expect(await listFor('chat.dead')).toEqual([['chat.dead', undefined]]);
+});
+
 it('a token for one log shows and changes nothing else, although its creator may', async () => {
   const answerTo = async (url: string, query: object, mayUse: (name: string) => boolean): Promise<unknown> => {
     const visitor = { subject: 'root', mayUse, may: (_action: string, name: string) => mayUse(name), done: () => {} };
@@ -142,6 +214,8 @@ it('a token for one log shows and changes nothing else, although its creator may
     const components = {
       access: { authorize: () => visitor },
       services: { groupsService },
+      // A denial must not tell that the log is partitioned.
+      broker: { session: () => ({ logs: { partitioned: { find: async () => ({ name: 'orders', count: 2 }) } } }) },
       hasLeader: () => true,
       clock: { after: () => ({ cancel: () => {} }), wallMs: () => 0 },
     };
@@ -154,14 +228,52 @@ it('a token for one log shows and changes nothing else, although its creator may
   for (const action of ['create-log', 'change-log', 'trim-log', 'delete-log']) {
     await expect(answerTo(`/console/${action}`, { log: 'orders', before: 1 }, isChat)).rejects.toMatchObject(refused);
   }
-  for (const action of ['reset-group', 'replay-group']) {
+  for (const [what, action] of Object.entries({ search: 'consume', download: 'consume', 'append-log': 'produce' })) {
+    const message = `root has no permission to ${action} "orders"`;
+    await expect(answerTo(`/console/${what}`, { log: 'orders' }, isChat)).rejects.toMatchObject({ message });
+  }
+  await expect(answerTo('/console/create-log', { log: 'chat', partitions: 2 }, isChat)).rejects.toThrow('"chat/*"');
+  for (const action of ['delete-group', 'reset-group', 'replay-group']) {
     const request = answerTo(`/console/${action}`, { group: 'orders' }, isChat);
     await expect(request).rejects.toMatchObject(refused);
   }
 });
 
+it('lets the broker check all partitions of a log, and audits its denial', async () => {
+  const audited: string[] = [];
+  const mayUse = (name: string): boolean => name === 'orders/0';
+  const may = (action: string, name: string): boolean => {
+    if (!mayUse(name)) audited.push(`${action} ${name}`);
+    return mayUse(name);
+  };
+  const sessionOf = (caller: Caller) => {
+    const require = (action: string): void => {
+      if (!caller.mayUse('orders/1', [action], true)) throw new ApiError('PERMISSION_DENIED', 'needs "orders/*"');
+    };
+    return { logs: { partitioned: { require, find: async () => ({ name: 'orders', count: 2 }) } } };
+  };
+  const components = {
+    access: { authorize: () => ({ subject: 'shop', may, mayUse, done: () => {} }) },
+    broker: { session: sessionOf },
+    ...{ hasLeader: () => true, clock: new SimulatedClock() },
+  };
+  const needed = {
+    records: 'consume',
+    search: 'consume',
+    download: 'consume',
+    'append-log': 'produce',
+    'change-log': 'admin',
+    'delete-log': 'admin',
+  };
+  for (const [what, action] of Object.entries(needed)) {
+    await expect(ask(components, `/console/${what}`, { log: 'orders' })).rejects.toThrow('"orders/*"');
+    expect(audited.splice(0)).toEqual([`${action} orders/1`]);
+  }
+});
+
 it('shows a log without a quorum, as the node knows it', async () => {
   const logs = {
+    partitioned: noPartitions,
     describe: () => Promise.reject(new ApiError('NO_LEADER', 'the catalog has no leader')),
     info: async () => ({ startOffset: 0, endOffset: 2, bytes: 10 }),
   };
@@ -169,6 +281,7 @@ it('shows a log without a quorum, as the node knows it', async () => {
     parameters: { log: 'chat' },
     context: { mayUse: () => true },
     findLog: async () => entry,
+    findDeadLetters: async () => [],
     riskOf: () => 'stopped',
     cursorsIn: async () => [],
     broker: { session: () => ({ logs }) },
@@ -184,9 +297,9 @@ it('answers after 2 s without a leader, with what the node knows', async () => {
   const never = () => new Promise<never>(() => {});
   const components = {
     access: { authorize: () => ({ subject: 'root', mayUse: () => true, done: () => {} }) },
-    broker: { session: () => ({ logs: { describe: never, info: never } }) },
+    broker: { session: () => ({ logs: { describe: never, info: never, partitioned: noPartitions } }) },
     ...{ findLog: async () => entry, searchNames: async () => ['chat'], cursorsIn: async () => [] },
-    ...{ riskOf: () => 'stopped', hasLeader: () => false, clock },
+    ...{ riskOf: () => 'stopped', findDeadLetters: async () => [], hasLeader: () => false, clock },
   };
   const answers = Promise.all(['logs', 'log'].map((what) => ask(components, `/console/${what}`, { log: 'chat' })));
   await setImmediate();

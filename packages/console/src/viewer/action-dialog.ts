@@ -1,6 +1,6 @@
-import { button, element } from '@commitlog/web-page/dom';
 import { type Action, commandOf, parametersOf } from './action.js';
 import { commandLine } from './command.js';
+import { button, element, fill } from './dom.js';
 import type { Field } from './fields.js';
 import type { Server } from './server.js';
 
@@ -40,7 +40,7 @@ class ActionDialog {
       { submit: submitted, input: () => this.#changed() },
       element('h2', { id: 'action-title' }, title),
       ...asked.map(rowOf),
-      element('p', {}, 'The same on the command line:'),
+      element('p', { class: 'hint' }, 'The same on the command line:'),
       this.#command,
       this.#message,
       element('div', { class: 'bar' }, this.#cancel, this.#submit),
@@ -95,8 +95,9 @@ class ActionDialog {
 
   #say(text: string, isProblem = false): void {
     const { label } = this.#action;
-    this.#message.textContent = text;
+    fill(this.#message, text);
     this.#message.classList.toggle('problem', isProblem);
+    this.#submit.classList.toggle('danger', this.#isWarned);
     // With an ellipsis, the button asks first.
     this.#submit.textContent = this.#pendingWarning() === undefined ? label : `${label}…`;
   }

@@ -13,17 +13,19 @@ export interface ActionCall {
 }
 
 /**
- * Something that the visitor can change. It has the name, the subject and the options of the
+ * Something that the visitor can do. Most have the name, the subject and the options of the
  * command that does the same: `trim-log` is `commitlog log trim`.
  */
 export interface Action {
-  readonly name: keyof ActionResults;
+  readonly name: keyof ActionResults | 'download-log';
   readonly title: string;
   /** Name of the log or group. */
   readonly subject: string | Field;
   readonly fields?: readonly Field[];
   /** Text of the button. */
   readonly label: string;
+  /** The command that does the same, if it has another form. */
+  readonly command?: (parameters: Parameters) => string;
   /** Says what will be lost. The visitor has to agree. */
   readonly warning?: (call: ActionCall) => Promise<string>;
   /** Whether these values need the warning. Default: all values do. */
@@ -43,6 +45,7 @@ export function parametersOf({ name, subject, fields = [] }: Action): Parameters
 
 /** The command that does the same as an action. */
 export function commandOf(action: Action): string {
+  if (action.command !== undefined) return action.command(parametersOf(action));
   const [verb, kind] = action.name.split('-') as [string, string];
   const { [kind]: subject = '', ...options } = parametersOf(action);
   const flags = Object.entries(options).flatMap(([option, value]) => [`--${option}`, value]);

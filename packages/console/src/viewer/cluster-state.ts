@@ -1,4 +1,4 @@
-import { element } from '@commitlog/web-page/dom';
+import { element } from './dom.js';
 import { AccessError, type Server } from './server.js';
 import { pause } from './view.js';
 

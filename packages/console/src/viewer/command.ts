@@ -1,12 +1,9 @@
-import { button, element } from '@commitlog/web-page/dom';
+import { button, element } from './dom.js';
+import { shellWord } from './invisible.js';
 
 /** A command as a person types it in a shell. */
 export function commandText(...words: readonly string[]): string {
-  return ['commitlog', ...words.map(quoted)].join(' ');
-}
-
-function quoted(word: string): string {
-  return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
+  return ['commitlog', ...words.map(shellWord)].join(' ');
 }
 
 /** A command with a button that copies it. */

@@ -1,5 +1,6 @@
-import { element } from '@commitlog/web-page/dom';
+import { element } from './dom.js';
 import type { Parameters } from './server.js';
+import { zoneName } from './shown.js';
 
 /** A value of an action that the visitor chooses. */
 export interface Field {
@@ -21,6 +22,12 @@ export function requiredField(option: string, label: string, attributes: Attribu
   return { option, label, controls: [input], value: () => input.value.trim() };
 }
 
+/** A field whose text counts as it is typed, with its spaces. */
+export function textField(option: string, label: string, attributes: Attributes = {}): Field {
+  const input = element('input', { ...plain, ...attributes });
+  return { option, label, controls: [input], value: () => input.value };
+}
+
 /** A field for a limit. Empty means that there is none. Only a change counts. */
 export function limitField(option: string, label: string, { before = '', none = 'unlimited' } = {}): Field {
   const input = element('input', { ...plain, value: before, placeholder: none });
@@ -39,4 +46,29 @@ export function choiceField(option: string, label: string, choices: Parameters, 
   );
   const select = element('select', {}, ...options);
   return { option, label, controls: [select], value: () => (select.value === before ? '' : select.value) };
+}
+
+const places = { start: 'Start of the log', end: 'End of the log', offset: 'Offset', time: `Time (${zoneName})` };
+
+/** A place in a log: an end, an offset or a time. */
+export function placeField(option: string, label: string, kinds: readonly (keyof typeof places)[]): Field {
+  const offset = element('input', { type: 'number', min: 0, 'aria-label': 'Offset', hidden: true });
+  const time = element('input', { type: 'datetime-local', step: 1, 'aria-label': 'Time', hidden: true });
+  const kind = element(
+    'select',
+    {
+      change: () => {
+        offset.hidden = kind.value !== 'offset';
+        time.hidden = kind.value !== 'time';
+      },
+    },
+    ...kinds.map((choice) => element('option', { value: choice }, places[choice])),
+  );
+  const value = (): string => {
+    if (kind.value === 'offset') return offset.value || '0';
+    // The command line may run in another time zone.
+    if (kind.value === 'time') return time.value === '' ? 'start' : new Date(time.value).toISOString();
+    return kind.value;
+  };
+  return { option, label, controls: [kind, offset, time], value };
 }

@@ -1,7 +1,8 @@
-import { element } from '@commitlog/web-page/dom';
 import type { ActionResults } from '../answers.js';
 import type { Action } from './action.js';
-import type { Field } from './fields.js';
+import { addressOf } from './address.js';
+import { element } from './dom.js';
+import { placeField } from './fields.js';
 import { countText } from './shown.js';
 
 /** Number of logs that a text names. */
@@ -13,7 +14,10 @@ export function resetGroup(group: string): Action {
     name: 'reset-group',
     title: `Let ${group} continue at another place`,
     subject: group,
-    fields: [placeField(), { option: 'log', label: 'Log', controls: [log], value: () => log.value.trim() }],
+    fields: [
+      placeField('to', 'Continue at', ['start', 'end', 'offset', 'time']),
+      { option: 'log', label: 'Log', controls: [log], value: () => log.value.trim() },
+    ],
     label: 'Move',
     warning: async ({ parameters, server, signal }) => {
       const { logs } = await server.act('reset-group', { ...parameters, 'dry-run': 'true' }, signal);
@@ -28,6 +32,26 @@ export function resetGroup(group: string): Action {
       const { logs } = await server.act('reset-group', parameters, signal);
       return `Moved ${group} in ${logs.length === 1 ? '1 log' : `${countText(logs.length)} logs`}.`;
     },
+  };
+}
+
+export function deleteGroup(group: string): Action {
+  return {
+    name: 'delete-group',
+    title: `Delete ${group}`,
+    subject: group,
+    label: 'Delete',
+    warning: async ({ server, signal }) => {
+      const { logs, members, next } = await server.get('group', { group }, signal);
+      if (members.length > 0) throw new Error(`The group has ${countText(members.length, 'member')}: stop all first.`);
+      const where = `${next === '' ? '' : 'more than '}${countText(logs.length, 'log')}`;
+      return `The group's cursors in ${where} will be deleted for good. The records stay, and a new group with this name may process them again.`;
+    },
+    run: async ({ parameters, server, signal }) => {
+      await server.act('delete-group', parameters, signal);
+      return `Deleted the group ${group}.`;
+    },
+    goTo: () => addressOf(['groups']),
   };
 }
 
@@ -78,30 +102,4 @@ function waitingText(count: number): string {
 
 function skippedText(count: number): string {
   return count === 0 ? '' : ` Skipped ${lettersText(count, 'trimmed dead')}, of this or other groups.`;
-}
-
-/** Where the group continues: an end, an offset or a time. */
-function placeField(): Field {
-  const offset = element('input', { type: 'number', min: 0, 'aria-label': 'Offset', hidden: true });
-  const time = element('input', { type: 'datetime-local', step: 1, 'aria-label': 'Time', hidden: true });
-  const kind = element(
-    'select',
-    {
-      change: () => {
-        offset.hidden = kind.value !== 'offset';
-        time.hidden = kind.value !== 'time';
-      },
-    },
-    element('option', { value: 'start' }, 'Start of the log'),
-    element('option', { value: 'end' }, 'End of the log'),
-    element('option', { value: 'offset' }, 'Offset'),
-    element('option', { value: 'time' }, 'Time'),
-  );
-  const value = (): string => {
-    if (kind.value === 'offset') return offset.value || '0';
-    // The command line may run in another time zone.
-    if (kind.value === 'time') return time.value === '' ? 'start' : new Date(time.value).toISOString();
-    return kind.value;
-  };
-  return { option: 'to', label: 'Continue at', controls: [kind, offset, time], value };
 }

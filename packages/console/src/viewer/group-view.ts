@@ -1,11 +1,13 @@
-import { element } from '@commitlog/web-page/dom';
 import type { ShownCursor } from '../answers.js';
 import { type ActionDialogComponents, actionButton } from './action-dialog.js';
 import { type Address, addressOf } from './address.js';
-import { replayGroup, resetGroup } from './group-actions.js';
+import { element } from './dom.js';
+import { deleteGroup, replayGroup, resetGroup } from './group-actions.js';
+import { logLink } from './log-rows.js';
 import { Pages } from './pages.js';
 import { countText } from './shown.js';
 import { type Row, Table } from './table.js';
+import { lagTrend } from './trends.js';
 import { Polling, type View } from './view.js';
 
 const everyMs = 2000;
@@ -20,10 +22,10 @@ export class GroupView implements View {
   readonly #actions: HTMLElement;
   readonly #obstacles = element('div', {});
   readonly #logs = new Table(
-    ['Log', 'Read by', 'Next offset', 'Lag', 'Pending dead letters'],
+    ['Log', 'Read by', { number: 'Next offset' }, { trend: 'Lag' }, { number: 'Pending dead letters' }],
     'The group has read no log yet.',
   );
-  readonly #members = new Table(['Host', 'Subject', 'Logs'], 'The group has no members at present.');
+  readonly #members = new Table(['Host', 'Subject', { number: 'Logs' }], 'The group has no members at present.');
 
   constructor(name: string, address: Address, components: ActionDialogComponents) {
     this.#name = name;
@@ -34,12 +36,12 @@ export class GroupView implements View {
       { class: 'bar', hidden: true },
       actionButton('Continue elsewhere', () => resetGroup(name), components),
       actionButton('Replay dead letters', () => replayGroup(name), components),
+      actionButton('Delete the group', () => deleteGroup(name), components),
     );
     this.root = element(
       'section',
       {},
-      element('h1', {}, name),
-      this.#actions,
+      element('div', { class: 'title' }, element('h1', {}, name), this.#actions),
       this.#obstacles,
       element('h2', {}, 'Logs'),
       this.#logs.root,
@@ -56,7 +58,7 @@ export class GroupView implements View {
       this.#pages.show(next);
       this.#actions.hidden = !isAdmin;
       this.#obstacles.replaceChildren(...obstacles.map((text) => element('p', { class: 'problem' }, text)));
-      this.#logs.show(logs.map(rowOf));
+      this.#logs.show(rowsOf(this.#name, logs));
       this.#members.show(
         members.map(({ host, subject, logs: count }, at) => ({
           key: `${at}`,
@@ -67,11 +69,31 @@ export class GroupView implements View {
   }
 }
 
-function rowOf({ log, host = '', cursor, lag, deadLetters }: ShownCursor): Row {
+/** The partitions of a log are one row. */
+function rowsOf(group: string, cursors: readonly ShownCursor[]): Row[] {
+  const names = new Set(cursors.map(({ log, partitionOf = log }) => partitionOf));
+  return Array.from(names, (name) => {
+    const parts = cursors.filter(({ log, partitionOf = log }) => partitionOf === name);
+    if (parts[0]!.partitionOf === undefined) return rowOf(group, parts[0]!);
+    parts.sort((one, other) => one.log.length - other.log.length || (one.log < other.log ? -1 : 1));
+    const hosts = [...new Set(parts.flatMap(({ host }) => host ?? []))];
+    const isKnown = parts.every(({ lag }) => lag !== undefined);
+    const letters = parts.reduce((sum, { deadLetters }) => sum + (deadLetters?.count ?? 0), 0);
+    const cells = [
+      logLink(name),
+      hosts.length > 2 ? countText(hosts.length, 'host') : hosts.join(', '),
+      '',
+      lagTrend(`group ${group} ${name}`, isKnown ? parts.reduce((sum, { lag = 0 }) => sum + lag, 0) : undefined),
+      letters === 0 ? '' : countText(letters),
+    ];
+    return { key: name, cells, partitions: parts.map((part) => rowOf(group, part)) };
+  });
+}
+
+function rowOf(group: string, { log, host = '', cursor, lag, deadLetters }: ShownCursor): Row {
   const dead =
     deadLetters === undefined
       ? ''
       : element('a', { href: addressOf(['log', deadLetters.log]) }, countText(deadLetters.count));
-  const link = element('a', { href: addressOf(['log', log]) }, log);
-  return { key: log, cells: [link, host, countText(cursor), lag === undefined ? '' : countText(lag), dead] };
+  return { key: log, cells: [logLink(log), host, countText(cursor), lagTrend(`group ${group} ${log}`, lag), dead] };
 }

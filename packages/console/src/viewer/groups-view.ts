@@ -1,10 +1,11 @@
-import { element } from '@commitlog/web-page/dom';
 import type { ShownGroup } from '../answers.js';
 import { type Address, addressOf } from './address.js';
+import { element } from './dom.js';
 import { Pages } from './pages.js';
 import type { Server } from './server.js';
 import { countText } from './shown.js';
 import { type Row, Table } from './table.js';
+import { lagTrend } from './trends.js';
 import { Polling, type View } from './view.js';
 
 const everyMs = 3000;
@@ -15,7 +16,10 @@ export class GroupsView implements View {
   readonly #server: Server;
   readonly #polling = new Polling(everyMs);
   readonly #pages: Pages;
-  readonly #table = new Table(['Group', 'Members', 'Logs', 'Lag'], 'There are no groups that you may use.');
+  readonly #table = new Table(
+    ['Group', { number: 'Members' }, { number: 'Logs' }, { trend: 'Lag' }],
+    'There are no groups that you may use.',
+  );
 
   constructor(address: Address, server: Server) {
     this.#server = server;
@@ -32,8 +36,9 @@ export class GroupsView implements View {
   }
 }
 
-function rowOf({ name, members, logs, lag }: ShownGroup): Row {
+function rowOf({ name, members, logs, lag, isLagPartial }: ShownGroup): Row {
   const link = element('a', { href: addressOf(['group', name]) }, name);
-  const cells = [link, countText(members), countText(logs), lag === undefined ? '' : countText(lag)];
+  const trend = element('span', {}, isLagPartial ? 'at least ' : '', lagTrend(`group ${name}`, lag));
+  const cells = [link, countText(members), countText(logs), trend];
   return { key: name, cells };
 }

@@ -1,9 +1,10 @@
-import { element } from '@commitlog/web-page/dom';
 import type { ShownSettings } from '../answers.js';
 import type { Action } from './action.js';
 import { addressOf } from './address.js';
-import { choiceField, limitField, requiredField } from './fields.js';
-import type { Parameters } from './server.js';
+import { commandText } from './command.js';
+import { element } from './dom.js';
+import { choiceField, limitField, requiredField, textField } from './fields.js';
+import { type Parameters, withLogId } from './server.js';
 import { countText, recordsText, sizeText } from './shown.js';
 
 const replicas = { 1: '1', 3: '3', 5: '5' };
@@ -18,6 +19,8 @@ export function createLog(prefix: string): Action {
     title: 'New log',
     subject: requiredField('log', 'Name', { value: prefix }),
     fields: [
+      textField('partitions', 'Partitions', { type: 'number', min: '1', max: '1024', placeholder: 'none' }),
+      choiceField('hash', 'Hash that chooses a partition', { '': 'CRC-32', murmur2: 'murmur2, as in Kafka' }),
       { option: 'content-type', label: 'Type of the values', controls: [type, list], value: () => type.value.trim() },
       choiceField('replicas', 'Nodes that store it', { '': 'default', ...replicas }),
       limitField('retention', 'Keep records for'),
@@ -26,7 +29,12 @@ export function createLog(prefix: string): Action {
     ],
     label: 'Create',
     run: async ({ parameters, server, signal }) => {
-      await server.act('create-log', parameters, signal);
+      const { areOrdinaryLogs } = await server.act('create-log', parameters, signal);
+      if (areOrdinaryLogs) {
+        const { log = '', partitions = '' } = parameters;
+        const adopt = commandText('log', 'adopt', log, '--partitions', partitions);
+        throw new Error(`The partitions ${log}/* exist, but as ordinary logs. To make them one log, run: ${adopt}`);
+      }
       return `Created the log ${parameters.log}.`;
     },
     goTo: ({ log = '' }) => addressOf(['log', log]),
@@ -37,26 +45,25 @@ export function changeLog(log: string, settings: ShownSettings): Action {
   const before = (text: string | undefined) => (text === undefined ? {} : { before: text });
   return {
     name: 'change-log',
-    title: `Change ${log}`,
+    title: settings.hash === undefined ? `Change ${log}` : `Change all partitions of ${log}`,
     subject: log,
     fields: [
       choiceField('replicas', 'Nodes that store it', replicas, String(settings.replicas)),
       limitField('retention', 'Keep records for', before(settings.retention)),
-      limitField('max-bytes', 'Maximum size on a node', before(settings.maxBytes)),
+      limitField(
+        'max-bytes',
+        settings.hash === undefined ? 'Maximum size on a node' : 'Maximum size of a partition',
+        before(settings.maxBytes),
+      ),
     ],
     label: 'Change',
     needsWarning: (parameters) => lossesOf(parameters).length > 0,
     warning: async ({ parameters }) => lossesOf(parameters).join(' '),
     run: async ({ parameters, server, signal }) => {
-      await server.act('change-log', withLogId(parameters, settings), signal);
+      await server.act('change-log', withLogId(parameters, settings.logId), signal);
       return `Changed the log ${log}.`;
     },
   };
-}
-
-/** A dialog may stay open while another log gets the name. */
-function withLogId(parameters: Parameters, { logId }: ShownSettings): Parameters {
-  return logId === undefined ? parameters : { ...parameters, 'log-id': logId };
 }
 
 /** Says what each new limit deletes. */
@@ -82,7 +89,7 @@ export function trimLog(log: string, settings: ShownSettings): Action {
       return `Up to ${recordsText(count)} will be deleted for good.`;
     },
     run: async ({ parameters, server, signal }) => {
-      const { start } = await server.act('trim-log', withLogId(parameters, settings), signal);
+      const { start } = await server.act('trim-log', withLogId(parameters, settings.logId), signal);
       return `The log ${log} now starts at offset ${countText(start)}.`;
     },
   };
@@ -95,15 +102,16 @@ export function deleteLog(log: string, settings: ShownSettings): Action {
     subject: log,
     label: 'Delete',
     warning: async ({ server, signal }) => {
-      const { start = 0, end, bytes = 0, groups } = await server.get('log', { log }, signal);
+      const { start = 0, end, bytes = 0, groups, partitions } = await server.get('log', { log }, signal);
       const readers = groups.length === 0 ? '' : ` Groups that read it: ${groups.map(({ name }) => name).join(', ')}.`;
+      const parts = partitions === undefined ? '' : `${countText(partitions.length, 'partition')} and `;
       if (end === undefined) {
-        return `The log with all its records will be deleted. Its size is unknown: no node with the log answers.${readers}`;
+        return `The log with all its ${parts}records will be deleted. Its size is unknown: no node with the log answers.${readers}`;
       }
-      return `The log with its ${recordsText(end - start)} (${sizeText(bytes)}) will be deleted.${readers}`;
+      return `The log with its ${parts}${recordsText(end - start)} (${sizeText(bytes)}) will be deleted.${readers}`;
     },
     run: async ({ parameters, server, signal }) => {
-      const { isPending } = await server.act('delete-log', withLogId(parameters, settings), signal);
+      const { isPending } = await server.act('delete-log', withLogId(parameters, settings.logId), signal);
       const pending = isPending ? ' Its name is free once a majority of its replicas has confirmed that.' : '';
       return `Deleted the log ${log}.${pending} Unless it is a fork, this brings it back for 24 hours: commitlog log undelete ${log}`;
     },

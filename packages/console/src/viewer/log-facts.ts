@@ -1,41 +1,57 @@
-import { element } from '@commitlog/web-page/dom';
 import type { LogAnswer } from '../answers.js';
+import type { Action } from './action.js';
 import { type ActionDialogComponents, actionButton } from './action-dialog.js';
 import { addressOf } from './address.js';
+import { element, fill } from './dom.js';
 import { changeLog, deleteLog, trimLog } from './log-actions.js';
+import { deadLettersOf, logColumns, logLink, logRow } from './log-rows.js';
+import { appendRecord, downloadRecords } from './record-actions.js';
+import type { RecordList } from './record-list.js';
 import { RequestError } from './server.js';
 import { countText, sizeText } from './shown.js';
+import { type Cell, Table } from './table.js';
+import { lagTrend, rateTrend } from './trends.js';
 import { Polling } from './view.js';
 
 const everyMs = 3000;
 
 const risks: Readonly<Record<NonNullable<LogAnswer['risk']>, string>> = {
-  stopped: 'This log cannot take appends: most of its nodes are down. What this node has can be read.',
-  fragile: 'This log is one failure away from stopping: some of its nodes are down.',
-  'under-replicated': 'This log has fewer replicas than its settings ask for.',
+  stopped: 'cannot take appends: most of its nodes are down. What this node has can be read.',
+  fragile: 'is one failure away from stopping: some of its nodes are down.',
+  'under-replicated': 'has fewer replicas than its settings ask for.',
 };
+
+interface LogFactsComponents extends ActionDialogComponents {
+  readonly records: Pick<RecordList, 'text' | 'offerOffsets'>;
+}
 
 /** Size, settings and readers of a log, and what the visitor can change. */
 export class LogFacts {
   readonly root: HTMLElement;
   readonly #name: string;
-  readonly #with: ActionDialogComponents;
+  readonly #with: LogFactsComponents;
   readonly #polling = new Polling(everyMs);
+  readonly #figures = element('dl', { class: 'figures' });
+  readonly #table = new Table(logColumns, '');
+  readonly #count = element('summary');
+  readonly #partitions = element('details', { hidden: true }, this.#count, this.#table.root);
   readonly #facts = element('dl', { class: 'facts' });
-  readonly #actions = element('div', { class: 'bar', hidden: true });
+  readonly #actions = element('div', { class: 'bar' });
   readonly #risk = element('p', { role: 'status', class: 'problem' });
   #answer: LogAnswer | undefined;
 
-  constructor(name: string, { server, onDone }: ActionDialogComponents) {
+  constructor(name: string, { server, onDone, records }: LogFactsComponents) {
     this.#name = name;
     this.#with = {
       server,
+      records,
       onDone: (...done) => {
         this.#polling.restart();
         onDone(...done);
       },
     };
-    this.root = element('div', {}, this.#risk, this.#facts, this.#actions);
+    const title = element('div', { class: 'title' }, element('h1', {}, name), this.#actions);
+    this.root = element('div', {}, title, this.#risk, this.#figures, this.#facts, this.#partitions);
   }
 
   run(signal: AbortSignal): Promise<void> {
@@ -53,41 +69,68 @@ export class LogFacts {
   }
 
   #show(answer: LogAnswer): void {
-    const { groups, settings, start, end, bytes, risk } = answer;
-    const sentence = risk === undefined ? '' : risks[risk];
-    if (this.#risk.textContent !== sentence) this.#risk.textContent = sentence;
-    const facts: [string, readonly (Node | string)[]][] = [];
-    if (start !== undefined && end !== undefined) facts.push(['Records', [countText(end - start)]]);
-    if (bytes !== undefined) facts.push(['Size', [sizeText(bytes)]]);
-    if (settings !== undefined) {
-      const { retention, maxBytes, ttl, nodes, contentType } = settings;
-      const limits = [retention && `for ${retention}`, maxBytes && `up to ${maxBytes}`].filter(Boolean);
-      facts.push(['Kept', [limits.join(', ') || 'all']]);
-      if (ttl !== undefined) facts.push(['Deleted when unused for', [ttl]]);
-      facts.push(['Stored by', [nodes.join(', ') || 'no node yet']], ['Type', [contentType]]);
-    }
-    if (groups.length > 0) facts.push(['Read by', groups.flatMap(readerOf)]);
-    const shown = facts.map(([name, value]) =>
-      element('div', {}, element('dt', {}, name), element('dd', {}, ...value)),
-    );
-    const before = this.#facts.children;
-    // What stays the same can be selected and clicked.
-    const isSame = shown.length === before.length && shown.every((fact, at) => fact.isEqualNode(before[at]!));
-    if (!isSame) this.#facts.replaceChildren(...shown);
-    // Another token may allow more, or less.
-    if (settings?.isFixed !== this.#answer?.settings?.isFixed) this.#showActions(answer);
+    const { risk, partitions } = answer;
     this.#answer = answer;
+    const subject = partitions === undefined ? 'This log' : 'A partition';
+    fill(this.#risk, risk === undefined ? '' : `${subject} ${risks[risk]}`);
+    fill(this.#figures, ...figuresOf(answer));
+    fill(this.#facts, ...factsOf(answer));
+    fill(this.#actions, ...this.#buttonsFor(answer));
+    fill(this.#count, countText(partitions?.length ?? 0, 'partition'));
+    this.#table.show(partitions?.map(logRow) ?? []);
+    this.#partitions.hidden = partitions === undefined;
+    this.#with.records.offerOffsets(partitions === undefined);
   }
 
-  #showActions({ settings }: LogAnswer): void {
-    this.#actions.hidden = settings === undefined;
-    if (settings === undefined) return;
+  #buttonsFor({ settings, mayAppend, mayRead, partitions, partitionOf }: LogAnswer): Cell[] {
     const name = this.#name;
-    const change = actionButton('Change', () => changeLog(name, this.#answer!.settings!), this.#with);
-    const remove = actionButton('Delete the log', () => deleteLog(name, this.#answer!.settings!), this.#with);
-    const trim = actionButton('Delete old records', () => trimLog(name, this.#answer!.settings!), this.#with);
-    this.#actions.replaceChildren(...(settings.isFixed ? [trim] : [change, trim, remove]));
+    const offer = (isOffered: boolean | undefined, label: string, action: (log: LogAnswer) => Action): Cell =>
+      isOffered ? actionButton(label, () => action(this.#answer!), this.#with) : '';
+    const mayChange = settings?.isFixed === false;
+    return [
+      offer(mayAppend, 'Append', appendRecord),
+      offer(mayRead, 'Download', (log) => downloadRecords(log, this.#with.records.text)),
+      offer(mayChange, 'Change', (log) => changeLog(name, log.settings!)),
+      offer(settings && partitions === undefined, 'Delete old records', (log) => trimLog(name, log.settings!)),
+      // Without one of its partitions, a log could not take some keys.
+      offer(mayChange && partitionOf === undefined, 'Delete the log', (log) => deleteLog(name, log.settings!)),
+    ];
   }
+}
+
+function figuresOf({ name, start, end, bytes, lag }: LogAnswer): Cell[] {
+  return [
+    fact('Records', start === undefined || end === undefined ? '' : countText(end - start)),
+    fact('Size', bytes === undefined ? '' : sizeText(bytes)),
+    fact('Per second', end === undefined ? '' : rateTrend(name, end) || '…'),
+    fact('Lag', lagTrend(`log ${name}`, lag)),
+  ];
+}
+
+function factsOf(log: LogAnswer): Cell[] {
+  const { settings, groups, partitionOf } = log;
+  const relations = [
+    fact('Partition of', partitionOf === undefined ? '' : logLink(partitionOf)),
+    fact('Read by', ...groups.flatMap(readerOf)),
+    fact('Dead letters', deadLettersOf(log)),
+  ];
+  if (settings === undefined) return relations;
+  const { retention, maxBytes, ttl = '', hash = '', nodes, contentType } = settings;
+  const limits = [retention && `for ${retention}`, maxBytes && `up to ${maxBytes}`].filter(Boolean);
+  return [
+    ...relations,
+    fact('Kept', limits.join(', ') || 'all'),
+    fact('Deleted when unused for', ttl),
+    fact('Stored by', nodes.join(', ') || 'no node yet'),
+    fact('Type', contentType),
+    fact('Hash', hash),
+  ];
+}
+
+/** Empty if there is no value. */
+function fact(name: string, ...value: readonly Cell[]): Cell {
+  if (value.every((part) => part === '')) return '';
+  return element('div', {}, element('dt', {}, name), element('dd', {}, ...value));
 }
 
 function readerOf({ name, lag }: LogAnswer['groups'][number], at: number): (Node | string)[] {

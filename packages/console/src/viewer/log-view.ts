@@ -1,6 +1,6 @@
-import { element } from '@commitlog/web-page/dom';
 import type { ActionDialogComponents } from './action-dialog.js';
 import type { Address } from './address.js';
+import { element } from './dom.js';
 import { LogFacts } from './log-facts.js';
 import { RecordList } from './record-list.js';
 import { RequestError } from './server.js';
@@ -13,9 +13,9 @@ export class LogView implements View {
   readonly #records: RecordList;
 
   constructor(name: string, address: Address, components: ActionDialogComponents) {
-    this.#facts = new LogFacts(name, components);
     this.#records = new RecordList(name, address, components.server);
-    this.root = element('section', {}, element('h1', {}, name), this.#facts.root, this.#records.root);
+    this.#facts = new LogFacts(name, { ...components, records: this.#records });
+    this.root = element('section', {}, this.#facts.root, this.#records.root);
   }
 
   /** Both parts stop when one of them fails. */

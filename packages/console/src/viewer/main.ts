@@ -1,6 +1,6 @@
-import { button, element } from '@commitlog/web-page/dom';
 import { type Address, addressNow } from './address.js';
 import { ClusterState } from './cluster-state.js';
+import { button, element, fill } from './dom.js';
 import { GroupView } from './group-view.js';
 import { GroupsView } from './groups-view.js';
 import { LogView } from './log-view.js';
@@ -45,7 +45,7 @@ const onDone = (what: string, goTo?: string): void => {
     history.pushState(null, '', goTo);
     show();
   }
-  notice.textContent = what;
+  fill(notice, what);
 };
 
 document.body.append(
@@ -129,7 +129,7 @@ async function run(current: View, signal: AbortSignal): Promise<void> {
     } catch (error) {
       clearTimeout(fine);
       if (signal.aborted) return;
-      problem.textContent = error instanceof Error ? error.message : String(error);
+      fill(problem, error instanceof Error ? error.message : String(error));
       if (error instanceof AccessError) return askForToken();
     }
     await pause(retryMs, signal);

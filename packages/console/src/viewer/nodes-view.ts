@@ -1,9 +1,9 @@
-import { element } from '@commitlog/web-page/dom';
 import type { NodesAnswer, ShownNode } from '../answers.js';
 import { addressOf } from './address.js';
+import { element, fill } from './dom.js';
 import type { Server } from './server.js';
-import { countText } from './shown.js';
-import { type Row, Table } from './table.js';
+import { countText, sizeText } from './shown.js';
+import { type Cell, type Row, Table } from './table.js';
 import { Polling, type View } from './view.js';
 
 const everyMs = 2000;
@@ -14,7 +14,10 @@ export class NodesView implements View {
   readonly #server: Server;
   readonly #polling = new Polling(everyMs);
   readonly #sentence = element('p', { role: 'status' });
-  readonly #table = new Table(['Node', 'Address', 'Role', 'Health', 'Disk'], 'There are no nodes.');
+  readonly #table = new Table(
+    ['Node', 'Address', 'Role', 'Health', 'Disk', { number: 'Used' }, { number: 'Free' }],
+    'There are no nodes.',
+  );
   readonly #atRisk = element('p');
   readonly #timeline = element('a', { target: '_blank', rel: 'noreferrer' }, 'Timeline of this node');
 
@@ -37,13 +40,10 @@ export class NodesView implements View {
   }
 
   #show({ sentence, isWell, nodes, atRisk, timeline }: NodesAnswer): void {
-    // Screen readers read it again when it is replaced.
-    if (this.#sentence.textContent !== sentence) this.#sentence.textContent = sentence;
+    fill(this.#sentence, sentence);
     this.#sentence.classList.toggle('problem', !isWell);
     this.#table.show(nodes.map(rowOf));
-    const risk = element('p', {}, ...riskOf(atRisk));
-    // Links that stay the same keep the focus.
-    if (!risk.isEqualNode(this.#atRisk)) this.#atRisk.replaceChildren(...risk.childNodes);
+    fill(this.#atRisk, ...riskOf(atRisk));
     this.#timeline.hidden = timeline === undefined;
     if (timeline !== undefined) this.#timeline.href = timeline;
   }
@@ -56,9 +56,18 @@ function riskOf({ logs, count }: NodesAnswer['atRisk'] = { logs: [], count: 0 })
   return ['Logs at risk: ', ...links, others > 0 ? ` and ${countText(others)} more` : ''];
 }
 
-function rowOf({ id, address, role, health, isLeader, isDataLost, isDiskFull }: ShownNode, at: number): Row {
-  const disk = isDiskFull === undefined ? '' : isDiskFull ? 'full' : 'has space';
-  const cells = [id, address, isLeader ? 'leader' : role, isDataLost ? 'data lost' : health, disk];
+function diskOf({ disk, isDiskFull }: ShownNode): Cell[] {
+  if (disk === undefined) return [isDiskFull === undefined ? '' : isDiskFull ? 'full' : 'has space', '', ''];
+  const { usedBytes, freeBytes } = disk;
+  const percent = Math.ceil((100 * usedBytes) / Math.max(usedBytes + freeBytes, 1));
+  const meter = element('meter', { value: percent, max: 100, low: 80, high: 90, optimum: 0, 'aria-label': 'Disk use' });
+  const use = element('span', {}, meter, `${percent} %${isDiskFull ? ', full' : ''}`);
+  return [use, sizeText(usedBytes), sizeText(freeBytes)];
+}
+
+function rowOf(node: ShownNode, at: number): Row {
+  const { id, address, role, health, isLeader, isDataLost, isDiskFull } = node;
+  const cells = [id, address, isLeader ? 'leader' : role, isDataLost ? 'data lost' : health, ...diskOf(node)];
   // A node with a new disk is listed twice.
   return { key: String(at), cells, health: isDiskFull === true ? 'full' : health };
 }

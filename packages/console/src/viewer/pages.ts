@@ -1,5 +1,5 @@
-import { button, element } from '@commitlog/web-page/dom';
 import { type Address, remember } from './address.js';
+import { button, element } from './dom.js';
 import type { Parameters } from './server.js';
 import { countText } from './shown.js';
 
@@ -52,7 +52,9 @@ export class Pages {
     this.#after = next;
     this.#previous.disabled = this.#starts.length === 1;
     this.#next.disabled = next === '';
-    this.root.hidden = this.#kind === undefined && this.#previous.disabled && this.#next.disabled;
+    const isOnly = this.#previous.disabled && this.#next.disabled;
+    for (const control of [this.#previous, this.#page, this.#next]) control.hidden = isOnly;
+    this.root.hidden = this.#kind === undefined && isOnly;
     const page = `Page ${countText(this.#starts.length)}`;
     if (this.#page.textContent !== page) this.#page.textContent = page;
   }

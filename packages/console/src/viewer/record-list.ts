@@ -1,9 +1,10 @@
-import { button, element } from '@commitlog/web-page/dom';
 import type { ShownRecord } from '../answers.js';
-import { type Address, addressOf, remember } from './address.js';
-import { commandLine, commandText } from './command.js';
-import type { Parameters, Server } from './server.js';
-import { bytesText, countText, foldedOut, recordsText, sizeText, timeText } from './shown.js';
+import { type Address, remember } from './address.js';
+import { element, fill } from './dom.js';
+import { recordRow } from './record-row.js';
+import { RecordSearch } from './record-search.js';
+import { type Parameters, type Server, withLogId } from './server.js';
+import { countText, recordsText, zoneName } from './shown.js';
 import { aborted, pause } from './view.js';
 
 /** Number of records that are shown before the visitor asks for more. */
@@ -12,7 +13,7 @@ const pageRecords = 100;
 const rowsMax = 1000;
 const everyMs = 1000;
 
-/** The records of a log: from a place on, live, and filtered. */
+/** The records of a log: from a place on, live, or those that a search finds. */
 export class RecordList {
   readonly root: HTMLElement;
   readonly #log: string;
@@ -23,7 +24,7 @@ export class RecordList {
     element('option', { value: '' }, 'Newest records'),
     element('option', { value: 'start' }, 'Start of the log'),
     element('option', { value: 'offset' }, 'Offset'),
-    element('option', { value: 'time' }, 'Time'),
+    element('option', { value: 'time' }, `Time (${zoneName})`),
   );
   readonly #offset = element('input', { type: 'number', min: 0, 'aria-label': 'Offset' });
   readonly #time = element('input', { type: 'datetime-local', step: 1, 'aria-label': 'Time' });
@@ -35,13 +36,21 @@ export class RecordList {
   });
   readonly #isLive = element('input', { type: 'checkbox' });
   readonly #status = element('p', { role: 'status' });
+  readonly #ranges = element('ul');
+  readonly #details = element(
+    'details',
+    { class: 'ranges', hidden: true },
+    element('summary', {}, 'Offsets searched'),
+    this.#ranges,
+  );
   readonly #records = element('ol', { class: 'records' });
-  readonly #more = button('More', { press: () => this.#readMore() });
+  readonly #more = element('button', { type: 'button', click: () => this.#readMore() });
   /** Aborted when the visitor wants other records, or more of them. */
   #restart = new AbortController();
   /** Where to continue after an error. */
   #next: Parameters | undefined;
-  /** Whether all requested records are shown. A live read is never complete. */
+  #search: RecordSearch | undefined;
+  /** Whether all requested records are shown, apart from new matches of a live search. */
   #isComplete = false;
 
   constructor(log: string, { parameters }: Address, server: Server) {
@@ -58,7 +67,7 @@ export class RecordList {
       this.#remember();
       this.reset();
     };
-    this.#more.hidden = true;
+    this.reset();
     this.root = element(
       'div',
       {},
@@ -69,13 +78,23 @@ export class RecordList {
         this.#offset,
         this.#time,
         this.#filter,
-        element('label', {}, this.#isLive, 'Live'),
+        element('label', { class: 'check' }, this.#isLive, 'Live'),
         element('button', { type: 'submit' }, 'Read'),
       ),
-      this.#status,
+      element('div', { class: 'bar' }, this.#status, this.#more),
+      this.#details,
       this.#records,
-      this.#more,
     );
+  }
+
+  /** The text that the visitor searches for. */
+  get text(): string {
+    return this.#filter.value;
+  }
+
+  /** Partitions have no offsets in common. */
+  offerOffsets(isOffered: boolean): void {
+    this.#from.querySelector<HTMLOptionElement>('[value=offset]')!.disabled = !isOffered;
   }
 
   async run(signal: AbortSignal): Promise<void> {
@@ -83,7 +102,8 @@ export class RecordList {
       this.#restart = new AbortController();
       const either = AbortSignal.any([signal, this.#restart.signal]);
       try {
-        if (!this.#isComplete) await this.#read(this.#next ?? this.#start(), either);
+        if (this.#search !== undefined) await this.#find(this.#search, either);
+        else if (!this.#isComplete) await this.#read(this.#next ?? this.#start(), either);
         await aborted(either);
       } catch (error) {
         if (!either.aborted) throw error;
@@ -93,6 +113,11 @@ export class RecordList {
 
   /** Removes the records. Reading starts again at the place that the visitor has chosen. */
   reset(): void {
+    const { text } = this;
+    const from = this.#from.value === '' ? undefined : this.#start();
+    this.#search = text === '' ? undefined : new RecordSearch({ log: this.#log, text }, from, this.#server);
+    this.#more.textContent = text === '' ? 'More' : 'Search further';
+    this.#details.hidden = true;
     this.#next = undefined;
     this.#isComplete = false;
     this.#records.replaceChildren();
@@ -106,32 +131,58 @@ export class RecordList {
     this.#restart.abort();
   }
 
+  /** Lets the server search within its budget. A live search then looks at new records. */
+  async #find(search: RecordSearch, signal: AbortSignal): Promise<void> {
+    const report = (): void => {
+      const isCut = this.#records.childElementCount === rowsMax;
+      fill(this.#status, search.summary, isCut ? ` The page keeps ${recordsText(rowsMax)}.` : '');
+      fill(this.#ranges, ...search.details.map((text) => element('li', {}, text)));
+      this.#details.hidden = search.details.length === 0;
+      this.#more.hidden = !search.hasMore;
+    };
+    if (!this.#isComplete) {
+      this.#more.hidden = true;
+      fill(this.#status, 'Searching…');
+      const found = await search.more(signal);
+      if (search.isBackward && this.#records.hasChildNodes()) this.#showOlder(found);
+      else this.#show(found);
+      this.#isComplete = true;
+      report();
+    }
+    if (!search.isBackward && search.hasMore) return;
+    while (this.#isLive.checked) {
+      await pause(pauseMs(search.details.length), signal);
+      this.#show(await search.newer(signal));
+      report();
+    }
+  }
+
   /** Shows records from a place on: a page of them, or all that follow. */
   async #read(from: Parameters, signal: AbortSignal): Promise<void> {
-    const filter = this.#filter.value.toLowerCase();
     const isLive = this.#isLive.checked;
-    const isNewest = this.#from.value === '' && filter === '';
+    const isNewest = this.#from.value === '';
     this.#more.hidden = true;
     let place = from;
     /** Offset of the first record that was not shown. */
     let missing: number | undefined;
     for (let shown = 0; ; ) {
-      const { records, next, end, logId } = await this.#server.get('records', { log: this.#log, ...place }, signal);
-      const found = records.filter((record) => includes(record, filter));
-      if (found[0] !== undefined && missing !== undefined) this.#records.append(gapOf(found[0].offset - missing));
-      this.#show(found);
-      shown += found.length;
+      const answer = await this.#server.get('records', { log: this.#log, ...place }, signal);
+      const { records, next, end, logId, offsets } = answer;
+      const skipped = missing === undefined ? 0 : next - records.length - missing;
+      if (skipped > 0) this.#records.append(gapOf(skipped));
+      this.#show(records);
+      shown += records.length;
       // A busy log has more new records than a person can read, so only some of them are shown.
       const isBehind = isLive && isNewest && end - next > rowsMax;
       missing = isBehind ? next : undefined;
-      place = isBehind ? { last: String(pageRecords) } : { offset: String(next) };
-      if (logId !== undefined) place = { ...place, 'log-id': logId };
+      place = withLogId({ offset: String(offsets ?? next), ...(isBehind && { last: String(pageRecords) }) }, logId);
       this.#next = place;
-      const count = recordsText(this.#records.childElementCount);
-      const searched = filter === '' ? '' : `, searched up to offset ${countText(next)}`;
-      this.#status.textContent = `${count}${searched}; the log ends at ${countText(end)}`;
+      const extent = offsets
+        ? ` from ${countText(offsets.length, 'partition')}`
+        : `; the log ends at ${countText(end)}`;
+      fill(this.#status, `${recordsText(this.#records.childElementCount)}${extent}`);
       const isAtEnd = next >= end;
-      if (isLive && (isAtEnd || isBehind)) await pause(everyMs, signal);
+      if (isLive && (isAtEnd || isBehind)) await pause(pauseMs(offsets?.length), signal);
       signal.throwIfAborted();
       if (isLive || (!isAtEnd && shown < pageRecords)) continue;
       this.#more.hidden = isAtEnd;
@@ -143,9 +194,16 @@ export class RecordList {
   #show(records: readonly ShownRecord[]): void {
     const list = this.#records;
     const isAtBottom = list.scrollTop + list.clientHeight >= list.scrollHeight - 10;
-    list.append(...records.map((record) => rowOf(record, this.#log)));
+    list.append(...records.map((record) => recordRow(record, this.#log)));
     while (list.childElementCount > rowsMax) list.firstElementChild!.remove();
     if (records.length > 0 && isAtBottom) list.scrollTo(0, list.scrollHeight);
+  }
+
+  #showOlder(records: readonly ShownRecord[]): void {
+    const list = this.#records;
+    list.prepend(...records.map((record) => recordRow(record, this.#log)));
+    while (list.childElementCount > rowsMax) list.lastElementChild!.remove();
+    list.scrollTo(0, 0);
   }
 
   /** The place that the visitor has chosen. */
@@ -179,54 +237,11 @@ export class RecordList {
   }
 }
 
-function includes({ key, value, headers }: ShownRecord, filter: string): boolean {
-  if (filter === '') return true;
-  const texts = [key, value, ...headers.map((header) => header.value)];
-  return texts.some((bytes) => bytes !== undefined && bytesText(bytes).toLowerCase().includes(filter));
+/** A page that follows a log causes at most 100 reads per second. */
+function pauseMs(partitions = 1): number {
+  return everyMs * Math.max(1, partitions / 100);
 }
 
 function gapOf(count: number): HTMLElement {
   return element('li', { class: 'gap' }, `${countText(count)} records are not shown`);
-}
-
-function rowOf(record: ShownRecord, log: string): HTMLElement {
-  const { offset, timeMs, key, value } = record;
-  const details = element(
-    'details',
-    {},
-    element(
-      'summary',
-      {},
-      element('span', { class: 'offset' }, String(offset)),
-      element('time', {}, timeText(timeMs)),
-      ...(key === undefined ? [] : [element('b', {}, bytesText(key).slice(0, 100))]),
-      element('span', { class: 'value' }, bytesText(value).slice(0, 500)),
-    ),
-  );
-  details.addEventListener('toggle', () => details.append(contentOf(record, log)), { once: true });
-  return element('li', {}, details);
-}
-
-/** The whole record. It is made when the visitor opens it. */
-function contentOf({ offset, timeMs, key, value, headers }: ShownRecord, log: string): HTMLElement {
-  const link = element('a', { href: addressOf(['log', log], { from: 'offset', offset: `${offset}` }) }, `${offset}`);
-  const fields: [string, Node | string][] = [
-    ['Offset', link],
-    // On a phone, the line above has no room for it.
-    ['Time', timeText(timeMs)],
-    ...(key === undefined ? [] : [['Key', bytesText(key)] as [string, string]]),
-    ...headers.map((header): [string, string] => [
-      header.name,
-      header.value === undefined ? '' : bytesText(header.value),
-    ]),
-    ['Size', sizeText(value.bytes)],
-  ];
-  return element(
-    'div',
-    {},
-    element('dl', {}, ...fields.flatMap(([name, text]) => [element('dt', {}, name), element('dd', {}, text)])),
-    element('pre', { tabindex: 0 }, foldedOut(value)),
-    ...(value.isCut ? [element('p', {}, 'Only the beginning is shown.')] : []),
-    commandLine(commandText('consume', '--log', log, '--from', `${offset}`, '--limit', '1')),
-  );
 }

@@ -6,12 +6,15 @@ import type {
   LogsAnswer,
   NodesAnswer,
   RecordsAnswer,
+  SearchAnswer,
 } from '../answers.js';
 
 interface Answers {
   readonly logs: LogsAnswer;
   readonly log: LogAnswer;
   readonly records: RecordsAnswer;
+  readonly search: SearchAnswer;
+  readonly download: SearchAnswer<object>;
   readonly groups: GroupsAnswer;
   readonly group: GroupAnswer;
   readonly nodes: NodesAnswer;
@@ -26,6 +29,13 @@ export class AccessError extends Error {}
 export class RequestError extends Error {}
 
 const storedAs = 'commitlog-token';
+/** Proxies refuse long URLs, so longer parameters are sent as the body of a POST. */
+const queryLengthMax = 2000;
+
+/** With its id, a request fails if another log has taken the name meanwhile. */
+export function withLogId(parameters: Parameters, logId: string | undefined): Parameters {
+  return logId === undefined ? parameters : { ...parameters, 'log-id': logId };
+}
 
 /** Sends requests to the server that has served the page. */
 export class Server {
@@ -66,14 +76,18 @@ export class Server {
       throw new AccessError('Expected a token of ASCII characters: copy it again, and enter it.');
     }
     const headers: Record<string, string> = this.#token === null ? {} : { authorization: `Bearer ${this.#token}` };
-    const url = `console/${what}?${new URLSearchParams(parameters)}`;
-    const response = await fetch(url, { method, headers, signal }).catch(() => {
+    const query = String(new URLSearchParams(parameters));
+    // Proxies also log URLs, so a record is never a part of one.
+    const hasBody = query.length > queryLengthMax || what === 'append-log';
+    if (hasBody) headers['content-type'] = 'application/json';
+    const sent = hasBody ? { method: 'POST', body: JSON.stringify(parameters) } : { method };
+    const response = await fetch(`console/${what}?${hasBody ? '' : query}`, { ...sent, headers, signal }).catch(() => {
       signal.throwIfAborted();
       throw new Error('The server does not answer.');
     });
     if (response.ok) return await response.json();
     const reason = (await response.text()).trim();
-    if (response.status === 400) throw new RequestError(reason);
+    if (response.status === 400 || response.status === 413) throw new RequestError(reason);
     throw response.status === 401 ? new AccessError(reason) : new Error(reason);
   }
 }

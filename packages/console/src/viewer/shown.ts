@@ -3,12 +3,17 @@ import type { ShownBytes } from '../answers.js';
 const number = new Intl.NumberFormat('en');
 const twoDigits = (value: number): string => String(value).padStart(2, '0');
 
-export function countText(count: number): string {
-  return number.format(count);
+/** The visitor's time zone, such as `Europe/Paris`. */
+export const zoneName: string = new Intl.DateTimeFormat().resolvedOptions().timeZone;
+
+/** @param noun what is counted, in the singular */
+export function countText(count: number, noun?: string): string {
+  const text = number.format(count);
+  return noun === undefined ? text : `${text} ${noun}${count === 1 ? '' : 's'}`;
 }
 
 export function recordsText(count: number): string {
-  return count === 1 ? '1 record' : `${countText(count)} records`;
+  return countText(count, 'record');
 }
 
 /** A size with three digits, such as `1.25 MiB`. */
@@ -18,11 +23,17 @@ export function sizeText(bytes: number): string {
   return `${Number((bytes / 1024 ** power).toPrecision(3))} ${units[power]}`;
 }
 
-/** Local time, as in `2026-01-31 12:00:05`. */
+/** Local time with its zone, as in `2026-01-31 12:00:05 +01:00`. */
 export function timeText(ms: number): string {
   const at = new Date(ms);
   const date = [at.getFullYear(), twoDigits(at.getMonth() + 1), twoDigits(at.getDate())].join('-');
-  return `${date} ${[at.getHours(), at.getMinutes(), at.getSeconds()].map(twoDigits).join(':')}`;
+  return `${date} ${[at.getHours(), at.getMinutes(), at.getSeconds()].map(twoDigits).join(':')} ${zoneText(-at.getTimezoneOffset())}`;
+}
+
+function zoneText(aheadMinutes: number): string {
+  if (aheadMinutes === 0) return 'UTC';
+  const minutes = Math.abs(aheadMinutes);
+  return `${aheadMinutes < 0 ? '-' : '+'}${twoDigits(Math.floor(minutes / 60))}:${twoDigits(minutes % 60)}`;
 }
 
 /** Bytes on one line. */

@@ -24,12 +24,14 @@ export class Polling {
     while (!signal.aborted) {
       this.#wake = new AbortController();
       const either = AbortSignal.any([signal, this.#wake.signal]);
+      const beganMs = performance.now();
       try {
         await request(either);
       } catch (error) {
         if (!either.aborted) throw error;
       }
-      await pause(this.#everyMs, either);
+      // A node that takes long, as for many partitions, is asked less often.
+      await pause(Math.max(this.#everyMs, 2 * (performance.now() - beganMs)), either);
     }
   }
 }

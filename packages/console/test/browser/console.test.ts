@@ -1,4 +1,4 @@
-import { copyFileSync, existsSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { fileURLToPath } from 'node:url';
@@ -26,12 +26,9 @@ const timeMs = Date.parse('2026-01-31T12:00:00');
 const pageLogs = 50;
 const sentence = 'All 3 voters are up: appends go on if one of them fails.';
 
-/** Pictures are in the folder for screenshots. If the docs lack one, it is copied there. */
 async function picture(page: Page, name: string): Promise<void> {
   await page.setViewportSize({ width: 1000, height: 560 });
   await page.screenshot({ path: `${kept}${name}.png` });
-  const published = fileURLToPath(new URL(`../../../../docs/${name}.png`, import.meta.url));
-  if (!existsSync(published)) copyFileSync(`${kept}${name}.png`, published);
 }
 
 /** A server with 10,000 logs, one of which has records, for visitors with the token `secret`. */
@@ -77,7 +74,8 @@ class ManyLogs {
     if (path === '/console/nodes') {
       const nodes = ['n1', 'n2', 'n3'].map((id, at) => {
         const node = { id, address: `10.0.0.${at + 1}:7654`, role: 'voter', health: 'alive' } as const;
-        return { ...node, isLeader: at === 0, isDiskFull: false, isDataLost: !this.isWell && at === 2 };
+        const disk = { usedBytes: 2 ** 30, freeBytes: 3 * 2 ** 30 };
+        return { ...node, disk, isLeader: at === 0, isDiskFull: false, isDataLost: !this.isWell && at === 2 };
       });
       const timeline = 'http://127.0.0.1:7655/timeline';
       const atRisk = { logs: this.isWell ? [] : ['chat/42'], count: this.isWell ? 0 : 8 };
@@ -97,7 +95,16 @@ class ManyLogs {
       const settings = { ...limits, logId: 'a1', isFixed: false, contentType: 'application/json' };
       const groups = [{ name: 'mailer', lag: 7 }];
       const state = this.isReached && { start: 0, end, bytes: end * 256 };
-      return { name: 'chat/42', ...state, groups, settings, ...this.#risk } satisfies LogAnswer;
+      return {
+        name: 'chat/42',
+        ...state,
+        groups,
+        settings,
+        logId: 'a1',
+        mayAppend: true,
+        mayRead: true,
+        ...this.#risk,
+      } satisfies LogAnswer;
     }
     if (path === '/console/trim-log') return { start: 1 } satisfies ActionResults['trim-log'];
     if (path === '/console/replay-group') {
@@ -186,14 +193,18 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
     const links = page.locator('tbody a');
     expect(await links.count()).toBe(pageLogs);
     // The rate is known when the page has asked again.
-    await page.locator('tbody tr:first-child td:nth-child(3)').getByText(/\d/).waitFor();
+    await page.locator('tbody tr:first-child td:nth-child(4)').getByText(/\d/).waitFor();
+    await page
+      .getByRole('img', { name: /Highest lag in the last \d+ s: 7/ })
+      .locator('polygon')
+      .waitFor();
     await picture(page, 'console-logs');
     await page.getByRole('button', { name: 'Next' }).press('Enter');
     await page.getByText('Page 2').waitFor();
     await page.getByRole('link', { name: 'sensors/0047', exact: true }).waitFor();
     await page.keyboard.press('/');
     await page.keyboard.type('9876');
-    await page.getByText('Page 1').waitFor();
+    await page.getByText('Page 2').waitFor({ state: 'hidden' });
     await expect.poll(() => links.allTextContents()).toEqual(['sensors/9876']);
     await links.press('Enter');
     await page.getByRole('heading', { name: 'sensors/9876' }).waitFor();
@@ -206,7 +217,7 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
     const page = await open();
     await page.getByRole('link', { name: 'Nodes' }).press('Enter');
     await page.getByText(sentence).waitFor();
-    expect(await page.getByRole('row', { name: 'n1' }).textContent()).toContain('leader');
+    expect(await page.getByRole('row', { name: 'n1' }).textContent()).toMatch(/leader.*25 %1 GiB3 GiB/);
     const timeline = page.getByRole('link', { name: 'Timeline' });
     expect(await timeline.getAttribute('href')).toBe('http://127.0.0.1:7655/timeline');
     log.isWell = false;
@@ -305,15 +316,105 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
     expect(message).toContain('Replayed at least 3 dead letters. Skipped 1 trimmed dead letter,');
   });
 
-  test('filters records by key and text', async () => {
+  /** Answers the next requests of a kind. @returns their queries or bodies */
+  async function answer(page: Page, what: string, ...answers: object[]): Promise<string[]> {
+    const asked: string[] = [];
+    await page.route(new RegExp(`/console/${what}\\?`), (route) => {
+      asked.push(route.request().postData() ?? decodeURIComponent(new URL(route.request().url()).search));
+      return route.fulfill({ json: answers[asked.length - 1] ?? answers.at(-1) });
+    });
+    return asked;
+  }
+
+  test('says which offsets the server has searched, and searches further', async () => {
     const page = await open();
-    await page.getByRole('link', { name: 'chat/42' }).click();
+    const asked = await answer(
+      page,
+      'search',
+      { records: [{ ...log.records[0], offset: 7000 }], ranges: [{ start: 0, from: 5000, to: 9000, end: 9000 }] },
+      { records: [log.records[0]], ranges: [{ start: 0, from: 0, to: 5000, end: 5000 }] },
+    );
+    await page.goto(`${url}#/log/chat%2F42?live=no`);
     await page.locator('.records li').nth(1).waitFor();
-    await page.keyboard.press('/');
-    await page.keyboard.type('ALICE');
+    await page.keyboard.type('/ALICE\n');
+    await page
+      .getByText('Found 1 record. Searched offsets 5,000 to 8,999. Not searched: 5,000 older records.')
+      .waitFor();
+    await page.getByRole('button', { name: 'Search further' }).click();
+    await page.getByText('Found 2 records. Searched offsets 0 to 8,999: the whole log.').waitFor();
+    expect(await page.locator('.records .offset').allTextContents()).toEqual(['0', '7000']);
+    expect(asked).toEqual(['?log=chat/42&text=ALICE', '?log=chat/42&text=ALICE&before=5000']);
+    await page.close();
+  });
+
+  test('opens a partitioned log to its partitions, and shows times with their zone', async () => {
+    const page = await open();
+    const devTools = await browser.context.newCDPSession(page);
+    await devTools.send('Emulation.setTimezoneOverride', { timezoneId: 'America/St_Johns' });
+    const partitions = [0, 1].map((at) => ({
+      name: `orders/${at}`,
+      deadLetters: [{ log: `orders/${at}.dead`, count: 2 }],
+    }));
+    const logs = [{ name: 'orders', partitions, lastAppendMs: Date.parse('2026-01-31T12:00Z') }];
+    await answer(page, 'logs', { logs, next: '', mayCreate: false } satisfies LogsAnswer);
+    await page.getByRole('searchbox').fill('orders');
+    await page.getByRole('row', { name: /orders ?2 partitions 4 2026-01-31 08:30:00 -03:30/ }).waitFor();
+    await page.getByRole('button', { name: '2 partitions' }).press('Enter');
+    expect(await page.getByTitle('orders/1.dead').getAttribute('href')).toBe('#/log/orders%2F1.dead');
+    // The button has kept the focus.
     await page.keyboard.press('Enter');
-    await page.getByText('1 record, searched up to offset').waitFor();
-    expect(await page.locator('.records li').count()).toBe(1);
+    expect(await page.locator('tbody tr').count()).toBe(1);
+    await page.close();
+  });
+
+  test('escapes control characters in records, commands and downloads', async () => {
+    const page = await open();
+    const value = 'a\u202eb\u009b\u{e0041}';
+    const text = { text: value, bytes: 11, isCut: false };
+    const record = { offset: 0, timeMs, key: text, value: text, headers: [{ name: value, value: text }] };
+    await answer(page, 'records', { records: [record], next: 1, end: 1 });
+    await page.goto(`${url}#/log/chat%2F42?live=no`);
+    await page.locator('.records summary').click();
+    expect(await page.locator('pre').textContent()).toBe('a\\u{202e}b\\x9b\\u{e0041}');
+    expect(await page.locator('main').textContent()).not.toMatch(/[\p{Cc}\p{Cf}]/u);
+
+    const appended = await answer(page, 'append-log', { log: 'chat/42', offset: 1 });
+    await page.getByRole('button', { name: 'Append' }).click();
+    await page.getByLabel('Value').fill("it's\u202e");
+    await page.getByText("printf %s $'it\\'s\\xe2\\x80\\xae' | commitlog produce --log chat/42").waitFor();
+    await page.getByLabel('Key', { exact: true }).press('Enter');
+    await page.getByText('Appended the record to chat/42 at offset 1.').waitFor();
+    expect(appended).toEqual([JSON.stringify({ log: 'chat/42', value: "it's\u202e", 'log-id': 'a1' })]);
+
+    const parts = [0, 1].map((at) => ({ records: [{ value }], ranges: [{ start: at, from: at, to: at + 1, end: 2 }] }));
+    const asked = await answer(page, 'download', ...parts);
+    const download = page.waitForEvent('download');
+    await page.getByRole('button', { name: 'Download' }).click();
+    await page.getByLabel('Records at most').press('Enter');
+    const file = readFileSync(await (await download).path(), 'utf8');
+    expect(file).toBe('{"value":"a\\u202eb\\u009b\\udb40\\udc41"}\n'.repeat(2));
+    expect(asked[1]).toContain('offset=1&before=2');
+    await page.close();
+  });
+
+  test('deletes a group after a warning, unless it has members', async () => {
+    const page = await open();
+    await page.goto(`${url}#/group/mailer`);
+    await page.getByRole('button', { name: 'Delete the group' }).click();
+    await page.getByRole('button', { name: 'Delete…' }).click();
+    await page.getByText('The group has 1 member').waitFor();
+    await answer(page, 'group', {
+      name: 'mailer',
+      members: [],
+      logs: [{ log: 'a', cursor: 1 }],
+      next: '',
+      isAdmin: true,
+    });
+    await page.getByRole('button', { name: 'Delete…' }).click();
+    await page.getByText('cursors in 1 log will be deleted for good').waitFor();
+    await page.getByRole('button', { name: 'Delete', exact: true }).click();
+    await page.getByText('Deleted the group mailer.').waitFor();
+    expect(log.actions.splice(0)).toEqual(['delete-group?group=mailer']);
     await page.close();
   });
 
@@ -498,7 +599,7 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
       route.fulfill({ json: { records: [record], next: 1, end: 1 } }),
     );
     await page.goto(`${url}#/log/chat%2F42?live=no`);
-    await page.locator('summary').click();
+    await page.locator('.records summary').click();
     await page.locator('.records dl').waitFor();
     const overflowOf = (selector: string): Promise<number> =>
       page.locator(selector).evaluate((box) => box.scrollWidth - box.clientWidth);

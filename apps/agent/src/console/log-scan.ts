@@ -1,0 +1,118 @@
+import { ApiError } from '@commitlog/api';
+import type { Call, Session } from '@commitlog/broker';
+import type { SearchedRange } from '@commitlog/console';
+import type { RecordView } from '@commitlog/record';
+import type { ReadFrom } from '@commitlog/replicated-log';
+import { readSome } from './read-some.js';
+
+export interface ScanOptions {
+  /** `undefined`: it goes back from the end. */
+  readonly from: ReadFrom | undefined;
+  /** The offset at which it ends. Default: the present end of the log. */
+  readonly before: number | undefined;
+}
+
+/** One step blocks the node for a few milliseconds at most. */
+const step = { recordsMax: 4096, bytesMax: 1024 * 1024 };
+
+/** Goes through one log in steps, forward or backward, and knows the range that it has covered. */
+export class LogScan {
+  readonly call: Call;
+  readonly #session: Pick<Session, 'read'>;
+  readonly #isBackward: boolean;
+  readonly #end: number;
+  #start: number;
+  /** The border between the records that are covered and the others. */
+  #at: number;
+  /** Number of records in the next step. */
+  #width = 256;
+
+  private constructor(
+    call: Call,
+    bounds: Pick<SearchedRange, 'start' | 'end'> & { readonly isBackward: boolean },
+    session: Pick<Session, 'read'>,
+  ) {
+    this.call = call;
+    this.#session = session;
+    this.#isBackward = bounds.isBackward;
+    this.#start = bounds.start;
+    this.#end = bounds.end;
+    this.#at = bounds.isBackward ? bounds.end : bounds.start;
+  }
+
+  /** @throws ApiError */
+  static async open(call: Call, { from, before }: ScanOptions, session: Pick<Session, 'read'>): Promise<LogScan> {
+    const first = await readSome(session, call, { from: from ?? 'start' }, { recordsMax: 1, bytesMax: 1 });
+    const start = first.records[0]?.offset ?? first.next;
+    const end = before ?? Math.max(first.end, start);
+    const bounds = { start: Math.min(start, end), end, isBackward: from === undefined };
+    return new LogScan({ ...call, logId: first.logId }, bounds, session);
+  }
+
+  get range(): SearchedRange {
+    const [from, to] = this.#isBackward ? [this.#at, this.#end] : [this.#start, this.#at];
+    return { start: this.#start, from, to, end: this.#end };
+  }
+
+  /** Number of offsets that are not covered. */
+  get remaining(): number {
+    return this.#isBackward ? this.#at - this.#start : this.#end - this.#at;
+  }
+
+  /**
+   * Visits the next records, in the direction of the scan.
+   *
+   * @param visit returns whether it wants another record
+   * @returns the number of bytes that were read
+   * @throws ApiError `OFFSET_OUT_OF_RANGE` if retention overtakes a forward scan
+   */
+  async step(visit: (record: RecordView) => boolean): Promise<number> {
+    const { records, border, bytes } = await (this.#isBackward ? this.#before() : this.#after());
+    const last = records.find((record) => !visit(record));
+    if (last === undefined) this.#at = border;
+    else this.#at = this.#isBackward ? last.offset : last.offset + 1;
+    if (bytes < step.bytesMax / 2) this.#width = Math.min(2 * this.#width, step.recordsMax);
+    return bytes;
+  }
+
+  #after(): Promise<Stretch> {
+    return this.#read(this.#at, Math.min(this.#at + step.recordsMax, this.#end));
+  }
+
+  /** A log can only be read forward, so this reads a stretch that ends at the border. */
+  async #before(): Promise<Stretch> {
+    for (let bytes = 0; ; ) {
+      const first = Math.max(this.#at - this.#width, this.#start);
+      try {
+        const read = await this.#read(first, this.#at);
+        bytes += read.bytes;
+        if (read.border === this.#at) return { records: read.records.reverse(), border: first, bytes };
+        // The records are too large for one step.
+        this.#width = Math.min(read.border - first, Math.ceil((this.#at - first) / 2));
+      } catch (error) {
+        const isTrimmed =
+          error instanceof ApiError && error.code === 'OFFSET_OUT_OF_RANGE' && Number(error.metadata.start) > first;
+        if (!isTrimmed) throw error;
+        this.#start = Math.min(Number(error.metadata.start), this.#at);
+        return { records: [], border: this.#at, bytes };
+      }
+    }
+  }
+
+  async #read(offset: number, end: number): Promise<Stretch> {
+    const limits = { ...step, recordsMax: end - offset };
+    const { records, next, bytes } = await readSome(this.#session, this.call, { from: { offset } }, limits);
+    if (next <= offset) {
+      const message = `expected records of "${this.call.log}" before offset ${end}, but its replica ends at ${next}: try again`;
+      throw new ApiError('UNAVAILABLE', message);
+    }
+    return { records: records.filter((record) => record.offset < end), border: Math.min(next, end), bytes };
+  }
+}
+
+/** Records that follow each other, and where the scan stands after them. */
+interface Stretch {
+  readonly records: RecordView[];
+  readonly border: number;
+  readonly bytes: number;
+}

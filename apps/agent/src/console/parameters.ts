@@ -1,0 +1,44 @@
+import { ApiError } from '@commitlog/api';
+import type { ReadFrom } from '@commitlog/replicated-log';
+
+/** The parameters of a request. The functions here throw ApiError `INVALID_REQUEST`. */
+export type Parameters = Readonly<Record<string, string | undefined>>;
+
+/** The parameters in a body, which has those that are too long or too private for a URL. */
+export function parametersIn(body: string): Parameters {
+  try {
+    const sent = JSON.parse(body || '{}');
+    const isObject = typeof sent === 'object' && !Array.isArray(sent);
+    if (isObject && Object.values(sent).every((value) => typeof value === 'string')) return sent;
+  } catch {
+    // The error below says what is expected.
+  }
+  throw invalid('body', 'expected a JSON object whose values are strings');
+}
+
+export function wholeNumber(parameters: Parameters, name: string): number {
+  const text = parameters[name] ?? '';
+  if (/^\d{1,15}$/.test(text)) return Number(text);
+  throw invalid(name, `expected a whole number, got "${text.slice(0, 100)}"`);
+}
+
+/** One offset for each partition, separated by commas. */
+export function offsetsOf(parameters: Parameters, name: string, count: number): number[] | undefined {
+  const texts = parameters[name]?.split(',');
+  if (texts !== undefined && texts.length !== count) {
+    const expected = count === 1 ? 'one offset' : `an offset for each of the ${count} partitions`;
+    throw invalid(name, `expected ${expected}, got ${texts.length}`);
+  }
+  return texts?.map((text) => wholeNumber({ [name]: text }, name));
+}
+
+/** Where each partition is read from, by `offset` or `timeMs`; `undefined` without both. */
+export function placesOf(parameters: Parameters, count: number): ReadFrom[] | undefined {
+  if (parameters.offset === 'start') return new Array(count).fill('start');
+  if (parameters.timeMs !== undefined) return new Array(count).fill({ time: wholeNumber(parameters, 'timeMs') });
+  return offsetsOf(parameters, 'offset', count)?.map((offset) => ({ offset }));
+}
+
+export function invalid(field: string, message: string): ApiError {
+  return new ApiError('INVALID_REQUEST', `${field}: ${message}`, { metadata: { field } });
+}

@@ -1,0 +1,61 @@
+import type { ShownLog } from '../answers.js';
+import { addressOf } from './address.js';
+import { element } from './dom.js';
+import { countText, sizeText, timeText } from './shown.js';
+import type { Cell, Column, Row } from './table.js';
+import { lagTrend, rateTrend } from './trends.js';
+
+export const logColumns: readonly Column[] = [
+  'Log',
+  { number: 'Records' },
+  { number: 'Size' },
+  { trend: 'Per second' },
+  { trend: 'Lag' },
+  { number: 'Dead letters' },
+  'Last append',
+];
+
+export function logRow(log: ShownLog): Row {
+  const { name, start, end, bytes, lag, lastAppendMs, partitions } = log;
+  const problem = problemOf(log);
+  return {
+    key: name,
+    cells: [
+      problem === ''
+        ? logLink(name)
+        : element('span', {}, logLink(name), ' ', element('span', { class: 'problem' }, problem)),
+      start === undefined || end === undefined ? '' : countText(end - start),
+      bytes === undefined ? '' : sizeText(bytes),
+      rateTrend(name, end),
+      lagTrend(`log ${name}`, lag),
+      deadLettersOf(log),
+      lastAppendMs === undefined ? '' : element('time', {}, timeText(lastAppendMs)),
+    ],
+    partitions: partitions?.map(logRow),
+  };
+}
+
+function problemOf({ risk, isMissing, partitions }: ShownLog): string {
+  if (isMissing) return 'missing';
+  if (partitions?.some((partition) => partition.isMissing)) return 'partition missing';
+  return risk === 'stopped' ? 'no quorum' : '';
+}
+
+export function logLink(log: string): HTMLElement {
+  return element('a', { href: addressOf(['log', log]) }, log);
+}
+
+/** The number of dead letters of a log, as a link. Of a partitioned log, it is their sum. */
+export function deadLettersOf({ deadLetters, partitions }: Pick<ShownLog, 'deadLetters' | 'partitions'>): Cell {
+  const logs = partitions?.flatMap((partition) => partition.deadLetters ?? []) ?? deadLetters ?? [];
+  if (logs.length === 0) return '';
+  if (partitions !== undefined && logs.length > 1) {
+    const isKnown = logs.every(({ count }) => count !== undefined);
+    return isKnown ? countText(logs.reduce((sum, { count = 0 }) => sum + count, 0)) : '?';
+  }
+  const links = logs.flatMap(({ log, count }) => [
+    ' + ',
+    element('a', { href: addressOf(['log', log]), title: log }, count === undefined ? '?' : countText(count)),
+  ]);
+  return element('span', {}, ...links.slice(1));
+}

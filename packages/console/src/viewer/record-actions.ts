@@ -1,0 +1,100 @@
+import type { LogAnswer } from '../answers.js';
+import type { Action, ActionCall } from './action.js';
+import { commandText } from './command.js';
+import { element } from './dom.js';
+import { placeField, requiredField, textField } from './fields.js';
+import { shellWord, visibleJson } from './invisible.js';
+import { AccessError, type Parameters, RequestError, withLogId } from './server.js';
+import { countText, recordsText, sizeText } from './shown.js';
+
+/** The browser keeps a download in its memory until it is complete. */
+const downloadBytesMax = 256 * 1024 * 1024;
+
+export function appendRecord({ name: log, partitions, logId }: LogAnswer): Action {
+  const text = element('textarea', { rows: 5, required: true, spellcheck: 'false' });
+  const isKeyed = partitions !== undefined;
+  return {
+    name: 'append-log',
+    title: `Append a record to ${log}`,
+    subject: log,
+    fields: [
+      textField('key', 'Key', { required: isKeyed, placeholder: isKeyed ? 'chooses the partition' : 'none' }),
+      { option: 'value', label: 'Value', controls: [text], value: () => text.value },
+    ],
+    label: 'Append',
+    command: ({ key, value = 'VALUE' }) => {
+      const flags = [
+        ...(key === undefined ? [] : ['--key', key]),
+        ...(value.includes('\n') ? ['--delimiter', '\\0'] : []),
+      ];
+      return `printf %s ${shellWord(value)} | ${commandText('produce', '--log', log, ...flags)}`;
+    },
+    run: async ({ parameters, server, signal }) => {
+      try {
+        const appended = await server.act('append-log', withLogId(parameters, logId), signal);
+        return `Appended the record to ${appended.log} at offset ${countText(appended.offset)}.`;
+      } catch (cause) {
+        if (cause instanceof RequestError || cause instanceof AccessError) throw cause;
+        const advice = 'The record may have been appended: look at the log before you try again.';
+        throw new Error(`${advice} Cause: ${(cause as Error).message}`, { cause });
+      }
+    },
+  };
+}
+
+/** @param search the text that the visitor has searched for */
+export function downloadRecords({ name: log, partitions }: LogAnswer, search: string): Action {
+  return {
+    name: 'download-log',
+    title: `Download records of ${log}`,
+    subject: log,
+    fields: [
+      placeField('from', 'From', partitions === undefined ? ['start', 'offset', 'time'] : ['start', 'time']),
+      textField('text', 'Key or text contains', { value: search, placeholder: 'anything' }),
+      requiredField('limit', 'Records at most', { value: '100000', inputmode: 'numeric', pattern: '[1-9][0-9]*' }),
+    ],
+    label: 'Download',
+    command: ({ from = 'start', text, limit = 'NUMBER' }) => {
+      const words = ['consume', '--log', log, '--from', from, '--format', 'ndjson'];
+      if (text === undefined) return commandText(...words, '--limit', limit);
+      return `${commandText(...words)} | grep -iF -m ${shellWord(limit)} -e ${shellWord(text)}`;
+    },
+    run: async (call) => {
+      const { file, count, isComplete } = await collect(log, call);
+      if (count === 0) throw new Error('There are no such records.');
+      const name = `${log.replaceAll(/[^\w.-]/g, '-')}.ndjson`;
+      const href = URL.createObjectURL(file);
+      element('a', { href, download: name }).click();
+      // Some browsers read the file after the click has returned.
+      setTimeout(() => URL.revokeObjectURL(href), 60_000);
+      const rest = isComplete ? '' : ' The download has stopped at this limit, before the end of the log.';
+      return `Downloaded ${recordsText(count)} as ${name} (${sizeText(file.size)}).${rest}`;
+    },
+  };
+}
+
+/** Requests the records up to the end that the log has now. */
+async function collect(
+  log: string,
+  { parameters, server, signal, onProgress }: ActionCall,
+): Promise<{ readonly file: Blob; readonly count: number; readonly isComplete: boolean }> {
+  const { from = 'start', text = '' } = parameters;
+  const limit = Number(parameters.limit);
+  let place: Parameters = /^(start|\d+)$/.test(from) ? { offset: from } : { timeMs: String(Date.parse(from)) };
+  let file = new Blob();
+  for (let count = 0; ; ) {
+    const { records, ranges, logId } = await server.get('download', { log, text, ...place }, signal);
+    const lines = records.slice(0, limit - count).map((record) => `${visibleJson(record)}\n`);
+    file = new Blob([file, lines.join('')], { type: 'application/x-ndjson' });
+    if (file.size > downloadBytesMax) {
+      const advice = `download at most ${countText(count)}, or use the command`;
+      throw new Error(`The records take more than ${sizeText(downloadBytesMax)}: ${advice}.`);
+    }
+    count += lines.length;
+    const isComplete = lines.length === records.length && ranges.every(({ to, end }) => to === end);
+    if (isComplete || count === limit) return { file, count, isComplete };
+    onProgress(`${recordsText(count)}, ${sizeText(file.size)}`);
+    const [offset, before] = [ranges.map(({ to }) => to).join(), ranges.map(({ end }) => end).join()];
+    place = withLogId({ offset, before }, logId);
+  }
+}

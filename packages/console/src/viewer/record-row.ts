@@ -1,0 +1,53 @@
+import type { ShownRecord } from '../answers.js';
+import { addressOf } from './address.js';
+import { commandLine, commandText } from './command.js';
+import { element } from './dom.js';
+import { bytesText, foldedOut, sizeText, timeText } from './shown.js';
+
+/** A record on one line, which opens to the whole record. */
+export function recordRow(record: ShownRecord, name: string): HTMLElement {
+  const { offset, timeMs, key, value, partition } = record;
+  const log = partition === undefined ? name : `${name}/${partition}`;
+  const details = element(
+    'details',
+    {},
+    element(
+      'summary',
+      {},
+      ...(partition === undefined
+        ? []
+        : [element('span', { class: 'badge', title: `Partition ${partition}` }, `/${partition}`)]),
+      element('span', { class: 'offset', title: 'Offset' }, String(offset)),
+      element('time', {}, timeText(timeMs)),
+      ...(key === undefined ? [] : [element('b', {}, bytesText(key).slice(0, 100))]),
+      element('span', { class: 'value' }, bytesText(value).slice(0, 500)),
+    ),
+  );
+  details.addEventListener('toggle', () => details.append(contentOf(record, log)), { once: true });
+  return element('li', {}, details);
+}
+
+/** The whole record. It is made when the visitor opens it. */
+function contentOf({ offset, timeMs, key, value, headers, partition }: ShownRecord, log: string): HTMLElement {
+  const link = element('a', { href: addressOf(['log', log], { from: 'offset', offset: `${offset}` }) }, `${offset}`);
+  const fields: [string, Node | string][] = [
+    ...(partition === undefined ? [] : [['Partition', log] as [string, string]]),
+    ['Offset', link],
+    // On a phone, the line above has no room for it.
+    ['Time', timeText(timeMs)],
+    ...(key === undefined ? [] : [['Key', bytesText(key)] as [string, string]]),
+    ...headers.map((header): [string, string] => [
+      header.name,
+      header.value === undefined ? '' : bytesText(header.value),
+    ]),
+    ['Size', sizeText(value.bytes)],
+  ];
+  return element(
+    'div',
+    {},
+    element('dl', {}, ...fields.flatMap(([name, text]) => [element('dt', {}, name), element('dd', {}, text)])),
+    element('pre', { tabindex: 0 }, foldedOut(value)),
+    ...(value.isCut ? [element('p', {}, 'Only the beginning is shown.')] : []),
+    commandLine(commandText('consume', '--log', log, '--from', `${offset}`, '--limit', '1')),
+  );
+}

@@ -1,0 +1,82 @@
+import type { SearchedRange, ShownRecord } from '../answers.js';
+import { type Parameters, type Server, withLogId } from './server.js';
+import { countText, recordsText } from './shown.js';
+
+/** A search on the server. Each request widens the range that was searched. */
+export class RecordSearch {
+  readonly #wanted: Parameters;
+  readonly #from: Parameters | undefined;
+  readonly #server: Server;
+  /** One for each partition. Empty before the first answer. */
+  #ranges: readonly SearchedRange[] = [];
+  #logId: string | undefined;
+  #found = 0;
+
+  /** @param from where to begin; `undefined` to go back from the newest record */
+  constructor(wanted: { readonly log: string; readonly text: string }, from: Parameters | undefined, server: Server) {
+    this.#wanted = wanted;
+    this.#from = from;
+    this.#server = server;
+  }
+
+  get isBackward(): boolean {
+    return this.#from === undefined;
+  }
+
+  /** Whether `more` has records left to search. */
+  get hasMore(): boolean {
+    return this.#ranges.some(({ start, from, to, end }) => (this.isBackward ? from > start : to < end));
+  }
+
+  /** What was found, and which records were searched. */
+  get summary(): string {
+    const sum = (of: (range: SearchedRange) => number): number => this.#ranges.reduce((all, each) => all + of(each), 0);
+    const searched = sum(({ from, to }) => to - from);
+    const [older, newer] = [sum(({ start, from }) => from - start), sum(({ to, end }) => end - to)];
+    const where =
+      this.#ranges.length > 1
+        ? `${recordsText(searched)} in ${countText(this.#ranges.length, 'partition')}`
+        : rangeText(this.#ranges[0]!);
+    const left = [older > 0 && countText(older, 'older record'), newer > 0 && countText(newer, 'newer record')];
+    const rest = older + newer === 0 ? ', up to the end' : `. Not searched: ${left.filter(Boolean).join(', ')}`;
+    const isWhole = older + newer === 0 && (this.isBackward || this.#from?.offset === 'start');
+    return `Found ${recordsText(this.#found)}. Searched ${where}${isWhole ? ': the whole log' : rest}.`;
+  }
+
+  /** The range of each partition. Empty for a single log. */
+  get details(): readonly string[] {
+    if (this.#ranges.length < 2) return [];
+    return this.#ranges.map((range, partition) => `${this.#wanted.log}/${partition}: ${rangeText(range)}`);
+  }
+
+  /** Begins the search, or continues it in its direction. */
+  more(signal: AbortSignal): Promise<readonly ShownRecord[]> {
+    if (this.#ranges.length === 0) return this.#ask(this.#from ?? {}, signal, (range) => range);
+    if (!this.isBackward) return this.newer(signal);
+    const before = this.#ranges.map(({ from }) => from).join();
+    return this.#ask({ before }, signal, ({ start, from }, at) => ({ ...this.#ranges[at]!, start, from }));
+  }
+
+  /** Searches the records after the range. */
+  newer(signal: AbortSignal): Promise<readonly ShownRecord[]> {
+    const offset = this.#ranges.map(({ to }) => to).join();
+    return this.#ask({ offset }, signal, ({ to, end }, at) => ({ ...this.#ranges[at]!, to, end }));
+  }
+
+  async #ask(
+    place: Parameters,
+    signal: AbortSignal,
+    widened: (range: SearchedRange, partition: number) => SearchedRange,
+  ): Promise<readonly ShownRecord[]> {
+    const parameters = withLogId({ ...this.#wanted, ...place }, this.#logId);
+    const { records, ranges, logId } = await this.#server.get('search', parameters, signal);
+    this.#ranges = ranges.map(widened);
+    this.#logId = logId;
+    this.#found += records.length;
+    return records;
+  }
+}
+
+function rangeText({ from, to }: SearchedRange): string {
+  return from === to ? 'no records' : `offsets ${countText(from)} to ${countText(to - 1)}`;
+}
