@@ -10,11 +10,22 @@ export interface SdkConnection extends SdkLog {
   readonly logs: {
     create(name: string, settings: object): Promise<unknown>;
     delete(name: string): Promise<unknown>;
+    undelete(name: string): Promise<unknown>;
+    change(name: string, settings: object): Promise<unknown>;
+    adopt(name: string, options: object): Promise<unknown>;
+    describe(name: string): Promise<{ readonly logs: readonly { readonly retention: object }[] }>;
     trim(name: string, options: { readonly before: number }): Promise<number>;
   };
   log(name: string): SdkLog;
+  partitioned(name: string, partitions?: number, settings?: object): Promise<SdkPartitionedLog>;
   producer(): SdkProducer;
   consumer(settings: object): SdkConsumer;
+}
+
+export interface SdkPartitionedLog {
+  partitionOf(key: string): { readonly name: string };
+  append(value: Uint8Array, options: { readonly key: string }): Promise<unknown>;
+  read(): AsyncIterable<{ readonly partition: number; readonly key: Buffer; readonly value: Uint8Array }>;
 }
 
 export interface SdkConsumer {

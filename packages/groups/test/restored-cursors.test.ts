@@ -1,6 +1,7 @@
 import { encodeBatch, sourceHeaderOf } from '@commitlog/record';
 import { expect, it } from 'vitest';
-import { RestoredCursors } from '../src/restored-cursors.js';
+import { decodeCursor, encodeCursor, resetCursor } from '../src/group-records.js';
+import { RestoredCursors, reportedResults } from '../src/restored-cursors.js';
 
 const writer = { group: 'billing', log: 'out' };
 const usual = {
@@ -37,4 +38,28 @@ it.each<[string, Partial<typeof usual>, number, string?]>([
   });
   const warnings = warning === undefined ? [] : [warning];
   expect(cursors.warnings).toEqual(warnings.map((text) => expect.stringContaining(text)));
+});
+
+it.each<[string, Partial<typeof usual>, number, bigint[]?]>([
+  ['stays, and notes the partitions ahead of it', {}, 5, [7n, 0n, 0n, 9n]],
+  ['moves back to a partition that may have lost results', { mayLackResults: true }, 3, [7n, 0n, 0n, 9n]],
+  ['begins at the start if none was stored', { cursors: new Map() }, 0, [7n, 3n, 0n, 9n]],
+  ['ignores results from before a reset', { resetEpochs: new Map([['in', 21]]) }, 5],
+])('with a partitioned output, a restored cursor %s', async (_, changes, cursor, nextOffsets) => {
+  const { mayLackResults, ...stored } = { ...usual, ...changes };
+  const group = { name: 'billing', createdMs: 10_000, ...stored };
+  const cursors = new RestoredCursors([group]);
+  for (const [name, offset] of Object.entries({ 'out/0': 7, 'out/1': 3, 'out/3': 9, 'our/2': 8, 'out/02': 8 })) {
+    const step = { firstOffset: offset - 1, partitions: 2, checksum: 1 };
+    const headers = [sourceHeaderOf('in', offset, 20, { ...writer, log: name }, step)];
+    const batches = async function* () {
+      yield encodeBatch([{ value: Buffer.from('tea'), headers }]);
+    };
+    await cursors.observe({ name, mayLackResults }, batches()).next();
+  }
+  const found = cursors.of(group, new Map([['in', { name: 'orders', nextOffset: 10 }]]), 30_000).get('in')!;
+  const restored = decodeCursor({ value: encodeCursor(found) });
+  expect([restored.cursor, reportedResults(restored)?.restoredResults?.nextOffsets]).toEqual([cursor, nextOffsets]);
+  expect(reportedResults({ ...restored, cursor: 9 })).toBeUndefined();
+  expect(reportedResults(resetCursor(restored, 0))).toBeUndefined();
 });

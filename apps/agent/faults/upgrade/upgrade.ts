@@ -9,6 +9,7 @@ import { isCaughtUp } from '../stage.js';
 import { until } from '../until.js';
 import { MixedGroup } from './mixed-group.js';
 import { NamedLogs } from './named-logs.js';
+import { PartitionedLog } from './partitioned-log.js';
 import { currentRelease, programOf, runnableRelease } from './release.js';
 import { SdkClient } from './sdk-client.js';
 import { requireProducersKnown, requireSound, requireWhole, type WrittenData, writeData } from './written-data.js';
@@ -53,6 +54,7 @@ async function underLoad(
   const named = (await statusOf(cluster)).store && new NamedLogs(cluster, release);
   await named?.write();
   const group = named && (await MixedGroup.start(cluster, release));
+  const partitioned = named && (await PartitionedLog.start(cluster, release));
   const load = await Load.start(cluster, { writers: 4, recordsPerBatch: 10 });
   const clients = [
     await SdkClient.start('the old SDK', release, cluster, load.history),
@@ -68,6 +70,7 @@ async function underLoad(
   await replace(cluster, first!, currentRelease, written);
   await named?.useMixed();
   await group?.work();
+  await partitioned?.work();
   await replace(cluster, first!, release, written);
   for (const node of [first!, ...others]) {
     say(`${node.name} runs this release`);
@@ -83,6 +86,7 @@ async function underLoad(
   );
   await until('every node votes in the key-value store', async () => (await statusOf(cluster)).store?.voters === 3);
   await group?.finish();
+  await partitioned?.finish();
   // Of the old SDK's readers, none can read what comes now.
   for (const client of clients) await client.stop();
   let afterUpgrade = 'the old release serves again';

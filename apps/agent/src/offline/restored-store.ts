@@ -6,8 +6,8 @@ import type { Clock, Files, Random } from '@commitlog/runtime';
 /** The keys of a new store, each with its value. */
 export type StoreContent = readonly (readonly [key: string, value: Uint8Array])[];
 
-/** Records of the catalog have at most 4 KB, and a transaction must fit into an entry of 1 MiB. */
-const keysPerTransaction = 200;
+/** A transaction must fit into an entry of 1 MiB. */
+const transactionMax = { keys: 200, bytes: 512 * 1024 };
 /** No other member can be elected. */
 const raft = { electionTimeoutMs: 200, heartbeatMs: 100 };
 
@@ -47,8 +47,7 @@ export async function restoreStore(
         host.start();
       }, reject);
     });
-    for (let at = 0; at < content.length; at += keysPerTransaction) {
-      const part = content.slice(at, at + keysPerTransaction);
+    for (const part of partsOf(content)) {
       const puts = part.map(([key, value]) => ({ kind: 'put', key, value }) as const);
       await store!.transact({ do: puts } satisfies Transaction);
     }
@@ -58,6 +57,18 @@ export async function restoreStore(
   } finally {
     await store?.close();
     await host.stop();
+  }
+}
+
+/** The content of each transaction. */
+function* partsOf(content: StoreContent): Generator<StoreContent, void, undefined> {
+  let [first, bytes] = [0, 0];
+  for (const [at, [, value]] of content.entries()) {
+    bytes += value.length;
+    const end = at + 1;
+    if (end < content.length && end - first < transactionMax.keys && bytes < transactionMax.bytes) continue;
+    yield content.slice(first, end);
+    [first, bytes] = [end, 0];
   }
 }
 

@@ -1,0 +1,85 @@
+import { deepStrictEqual, rejects } from 'node:assert';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import type { ProcessCluster } from '../cluster.js';
+import { connectSdk, type SdkConnection, type SdkPartitionedLog } from '../sdk.js';
+import { currentRelease } from './release.js';
+
+const name = 'keyed';
+const partitions = 3;
+const keys = ['tea', 'coffee', 'water', 'milk', 'wine', 'café', ''];
+
+/** A partitioned log of a release that stores only its partitions, through an upgrade. */
+export class PartitionedLog {
+  readonly #old: SdkConnection;
+  readonly #new: SdkConnection;
+  /** Number of records with each key. */
+  #count = 0;
+
+  private constructor(old: SdkConnection, current: SdkConnection) {
+    this.#old = old;
+    this.#new = current;
+  }
+
+  /** Call this while all nodes run the release. */
+  static async start(cluster: ProcessCluster, release: string): Promise<PartitionedLog> {
+    const connect = (dir: string): Promise<SdkConnection> =>
+      connectSdk(pathToFileURL(join(dir, 'apps/client/dist/index.js')).href, cluster, { deadlineMs: 60_000 });
+    const log = new PartitionedLog(await connect(release), await connect(currentRelease));
+    await log.work();
+    await rejects(log.#new.partitioned(name), { code: 'UNSUPPORTED' });
+    return log;
+  }
+
+  /** Both SDKs append. Call this while at least one node runs the release. */
+  async work(): Promise<void> {
+    for (const client of [this.#old, this.#new]) await this.#append(await client.partitioned(name, partitions));
+    await rejects(this.#new.partitioned('hashed', 2, { hash: 'murmur2' }), { code: 'UNSUPPORTED' });
+    await rejects(this.#new.logs.adopt(name, { partitions }), { code: 'UNSUPPORTED' });
+    await this.#new.logs.delete(`${name}/1`);
+    await this.#new.logs.undelete(`${name}/1`);
+  }
+
+  /** Adopts the partitions in the upgraded cluster, checks them, and removes them. */
+  async finish(): Promise<void> {
+    const old = await this.#old.partitioned(name, partitions);
+    await rejects(this.#new.partitioned(name), { code: 'LOG_NOT_FOUND', message: /adopt/ });
+    await this.#new.logs.adopt(name, { partitions });
+    const adopted = await this.#new.partitioned(name);
+    for (const log of [old, adopted, await this.#old.partitioned(name, partitions)]) await this.#append(log);
+    await this.#changeOnePartition();
+
+    const found = new Map(keys.map((key) => [key, [] as string[]]));
+    for await (const { partition, key, value } of adopted.read()) {
+      found.get(`${key}`)!.push(`${name}/${partition} ${Buffer.from(value)}`);
+    }
+    for (const key of keys) {
+      const expected = Array.from({ length: this.#count }, (_, at) => `${old.partitionOf(key).name} ${at}`);
+      deepStrictEqual(found.get(key), expected);
+    }
+
+    await this.#new.partitioned('hashed', 2, { hash: 'murmur2' });
+    await rejects(this.#old.partitioned('hashed', 2), { code: 'LOG_EXISTS', message: /murmur2/ });
+    for (const log of [name, 'hashed']) await this.#new.logs.delete(log);
+    for (const client of [this.#old, this.#new]) await client.close();
+  }
+
+  /** The calls of the old SDK affect no other partition, and never the count. */
+  async #changeOnePartition(): Promise<void> {
+    const { logs } = this.#old;
+    const last = `${name}/${partitions - 1}`;
+    await logs.change(last, { retention: { maxBytes: 2 ** 30 } });
+    deepStrictEqual(await logs.trim(last, { before: 0 }), 0);
+    await logs.delete(last);
+    await rejects(this.#new.partitioned(name), { code: 'LOG_NOT_FOUND' });
+    await rejects(this.#old.partitioned(name, partitions - 1), { code: 'LOG_EXISTS' });
+    await logs.undelete(last);
+    const retentions = (await this.#new.logs.describe(name)).logs.map(({ retention }) => retention);
+    deepStrictEqual(retentions, [{}, {}, { maxBytes: 2 ** 30 }]);
+  }
+
+  async #append(log: SdkPartitionedLog): Promise<void> {
+    await Promise.all(keys.map((key) => log.append(Buffer.from(`${this.#count}`), { key })));
+    this.#count += 1;
+  }
+}

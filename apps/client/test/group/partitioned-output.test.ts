@@ -1,0 +1,134 @@
+import { partitionOf } from '@commitlog/api/client';
+import { describe, expect, test } from 'vitest';
+import { type CommitlogError, type ConsumerSettings, type Output, text } from '../../src/index.js';
+import { ModelWorld } from './model.js';
+
+/** A key for each of three partitions. */
+const keys = [0, 1, 2].map(
+  (at) => [...'abcdefghij'].find((key) => partitionOf(key, { count: 3, hash: 'crc32' }) === at)!,
+);
+
+/** The record `x01` has results for the partitions 0 and 1. */
+const byDigits = (value: string): Output<string> =>
+  [...value.slice(1)].map((at) => ({ value: value[0]!, key: keys[Number(at)] }));
+
+const failing = (bad: string) => (value: string) => {
+  if (value.startsWith(bad)) throw new Error('no tea');
+  return byDigits(value);
+};
+
+class World extends ModelWorld {
+  override readonly partitioned = new Map([['out', 3]]);
+  #epoch = 0;
+
+  get results(): string[] {
+    return keys.map((_, at) => this.valuesOf(`out/${at}`).join(''));
+  }
+
+  /** A new owner works from offset 0 for a second. */
+  async own(assigned: object = {}, handler = byDigits, settings: Partial<ConsumerSettings<string>> = {}) {
+    this.#epoch += 1;
+    this.assign('in', { epoch: this.#epoch });
+    Object.assign(this.assigned[0]!, assigned);
+    const [handled, errors]: [string[], string[]] = [[], []];
+    const on = { error: ({ message }: Error) => errors.push(message) };
+    const consumer = this.consumer({ logs: 'in', maxAttempts: 1, on, ...settings });
+    const ended = consumer
+      .transform({ to: 'out', codec: text() }, ({ value }) => {
+        handled.push(value[0]!);
+        return handler(value);
+      })
+      .catch((error: CommitlogError) => error);
+    await this.pass(1000);
+    void consumer.close();
+    await this.pass(5000);
+    return { handled: handled.join(''), errors, failure: await ended };
+  }
+}
+
+/** The step with `b` has reached the partition 0, but not 1. */
+async function interrupted(): Promise<World> {
+  const world = new World();
+  world.put('in', 'a0', 'b01');
+  world.stalled.add('out/1');
+  await world.own();
+  expect([world.results, world.cursors.get('in')]).toEqual([['ab', '', ''], 1]);
+  world.stalled.clear();
+  world.put('in', 'c012');
+  return world;
+}
+
+describe.each([
+  ['was lost', { losses: 1 }],
+  ['has closed', { cursor: 1n }],
+])('after an owner %s in the middle of a step', (_, assigned) => {
+  test('the next one repeats only that step, and completes it', async () => {
+    const world = await interrupted();
+    expect(await world.own(assigned)).toEqual({ handled: 'bc', errors: [] });
+    expect(world.results).toEqual(['abc', 'bc', 'c']);
+  });
+
+  test.each(['b02', 'b001', 'b1', 'b'])('the changed results %s stop the consumer', async (changed) => {
+    const world = await interrupted();
+    const { failure } = await world.own(assigned, (value) => byDigits(value.replace('b01', changed)));
+    expect(failure).toMatchObject({
+      code: 'HANDLER_FAILED',
+      offset: 1,
+      message: expect.stringContaining('other keys'),
+    });
+  });
+
+  test('a dead letter with some results is reported', async () => {
+    const world = await interrupted();
+    const { errors } = await world.own(assigned, failing('b'));
+    expect(errors).toEqual([expect.stringContaining('offset 1 of in became a dead letter')]);
+    expect(world.results).toEqual(['abc', 'c', 'c']);
+  });
+});
+
+test('a dead letter before an interrupted step gets no results', async () => {
+  const world = new World();
+  world.put('in', 'a0', 'b1', 'c01');
+  world.stalled.add('out/1');
+  await world.own({}, failing('b'));
+  world.stalled.clear();
+  await world.own({ losses: 1 });
+  expect([world.results, world.valuesOf('in.dead')]).toEqual([['ac', 'c', ''], ['b1']]);
+});
+
+test('a reset writes all results again', async () => {
+  const world = await interrupted();
+  await world.own({ resetEpoch: 2 });
+  expect(world.results).toEqual(['ababc', 'bc', 'c']);
+});
+
+test('continues after retention has removed the input of an interrupted step', async () => {
+  const world = await interrupted();
+  world.starts.set('in', 2);
+  expect(await world.own({ losses: 1 })).toMatchObject({ handled: 'c', failure: undefined });
+  expect(world.results).toEqual(['abc', 'c', 'c']);
+});
+
+test('after a restore, each partition continues after its last result', async () => {
+  const world = new World();
+  world.put('in', 'a012', 'b012', 'c012');
+  await world.own({ restoredResults: { nextOffsets: [2n, 1n] } });
+  expect(world.results).toEqual(['c', 'bc', 'abc']);
+});
+
+test('opens only the partitions that get results', async () => {
+  const world = new World();
+  world.put('in', 'a1');
+  await world.own();
+  world.put('in', 'b1');
+  await world.own({ cursor: 1n });
+  expect([...world.producers.keys()]).toEqual(['out/1 in']);
+});
+
+test('refuses a result without a key, and partitions that the consumer reads', async () => {
+  const world = new World();
+  world.put('in', 'a1');
+  expect((await world.own({}, (value) => ({ value }))).failure?.message).toContain('expected a key');
+  expect((await world.own({}, byDigits, { logs: ['in', 'out/*'] })).failure?.message).toContain('does not read');
+  expect(world.results).toEqual(['', '', '']);
+});
