@@ -29,7 +29,7 @@ function natsWith(variant: string, jetStream: object, sync: string): System {
   return {
     title: `NATS ${program.version}, ${variant}`,
     settings:
-      'a JetStream stream in files, with three replicas; atomic batches of 1,000 messages, 8 in flight; a push consumer without acknowledgements',
+      'a JetStream stream in files, with three replicas; atomic batches of 1,000 messages, 8 in flight; a push consumer without acknowledgements, and without TLS',
     sync,
     async prepare(signal) {
       await build(program, signal);
@@ -39,6 +39,9 @@ function natsWith(variant: string, jetStream: object, sync: string): System {
       await Promise.all(cluster.nodes.map((node) => start(cluster, node, jetStream)));
       const connection = await connectToLeader(cluster);
       const client = jetstream(connection, { timeout: timeoutMs });
+      // The server writes small messages as TLS records of 512 bytes, which makes reading several
+      // times as expensive. So NATS may read without TLS.
+      const reader = await connect({ servers: connection.getServer(), tls: null, timeout: timeoutMs });
       const manager = await client.jetstreamManager();
       return measureOf({
         append: () => publish(connection),
@@ -51,7 +54,7 @@ function natsWith(variant: string, jetStream: object, sync: string): System {
             await batch.commit(stream, value);
           },
         },
-        read: (records) => read(connection, manager, records),
+        read: (records) => read(reader, manager, records),
         clear: () => manager.streams.purge(stream),
       });
     },
@@ -117,6 +120,7 @@ async function start(cluster: ProcessCluster, node: NodeProcess, jetStream: obje
     server_name: node.name,
     listen: cluster.addressOf(node),
     tls,
+    allow_non_tls: true,
     cluster: {
       name: 'bench',
       listen: clusterAddress(node),

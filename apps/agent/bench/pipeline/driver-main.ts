@@ -5,7 +5,7 @@
  * - `open NAME PARTITIONS` creates a log, and answers when a group reads all its partitions.
  * - `run RATE LEAD_IN_MS MEASURED_MS` answers three times: after the lead-in, after the measured
  *   time, and with the figures when every record is acknowledged and has arrived.
- * - `close` deletes the log.
+ * - `close` deletes the log, and purges its replicas.
  */
 import { randomBytes } from 'node:crypto';
 import { createInterface } from 'node:readline';
@@ -17,7 +17,7 @@ type Batch = { readonly records: readonly { readonly value: Uint8Array }[] };
 
 /** The part of the SDK that the driver uses. */
 interface Client {
-  readonly logs: { delete(name: string): Promise<unknown> };
+  readonly logs: { delete(name: string): Promise<unknown>; purge(name: string): Promise<unknown> };
   partitioned(name: string, count: number): Promise<{ append(value: Uint8Array, options: object): Promise<unknown> }>;
   consumer(settings: object): {
     readonly logs: readonly unknown[];
@@ -98,10 +98,11 @@ class Pipeline {
     await this.#group.close();
     await this.#reader.close();
     const { logs } = this.#writer;
-    await logs.delete(this.#name).catch(async (error: { readonly code?: string }) => {
+    const erase = (name: string): Promise<unknown> => logs.delete(name).then(() => logs.purge(name));
+    await erase(this.#name).catch(async (error: { readonly code?: string }) => {
       if (!error.code?.endsWith('NOT_FOUND')) throw error;
       // Earlier releases know only the partitions.
-      await Promise.all(Array.from({ length: this.#partitions }, (_, at) => logs.delete(`${this.#name}/${at}`)));
+      await Promise.all(Array.from({ length: this.#partitions }, (_, at) => erase(`${this.#name}/${at}`)));
     });
     await this.#writer.close();
   }
