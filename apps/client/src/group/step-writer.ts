@@ -33,6 +33,8 @@ export interface Step extends InputRange {
 
 /** Number of partitions that a survey asks at a time. */
 const surveyedMax = 32;
+/** Number of dead letters that are kept for a later survey. The first ones matter. */
+const lettersMax = 100;
 
 /**
  * Writes the results for one input log exactly once, one step at a time. A step is one batch in
@@ -52,6 +54,8 @@ export class StepWriter {
   /** `undefined` after a seek. */
   #history: StepHistory | undefined;
   #isSurveyed = false;
+  /** Dead letters for which a survey may still find results, with the offsets in their source. */
+  readonly #letters = new Map<number, number>();
 
   constructor(init: StepWriterInit, worker: LogWorker, components: StepWriterComponents) {
     this.#init = init;
@@ -98,8 +102,12 @@ export class StepWriter {
 
   /** A record has become a dead letter. */
   gaveUp(inputOffset: number): void {
-    if (!this.#history?.mayHave(inputOffset)) return;
     const offset = this.#worker.originOf(inputOffset);
+    if (this.#history?.mayHave(inputOffset)) this.#warnOfLetter(offset);
+    else if (!this.#isSurveyed && this.#letters.size < lettersMax) this.#letters.set(inputOffset, offset);
+  }
+
+  #warnOfLetter(offset: number): void {
     const message = `offset ${offset} of ${this.#worker.assigned.log} became a dead letter, but an interrupted run may have written results for it to ${this.#init.to}: look for them before you replay it`;
     this.#with.warn(new CommitlogError('HANDLER_FAILED', message, { offset }));
   }
@@ -138,6 +146,9 @@ export class StepWriter {
     }
     this.#isSurveyed = true;
     this.#history?.conclude();
+    for (const [inputOffset, offset] of this.#letters)
+      if (this.#history?.mayHave(inputOffset)) this.#warnOfLetter(offset);
+    this.#letters.clear();
     return true;
   }
 
