@@ -155,7 +155,7 @@ export async function openParts(
       addressOf: (node) => roster.addressOf(node),
       credentials: peers.ofAnyNode,
       isFramed: () => features.has('frames'),
-      allowsShortFrames: () => features.has('shortFrames'),
+      allowsPackedFrames: () => features.has('packedFrames'),
       check,
       clock,
       onBroken: (node, lane, error) => {

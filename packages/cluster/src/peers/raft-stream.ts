@@ -1,7 +1,8 @@
 import { ApiChannel, ApiError, type ChannelCredentials, type Duplex } from '@commitlog/api';
 import { connectFrames, type Frames, peerV1, protocolNumbers, raftV1 } from '@commitlog/api/peer';
 import type { Envelope, Lane, NodeHeartbeat } from '@commitlog/raft';
-import { FrameEncoder, frameOfHeartbeat } from './frame-codec.js';
+import { frameOfHeartbeat, frameOfPacket } from './json-frames.js';
+import { FramePacker } from './packed-frames.js';
 import { encodePacket } from './raft-codec.js';
 
 /** Minimum delay after a lost or refused connection before the next attempt, in ms. */
@@ -24,8 +25,8 @@ export interface RaftStream {
 
 export interface FramedStreamComponents {
   readonly credentials: ChannelCredentials;
-  /** Whether all nodes can read short frames. */
-  readonly allowsShortFrames: () => boolean;
+  /** Whether all nodes can read packed frames. */
+  readonly allowsPackedFrames: () => boolean;
 }
 
 /** A framed connection, for clusters whose nodes all know them. */
@@ -34,9 +35,9 @@ export class FramedStream implements RaftStream {
   readonly #with: FramedStreamComponents;
   readonly #closed = new AbortController();
   #frames: Frames | undefined;
-  #encoder = new FrameEncoder();
+  #packer = new FramePacker();
   /** The cluster's protocol number ignores removed nodes, which may still have replicas. */
-  #peerKnowsShortFrames = false;
+  #peerKnowsPackedFrames = false;
 
   constructor({ address }: { readonly address: string }, components: FramedStreamComponents) {
     this.#address = address;
@@ -51,12 +52,12 @@ export class FramedStream implements RaftStream {
     const init = { target: this.#address, signal: this.#closed.signal };
     const frames = await connectFrames(init, this.#with);
     this.#frames = frames;
-    this.#encoder = new FrameEncoder();
+    this.#packer = new FramePacker();
     try {
       frames.send(frameOfHandshake(handshake));
       await frames.receive((frame) => {
         const theirs = handshakeIn(frame);
-        this.#peerKnowsShortFrames = theirs.protocolMax >= protocolNumbers.shortFrames;
+        this.#peerKnowsPackedFrames = theirs.protocolMax >= protocolNumbers.packedFrames;
         onAnswer(theirs);
       });
     } finally {
@@ -66,8 +67,8 @@ export class FramedStream implements RaftStream {
   }
 
   sendPacket(packet: readonly Envelope[]): void {
-    const mayBeShort = this.#peerKnowsShortFrames && this.#with.allowsShortFrames();
-    this.#frames?.send(this.#encoder.encode(packet, mayBeShort));
+    const mayPack = this.#peerKnowsPackedFrames && this.#with.allowsPackedFrames();
+    this.#frames?.send(mayPack ? this.#packer.pack(packet) : frameOfPacket(packet));
   }
 
   sendHeartbeat(heartbeat: NodeHeartbeat): void {

@@ -11,7 +11,7 @@ import type { Envelope, Lane, NodeHeartbeat, RaftTransport } from '@commitlog/ra
 import type { Clock } from '@commitlog/runtime';
 import type { Generation } from '../identity/generations.js';
 import { FirstContacts } from './first-contacts.js';
-import { FrameDecoder } from './frame-codec.js';
+import { FrameDecoder } from './frame-decoder.js';
 import { decodePacket } from './raft-codec.js';
 import { RaftLink } from './raft-link.js';
 import { frameOfHandshake, handshakeIn, redialAfterMs } from './raft-stream.js';
@@ -47,8 +47,8 @@ export interface GrpcTransportComponents {
    * packet. Default: false.
    */
   readonly isFramed?: () => boolean;
-  /** Whether all nodes can read short frames. Called for every packet. Default: false. */
-  readonly allowsShortFrames?: () => boolean;
+  /** Whether all nodes can read packed frames. Called for every packet. Default: false. */
+  readonly allowsPackedFrames?: () => boolean;
   readonly check?: PeerCheck;
   readonly clock: Clock;
   /** Called when a stream to a peer cannot be opened, or fails. Raft continues without it. */
@@ -177,10 +177,10 @@ export class GrpcTransport implements RaftTransport {
     const isFramed = this.#components.isFramed?.() ?? false;
     if (known?.address === address && known.isFramed === isFramed) return known;
     known?.close();
-    const { credentials, clock, onBroken, allowsShortFrames = () => false } = this.#components;
+    const { credentials, clock, onBroken, allowsPackedFrames = () => false } = this.#components;
     const init = { node, lane, address, self: this.#self, isFramed };
     const link = new RaftLink(init, {
-      ...{ credentials, clock, allowsShortFrames },
+      ...{ credentials, clock, allowsPackedFrames },
       handshake: () => this.#handshakeFor(node),
       onOpen: (theirs) => this.#opened(theirs),
       onBroken: (error) => {

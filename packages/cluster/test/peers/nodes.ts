@@ -55,7 +55,7 @@ export class Node implements RaftTransport {
         addressOf: (node) => addresses.get(node),
         credentials: ChannelCredentials.createInsecure(),
         isFramed: () => this.isFramed,
-        allowsShortFrames: () => true,
+        allowsPackedFrames: () => true,
         clock: { ...nodeClock, monotonicMs: () => this.nowMs ?? nodeClock.monotonicMs() },
         onBroken: (node, lane, error) => this.broken.push({ node, lane, error }),
       },

@@ -4,9 +4,9 @@ import { protocolNumbers, raftV1 } from '@commitlog/api/peer';
 import { type Envelope, memberId } from '@commitlog/raft';
 import { transportConformance } from '@commitlog/raft/conformance';
 import { describe, expect, it, onTestFinished, test, vi } from 'vitest';
-import { FrameDecoder } from '../../src/peers/frame-codec.js';
+import { FrameDecoder } from '../../src/peers/frame-decoder.js';
+import { isPacked } from '../../src/peers/packed-frames.js';
 import { frameOfHandshake } from '../../src/peers/raft-stream.js';
-import { isShort } from '../../src/peers/short-frames.js';
 import { handshakeOf, heartbeat, Node, relayTo } from './nodes.js';
 
 /** Timeout for conditions on real sockets. */
@@ -217,7 +217,7 @@ describe.each(kinds)('a link to a peer over $kind', ({ isFramed }) => {
   });
 });
 
-it('names the group again on a new connection, before it sends short frames', async () => {
+it('names the group again on a new connection, before it sends packed frames', async () => {
   const { a, b, relay } = await relayed(true);
   const got = heardBy(b);
   const sent = [1, 2, 3, 4].map((id) => append('a', 'b', id, Buffer.from(`entry ${id}`)));
@@ -233,13 +233,13 @@ it('names the group again on a new connection, before it sends short frames', as
   expect(got).toEqual(sent);
 });
 
-it('sends no short frames to a node of an older release, which may run after its removal', async () => {
+it('sends no packed frames to a node of an older release, which may run after its removal', async () => {
   const frames: Buffer[] = [];
   const server = new ApiServer(
     { address: '127.0.0.1:0' },
     { credentials: ServerCredentials.createInsecure(), security: 'insecure', onDefect: () => {} },
   );
-  const older = { ...handshakeOf('d'), toNodeId: 'a', protocolMax: protocolNumbers.shortFrames - 1 };
+  const older = { ...handshakeOf('d'), toNodeId: 'a', protocolMax: protocolNumbers.packedFrames - 1 };
   server.serveFrames((connection) =>
     connection.receive((frame) => {
       if (frames.push(frame) === 1) connection.send(frameOfHandshake(older));
@@ -253,7 +253,7 @@ it('sends no short frames to a node of an older release, which may run after its
     a.send('d', 'bulk', [append('a', 'd', id, Buffer.from('entry'))]);
     await vi.waitFor(() => expect(frames).toHaveLength(1 + id), patience);
   }
-  expect(frames.slice(1).map(isShort)).toEqual([false, false]);
+  expect(frames.slice(1).map(isPacked)).toEqual([false, false]);
 });
 
 it('changes from gRPC to frames without reporting a peer as lost', async () => {

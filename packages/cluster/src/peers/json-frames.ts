@@ -1,75 +1,18 @@
-import { ApiError } from '@commitlog/api';
 import { type Entry, type EntryType, type Envelope, isSnapshotPart, type NodeHeartbeat } from '@commitlog/raft';
 import { requireSender } from './raft-codec.js';
-import { decodeShortFrame, isShort, type Route, shortFrameOf } from './short-frames.js';
 
 /*
- * A frame is a u32 length, little-endian; JSON of that length; and the bytes of the entries and
+ * A JSON frame is a u32 length, little-endian; JSON of that length; and the bytes of the entries and
  * snapshot parts in their order, for which the JSON has only the lengths. The JSON is a list of
- * envelopes, or a heartbeat of the node. `short-frames.ts` describes frames without JSON.
+ * envelopes, or a heartbeat of the node. `packed-frames.ts` describes a faster form.
  */
 
 type FramedEntry = readonly [index: number, term: number, type: EntryType, bytes: number];
 
 const lengthBytes = 4;
 
-/** Encodes the packets of one connection. Every frame must be sent, in this order. */
-export class FrameEncoder {
-  #route: Route | undefined;
-
-  /**
-   * Returns the parts of a frame. It does not copy the data.
-   *
-   * @param mayBeShort whether the receiver knows short frames
-   */
-  encode(packet: readonly Envelope[], mayBeShort: boolean): Uint8Array[] {
-    if (mayBeShort && packet.length === 1 && this.#route !== undefined) {
-      const short = shortFrameOf(packet[0]!, this.#route);
-      if (short !== undefined) return short;
-    }
-    const parts = frameOfPacket(packet);
-    this.#route = routeAfter(packet);
-    return parts;
-  }
-}
-
-/** Decodes the frames of one connection, in their order. */
-export class FrameDecoder {
-  readonly #sender: string;
-  #route: Route | undefined;
-
-  constructor(sender: string) {
-    this.#sender = sender;
-  }
-
-  /**
-   * The data of the result are views of the received bytes. This checks only the form of the frame,
-   * and that the sender speaks for itself. Raft checks the content.
-   *
-   * @throws ApiError `MALFORMED_MESSAGE`; as `requireSender` does
-   */
-  decode(frame: Buffer): Envelope[] | NodeHeartbeat {
-    try {
-      if (isShort(frame)) {
-        if (this.#route === undefined) throw new Error('expected a message with names before a short one');
-        return [{ group: this.#route.group, message: decodeShortFrame(frame, this.#route) }];
-      }
-      const content = decodeFullFrame(frame, this.#sender);
-      if (Array.isArray(content)) this.#route = routeAfter(content);
-      return content;
-    } catch (cause) {
-      if (cause instanceof ApiError) throw cause;
-      throw new ApiError('MALFORMED_MESSAGE', `cannot decode a frame: ${(cause as Error).message}`, { cause });
-    }
-  }
-}
-
-function routeAfter(packet: readonly Envelope[]): Route | undefined {
-  const last = packet.at(-1);
-  return last && { group: last.group, from: last.message.from, to: last.message.to };
-}
-
-function frameOfPacket(packet: readonly Envelope[]): Uint8Array[] {
+/** Returns the parts of a frame. It does not copy the data. */
+export function frameOfPacket(packet: readonly Envelope[]): Uint8Array[] {
   const data: Uint8Array[] = [];
   /** Puts the bytes after the JSON, and returns their length. */
   const attach = (bytes: Uint8Array): number => {
@@ -90,7 +33,8 @@ export function frameOfHeartbeat(heartbeat: NodeHeartbeat): Uint8Array[] {
   return [headOf(heartbeat)];
 }
 
-function decodeFullFrame(frame: Buffer, sender: string): Envelope[] | NodeHeartbeat {
+/** @throws Error if the frame is malformed; as `requireSender` does */
+export function decodeJsonFrame(frame: Buffer, sender: string): Envelope[] | NodeHeartbeat {
   let at = lengthBytes + frame.readUInt32LE();
   const content = JSON.parse(frame.toString('utf8', lengthBytes, at)) as Envelope[] | NodeHeartbeat;
   const take = (bytes: number): Buffer => {
