@@ -10,7 +10,9 @@ import { type Clock, type Files, hasErrorCode, type OpenFile, type Timer } from 
 const slotBytes = 32;
 /** More than a node has replicas. Beyond it, a new replica takes the oldest slot. */
 const slotsMax = 65_536;
-/** A busy replica's slot is written once in this time. */
+/** The changed slots of one page share a write. */
+const pageBytes = 4096;
+/** A busy node writes its changed slots once in this time. */
 const writeEveryMs = 10;
 const syncAfterMs = 5000;
 
@@ -19,8 +21,7 @@ interface Slot {
   readonly position: number;
   hint: CommitHint | undefined;
   isInDoubt?: boolean;
-  writtenAtMs: number;
-  owner?: string;
+  owner?: { readonly group: string; readonly member: MemberId };
 }
 
 /**
@@ -32,10 +33,13 @@ export class CommitFile implements CommitHints {
   readonly #clock: Clock;
   /** By key, most recently opened last. */
   readonly #slots = new Map<string, Slot>();
-  /** By group and member, which saves the hash. */
+  /** The last one used for each group, which saves the hash. */
   readonly #owned = new Map<string, Slot>();
   readonly #free: number[] = [];
   readonly #unwritten = new Set<Slot>();
+  /** The content of the file, which a write repeats between changed slots. */
+  #image = Buffer.alloc(0);
+  #writtenAtMs = Number.NEGATIVE_INFINITY;
   #file: OpenFile | undefined;
   #writeTimer: Timer | undefined;
   #syncTimer: Timer | undefined;
@@ -64,11 +68,10 @@ export class CommitFile implements CommitHints {
     if (this.#file === undefined || (hint.term === slot.hint?.term && hint.index <= slot.hint.index)) return;
     slot.hint = hint;
     slot.isInDoubt = false;
-    if (this.#clock.monotonicMs() - slot.writtenAtMs >= writeEveryMs) this.#write(slot);
-    else {
-      this.#unwritten.add(slot);
-      this.#writeTimer ??= this.#clock.after(writeEveryMs, () => this.#writeAll());
-    }
+    this.#unwritten.add(slot);
+    if (this.#writeTimer !== undefined) return;
+    if (this.#clock.monotonicMs() - this.#writtenAtMs >= writeEveryMs) this.#writeAll();
+    else this.#writeTimer = this.#clock.after(writeEveryMs, () => this.#writeAll());
   }
 
   isInDoubt(group: string, member: MemberId): boolean {
@@ -81,8 +84,9 @@ export class CommitFile implements CommitHints {
     for (const slot of this.#slots.values()) {
       if (slot.hint === undefined) continue;
       slot.isInDoubt = true;
-      this.#write(slot);
+      this.#unwritten.add(slot);
     }
+    this.#writeAll();
     this.#sync();
     await this.#syncing;
   }
@@ -106,27 +110,27 @@ export class CommitFile implements CommitHints {
     }
     const all = Buffer.alloc(Math.min(await this.#file.size(), slotsMax * slotBytes));
     await this.#file.read(all, 0);
+    this.#image = all;
     for (let position = 0; position + slotBytes <= all.length; position += slotBytes) {
       const bytes = all.subarray(position, position + slotBytes);
       const key = bytes.toString('hex', 4, 16);
       const term = bytes.readDoubleLE(24);
       const hint = { index: bytes.readDoubleLE(16), term: Math.abs(term) };
       if (bytes.readUInt32LE(0) !== crc32(bytes.subarray(4)) || this.#slots.has(key)) this.#free.push(position);
-      else this.#slots.set(key, { key, position, hint, isInDoubt: term < 0, writtenAtMs: Number.NEGATIVE_INFINITY });
+      else this.#slots.set(key, { key, position, hint, isInDoubt: term < 0 });
     }
   }
 
   #slotOf(group: string, member: MemberId): Slot {
-    const owner = `${group} ${member}`;
-    let slot = this.#owned.get(owner);
-    if (slot !== undefined) return slot;
-    const key = createHash('sha256').update(owner).digest().toString('hex', 0, 12);
+    let slot = this.#owned.get(group);
+    if (slot?.owner?.member === member) return slot;
+    const key = createHash('sha256').update(`${group} ${member}`).digest().toString('hex', 0, 12);
     slot = this.#slots.get(key);
-    slot ??= { key, position: this.#freePosition(), hint: undefined, writtenAtMs: Number.NEGATIVE_INFINITY };
-    slot.owner = owner;
+    slot ??= { key, position: this.#freePosition(), hint: undefined };
+    slot.owner = { group, member };
     this.#slots.delete(key);
     this.#slots.set(key, slot);
-    this.#owned.set(owner, slot);
+    this.#owned.set(group, slot);
     return slot;
   }
 
@@ -134,7 +138,7 @@ export class CommitFile implements CommitHints {
     if (this.#slots.size < slotsMax) return this.#free.pop() ?? this.#slots.size * slotBytes;
     const oldest = this.#slots.values().next().value!;
     this.#slots.delete(oldest.key);
-    this.#owned.delete(oldest.owner ?? '');
+    this.#owned.delete(oldest.owner?.group ?? '');
     this.#unwritten.delete(oldest);
     return oldest.position;
   }
@@ -142,19 +146,32 @@ export class CommitFile implements CommitHints {
   #writeAll(): void {
     this.#writeTimer?.cancel();
     this.#writeTimer = undefined;
-    for (const slot of this.#unwritten) this.#write(slot);
+    this.#writtenAtMs = this.#clock.monotonicMs();
+    const ranges = new Map<number, { readonly first: number; readonly last: number }>();
+    for (const slot of this.#unwritten) {
+      this.#encode(slot);
+      const { position } = slot;
+      const page = Math.floor(position / pageBytes);
+      const { first = position, last = position } = ranges.get(page) ?? {};
+      ranges.set(page, { first: Math.min(first, position), last: Math.max(last, position) });
+    }
+    this.#unwritten.clear();
+    for (const { first, last } of ranges.values()) this.#write(first, last + slotBytes);
   }
 
-  #write(slot: Slot): void {
-    const bytes = Buffer.allocUnsafe(slotBytes);
-    bytes.write(slot.key, 4, 'hex');
-    bytes.writeDoubleLE(slot.hint!.index, 16);
-    bytes.writeDoubleLE(slot.isInDoubt ? -slot.hint!.term : slot.hint!.term, 24);
-    bytes.writeUInt32LE(crc32(bytes.subarray(4)), 0);
-    this.#unwritten.delete(slot);
-    slot.writtenAtMs = this.#clock.monotonicMs();
+  #encode({ key, position, hint, isInDoubt }: Slot): void {
+    const end = position + slotBytes;
+    if (end > this.#image.length) this.#image = Buffer.concat([this.#image], 2 * end);
+    const image = this.#image;
+    image.write(key, position + 4, 'hex');
+    image.writeDoubleLE(hint!.index, position + 16);
+    image.writeDoubleLE(isInDoubt ? -hint!.term : hint!.term, position + 24);
+    image.writeUInt32LE(crc32(image.subarray(position + 4, end)), position);
+  }
+
+  #write(start: number, end: number): void {
     try {
-      this.#file!.write([bytes], slot.position);
+      this.#file!.write([this.#image.subarray(start, end)], start);
       this.#syncTimer ??= this.#clock.after(syncAfterMs, () => this.#sync());
     } catch {
       // The next commit tries again.

@@ -32,3 +32,19 @@ it('ignores a damaged slot, and uses it again on a full disk', async () => {
   const third = await open(disk);
   expect(['g', 'h', 'i'].map((group) => third.get(group, 'a@1')?.index)).toEqual([undefined, 5, 9]);
 });
+
+it('writes the hints of many replicas together, and keeps those between them', async () => {
+  const disk = await newDisk();
+  const groups = Array.from({ length: 200 }, (_, at) => `g${at}`);
+  const first = await open(disk);
+  for (const group of groups) first.set(group, 'a@1', { index: 1, term: 2 });
+  await first.close();
+  const second = await open(disk);
+  const before = disk.operationCount;
+  for (const [at, group] of groups.entries()) second.set(group, 'a@1', { index: 1 + (at % 2), term: 2 });
+  clock.advance(10);
+  // The first hint at once, then two pages.
+  expect(disk.operationCount - before).toBe(3);
+  const third = await open(disk.clone());
+  expect(groups.map((group) => third.get(group, 'a@1')?.index)).toEqual(groups.map((_, at) => 1 + (at % 2)));
+});
