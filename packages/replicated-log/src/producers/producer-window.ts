@@ -38,18 +38,25 @@ export class ProducerWindow {
   readonly size: number;
   /** The reference for the differences of the first batch, and its sequence. */
   readonly #before: ProducerBatch;
-  readonly #bytes: Buffer;
+  /** Contains the batches from `#start` to `#end`. Earlier and later windows may share it. */
+  readonly #buffer: Buffer;
+  readonly #start: number;
+  readonly #end: number;
+  /** Whether a later window uses the bytes after `#end`. */
+  #isContinued = false;
   /** The newest batch. Without one, the next batch continues here. */
   readonly #last: ProducerBatch;
 
   private constructor(
     before: ProducerBatch,
-    bytes: Buffer,
-    known?: { readonly size: number; readonly last: ProducerBatch },
+    buffer: Buffer,
+    known?: { readonly size: number; readonly last: ProducerBatch; readonly start: number; readonly end: number },
   ) {
     this.#before = before;
-    this.#bytes = bytes;
-    const { size, last } = known ?? lastOf(before, bytes);
+    this.#buffer = buffer;
+    this.#start = known?.start ?? 0;
+    this.#end = known?.end ?? buffer.length;
+    const { size, last } = known ?? lastOf(before, buffer);
     this.size = size;
     this.#last = last;
   }
@@ -67,7 +74,11 @@ export class ProducerWindow {
 
   /** Size of the encoded batches. */
   get byteLength(): number {
-    return this.#bytes.length;
+    return this.#end - this.#start;
+  }
+
+  get #bytes(): Buffer {
+    return this.#buffer.subarray(this.#start, this.#end);
   }
 
   /** The window of the next epoch: without batches, and with the same last offset. */
@@ -106,25 +117,33 @@ export class ProducerWindow {
         `a batch at ${baseOffset} of term ${term} and time ${appendTime} cannot follow one at ${last.baseOffset} of term ${last.term} and time ${last.appendTime}`,
       );
     }
-    let end = writeVarint(scratch, 0, count);
-    end = writeVarint(scratch, end, baseOffset - last.baseOffset);
-    end = writeVarint(scratch, end, term - last.term);
-    end = writeVarint(scratch, end, appendTime - last.appendTime);
-    const first = new VarintReader(this.#bytes);
+    let added = writeVarint(scratch, 0, count);
+    added = writeVarint(scratch, added, baseOffset - last.baseOffset);
+    added = writeVarint(scratch, added, term - last.term);
+    added = writeVarint(scratch, added, appendTime - last.appendTime);
+    const first = new VarintReader(this.#buffer, this.#start);
     const before = this.size < batchesMax ? this.#before : placedBefore(readBatch(first, this.#before));
-    const kept = this.#bytes.subarray(first.at);
-    // An exact allocation, because a slice of a pool would keep the whole pool in memory.
-    const bytes = Buffer.allocUnsafeSlow(kept.length + end);
-    kept.copy(bytes);
-    scratch.copy(bytes, kept.length, 0, end);
+    let buffer = this.#buffer;
+    let start = first.at;
+    let end = this.#end;
+    if (this.#isContinued || end + added > buffer.length) {
+      // Not from the pool, because a slice would keep the whole pool in memory. That is slow, so
+      // leave room for the next batches.
+      buffer = Buffer.allocUnsafeSlow(Math.floor(1.5 * (end - start)) + added);
+      end = this.#buffer.copy(buffer, 0, start, end);
+      start = 0;
+    }
+    this.#isContinued = true;
+    for (let at = 0; at < added; at += 1) buffer[end++] = scratch[at]!;
     const size = Math.min(this.size + 1, batchesMax);
-    return new ProducerWindow(before, bytes, { size, last: { sequence, count, baseOffset, term, appendTime } });
+    const newest = { sequence, count, baseOffset, term, appendTime };
+    return new ProducerWindow(before, buffer, { size, last: newest, start, end });
   }
 
   /** Five numbers and the bytes, for {@link ProducerWindow.read}. */
   get encoded(): { readonly numbers: readonly number[]; readonly bytes: Buffer } {
     const { sequence, baseOffset, term, appendTime } = this.#before;
-    return { numbers: [sequence, baseOffset, term, appendTime, this.#bytes.length], bytes: this.#bytes };
+    return { numbers: [sequence, baseOffset, term, appendTime, this.byteLength], bytes: this.#bytes };
   }
 
   /** @throws RangeError if the bytes end too early */
@@ -140,7 +159,8 @@ export class ProducerWindow {
 
 /** The batch as the reference for the next one. */
 function placedBefore(batch: ProducerBatch): ProducerBatch {
-  return { ...batch, sequence: endOf(batch), count: 0 };
+  const { baseOffset, term, appendTime } = batch;
+  return { sequence: endOf(batch), count: 0, baseOffset, term, appendTime };
 }
 
 function readBatch(reader: VarintReader, before: ProducerBatch): ProducerBatch {
