@@ -1,5 +1,6 @@
 import { type RetentionPolicy, Watermark } from '@commitlog/log';
 import {
+  type Entry,
   type GroupInit,
   type MemberId,
   memberId,
@@ -244,8 +245,8 @@ export class ReplicatedLog extends ServedLog {
         {
           storage,
           format: storage.format,
-          machine: logMachine(storage, () => {
-            if (opened !== undefined) opened.#applied();
+          machine: logMachine(storage, (entries) => {
+            if (opened !== undefined) opened.#applied(entries);
           }),
           random,
           onRole: (role, term, leader, cause) => {
@@ -265,7 +266,7 @@ export class ReplicatedLog extends ServedLog {
       );
       opened = new ReplicatedLog(storage, group, settings, components);
       // The member already runs within `host.open`: it may have applied entries, or have failed.
-      opened.#applied();
+      opened.#applied([]);
       if (group.state === 'failed') opened.#end(failed(group.failure));
       return opened;
     } catch (error) {
@@ -390,7 +391,8 @@ export class ReplicatedLog extends ServedLog {
     return this.close();
   }
 
-  #applied(): void {
+  #applied(entries: readonly Entry[]): void {
+    this.#reader.onApplied(entries);
     this.#appender.onApplied(this.#own);
     this.#committed.set(this.#storage.state.applied.index);
     for (const id of this.#storage.carried.takeChanged()) this.#changed(id);

@@ -1,12 +1,13 @@
 import { inspect } from 'node:util';
-import { LogError, type Watermark } from '@commitlog/log';
-import type { Index, RaftGroup } from '@commitlog/raft';
+import { LogError, type Slice, type Watermark } from '@commitlog/log';
+import type { Entry, Index, RaftGroup } from '@commitlog/raft';
 import { baseOffsetOf, indexOf } from '@commitlog/record';
 import { untilAborted } from '@commitlog/runtime';
 import type { ReadableLog } from '../carried/carried-batches.js';
 import { closed, ReplicatedLogError } from '../errors.js';
 import type { LogState } from '../state/log-state.js';
 import { type DataSlice, dataSlices, endOffsetOf, type Unwanted } from './data-slices.js';
+import { FreshBatches } from './fresh-batches.js';
 
 /**
  * Where to begin: `start`: at the log's start. `end`: after its end. `offset`: at the record with
@@ -73,6 +74,8 @@ const emptySlicesMax = 8;
 /** Reads committed batches, on any member. */
 export class Reader {
   readonly #with: ReaderComponents;
+  /** One for each read that has waited at the end of the log. */
+  readonly #following = new Set<FreshBatches>();
   #end: ReplicatedLogError | undefined;
 
   constructor(components: ReaderComponents) {
@@ -83,6 +86,11 @@ export class Reader {
   end(error: ReplicatedLogError): void {
     this.#end ??= error;
     this.#with.committed.fail(this.#end);
+  }
+
+  /** Passes entries that were just applied to the reads that follow the log. */
+  onApplied(entries: readonly Entry[]): void {
+    for (const fresh of this.#following) fresh.add(entries);
   }
 
   async *batches(options: ReadOptions): AsyncGenerator<DataSlice, void, undefined> {
@@ -101,43 +109,57 @@ export class Reader {
       isToBeTold = false;
       yield emptyAt(beginning.beforeOffset);
     }
-    for (;;) {
-      const { index: throughIndex, nextOffset: endOffset } = state.applied;
-      const { isClosed } = state;
-      try {
-        while (!('index' in cursor) || cursor.index <= throughIndex) {
-          let emptySlices = 0;
-          for await (const { bytes, next } of log.slices({ from: cursor, throughIndex, ...limits })) {
-            this.#requireServed(indexOf(bytes), wanted, beginning);
-            const wantedBefore = wanted;
-            for (const slice of dataSlices(bytes, beginning)) {
-              wanted = slice.nextOffset;
-              isToBeTold = false;
-              const isLast = isClosed && isClosingToBeTold && wanted === endOffset;
-              if (isLast) isClosingToBeTold = false;
-              yield isLast ? { ...slice, isClosed } : slice;
+    const fresh = new FreshBatches(maxBytes);
+    try {
+      for (;;) {
+        const { index: throughIndex, nextOffset: endOffset } = state.applied;
+        const { isClosed } = state;
+        try {
+          while (!('index' in cursor) || cursor.index <= throughIndex) {
+            let emptySlices = 0;
+            const inMemory = fresh.take(throughIndex);
+            const slices: Iterable<Slice> | AsyncIterable<Slice> = inMemory
+              ? [inMemory]
+              : log.slices({ from: cursor, throughIndex, ...limits });
+            for await (const { bytes, next } of slices) {
+              this.#requireServed(indexOf(bytes), wanted, beginning);
+              const wantedBefore = wanted;
+              for (const slice of dataSlices(bytes, beginning)) {
+                wanted = slice.nextOffset;
+                isToBeTold = false;
+                const isLast = isClosed && isClosingToBeTold && wanted === endOffset;
+                if (isLast) isClosingToBeTold = false;
+                yield isLast ? { ...slice, isClosed } : slice;
+              }
+              // All batches were skipped, so a trim of them must not fail the read.
+              if (wanted === wantedBefore) wanted = Math.max(wanted, endOffsetOf(bytes));
+              cursor = next;
+              emptySlices = wanted === wantedBefore ? emptySlices + 1 : 0;
+              if (emptySlices === emptySlicesMax) break;
             }
-            // All batches were skipped, so a later trim of them must not fail the read.
-            if (wanted === wantedBefore) wanted = Math.max(wanted, endOffsetOf(bytes));
-            cursor = next;
-            emptySlices = wanted === wantedBefore ? emptySlices + 1 : 0;
-            if (emptySlices === emptySlicesMax) break;
+            if (emptySlices < emptySlicesMax) break;
+            cursor =
+              wanted < endOffset ? ((await this.#locate(wanted, limits)) ?? cursor) : { index: throughIndex + 1 };
           }
-          if (emptySlices < emptySlicesMax) break;
-          cursor = wanted < endOffset ? ((await this.#locate(wanted, limits)) ?? cursor) : { index: throughIndex + 1 };
+        } catch (error) {
+          cursor = await this.#behindTrimmed(error, cursor, wanted, beginning, signal);
+          continue;
         }
-      } catch (error) {
-        cursor = await this.#behindTrimmed(error, cursor, wanted, beginning, signal);
-        continue;
+        const isClosing = isClosed && isClosingToBeTold;
+        if (isToBeTold || isClosing) yield { ...emptyAt(endOffset), ...(isClosing && { isClosed }) };
+        isToBeTold = false;
+        if (isClosing) isClosingToBeTold = false;
+        if (!follow) return;
+        signal?.throwIfAborted();
+        this.#requireOpen();
+        if ('index' in cursor && cursor.index === state.applied.index + 1) {
+          fresh.waitAt(cursor.index);
+          this.#following.add(fresh);
+        }
+        await committed.reached('index' in cursor ? cursor.index : throughIndex + 1, signal);
       }
-      const isClosing = isClosed && isClosingToBeTold;
-      if (isToBeTold || isClosing) yield { ...emptyAt(endOffset), ...(isClosing && { isClosed }) };
-      isToBeTold = false;
-      if (isClosing) isClosingToBeTold = false;
-      if (!follow) return;
-      signal?.throwIfAborted();
-      this.#requireOpen();
-      await committed.reached('index' in cursor ? cursor.index : throughIndex + 1, signal);
+    } finally {
+      this.#following.delete(fresh);
     }
   }
 

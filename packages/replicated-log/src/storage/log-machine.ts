@@ -7,12 +7,17 @@ import type { LogStorage } from './log-storage.js';
  * because readers find them in the log. Only the derived state is applied, which the storage has in
  * `state`. A snapshot belongs to the log's logical start. It contains the present derived state and
  * no records.
+ *
+ * @param onApplied called with the applied entries; with none after a snapshot was restored
  */
-export function logMachine({ state }: Pick<LogStorage, 'state'>, onApplied: () => void = () => {}): StateMachine {
+export function logMachine(
+  { state }: Pick<LogStorage, 'state'>,
+  onApplied: (entries: readonly Entry[]) => void = () => {},
+): StateMachine {
   return {
     apply: (entries: readonly Entry[]): void => {
       for (const { data } of entries) state.apply(bufferOf(data));
-      onApplied();
+      onApplied(entries);
     },
     snapshot: () => {
       const { index } = state.start;
@@ -21,7 +26,7 @@ export function logMachine({ state }: Pick<LogStorage, 'state'>, onApplied: () =
     },
     restore: (snapshot: Uint8Array): void => {
       state.restore(snapshot);
-      onApplied();
+      onApplied([]);
     },
     resume: (): Index => state.applied.index,
   };
