@@ -2,7 +2,7 @@ import { type Entry, type EntryType, type Envelope, isSnapshotPart, type NodeHea
 import { requireSender } from './raft-codec.js';
 
 /*
- * A JSON frame is a u32 length, little-endian; JSON of that length; and the bytes of the entries and
+ * The frame is a u32 length, little-endian; JSON of that length; and the bytes of the entries and
  * snapshot parts in their order, for which the JSON has only the lengths. The JSON is a list of
  * envelopes, or a heartbeat of the node. `packed-frames.ts` describes a faster form.
  */

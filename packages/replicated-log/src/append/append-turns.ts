@@ -1,7 +1,11 @@
 import type { Clock } from '@commitlog/runtime';
 
-/** Number of logs that may propose appends in one turn of the event loop. */
-const setsPerTurn = 4;
+/** Number of small sets in one turn of the event loop. They share a frame to each other node. */
+const setsPerTurn = 32;
+/** A larger set counts as several, because a connection drops what exceeds its queue. */
+const smallSetBytes = 32 * 1024;
+/** So four sets of any size fit into a turn. */
+const weightMax = setsPerTurn / 4;
 /** After such a pause between two sets, another turn has probably begun. */
 const pauseMs = 0.5;
 
@@ -12,7 +16,7 @@ const pauseMs = 0.5;
  */
 export class AppendTurns {
   readonly #clock: Clock;
-  readonly #waiting: (() => void)[] = [];
+  readonly #waiting: { readonly weight: number; readonly resolve: () => void }[] = [];
   #left: number = setsPerTurn;
   #takenAtMs = Number.NEGATIVE_INFINITY;
 
@@ -20,25 +24,32 @@ export class AppendTurns {
     this.#clock = clock;
   }
 
-  /** @returns resolves when the caller may propose; `undefined` if it may at once */
-  take(): Promise<void> | undefined {
+  /**
+   * @param bytes size of the caller's waiting appends. Default: they count as large
+   * @returns resolves when the caller may propose; `undefined` if it may at once
+   */
+  take(bytes: number = Number.POSITIVE_INFINITY): Promise<void> | undefined {
+    const weight = Math.min(weightMax, 1 + Math.floor(bytes / smallSetBytes));
     const nowMs = this.#clock.monotonicMs();
     if (this.#waiting.length === 0 && nowMs - this.#takenAtMs >= pauseMs) this.#left = setsPerTurn;
     this.#takenAtMs = nowMs;
     if (this.#left > 0) {
-      this.#left -= 1;
+      this.#left -= weight;
       return undefined;
     }
     if (this.#waiting.length === 0) this.#nextTurn();
-    return new Promise((resolve) => this.#waiting.push(resolve));
+    return new Promise((resolve) => this.#waiting.push({ weight, resolve }));
   }
 
   #nextTurn(): void {
     this.#clock.after(0, () => {
-      const due = this.#waiting.splice(0, setsPerTurn);
-      this.#left = setsPerTurn - due.length;
+      this.#left = setsPerTurn;
+      while (this.#left > 0 && this.#waiting.length > 0) {
+        const { weight, resolve } = this.#waiting.shift()!;
+        this.#left -= weight;
+        resolve();
+      }
       if (this.#waiting.length > 0) this.#nextTurn();
-      for (const resolve of due) resolve();
     });
   }
 }

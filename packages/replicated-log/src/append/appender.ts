@@ -173,7 +173,7 @@ export class Appender {
   async #run(): Promise<void> {
     while (this.#isSetReady) {
       // Also without turns: the appends of the same turn of the event loop join this set.
-      await this.#with.turns?.take();
+      await this.#with.turns?.take(this.#waitingBytes);
       // The appends may have been refused meanwhile.
       const leadership = this.#waiting.length > 0 ? await this.#begun() : undefined;
       if (leadership !== undefined) this.#proposeSet(leadership);

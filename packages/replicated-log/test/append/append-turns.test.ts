@@ -2,7 +2,11 @@ import type { Clock } from '@commitlog/runtime';
 import { expect, it } from 'vitest';
 import { AppendTurns } from '../../src/append/append-turns.js';
 
-it('lets a few logs propose in each turn of the event loop, in their order', async () => {
+it.each([
+  [32, 300],
+  [16, 40_000],
+  [4, 2 ** 20],
+])('lets %i logs propose %i bytes in each turn of the event loop, in their order', async (count, bytes) => {
   const due: (() => void)[] = [];
   const after: Clock['after'] = (_delayMs, callback) => {
     due.push(callback);
@@ -11,21 +15,18 @@ it('lets a few logs propose in each turn of the event loop, in their order', asy
   const turns = new AppendTurns({ clock: { after, monotonicMs: () => 0, wallMs: () => 0 } });
   const proposed: number[] = [];
   const propose = async (log: number): Promise<void> => {
-    await turns.take();
+    await turns.take(bytes);
     proposed.push(log);
   };
   const perTurn: number[][] = [];
-  for (let log = 0; log < 10; log += 1) void propose(log);
+  for (let log = 0; log < 2 * count + 2; log += 1) void propose(log);
   for (let turn = 0; turn < 3; turn += 1) {
     await Promise.resolve();
     perTurn.push(proposed.splice(0));
-    if (turn === 1) void propose(10);
+    if (turn === 1) void propose(2 * count + 2);
     for (const callback of due.splice(0)) callback();
   }
-  expect(perTurn).toEqual([
-    [0, 1, 2, 3],
-    [4, 5, 6, 7],
-    [8, 9, 10],
-  ]);
+  expect(perTurn.map(({ length }) => length)).toEqual([count, count, 3]);
+  expect(perTurn.flat()).toEqual(Array.from({ length: 2 * count + 3 }, (_, log) => log));
   expect(due).toEqual([]);
 });
