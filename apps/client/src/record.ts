@@ -1,4 +1,4 @@
-import type { Buffer } from 'node:buffer';
+import { Buffer } from 'node:buffer';
 import type { RecordHeader, RecordHeaderView, RecordInput, RecordView } from '@commitlog/record';
 import type { Codec } from './codec.js';
 import { CommitlogError } from './errors.js';
@@ -155,10 +155,9 @@ export function headersOf(input: HeadersInput): RecordHeader[] {
 
 /** Encodes text as UTF-8, and returns other values unchanged. */
 function bytesOf<B>(value: B | string): B | Uint8Array {
-  return typeof value === 'string' ? encoder.encode(value) : value;
+  // Not `TextEncoder`, which allocates an `ArrayBuffer` for each key.
+  return typeof value === 'string' ? Buffer.from(value) : value;
 }
-
-const encoder = new TextEncoder();
 
 function isList(input: HeadersInput): input is Extract<HeadersInput, readonly unknown[]> {
   return Array.isArray(input);

@@ -53,6 +53,11 @@ export class BatchBuilder {
     return this.bytes;
   }
 
+  /** Size of the buffer that the builder keeps between batches, in bytes. */
+  get capacityBytes(): number {
+    return this.scratch.length;
+  }
+
   /**
    * Adds a record to the end of the batch, if it fits.
    *

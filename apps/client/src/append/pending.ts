@@ -57,9 +57,12 @@ export function pendingAppend(count: number, wantsFirstOffset: boolean, sinceMs:
   };
 }
 
-/** Builders for reuse. Each keeps a buffer of up to 1 MiB. */
+/** Builders for reuse. A busy partitioned log needs one for each partition. */
 const builders: BatchBuilder[] = [];
-const buildersMax = 16;
+const buildersMax = 1024;
+const builderBytesMax = 16 * batchBytesMaxDefault;
+/** Size of the buffers of `builders`. */
+let builderBytes = 0;
 /** Memory for sealed batches: as much as one producer has in flight. */
 const sealedBuffers = new BufferPool(8 * batchBytesMaxDefault);
 
@@ -70,7 +73,15 @@ const sealedBuffers = new BufferPool(8 * batchBytesMaxDefault);
 const limits = { gatherBytesMax: batchBytesMaxDefault, batchBytesMax: batchBytesMaxLargest };
 
 function takeBuilder(): BatchBuilder {
-  return builders.pop() ?? new BatchBuilder(limits);
+  const builder = builders.pop();
+  builderBytes -= builder?.capacityBytes ?? 0;
+  return builder ?? new BatchBuilder(limits);
+}
+
+function keepBuilder(builder: BatchBuilder): void {
+  if (builders.length === buildersMax || builderBytes + builder.capacityBytes > builderBytesMax) return;
+  builders.push(builder);
+  builderBytes += builder.capacityBytes;
 }
 
 /**
@@ -188,7 +199,7 @@ export class PendingBatch {
   }
 
   #release(): void {
-    if (this.#builder !== undefined && builders.length < buildersMax) builders.push(this.#builder);
+    if (this.#builder !== undefined) keepBuilder(this.#builder);
     this.#builder = undefined;
   }
 }
