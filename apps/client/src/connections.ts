@@ -11,6 +11,7 @@ import {
   TlsHandshakeError,
 } from '@commitlog/api/client';
 import { type Clock, type Random, sleep, type Timer } from '@commitlog/runtime';
+import { Rounds } from './append/rounds.js';
 import { answerOf, type ClusterAnswer, Directory } from './cluster/directory.js';
 import { LogLocator, type Wanted } from './cluster/log-locator.js';
 import { type DirectoryTarget, serveDirectory } from './cluster/resolver.js';
@@ -29,6 +30,8 @@ export interface ConnectionsComponents {
   /** A clock whose timers do not keep the process alive. */
   readonly backgroundClock: Clock;
   readonly random: Random;
+  /** Runs a function after the current turn, including its promises. */
+  readonly defer: (work: () => void) => void;
   readonly callObservers?: readonly CallObserver[];
 }
 
@@ -47,6 +50,8 @@ const reconnectMsMax = 500;
 const lookAgainMs = 50;
 /** Number of streams of each kind that get a call of their own. Further ones share calls. */
 const ownCallsMax = 8;
+/** From this number of open logs, all new streams share calls. */
+const manyLogsMin = 5;
 /**
  * Number of logs whose leaders are looked for without a failed call. There may be thousands, and
  * the others find their leaders when they need them.
@@ -58,6 +63,7 @@ export class Connections {
   /** All servers of the cluster. Its term and its leader are those of the log `default`. */
   readonly cluster: Directory;
   readonly calls: SharedCalls;
+  readonly rounds: Rounds;
   readonly #init: ConnectionsInit;
   readonly #with: ConnectionsComponents;
   readonly #target: DirectoryTarget;
@@ -88,7 +94,9 @@ export class Connections {
     this.#log = this.#channel.client(logV1.LogDefinition);
     const manyLogs = this.#channel.client(manyLogsV1.ManyLogsDefinition);
     const shared = { log: this.#log, manyLogs, cluster: this.cluster, clock: components.clock };
-    this.calls = new SharedCalls({ ownCallsMax }, shared);
+    const hasManyLogs = (): boolean => this.#hasManyLogs;
+    this.calls = new SharedCalls({ ownCallsMax }, { ...shared, defer: components.defer, hasManyLogs });
+    this.rounds = new Rounds(components);
     this.#locator = new LogLocator(shared);
     this.cluster.onConnected((added) => {
       for (const directory of ledBy(added, [this.cluster, ...this.#directories])) directory.leaderConnected();
@@ -128,6 +136,11 @@ export class Connections {
 
   closeDirectory(directory: Directory): void {
     if (this.#directories.delete(directory)) directory.stopSeeking();
+  }
+
+  /** Whether to read new records from this leader. The leaders of many logs spread the load. */
+  prefersLeader(address: string): boolean {
+    return this.#hasManyLogs && this.cluster.connected.has(address);
   }
 
   /** Numbers the client's requests to open producers. */
@@ -200,6 +213,10 @@ export class Connections {
 
   #pause(): Promise<void> {
     return sleep(lookAgainMs, this.#with.backgroundClock);
+  }
+
+  get #hasManyLogs(): boolean {
+    return this.#directories.size >= manyLogsMin;
   }
 
   get #watched(): readonly Directory[] {

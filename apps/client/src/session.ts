@@ -24,7 +24,6 @@ export interface SessionInit extends ConnectionsInit {
 export interface SessionComponents extends ConnectionsComponents {
   /** Name of this process for operators, such as `worker-3:4711`. */
   readonly host: string;
-  readonly defer: (work: () => void) => void;
   readonly senderObserver?: (log: string) => SenderObserver;
   readonly consumerObserver?: (group: string) => ConsumerObserver;
   readonly readObserver?: ReadObserver;
@@ -156,7 +155,7 @@ export class Session {
     const observer = senderObserver?.(log);
     const sender = new Sender(
       { deadlineMs, pendingBytesMax, ...how },
-      { wire, clock, random, defer, ...(observer !== undefined && { observer }) },
+      { wire, clock, random, defer, rounds: connections.rounds, ...(observer !== undefined && { observer }) },
     );
     wire.attach(sender);
     this.#senders.set(sender, wire);
@@ -180,7 +179,8 @@ export class Session {
     const { connections, directory } = this;
     const { clock, random, readObserver: observer } = this.components;
     const isConnected = (): boolean => connections.cluster.connected.size > 0;
-    return { client: this.#calls, directory, isConnected, clock, random, ...(observer && { observer }) };
+    const prefersLeader = (address: string): boolean => connections.prefersLeader(address);
+    return { client: this.#calls, directory, isConnected, prefersLeader, clock, random, ...(observer && { observer }) };
   }
 
   get isClosed(): boolean {

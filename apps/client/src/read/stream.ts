@@ -16,6 +16,7 @@ import { isPassing, toCommitlogError } from '../failures.js';
 import type { ReadFrom } from '../reading.js';
 import type { BatchPlace } from '../record.js';
 import type { LogCalls } from '../shared/shared-calls.js';
+import { LeaderPreference, type LeaderPreferenceComponents } from './leader-preference.js';
 
 export interface BatchStreamInit {
   /** The log's name. */
@@ -35,7 +36,7 @@ export interface BatchStreamInit {
   readonly signal: AbortSignal;
 }
 
-export interface ReadComponents {
+export interface ReadComponents extends LeaderPreferenceComponents {
   readonly client: Pick<LogCalls, 'read'>;
   readonly directory: Directory;
   /** Whether there is a connection to any server of the cluster. */
@@ -88,6 +89,9 @@ export class BatchStream {
   readonly #init: BatchStreamInit;
   readonly #with: ReadComponents;
   readonly #backoff: Backoff;
+  readonly #preference: LeaderPreference | undefined;
+  /** The server to which the next attempt moves the read. */
+  #movingTo: string | undefined;
   /** Time of the first attempt since the last response. */
   #silentSinceMs: number | undefined;
   #untilOffset = Number.POSITIVE_INFINITY;
@@ -107,6 +111,8 @@ export class BatchStream {
     this.logId = init.logId;
     this.#backoff = new Backoff(components.random);
     const { from, follow, isLinearizable, confirmsEnd } = init;
+    // Each new stream of a linearizable read needs a quorum.
+    this.#preference = follow && !isLinearizable ? new LeaderPreference(components) : undefined;
     if (typeof from === 'object' && 'offset' in from) this.nextOffset = from.offset;
     // A start relative to the end needs the confirmed end.
     const isFromEnd = from === 'end' || (typeof from === 'object' && 'last' in from);
@@ -128,14 +134,20 @@ export class BatchStream {
       try {
         const request = this.#request(isFirst);
         const responses = this.#with.client.read(request, { signal: attempt.signal, server: this.#target() });
+        this.#movingTo = undefined;
         for await (const response of responses) {
           timer.cancel();
+          let term: number | undefined;
           for (const batch of this.#batchesOf(response)) {
+            term = batch.term;
             yield batch;
             if (batch.nextOffset >= this.#untilOffset) return;
           }
           if (this.#isOwing(response)) timer = this.#with.clock.after(this.#patienceMs(), abort);
+          else if (term !== undefined) this.#movingTo = this.#preference?.caughtUp(term);
+          if (this.#movingTo !== undefined) break;
         }
+        if (this.#movingTo !== undefined) continue;
         if (!follow) {
           if (this.#unconfirmed !== undefined) throw endUnconfirmed(this.nextOffset, this.#unconfirmed);
           if (!confirmsEnd || request.consistency === logV1.Consistency.LINEARIZABLE) return;
@@ -177,7 +189,7 @@ export class BatchStream {
 
   /** Sends the first attempt after a stall to the leader, to avoid the stalled follower. */
   #target(): string | undefined {
-    return this.#failuresSinceStall === 0 ? this.#with.directory.leader : undefined;
+    return this.#failuresSinceStall === 0 ? this.#with.directory.leader : this.#movingTo;
   }
 
   /**

@@ -1,8 +1,9 @@
 import { ApiError, fromStatus, type logV1, type manyLogsV1, type ServiceClient } from '@commitlog/api/client';
 import { Queue } from '../queue.js';
+import type { BundledCall } from './bundled-call.js';
 import { Inbox } from './inbox.js';
 
-type SharedStream = ReturnType<ServiceClient<typeof manyLogsV1.ManyLogsDefinition>['appendMany']>;
+type SharedStream = BundledCall<manyLogsV1.AppendManyRequest, manyLogsV1.AppendManyResponse>;
 type LogStream = ReturnType<ServiceClient<typeof logV1.LogDefinition>['append']>;
 type Result = manyLogsV1.AppendManyResponse['result'];
 
@@ -109,8 +110,7 @@ export class AppendCall {
   #send(action: manyLogsV1.AppendManyRequest['action'], onResult: (result: Result) => void): bigint {
     this.#last += 1n;
     this.#waiting.set(this.#last, onResult);
-    // Not awaited: `unansweredBytesMax` limits what waits here, and the responses report errors.
-    void this.#call.write({ number: this.#last, action });
+    this.#call.write({ number: this.#last, action }, action?.$case === 'append' ? action.value.batch.length : 0);
     return this.#last;
   }
 
@@ -136,12 +136,12 @@ export class AppendCall {
   async #receive(translate: (error: unknown) => unknown): Promise<void> {
     let failure = new ApiError('UNAVAILABLE', 'the server ended the stream');
     try {
-      for await (const { number, result } of this.#call) {
+      await this.#call.receive(({ number, result }) => {
         this.#answers += 1n;
         const respond = this.#waiting.get(number);
         this.#waiting.delete(number);
         respond?.(result);
-      }
+      });
     } catch (error) {
       failure = this.#failureOf(translate(error));
     }

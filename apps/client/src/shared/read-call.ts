@@ -1,7 +1,8 @@
-import { ApiError, fromStatus, type logV1, type manyLogsV1, type ServiceClient } from '@commitlog/api/client';
+import { ApiError, fromStatus, type logV1, type manyLogsV1 } from '@commitlog/api/client';
+import type { BundledCall } from './bundled-call.js';
 import { Inbox } from './inbox.js';
 
-type SharedStream = ReturnType<ServiceClient<typeof manyLogsV1.ManyLogsDefinition>['readMany']>;
+type SharedStream = BundledCall<manyLogsV1.ReadManyRequest, manyLogsV1.ReadManyResponse>;
 
 /**
  * Maximum number of responses that a read has requested and not used yet. Each has about 256 KiB,
@@ -38,7 +39,7 @@ export class ReadCall {
     const number = this.#last;
     const inbox = new Inbox<logV1.ReadResponse>();
     this.#reads.set(number, inbox);
-    void this.#call.write({ number, action: { $case: 'read', value: request } });
+    this.#call.write({ number, action: { $case: 'read', value: request } });
     let ahead = 1;
     // Does not wait for `finally`, which runs only if the reader asks for another response.
     const cancel = (): void => {
@@ -73,7 +74,7 @@ export class ReadCall {
   #release(number: bigint, ahead: number): void {
     if (!this.#reads.delete(number)) return;
     // Without an effect if the server has ended the read.
-    void this.#call.write({ number, action: { $case: 'cancel', value: true } });
+    this.#call.write({ number, action: { $case: 'cancel', value: true } });
     this.#extra -= ahead - 1;
     if (this.#reads.size > 0) return;
     this.#onOver();
@@ -81,18 +82,18 @@ export class ReadCall {
   }
 
   #accept(number: bigint, value: number): void {
-    void this.#call.write({ number, action: { $case: 'more', value } });
+    this.#call.write({ number, action: { $case: 'more', value } });
   }
 
   /** Never throws. */
   async #receive(translate: (error: unknown) => unknown): Promise<void> {
     let failure = new ApiError('UNAVAILABLE', 'the server ended the stream');
     try {
-      for await (const { number, result } of this.#call) {
+      await this.#call.receive(({ number, result }) => {
         const read = this.#reads.get(number);
         if (result?.$case === 'response') read?.push(result.value);
         else if (result?.$case === 'end') read?.end(result.value.code === 0 ? undefined : fromStatus(result.value));
-      }
+      });
     } catch (thrown) {
       const error = translate(thrown);
       failure = error instanceof ApiError ? error : new ApiError('UNKNOWN', String(error), { cause: error });

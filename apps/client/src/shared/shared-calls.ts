@@ -4,6 +4,7 @@ import { serverKey } from '../cluster/balancer.js';
 import type { Directory } from '../cluster/directory.js';
 import { EarlierServers } from '../earlier-releases.js';
 import { AppendCall } from './append-call.js';
+import { BundledCall } from './bundled-call.js';
 import { ReadCall } from './read-call.js';
 
 type LogClient = ServiceClient<typeof logV1.LogDefinition>;
@@ -41,6 +42,10 @@ export interface SharedCallsComponents {
   /** The servers of the cluster. Each answers for every log. */
   readonly cluster: Pick<Directory, 'connected' | 'onConnected'>;
   readonly clock: Clock;
+  /** Runs a function after the current turn. */
+  readonly defer: (work: () => void) => void;
+  /** Whether the client uses so many logs that their messages should travel together. */
+  readonly hasManyLogs: () => boolean;
 }
 
 /**
@@ -152,7 +157,8 @@ export class SharedCalls {
   }
 
   #mustShare(own: ReadonlySet<AbortSignal>, server: string, prefersShared = false): boolean {
-    return (prefersShared || own.size >= this.#init.ownCallsMax) && !this.#earlier.has(server);
+    if (this.#earlier.has(server)) return false;
+    return prefersShared || own.size >= this.#init.ownCallsMax || this.#with.hasManyLogs();
   }
 
   /** The leader. Without one, a server that finds it, or reports why there is none. */
@@ -182,16 +188,20 @@ export class SharedCalls {
 
   #appendsTo(server: string): AppendCall {
     return this.#shared(this.#appends, server, (onOver) => {
-      return new AppendCall(this.#with.manyLogs.appendMany(to(server)), onOver, (error) =>
-        this.#earlier.translate(server, error),
+      return new AppendCall(
+        new BundledCall(this.#with.manyLogs.appendMany(to(server)), this.#with.defer),
+        onOver,
+        (error) => this.#earlier.translate(server, error),
       );
     });
   }
 
   #readsFrom(server: string): ReadCall {
     return this.#shared(this.#reads, server, (onOver) => {
-      return new ReadCall(this.#with.manyLogs.readMany(to(server)), onOver, (error) =>
-        this.#earlier.translate(server, error),
+      return new ReadCall(
+        new BundledCall(this.#with.manyLogs.readMany(to(server)), this.#with.defer),
+        onOver,
+        (error) => this.#earlier.translate(server, error),
       );
     });
   }

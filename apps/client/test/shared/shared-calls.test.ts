@@ -48,7 +48,7 @@ function duplex<Request, Response>() {
   };
 }
 
-function given({ term = 1, ownCallsMax = 0, connected = ['a:1'] } = {}) {
+function given({ term = 1, ownCallsMax = 0, connected = ['a:1'], hasManyLogs = false } = {}) {
   const clock = new VirtualClock();
   const reads = duplex<manyLogsV1.ReadManyRequest, object>();
   const shared = duplex<manyLogsV1.AppendManyRequest, object>();
@@ -59,6 +59,8 @@ function given({ term = 1, ownCallsMax = 0, connected = ['a:1'] } = {}) {
   type Settings = { readonly metadata?: Readonly<Record<string, string>> };
   const calls = new SharedCalls({ ownCallsMax }, {
     clock,
+    defer: queueMicrotask,
+    hasManyLogs: () => hasManyLogs,
     log: {
       append: () => alone.stream,
       read: (_request: unknown, { metadata }: Settings) => {
@@ -113,6 +115,23 @@ test('the appends of two logs share a call, which ends with the last of them', a
   one.end();
   await shared.answer(answerTo(9n));
   expect(shared.hasEnded).toBe(true);
+});
+
+test('requests travel in bundles once the server has sent one', async () => {
+  const { shared, client } = given({ ownCallsMax: 8, hasManyLogs: true });
+  const streams = [client.append(how()), client.append(how())];
+  const received = streams.map(receivedBy);
+  const writeAll = () => Promise.all(streams.map((stream, at) => stream.write(request(`log${at}`))));
+  await writeAll();
+  await shared.answer(answerTo(1n));
+  await writeAll();
+  expect(shared.written.splice(0).map(({ acceptsBundles }) => acceptsBundles)).toEqual([true, true, true, true]);
+
+  await shared.answer({ result: { $case: 'bundle', value: { messages: [2n, 3n, 4n].map(answerTo) } } });
+  await writeAll();
+
+  expect(received).toEqual([{ responses: 2 }, { responses: 2 }]);
+  expect(shared.written).toMatchObject([{ action: { value: { messages: [{ number: 5n }, { number: 6n }] } } }]);
 });
 
 test('a log with many unanswered batches does not hold up the others', async () => {
