@@ -104,29 +104,40 @@ class SequenceWriter {
  * @returns whether the block is valid, and fills `plain` exactly
  */
 export function decompressBlock(block: Buffer, plain: Buffer): boolean {
+  return decompressBlockAt(block, plain, 0) === plain.length;
+}
+
+/**
+ * Decompresses a block of unknown plain length into `plain`, from `start` on. Matches may repeat
+ * the bytes before `start`.
+ *
+ * @returns the end of the output; `full` if `plain` is too short
+ */
+export function decompressBlockAt(block: Buffer, plain: Buffer, start: number): number | 'full' | 'invalid' {
   const reader = new SequenceReader(block);
   const [literalCopier, matchCopier] = [new Copier(block, plain), new Copier(plain, plain)];
   const [blockBytes, plainBytes] = [block.length, plain.length];
-  let to = 0;
+  let to = start;
   while (reader.at < blockBytes) {
     const token = reader.byte();
     const literals = reader.length(token >> 4);
-    if (literals > blockBytes - reader.at || literals > plainBytes - to) return false;
+    if (literals > blockBytes - reader.at) return 'invalid';
+    if (literals > plainBytes - to) return 'full';
     literalCopier.copy(reader.at, to, literals);
     reader.at += literals;
     to += literals;
-    if (reader.at === blockBytes) return to === plainBytes;
-    if (reader.at + 2 > blockBytes) return false;
+    if (reader.at === blockBytes) return to;
+    if (reader.at + 2 > blockBytes) return 'invalid';
     const distance = reader.byte() | (reader.byte() << 8);
     const match = reader.length(token & lengthContinues) + matchBytesMin;
-    if (distance === 0 || distance > to) return false;
+    if (distance === 0 || distance > to) return 'invalid';
     // Other decoders refuse a match that is too close to the end.
-    if (to > plainBytes - lastMatchFromEnd || to + match > plainBytes - lastLiteralBytes) return false;
+    if (to > plainBytes - lastMatchFromEnd || to + match > plainBytes - lastLiteralBytes) return 'full';
     if (distance >= match) matchCopier.copy(to - distance, to, match);
     else repeat(plain, to, distance, match);
     to += match;
   }
-  return false;
+  return 'invalid';
 }
 
 /** Reads the numbers of sequences. */

@@ -30,6 +30,9 @@ export interface RecordInput {
   readonly time?: number | undefined;
 }
 
+/** An empty value with this header stands for null, which the format cannot encode. */
+export const nullHeader = 'commitlog-null';
+
 /** Up to this length, in bytes, a loop is faster than a call that copies. */
 const loopBytesMax = 16;
 

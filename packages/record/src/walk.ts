@@ -75,6 +75,11 @@ export class RecordWalk {
     this.varints = new VarintReader(batch, headerBytes + baseTimeBytes, this.end);
   }
 
+  /** Position after the current record. */
+  get recordEnd(): number {
+    return this.varints.at;
+  }
+
   /**
    * Advances to the next record.
    *
@@ -149,7 +154,7 @@ export class RecordWalk {
  * Searches for a non-ASCII byte first. Only if there is one, it creates a view and uses the check
  * of Node.js.
  */
-function requireUtf8(bytes: Buffer, start: number, end: number): void {
+export function requireUtf8(bytes: Buffer, start: number, end: number): void {
   for (let at = start; at < end; at += 1) {
     if (bytes[at]! < 0x80) continue;
     if (isUtf8(bytes.subarray(start, end))) return;

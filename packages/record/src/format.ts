@@ -1,0 +1,13 @@
+/**
+ * Parts of the batch format, for code that converts batches without an object for each record.
+ * These functions do not check their arguments.
+ *
+ * @packageDocumentation
+ */
+export { plainOf } from './compression.js';
+export { decompressBlockAt, lz4RatioMax } from './lz4.js';
+export { nullHeader } from './record.js';
+export { requestHeader } from './request.js';
+export { sealBatch } from './seal.js';
+export { VarintReader, varintBytes, writeVarint } from './varint.js';
+export { baseTimeBytes, none, RecordWalk, requireUtf8 } from './walk.js';
