@@ -26,6 +26,7 @@ export const layers = {
     'catalog',
     'cluster',
     'http',
+    'kafka',
     'kv',
     'replicated-log',
     'raft',
@@ -53,6 +54,7 @@ export const layers = {
   auth: ['runtime'],
   api: ['record', 'runtime'],
   http: ['runtime'],
+  kafka: ['record', 'runtime'],
   record: ['runtime'],
   // It imports the console only for deprecated aliases.
   timeline: ['console', 'web-page', 'runtime'],

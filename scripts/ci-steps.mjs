@@ -159,6 +159,13 @@ export const steps = [
     judged: nothingFailed,
   },
   {
+    name: 'kafka-fuzz',
+    of: 'kafka',
+    what: 'mutated Kafka requests and batches',
+    command: `${suiteOf('@commitlog/kafka')} test:fuzz --json`,
+    judged: nothingFailed,
+  },
+  {
     name: 'crash',
     of: 'log',
     what: 'the log recovers from every disk fault at every file operation',

@@ -1,0 +1,275 @@
+import type { Buffer } from 'node:buffer';
+import { setMaxListeners } from 'node:events';
+import { KafkaError } from '../errors.js';
+import { defaultLimits, type Limits, requireLimit } from '../limits.js';
+import { type ApiName, apiNames, type DecodedRequest, decodeRequest } from '../messages/frames.js';
+import { byteLengthOf } from '../messages/writer.js';
+import { type Answer, answerApiVersions, dispatch } from './dispatch.js';
+import { FrameQueue } from './frame-queue.js';
+import type { HandlerName, Handlers, RequestContext } from './handlers.js';
+import { MemoryBudget } from './memory-budget.js';
+import { SaslExchange, type SaslPlain } from './sasl.js';
+
+/** The socket of a connection. */
+export interface Transport {
+  /** Sends the parts in order. Calls `onSent` once, when they have left the process. */
+  write(parts: readonly Uint8Array[], onSent: () => void): void;
+  /** Stops the calls of `receive`, until `resume`. */
+  pause(): void;
+  resume(): void;
+  /** Called once. The reason is a KafkaError, a handler's error, or undefined for a normal end. */
+  close(reason: unknown): void;
+}
+
+export interface ConnectionSettings extends Partial<Limits> {
+  /**
+   * Requests that start while earlier ones of the same name are running. Their handlers are called
+   * in order, and must keep that order. Other requests run alone. Default: Produce.
+   */
+  readonly pipelined?: readonly HandlerName[];
+}
+
+export interface ConnectionParts {
+  readonly handlers: Handlers;
+  readonly transport: Transport;
+  /** Default: no authentication. */
+  readonly sasl?: SaslPlain | undefined;
+  /** Default: only the connection's own limits apply. */
+  readonly budget?: MemoryBudget | undefined;
+}
+
+/** A request, from its start until its answer is sent. */
+interface Call {
+  readonly name: ApiName | undefined;
+  /** The memory of the request, and later of its answer. */
+  bytes: number;
+  answer: Answer | undefined;
+}
+
+/** A connection may always receive this much, so that small requests and its end are noticed. */
+const readAheadBytes = 65_536;
+/** Estimated memory of a decoded array element. */
+const elementBytes = 64;
+/** These may wait for long, which is useless once the client has left. */
+const longPolls: readonly (ApiName | undefined)[] = ['Fetch', 'JoinGroup', 'SyncGroup'];
+
+/** The server's side of one connection: bytes in, calls of handlers, and answers out in order. */
+export class KafkaConnection {
+  readonly #limits: Limits;
+  readonly #pipelined: readonly (ApiName | undefined)[];
+  readonly #handlers: Handlers;
+  readonly #transport: Transport;
+  readonly #budget: MemoryBudget;
+  readonly #sasl: SaslExchange;
+  readonly #closing = new AbortController();
+  readonly #input = new FrameQueue();
+  /** Calls whose answers are not written yet, in order. */
+  readonly #running: Call[] = [];
+  /** Calls whose answers the transport is sending. */
+  readonly #unsent = new Set<Call>();
+  #pendingBytes = 0;
+  #startedCount = 0;
+  #failure: KafkaError | undefined;
+  #hasInputEnded = false;
+  #isPaused = false;
+  #isAdvancing = false;
+  /** What the client had left unfinished at the last `closeIfStalled`. */
+  #awaited: 'authentication' | Call | number | undefined;
+
+  /** @throws RangeError for a limit that is not a positive integer */
+  constructor({ pipelined = ['Produce'], ...limits }: ConnectionSettings, parts: ConnectionParts) {
+    for (const [name, value] of Object.entries(limits)) requireLimit(name, value);
+    this.#limits = { ...defaultLimits, ...limits };
+    this.#pipelined = pipelined;
+    this.#handlers = parts.handlers;
+    this.#transport = parts.transport;
+    this.#budget = parts.budget ?? new MemoryBudget(Number.MAX_SAFE_INTEGER);
+    this.#sasl = new SaslExchange(parts.sasl, this.signal);
+    // A Fetch may listen once for each partition.
+    setMaxListeners(this.#limits.elementsMax, this.signal);
+  }
+
+  /** Aborts when the connection closes. */
+  get signal(): AbortSignal {
+    return this.#closing.signal;
+  }
+
+  /** Takes bytes from the client. They must not change afterwards. */
+  receive(bytes: Uint8Array): void {
+    if (this.signal.aborted || this.#failure !== undefined) return;
+    this.#input.push(bytes);
+    this.#budget.add(bytes.length);
+    this.#advance();
+  }
+
+  /** The client sends no more. Finishes its requests, such as appends with acks=0, and closes. */
+  end(): void {
+    this.#hasInputEnded = true;
+    this.#advance();
+  }
+
+  /** Closes at once, and drops unsent answers. Idempotent. */
+  close(reason?: unknown): void {
+    if (this.signal.aborted) return;
+    this.#closing.abort(reason);
+    this.#budget.add(-this.#input.byteLength);
+    this.#budget.endTurn(this.#advance);
+    this.#input.clear();
+    // A running handler keeps its request in memory until it returns.
+    for (const call of [...this.#running.splice(0), ...this.#unsent]) if (call.answer) this.#resize(call, 0);
+    this.#unsent.clear();
+    this.#transport.close(reason);
+  }
+
+  /**
+   * Call this at an interval, such as 30 s. Closes the connection if the client has spent a whole
+   * interval on authenticating, sending one request or reading one answer. Idle connections stay.
+   */
+  closeIfStalled(): void {
+    const before = this.#awaited;
+    const [unsent] = this.#unsent;
+    const isReceiving = this.#input.byteLength > 0 && !this.#input.hasFrame && !this.#isPaused;
+    if (!this.#sasl.allowsRequests) this.#awaited = 'authentication';
+    else this.#awaited = unsent ?? (isReceiving ? this.#startedCount : undefined);
+    if (before === undefined || before !== this.#awaited) return;
+    const step = before === 'authentication' ? 'authenticate' : unsent ? 'read an answer' : 'complete a request';
+    this.close(new KafkaError('REQUEST_TIMED_OUT', `the client did not ${step} in time`));
+  }
+
+  /** Takes all steps that are possible now. Every event ends here. */
+  readonly #advance = (): void => {
+    // The transport may call back during a step. The loop then sees the change.
+    if (this.#isAdvancing) return;
+    this.#isAdvancing = true;
+    try {
+      while (!this.signal.aborted && (this.#writeNext() || this.#startNext() || this.#pauseOrResume()));
+      if (this.#isFinished()) this.close(this.#failure);
+    } catch (error) {
+      this.close(error);
+    } finally {
+      this.#isAdvancing = false;
+    }
+  };
+
+  #writeNext(): boolean {
+    const call = this.#running[0];
+    if (call?.answer === undefined) return false;
+    this.#running.shift();
+    this.#unsent.add(call);
+    const onSent = (): void => {
+      call.answer = undefined;
+      this.#unsent.delete(call);
+      this.#resize(call, 0);
+      this.#advance();
+    };
+    if (call.answer.parts.length === 0) onSent();
+    else this.#transport.write(call.answer.parts, onSent);
+    return true;
+  }
+
+  #startNext(): boolean {
+    // The limit for the next frame depends on the result of a running authentication.
+    if (this.#failure !== undefined || (!this.#sasl.allowsRequests && this.#running.length > 0)) return false;
+    this.#checkFrameLength();
+    if (!this.#input.hasFrame || !this.#hasCapacity()) return false;
+    const name = this.#sasl.expectsBareToken ? undefined : apiNames.get(this.#input.apiKey);
+    const earlier = this.#running[0];
+    if (earlier !== undefined && (earlier.name !== name || !this.#pipelined.includes(name))) return false;
+
+    const call: Call = { name, bytes: 0, answer: undefined };
+    const queuedBytes = this.#input.byteLength;
+    const frame = this.#input.shift();
+    this.#resize(call, frame.length);
+    this.#budget.add(this.#input.byteLength - queuedBytes);
+    this.#running.push(call);
+    this.#startedCount += 1;
+    void this.#run(call, frame);
+    return true;
+  }
+
+  #checkFrameLength(): void {
+    const found = this.#input.frameBytes ?? 0;
+    const { allowsRequests } = this.#sasl;
+    const bytesMax = allowsRequests ? this.#limits.frameBytesMax : this.#limits.unauthenticatedFrameBytesMax;
+    if (found <= bytesMax) return;
+    let advice = allowsRequests ? 'use a Kafka client, with smaller requests' : 'authenticate first';
+    if (found >>> 16 === 0x1603) advice = 'the client uses TLS, and this listener does not';
+    throw new KafkaError(
+      'INVALID_REQUEST',
+      `expected a request of at most ${bytesMax} bytes, found ${found}: ${advice}`,
+    );
+  }
+
+  /** An invalid request closes the connection synchronously, so that no later request starts. */
+  async #run(call: Call, frame: Buffer): Promise<void> {
+    try {
+      call.answer = await this.#answer(call, frame);
+      this.#failure ??= call.answer.failure;
+    } catch (error) {
+      this.close(error);
+    }
+    this.#resize(call, this.signal.aborted ? 0 : byteLengthOf(call.answer!.parts));
+    this.#budget.endTurn(this.#advance);
+    this.#advance();
+  }
+
+  #answer(call: Call, frame: Buffer): Answer | Promise<Answer> {
+    if (this.#sasl.expectsBareToken) return this.#sasl.bareToken(frame);
+    const request = decodeRequest(frame, this.#limits.elementsMax);
+    this.#resize(call, call.bytes + request.elements * elementBytes);
+    if (request.name === 'ApiVersions') return answerApiVersions(request, this.#handlers);
+    if (request.name === 'SaslHandshake') return this.#sasl.handshake(request);
+    if (request.name === 'SaslAuthenticate') return this.#sasl.authenticate(request);
+    this.#sasl.admit(request.name);
+    return dispatch(request, this.#contextOf(call, request), this.#handlers);
+  }
+
+  #contextOf(call: Call, { version, clientId }: DecodedRequest): RequestContext {
+    let spentBytes = 0;
+    const quota = {
+      isUsedUp: false,
+      spend: (bytes: number): void => {
+        spentBytes += bytes;
+        quota.isUsedUp = spentBytes >= this.#limits.decompressedBytesMax;
+        // Bytes that a finished call adds would never be freed.
+        if (call.bytes > 0) this.#resize(call, call.bytes + bytes);
+      },
+    };
+    return { version, clientId, signal: this.signal, quota, answerBytesMax: () => this.#freeBytes() };
+  }
+
+  #resize(call: Call, bytes: number): void {
+    this.#pendingBytes += bytes - call.bytes;
+    this.#budget.add(bytes - call.bytes);
+    call.bytes = bytes;
+  }
+
+  #freeBytes(): number {
+    return Math.max(0, Math.min(this.#limits.pendingBytesMax - this.#pendingBytes, this.#budget.freeBytes));
+  }
+
+  #hasCapacity(): boolean {
+    const pending = this.#running.length + this.#unsent.size;
+    return pending === 0 || (pending < this.#limits.pendingRequestsMax && this.#freeBytes() > 0);
+  }
+
+  #pauseOrResume(): boolean {
+    if (this.#wantsInput() !== this.#isPaused) return false;
+    this.#isPaused = !this.#isPaused;
+    if (this.#isPaused) this.#transport.pause();
+    else this.#transport.resume();
+    return true;
+  }
+
+  #wantsInput(): boolean {
+    if (this.#input.byteLength < readAheadBytes) return true;
+    if (!this.#sasl.allowsRequests && this.#running.length > 0) return false;
+    if (this.#input.hasFrame || !this.#hasCapacity()) return false;
+    return this.#budget.freeBytes > 0 || this.#budget.takeTurn(this.#advance);
+  }
+
+  #isFinished(): boolean {
+    const isLast = this.#failure !== undefined || (this.#hasInputEnded && !this.#input.hasFrame);
+    return isLast && this.#unsent.size === 0 && this.#running.every(({ name }) => longPolls.includes(name));
+  }
+}

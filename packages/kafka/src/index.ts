@@ -1,0 +1,24 @@
+/**
+ * The server side of the Kafka protocol: connections that call a table of handlers, and conversion
+ * between Kafka's record batches and those of `@commitlog/record`. Uses no sockets and no clock.
+ *
+ * @packageDocumentation
+ */
+export {
+  type ConnectionParts,
+  type ConnectionSettings,
+  KafkaConnection,
+  type Transport,
+} from './connection/connection.js';
+export type { Handler, HandlerName, Handlers, RequestContext, RequestOf, ResponseOf } from './connection/handlers.js';
+export { MemoryBudget } from './connection/memory-budget.js';
+export type { Credentials, SaslPlain } from './connection/sasl.js';
+export { type DuplexStream, type StreamParts, serveStream } from './connection/stream.js';
+export { errorCodes, KafkaError, type KafkaErrorCode } from './errors.js';
+export type { Assignment, Subscription } from './generated/types.js';
+export type { Limits } from './limits.js';
+export { decodeAssignment, decodeSubscription } from './messages/consumer-protocol.js';
+export { noTopicId } from './messages/interpreter.js';
+export { type Crc32c, useCrc32c } from './records/crc32c.js';
+export { type DecompressionQuota, type FromKafkaOptions, fromKafkaBatch } from './records/from-kafka.js';
+export { type KafkaBatches, type ToKafkaOptions, toKafkaBatches } from './records/to-kafka.js';

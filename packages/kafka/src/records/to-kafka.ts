@@ -1,0 +1,128 @@
+import { Buffer } from 'node:buffer';
+import {
+  appendTimeOf,
+  baseOffsetOf,
+  baseTimeOf,
+  batchBytesMaxLargest,
+  batches,
+  countOf,
+  hasRequest,
+  nextOffsetOf,
+  plainLengthOf,
+} from '@commitlog/record';
+import {
+  none,
+  nullHeader,
+  plainOf,
+  RecordWalk,
+  requestHeader,
+  VarintReader,
+  varintBytes,
+  writeVarint,
+} from '@commitlog/record/format';
+import { writeInt64 } from '../int64.js';
+import { crc32c } from './crc32c.js';
+import { attribute, fieldAt, magic, move, skipBytes } from './layout.js';
+
+export interface ToKafkaOptions {
+  /** Skip the batches before the one with this offset. Default 0. */
+  readonly firstOffset?: number | undefined;
+  /** Stop before a batch that may exceed this total. The first is always returned. Default: all. */
+  readonly bytesMax?: number | undefined;
+  /** Report the batch's append time as the time of its records. Default false. */
+  readonly usesLogAppendTime?: boolean | undefined;
+}
+
+export interface KafkaBatches {
+  /** The `records` of a partition in a Fetch response. */
+  readonly records: Buffer[];
+  readonly byteLength: number;
+  /** The offset after the last record; `firstOffset` if there is none. */
+  readonly nextOffset: number;
+}
+
+/**
+ * Converts batches of a log into uncompressed batches of Kafka, in new memory. Omits control
+ * batches, producers and HTTP requests. Every leader epoch is −1.
+ *
+ * @param bytes consecutive stamped batches, whose checksums the caller has checked
+ * @throws BatchError if their structure is invalid
+ */
+export function toKafkaBatches(bytes: Buffer, options: ToKafkaOptions = {}): KafkaBatches {
+  const { firstOffset = 0, bytesMax = Infinity, usesLogAppendTime = false } = options;
+  const records: Buffer[] = [];
+  let [byteLength, nextOffset] = [0, firstOffset];
+  for (const batch of batches(bytes, { isChecked: true, batchBytesMax: batchBytesMaxLargest })) {
+    if (countOf(batch) === 0 || nextOffsetOf(batch) <= firstOffset) continue;
+    if (records.length > 0 && byteLength + plainLengthOf(batch) + growthMaxOf(batch) > bytesMax) break;
+    const kafka = convert(plainOf(batch), usesLogAppendTime);
+    records.push(kafka);
+    byteLength += kafka.length;
+    nextOffset = nextOffsetOf(batch);
+  }
+  return { records, byteLength, nextOffset };
+}
+
+/** A record gains attributes and an offset delta, and its length may take another byte. */
+function growthMaxOf(batch: Buffer): number {
+  return countOf(batch) * (2 + varintBytes(countOf(batch)));
+}
+
+function convert(batch: Buffer, usesLogAppendTime: boolean): Buffer {
+  const shift = growthMaxOf(batch);
+  const space = Buffer.allocUnsafe(shift + batch.length);
+  space.set(batch, shift);
+  const baseTime = usesLogAppendTime ? appendTimeOf(batch) : baseTimeOf(batch);
+  const isMarked = hasRequest(batch);
+  const walk = new RecordWalk(batch);
+  let maxTime = -Infinity;
+  let at: number = fieldAt.records;
+  for (let offsetDelta = 0; walk.next(); offsetDelta += 1) {
+    const time = usesLogAppendTime ? baseTime : walk.time;
+    maxTime = Math.max(maxTime, time);
+    const start = walk.keyAt - varintBytes(walk.keyLength);
+    const mayHaveOwnHeaders = walk.headerCount > 0 && (isMarked || walk.valueLength === 0);
+    const end = mayHaveOwnHeaders ? removeOwnHeaders(space.subarray(shift), walk, isMarked) : walk.recordEnd;
+    at = writeVarint(space, at, 1 + varintBytes(time - baseTime) + varintBytes(offsetDelta) + end - start);
+    space[at] = 0;
+    at = writeVarint(space, at + 1, time - baseTime);
+    at = writeVarint(space, at, offsetDelta);
+    at = move(space, at, shift + start, shift + end);
+  }
+  const kafka = space.subarray(0, at);
+  // The leader epoch and the producer's fields stay −1.
+  kafka.fill(0xff, 0, fieldAt.records);
+  writeInt64(kafka, fieldAt.baseOffset, baseOffsetOf(batch));
+  kafka.writeInt32BE(at - fieldAt.leaderEpoch, fieldAt.length);
+  kafka[fieldAt.magic] = magic;
+  kafka.writeInt16BE(usesLogAppendTime ? attribute.logAppendTime : 0, fieldAt.attributes);
+  kafka.writeInt32BE(countOf(batch) - 1, fieldAt.lastOffsetDelta);
+  writeInt64(kafka, fieldAt.baseTime, baseTime);
+  writeInt64(kafka, fieldAt.maxTime, maxTime);
+  kafka.writeInt32BE(countOf(batch), fieldAt.count);
+  kafka.writeUInt32BE(crc32c(kafka.subarray(fieldAt.attributes)), fieldAt.crc);
+  return kafka;
+}
+
+/**
+ * Removes an HTTP request from the current record, and turns a marked empty value into null.
+ *
+ * @param copy a copy of the walk's batch; changed in place
+ * @returns the new end of the record
+ */
+function removeOwnHeaders(copy: Buffer, walk: RecordWalk, isMarked: boolean): number {
+  const varints = new VarintReader(copy, walk.headersAt, walk.recordEnd);
+  let [count, end] = [0, walk.headersAt];
+  for (let i = 0; i < walk.headerCount; i += 1) {
+    const start = varints.at;
+    const keyBytes = skipBytes(varints);
+    const key = copy.toString('latin1', varints.at - keyBytes, varints.at);
+    skipBytes(varints);
+    if (key === nullHeader && walk.valueLength === 0) writeVarint(copy, walk.valueAt - 1, none);
+    else if (!(key === requestHeader && isMarked && i === 0)) {
+      end = move(copy, end, start, varints.at);
+      count += 1;
+    }
+  }
+  return move(copy, writeVarint(copy, walk.valueAt + walk.valueLength, count), walk.headersAt, end);
+}

@@ -1,0 +1,322 @@
+import { setImmediate as settle } from 'node:timers/promises';
+import { describe, expect, it } from 'vitest';
+import { apis } from '../src/generated/fields.js';
+import {
+  type ConnectionParts,
+  type ConnectionSettings,
+  fromKafkaBatch,
+  KafkaConnection,
+  KafkaError,
+  MemoryBudget,
+  type RequestContext,
+  type SaslPlain,
+} from '../src/index.js';
+import type { ApiName } from '../src/messages/frames.js';
+import { readStruct, writeStruct } from '../src/messages/interpreter.js';
+import { Reader } from '../src/messages/reader.js';
+import { Writer } from '../src/messages/writer.js';
+import { refusalOf } from './refusal.js';
+import { framed, hex, javaBatch } from './vectors/vectors.js';
+
+function request(name: ApiName, version: number, body: object = {}, correlationId = 0): Buffer {
+  const writer = new Writer(version >= apis[name].flexibleFrom);
+  writer.int(apis[name].key, 2);
+  writer.int(version, 2);
+  writer.int(correlationId, 4);
+  writer.int(-1, 2);
+  writer.noTaggedFields();
+  writeStruct(writer, apis[name].request, version, body);
+  return Buffer.concat(writer.finish());
+}
+
+const topicData = (bytes: number): object[] => [
+  { name: 'a', partitionData: [{ index: 2, records: Buffer.alloc(bytes) }] },
+];
+const produce = (id: number, bytes = 0, acks = -1): Buffer =>
+  request('Produce', 7, { acks, topicData: topicData(bytes) }, id);
+
+/** A client, and handlers that answer when the test says so. */
+class Peer {
+  readonly connection: KafkaConnection;
+  readonly calls: { body: object; context: RequestContext; resolve: (response: object) => void }[] = [];
+  readonly frames: Buffer[] = [];
+  readonly unread: (() => void)[] = [];
+  readonly closes: string[] = [];
+  isReading = true;
+  isPaused = false;
+
+  constructor(settings: ConnectionSettings = {}, parts: Partial<ConnectionParts> = {}) {
+    const handle = (body: object, context: RequestContext): Promise<object> =>
+      new Promise((resolve) => this.calls.push({ body, context, resolve }));
+    this.connection = new KafkaConnection(settings, {
+      handlers: Object.fromEntries(Object.keys(apis).map((name) => [name, handle])),
+      transport: {
+        write: (frame, onSent) => {
+          this.frames.push(Buffer.concat(frame));
+          if (this.isReading) onSent();
+          else this.unread.push(onSent);
+        },
+        pause: () => {
+          this.isPaused = true;
+        },
+        resume: () => {
+          this.isPaused = false;
+        },
+        close: (reason) => this.closes.push((reason as Error | undefined)?.message ?? 'ended'),
+      },
+      ...parts,
+    });
+  }
+
+  async send(...frames: Buffer[]): Promise<this> {
+    this.connection.receive(Buffer.concat(frames));
+    return await settle(this);
+  }
+
+  async answer(call: number, response: object = {}): Promise<void> {
+    this.calls[call]!.resolve(response);
+    await settle();
+  }
+
+  /** Decodes the last answer. */
+  last(name: ApiName, version: number): unknown {
+    const reader = new Reader(this.frames.at(-1)!.subarray(8), 100);
+    reader.isFlexible = version >= apis[name].flexibleFrom;
+    reader.skipTaggedFields();
+    return readStruct(reader, apis[name].response, version);
+  }
+}
+
+describe('order', () => {
+  it('starts appends together, other requests alone, and answers in order', async () => {
+    const peer = new Peer();
+    for (const byte of Buffer.concat([produce(0, 3000), produce(1), request('Metadata', 1, {}, 2), produce(3)]))
+      peer.connection.receive(Buffer.of(byte));
+    await peer.answer(1);
+    expect([peer.calls.length, peer.frames.length]).toEqual([2, 0]);
+    await peer.answer(0);
+    expect(peer.calls).toHaveLength(3);
+    await peer.answer(2);
+    await peer.answer(3);
+    expect(peer.frames.map((frame) => frame.readInt32BE(4))).toEqual([0, 1, 2, 3]);
+  });
+
+  it('pipelines commits only on request', async () => {
+    const commit = request('OffsetCommit', 8);
+    expect((await new Peer().send(commit, commit)).calls).toHaveLength(1);
+    expect((await new Peer({ pipelined: ['OffsetCommit'] }).send(commit, commit)).calls).toHaveLength(2);
+  });
+
+  it('finishes appends with acks=0 after the client has left, without answers', async () => {
+    const peer = await new Peer({ pendingRequestsMax: 1 }).send(produce(0, 0, 0), produce(1, 0, 0));
+    peer.connection.end();
+    await peer.answer(0);
+    expect(peer.closes).toEqual([]);
+    await peer.answer(1);
+    expect(peer).toMatchObject({ frames: [], closes: ['ended'] });
+  });
+
+  it('closes after an error with acks=0', async () => {
+    const peer = await new Peer().send(produce(0, 0, 0));
+    await peer.answer(0, { responses: [{ partitionResponses: [{ errorCode: 6 }] }] });
+    expect(peer.closes).toEqual([expect.stringContaining('error code 6')]);
+  });
+
+  it('aborts a Fetch when the client leaves, and counts it until it returns', async () => {
+    const budget = new MemoryBudget(1000);
+    const peer = await new Peer({}, { budget }).send(request('Fetch', 13));
+    peer.connection.end();
+    expect([peer.calls[0]!.context.signal.aborted, budget.usedBytes > 0]).toEqual([true, true]);
+    await peer.answer(0);
+    expect([peer.frames, budget.usedBytes]).toEqual([[], 0]);
+  });
+});
+
+describe('versions and refusals', () => {
+  const refusedPartition = (errorCode: number): object => ({
+    responses: [{ name: 'a', partitionResponses: [{ index: 2, errorCode, baseOffset: -1 }] }],
+  });
+
+  it('answers a newer ApiVersions in version 0, with the requests that have handlers', async () => {
+    const peer = await new Peer({}, { handlers: { Produce: () => ({}) } }).send(request('ApiVersions', 9));
+    expect(peer.last('ApiVersions', 0)).toMatchObject({
+      errorCode: 35,
+      apiKeys: [0, 17, 18, 29, 36].map((apiKey) => ({ apiKey })),
+    });
+    expect((await peer.send(request('DescribeAcls', 3))).last('DescribeAcls', 3)).toMatchObject({ errorCode: 54 });
+    expect((await peer.send(request('Fetch', 4))).closes).toEqual([expect.stringContaining('Fetch is not supported')]);
+  });
+
+  it.each<[ApiName, number, object, object]>([
+    ['Produce', 2, { acks: 1, topicData: topicData(0) }, refusedPartition(35)],
+    ['Produce', 3, { acks: 2, topicData: topicData(0) }, refusedPartition(21)],
+    ['Produce', 9, { acks: 1, transactionalId: 't', topicData: topicData(0) }, refusedPartition(53)],
+    ['InitProducerId', 4, { transactionalId: 't' }, { errorCode: 53, producerId: -1 }],
+    [
+      'FindCoordinator',
+      1,
+      { keyType: 1 },
+      { errorCode: 53, errorMessage: expect.stringContaining('transactional.id') },
+    ],
+    ['FindCoordinator', 4, { keyType: 2, coordinatorKeys: ['s'] }, { coordinators: [{ key: 's', errorCode: 42 }] }],
+  ])('refuses an unsupported use of %s %i', async (name, version, body, expected) => {
+    expect((await new Peer().send(request(name, version, body))).last(name, version)).toMatchObject(expected);
+  });
+
+  const topics = [{ name: 'a', partitionIndexes: [2] }];
+  it.each<[ApiName, number, object, object, object, object]>([
+    ['Metadata', 0, {}, { topics: null }, { topics: [{ name: null }] }, { topics: [{ name: '' }] }],
+    ['JoinGroup', 0, { sessionTimeoutMs: 9 }, { rebalanceTimeoutMs: 9 }, {}, { generationId: -1 }],
+    ['DeleteTopics', 5, { topicNames: ['a'] }, { topics: [{ name: 'a' }] }, {}, { responses: [] }],
+    ['FindCoordinator', 3, { key: 'g' }, { coordinatorKeys: ['g'] }, { coordinators: [{ port: 9 }] }, { port: 9 }],
+    [
+      'LeaveGroup',
+      2,
+      { memberId: 'm' },
+      { members: [{ memberId: 'm' }] },
+      { members: [{ errorCode: 25 }] },
+      { errorCode: 25 },
+    ],
+    [
+      'OffsetFetch',
+      7,
+      { topics: null },
+      { groups: [{ topics: null }] },
+      { groups: [{ errorCode: 16 }] },
+      { errorCode: 16 },
+    ],
+    [
+      'OffsetFetch',
+      1,
+      { topics },
+      { groups: [{ topics }] },
+      { groups: [{ errorCode: 16 }] },
+      { topics: [{ partitions: [{ errorCode: 16, committedOffset: -1 }] }] },
+    ],
+  ])('gives %s %i the form of the newest version', async (name, version, sent, seen, response, received) => {
+    const peer = await new Peer().send(request(name, version, sent));
+    expect(peer.calls[0]!.body).toMatchObject(seen);
+    await peer.answer(0, response);
+    expect(peer.last(name, version)).toMatchObject(received);
+  });
+
+  it.each([
+    ['at most 16777216 bytes', hex('ffffffff')],
+    ['uses TLS', hex('16030102')],
+    ['more bytes', hex('00000000')],
+    ['key 37', framed(hex('0025000000000000'))],
+    ['version 10 of Produce', request('Produce', 10)],
+  ])('closes before the next request: %s', async (reason, frame) => {
+    expect(await new Peer().send(frame, produce(1))).toMatchObject({
+      calls: [],
+      closes: [expect.stringContaining(reason)],
+    });
+  });
+
+  it('closes without an answer if a handler fails', async () => {
+    const peer = new Peer({}, { handlers: { Produce: () => Promise.reject(new Error('bug')) } });
+    expect(await peer.send(produce(0))).toMatchObject({ frames: [], closes: ['bug'] });
+  });
+});
+
+describe('limits', () => {
+  it.each([{ pendingRequestsMax: 2 }, { pendingBytesMax: 150_000 }])('pauses at %j', async (limits) => {
+    const peer = await new Peer(limits).send(produce(0, 1e5), produce(1, 1e5), produce(2, 1e5));
+    expect([peer.calls.length, peer.isPaused]).toEqual([2, true]);
+    await peer.answer(0);
+    expect([peer.calls.length, peer.isPaused]).toEqual([3, false]);
+  });
+
+  it('waits for a client that does not read, and serves the others', async () => {
+    const budget = new MemoryBudget(5000);
+    const slow = await new Peer({}, { budget }).send(request('Fetch', 4), request('Fetch', 4));
+    slow.isReading = false;
+    await slow.answer(0, { responses: [{ partitions: [{ records: Buffer.alloc(5000) }] }] });
+    const other = await new Peer({}, { budget }).send(request('Fetch', 4));
+    expect([slow.calls.length, other.calls[0]!.context.answerBytesMax()]).toEqual([1, 0]);
+    slow.unread[0]!();
+    expect(slow.calls).toHaveLength(2);
+  });
+
+  it('receives large requests in turns while the budget is used up', async () => {
+    const budget = new MemoryBudget(1000);
+    const frame = produce(0, 2e5);
+    const peers = await Promise.all([0, 1, 2].map(() => new Peer({}, { budget }).send(frame.subarray(0, 1e5))));
+    await peers[0]!.send(frame.subarray(1e5));
+    expect(peers.map((peer) => peer.isPaused)).toEqual([false, true, true]);
+    await peers[0]!.answer(0);
+    expect(peers.map((peer) => peer.isPaused)).toEqual([false, false, true]);
+    peers[1]!.connection.close();
+    await settle();
+    expect([peers[2]!.isPaused, budget.usedBytes]).toEqual([false, 1e5]);
+  });
+
+  it('limits the decompressed bytes of a request, and counts them', async () => {
+    const budget = new MemoryBudget(1e6);
+    const { quota } = (await new Peer({ decompressedBytesMax: 1e5 }, { budget }).send(produce(0))).calls[0]!.context;
+    const results = [0, 1, 2].map(() => refusalOf(() => fromKafkaBatch(javaBatch('zstd'), { quota })));
+    expect(results).toEqual(['accepted', 'accepted', expect.stringContaining('NOT_ENOUGH_REPLICAS')]);
+    expect(budget.usedBytes).toBeGreaterThan(140_000);
+  });
+
+  it('closes stalled connections, and keeps idle, waiting and busy ones', async () => {
+    const [start, rest] = [produce(0).subarray(0, 9), produce(0).subarray(9)];
+    const busy = await new Peer().send(start);
+    const peers = [
+      new Peer({}, { sasl: { authenticate: () => true } }),
+      await new Peer().send(start),
+      await Object.assign(new Peer(), { isReading: false }).send(request('ApiVersions', 0)),
+      new Peer(),
+      await new Peer().send(request('Fetch', 4)),
+      busy,
+    ];
+    for (const { connection } of peers) connection.closeIfStalled();
+    await busy.send(rest, start);
+    for (const { connection } of peers) connection.closeIfStalled();
+    expect(peers.map(({ closes }) => closes.length)).toEqual([1, 1, 1, 0, 0, 0]);
+  });
+});
+
+describe('SASL', () => {
+  const sasl: SaslPlain = {
+    authenticate({ password }) {
+      if (password === 'old') throw new KafkaError('SASL_AUTHENTICATION_FAILED', 'the token has expired');
+      return password === 'secret';
+    },
+  };
+  const handshake = (version: number, mechanism = 'PLAIN'): Buffer => request('SaslHandshake', version, { mechanism });
+  const token = (text: string): Buffer => request('SaslAuthenticate', 2, { authBytes: Buffer.from(text) });
+  const bare = (text: string): Buffer => framed(Buffer.from(text));
+
+  it.each([0, 1])('accepts large requests after the exchange of version %i', async (version) => {
+    const peer = await new Peer({}, { sasl }).send(
+      handshake(version),
+      (version ? token : bare)('\0me\0secret'),
+      produce(0, 1e5),
+    );
+    expect([peer.frames.length, peer.calls.length, peer.closes]).toEqual([2, 1, []]);
+  });
+
+  it.each([
+    ['expected authentication', 0, []],
+    ['expected authentication', 1, [handshake(1)]],
+    ['authenticate first', 0, [hex('00008001')]],
+    ['use PLAIN', 1, [handshake(1, 'GSSAPI')]],
+    ['unexpected SaslAuthenticate', 1, [token('\0me\0secret')]],
+    ['wrong username', 2, [handshake(1), token('\0me\0guess'), token('\0me\0secret')]],
+    ['wrong username', 1, [handshake(0), bare('\0me\0guess')]],
+    ['has expired', 2, [handshake(1), token('\0me\0old')]],
+    ['authorization id', 2, [handshake(1), token('root\0me\0secret')]],
+    ['a username and a password', 2, [handshake(1), token('secret')]],
+    ['authenticate once', 3, [handshake(1), token('\0me\0secret'), handshake(1)]],
+  ])('closes with "%s" after %i answers', async (reason, length, frames) => {
+    const peer = await new Peer({}, { sasl }).send(...frames, produce(0));
+    expect(peer).toMatchObject({ calls: [], frames: { length }, closes: [expect.stringContaining(reason)] });
+  });
+
+  it('lets a client skip an optional exchange, but not begin it later', async () => {
+    const peer = await new Peer({}, { sasl: { ...sasl, isOptional: true } }).send(produce(0), handshake(1));
+    await peer.answer(0);
+    expect(peer.last('SaslHandshake', 1)).toMatchObject({ errorCode: 34 });
+  });
+});

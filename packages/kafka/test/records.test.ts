@@ -1,0 +1,138 @@
+import { crc32 } from 'node:zlib';
+import {
+  admitBatch,
+  batchTypes,
+  compressBatch,
+  decompressBatch,
+  encodeBatch,
+  encodeControlBatch,
+  encodeRequestBatch,
+  isCompressed,
+  type RecordInput,
+  readHeader,
+  stampBatch,
+} from '@commitlog/record';
+import { SeededRandom } from '@commitlog/simulation';
+import { expect, it } from 'vitest';
+import { fromKafkaBatch, toKafkaBatches, useCrc32c } from '../src/index.js';
+import { fieldAt } from '../src/records/layout.js';
+import { refusalOf } from './refusal.js';
+import { hex, javaBatch, javaVectors, resealed } from './vectors/vectors.js';
+
+const time = 1_767_225_600_000;
+const empty = Buffer.alloc(0);
+const nullMark = { key: 'commitlog-null' };
+const producer = { producerId: 2 ** 53 - 1, producerEpoch: 3, baseSequence: 41 };
+
+/** The records of Vectors.java. */
+function sample(repeats = 1): RecordInput[] {
+  const headers = [{ key: 'ä', value: Buffer.from('1') }, { key: 'ä' }, { key: '', value: empty }];
+  return [
+    { time, key: Buffer.from('key'), value: Buffer.from('value'.repeat(repeats)), headers },
+    { time: time + 5e9, key: empty, value: empty, headers: [...headers, nullMark] },
+    { time: time - 10, value: empty },
+  ];
+}
+
+function stamped(batch: Buffer, baseOffset: number): Buffer {
+  stampBatch(batch, { index: 1, term: 7, baseOffset, appendTime: time + 99 });
+  return batch;
+}
+
+function changed(at: number, bytes: string): Buffer {
+  const batch = javaBatch('none');
+  batch.write(bytes, at, 'hex');
+  return resealed(batch);
+}
+
+it.each(javaVectors('batch'))('converts a batch of Java with the compression %s', (codec, repeats, bytes) => {
+  const expected = encodeBatch(sample(Number(repeats)), producer);
+  const batch = fromKafkaBatch(hex(bytes));
+  admitBatch(batch);
+  expect(isCompressed(batch)).toBe(codec !== 'none');
+  expect(decompressBatch(batch)).toEqual(expected);
+  expect(fromKafkaBatch(hex(bytes), { allowsLz4: false, batchBytesMax: expected.length })).toEqual(expected);
+  for (const batchBytesMax of [100, expected.length - 1]) {
+    expect(refusalOf(() => fromKafkaBatch(hex(bytes), { batchBytesMax }))).toMatch('MESSAGE_TOO_LARGE');
+  }
+});
+
+it("writes Java's bytes, without the producer and the HTTP request", () => {
+  for (const batch of [encodeBatch(sample(), producer), encodeRequestBatch(sample(), 'request')]) {
+    expect(toKafkaBatches(stamped(batch, 1000)).records).toEqual([hex(javaVectors('fetched')[0]![0])]);
+  }
+});
+
+it('keeps records of all shapes through both conversions', () => {
+  const random = new SeededRandom(1);
+  const bytes = (): Uint8Array => random.bytes(random.chance(0.03) ? 8150 + random.below(50) : random.below(70));
+  const record = (): RecordInput => {
+    const headers = Array.from({ length: random.pick([0, 0, 0, 1, 63, 64]) }, () => ({
+      key: random.pick(['', 'commitlog-request']),
+    }));
+    const value = random.chance(0.5) ? empty : bytes();
+    if (random.chance(0.7)) headers.push(nullMark);
+    return { time: random.pick([-1, time]), key: random.pick([undefined, bytes()]), value, headers };
+  };
+  for (let i = 0; i < 60; i += 1) {
+    const batch = encodeBatch(Array.from({ length: random.pick([1, 2, 3, 70]) }, record));
+    expect(fromKafkaBatch(toKafkaBatches(compressBatch(batch)).records[0]!)).toEqual(batch);
+  }
+});
+
+it('reports the append time for all records with LogAppendTime', () => {
+  const [kafka] = toKafkaBatches(stamped(encodeBatch(sample()), 0), { usesLogAppendTime: true }).records;
+  expect([kafka!.readInt16BE(21), Number(kafka!.readBigInt64BE(35))]).toEqual([8, time + 99]);
+  expect(fromKafkaBatch(kafka!)).toEqual(encodeBatch(sample().map((record) => ({ ...record, time: time + 99 }))));
+});
+
+it('returns whole batches from the offset on, and limits their plain size', () => {
+  const data = (offset: number): Buffer => stamped(compressBatch(encodeBatch(sample(1000))), offset);
+  const bytes = Buffer.concat([
+    data(0),
+    data(3),
+    stamped(encodeControlBatch(batchTypes.producer, empty), 6),
+    data(6),
+    data(9),
+  ]);
+  expect(toKafkaBatches(bytes, { firstOffset: 3, bytesMax: 1 })).toMatchObject({
+    records: { length: 1 },
+    nextOffset: 6,
+  });
+  expect(toKafkaBatches(bytes, { firstOffset: 5, bytesMax: 12_000 })).toMatchObject({
+    records: { length: 2 },
+    nextOffset: 9,
+  });
+  expect(toKafkaBatches(bytes, { firstOffset: 12 })).toEqual({ records: [], byteLength: 0, nextOffset: 12 });
+});
+
+it.each(['ff', '00'])('drops the epoch and the sequence with a producer id of bytes %s', (byte) => {
+  const batch = fromKafkaBatch(changed(fieldAt.producerId, `${byte.repeat(8)}0001`));
+  expect(readHeader(batch)).toMatchObject({ producerId: 0, producerEpoch: 0, baseSequence: 0 });
+});
+
+it.each([
+  ['no batch', null, 'INVALID_RECORD'],
+  ['two batches', Buffer.concat([javaBatch('none'), javaBatch('none')]), 'exactly one'],
+  ['damage', javaBatch('none').fill(0, 72, 73), 'CORRUPT_MESSAGE'],
+  ['an old format', changed(fieldAt.magic, '01'), 'UNSUPPORTED_FOR_MESSAGE_FORMAT'],
+  ['an unknown compression', changed(fieldAt.attributes, '0005'), 'UNSUPPORTED_COMPRESSION_TYPE'],
+  ['a transactional batch', changed(fieldAt.attributes, '0010'), 'not supported'],
+  ['a control batch', changed(fieldAt.attributes, '0020'), 'not supported'],
+  ['a wrong count', changed(fieldAt.count, '7f'), 'last offset delta'],
+  ['a gap in the offsets', changed(fieldAt.records + 3, '02'), 'the offset delta 0'],
+  ['a time that would be rounded', changed(fieldAt.baseTime, '01'), 'INVALID_TIMESTAMP'],
+  ['a producer id that would be rounded', changed(fieldAt.producerId, '01'), 'a producer id'],
+  ['a negative sequence', changed(fieldAt.baseSequence, 'ff'), 'a sequence'],
+  ['bytes after the records', resealed(Buffer.concat([javaBatch('none'), hex('00')])), 'nothing after'],
+])('refuses %s', (_, batch, message) => {
+  expect(refusalOf(() => fromKafkaBatch(batch))).toMatch(message);
+});
+
+it('requires keys on request', () => {
+  expect(refusalOf(() => fromKafkaBatch(javaBatch('none'), { requiresKeys: true }))).toMatch('none in record 2');
+});
+
+it('refuses a function for another checksum', () => {
+  expect(() => useCrc32c(crc32)).toThrow('expected the CRC-32C');
+});
