@@ -1,4 +1,5 @@
-import type { Broker, LogBounds, Session } from '@commitlog/broker';
+import { isLogName, partitionName, partitionOf } from '@commitlog/api';
+import { type Broker, type LogBounds, MissingStream, type Session } from '@commitlog/broker';
 import type { CatalogLog } from '@commitlog/catalog';
 import { contentTypeOf, startOf } from '@commitlog/catalog/internal';
 import {
@@ -9,6 +10,7 @@ import {
   type Follow,
   type NewStream,
   type Page,
+  type Partitions,
   type Read,
   StreamError,
   type StreamSettings,
@@ -40,7 +42,7 @@ export class ClusterStreams implements StreamStore {
     return withStreamErrors(async () => {
       const session = this.#sessionOf(caller);
       const { stream, values } = await wantedStream(given, session);
-      const content = { records: values.map((value) => ({ value })), close: given.isClosed === true };
+      const content = { records: values.map((value) => ({ value, key: given.key })), close: given.isClosed === true };
       const { log, bounds, isNew } = await session.streams.create(name, stream, content, (found) =>
         requireSame(found, stream, given),
       );
@@ -61,9 +63,35 @@ export class ClusterStreams implements StreamStore {
   }
 
   append(name: string, append: Append, caller: Caller): Promise<AppendResult> {
-    const { values, close, producer, streamSequence, contentType } = append;
-    const request = { records: values.map((value) => ({ value })), close, producer, streamSequence, contentType };
-    return withStreamErrors(() => this.#sessionOf(caller).streams.append(name, request));
+    const { values, key, isRouted, close, producer, streamSequence, contentType } = append;
+    const records = values.map((value) => ({ value, key }));
+    const request = { records, close, producer, streamSequence, contentType, routedBy: isRouted ? key : undefined };
+    return withStreamErrors(async () => {
+      try {
+        return await this.#sessionOf(caller).streams.append(name, request);
+      } catch (error) {
+        if (!(isRouted && error instanceof MissingStream)) throw error;
+        throw new StreamError('not-found', `the partition "${name}" is missing: see \`commitlog log list --deleted\``);
+      }
+    });
+  }
+
+  partitionsOf(
+    name: string,
+    { isCurrent }: { readonly isCurrent: boolean },
+    caller: Caller,
+  ): Promise<Partitions | undefined> {
+    return withStreamErrors(async () => {
+      if (!isLogName(name)) return undefined;
+      const log = await this.#sessionOf(caller).streams.findPartitioned(name, { isCurrent });
+      return (
+        log && {
+          first: partitionName(name, 0),
+          last: partitionName(name, log.count - 1),
+          of: (key) => partitionName(name, partitionOf(key, log)),
+        }
+      );
+    });
   }
 
   delete(name: string, caller: Caller): Promise<void> {

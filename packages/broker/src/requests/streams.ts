@@ -1,6 +1,6 @@
-import { ApiError, defaultLog, isLogName } from '@commitlog/api';
+import { ApiError, defaultLog, isLogName, partitionOf } from '@commitlog/api';
 import type { Features } from '@commitlog/api/peer';
-import type { CatalogEntry, CatalogLog, LogStream } from '@commitlog/catalog';
+import type { CatalogEntry, CatalogLog, LogStream, PartitionedLog } from '@commitlog/catalog';
 import { contentTypeOf, isForksOnly, startOf } from '@commitlog/catalog/internal';
 import type { LogRequest, RequestResult, ServedLog } from '@commitlog/replicated-log';
 import { mediaTypeOf } from '@commitlog/runtime';
@@ -30,6 +30,8 @@ export interface StreamsComponents extends Pick<LogReaderComponents, 'security'>
 export interface StreamRequest extends LogRequest {
   /** The type of the records. The front end has checked that they are of this type. */
   readonly contentType?: string | undefined;
+  /** The key by which the front end has chosen this partition. */
+  readonly routedBy?: Uint8Array | undefined;
 }
 
 /** A refused request is a result, too. `content-type` names the type of the log. */
@@ -80,6 +82,24 @@ export class Streams {
     });
     if (entry === undefined || isForksOnly(entry.log)) throw new MissingStream(name, entry !== undefined);
     return entry;
+  }
+
+  /**
+   * Finds a partitioned log, without a permission. The result may be outdated: see `routedBy`.
+   *
+   * @param isCurrent whether to ask the leader of the catalog about a name that is unknown here
+   */
+  async findPartitioned(
+    name: string,
+    { isCurrent }: { readonly isCurrent: boolean },
+  ): Promise<PartitionedLog | undefined> {
+    if (name === defaultLog) return undefined;
+    const { catalog } = this.#logs;
+    return await withCatalog(async () => {
+      const known = await catalog.partitioned.find(name);
+      if (known !== undefined || !isCurrent || (await catalog.find(name)) !== undefined) return known;
+      return await catalog.partitioned.find(name, { isCurrent });
+    });
   }
 
   /** The bounds of a stream, which its leader confirms. @throws MissingStream */
@@ -246,7 +266,8 @@ export class Streams {
     return !replica.isMoving && isVisible(log, replica) ? replica : undefined;
   }
 
-  async #append(log: CatalogLog, request: LogRequest, leader?: LocalLeader): Promise<RequestResult> {
+  async #append(log: CatalogLog, request: StreamRequest, leader?: LocalLeader): Promise<RequestResult> {
+    if (request.routedBy !== undefined) requirePartitionOf(request.routedBy, log);
     const { self, requests } = this.#with;
     // The first append to a log may take a moment.
     const release = this.hold(log);
@@ -258,6 +279,12 @@ export class Streams {
       release();
     }
   }
+}
+
+/** A partitioned log may have been created again, with another count or hash, since the lookup. */
+function requirePartitionOf(key: Uint8Array, { name, partition }: CatalogLog): void {
+  if (partition !== undefined && partitionOf(key, partition) === partition.index) return;
+  throw new ApiError('UNAVAILABLE', `the partition "${name}" has changed during the request: try again`);
 }
 
 /** For an error of the catalog after an append has begun. It must not invite a plain retry. */
