@@ -52,7 +52,17 @@ export {
   startOf,
 } from './records/catalog-records.js';
 export type { ChangeOptions, DeletedLog, NameOptions } from './records/catalog-types.js';
-export { findPartitioned, parsePartition, partitionedNameOf, partitionsText } from './records/partitioned-records.js';
+export {
+  decodePartitioned,
+  findPartitioned,
+  type PartitionedRecord,
+  parsePartition,
+  partitionedNameOf,
+  partitionedPrefixes,
+  partitionedRecords,
+  partitionsText,
+  placeIn,
+} from './records/partitioned-records.js';
 export { decodeSeal, isPending, nameOf, type PendingSeal, sealsPrefix } from './records/pending-seals.js';
 export { ReplicaRegister } from './records/replica-register.js';
 export { transact } from './records/transact.js';

@@ -116,7 +116,12 @@ export class Endpoints {
     const log = new URLSearchParams(asked.query).get('log');
     const member = log === null ? undefined : await memberOf(log);
     if (log !== null && member === undefined) {
-      return { status: 404, type: text, headers, body: `this node does not store the log "${log}"\n` };
+      return {
+        status: 404,
+        type: text,
+        headers,
+        body: `this node does not store the log "${log}"\nFor a partitioned log, name a partition, such as "${log}/0"\n`,
+      };
     }
     return { status: 200, type: 'text/event-stream', headers, body: (reader) => trace.open(reader, member) };
   }

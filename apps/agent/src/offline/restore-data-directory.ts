@@ -1,6 +1,6 @@
 import { defaultLog } from '@commitlog/api';
 import { peerProtocol } from '@commitlog/api/peer';
-import type { CatalogEntry, CatalogLog, LogSettings, LogStream } from '@commitlog/catalog';
+import type { CatalogEntry, CatalogLog, LogSettings, LogStream, PartitionedLog } from '@commitlog/catalog';
 import { encodeLog, encodeReplica, keys } from '@commitlog/catalog/internal';
 import { AgentError, DataDirectory } from '@commitlog/cluster';
 import { newId, systemId } from '@commitlog/cluster/internal';
@@ -14,6 +14,7 @@ import {
 } from '@commitlog/groups/internal';
 import type { LogPosition } from '@commitlog/log';
 import type { Clock, Files, Random } from '@commitlog/runtime';
+import { RestoredPartitions } from './restored-partitions.js';
 import { RestoredReplicas } from './restored-replicas.js';
 import { restoreStore, type StoreContent } from './restored-store.js';
 
@@ -46,6 +47,8 @@ export interface LogToRestore extends RecordsToRestore {
   readonly stream?: LogStream;
   /** For a dead-letter log: the former id of the log that its records come from. */
   readonly deadLettersOf?: string;
+  /** For a partition: its partitioned log, with the former id. */
+  readonly partitionOf?: PartitionedLog;
 }
 
 export interface RestoreInit extends RecordsToRestore {
@@ -72,7 +75,7 @@ export interface RestoredLog {
 export interface RestoredDirectory extends RestoredLog {
   /** Logs without records and `emptyAt` are not listed. */
   readonly others: ReadonlyMap<string, RestoredLog>;
-  /** Where a consumer group does not continue with exactly one result for each record. */
+  /** Missing partitions, and groups that do not continue with exactly one result per record. */
   readonly warnings: readonly string[];
 }
 
@@ -145,14 +148,17 @@ async function restoreLogs(
   const ids = new NewIds(random);
   const others = new Map<string, RestoredLog>();
   const inputs = new Map<string, Input>([[defaultLog, { name: defaultLog, nextOffset: firstEnd.nextOffset }]]);
+  const partitions = new RestoredPartitions();
   for await (const log of logs) {
-    const { id, name, stream } = log;
+    const { id, name, stream, partitionOf } = log;
+    if (partitionOf !== undefined) partitions.add({ ...partitionOf, id: ids.of(partitionOf.id) });
     const end = await replicas.add(createdLog(log, ids, random), observed(name, log));
     inputs.set(id, { name, nextOffset: end?.nextOffset ?? stream?.fork?.offset ?? 0 });
     if (end !== undefined) others.set(name, endOf(end));
   }
   await replicas.finish();
-  const content = withDeadLetterLinks(replicas.entries).flatMap(contentOf);
+  const entries = withDeadLetterLinks(replicas.entries).map((entry) => partitions.placed(entry));
+  const content = [...entries.flatMap(contentOf), ...partitions.content];
   // After the logs: a group reads logs that are newer from their start.
   for (const group of groups) {
     const { createdMs, subscriptions } = group;
@@ -161,7 +167,10 @@ async function restoreLogs(
       content.push([groupKeys.cursor(group.name, ids.of(log)), encodeCursor(cursor)]);
     }
   }
-  return { content, restored: { ...endOf(firstEnd), others, warnings: cursors.warnings } };
+  return {
+    content,
+    restored: { ...endOf(firstEnd), others, warnings: [...partitions.warnings(entries), ...cursors.warnings] },
+  };
 }
 
 /**

@@ -1,11 +1,18 @@
-import type { CatalogLog, CatalogReplica } from '@commitlog/catalog';
-import { decodeLog, decodeReplica, prefixes } from '@commitlog/catalog/internal';
+import type { CatalogReplica } from '@commitlog/catalog';
+import {
+  decodeLog,
+  decodePartitioned,
+  decodeReplica,
+  partitionedPrefixes,
+  prefixes,
+} from '@commitlog/catalog/internal';
 import type { Identity } from '@commitlog/cluster';
 import { setAsidePath } from '@commitlog/cluster/internal';
 import { CursorScan, decodeGroup, type GroupToRestore, groupKeys, parseGroupKey } from '@commitlog/groups/internal';
 import { type KeyValue, readStoredState, type StoredState } from '@commitlog/kv';
 import { LogError } from '@commitlog/log';
 import type { Clock, Files } from '@commitlog/runtime';
+import { type SettledLogs, settled } from './stored-partitions.js';
 
 /** The data directory of a node that is not running. */
 export interface StoredNode {
@@ -16,9 +23,7 @@ export interface StoredNode {
 }
 
 /** The store of the system group, as one node has it. */
-export interface StoredCatalog {
-  /** By id, in the order of the ids. */
-  readonly logs: ReadonlyMap<string, CatalogLog>;
+export interface StoredCatalog extends SettledLogs {
   /** By id. */
   readonly replicas: ReadonlyMap<string, CatalogReplica>;
   readonly groups: readonly GroupToRestore[];
@@ -81,7 +86,7 @@ function catalogOf(entries: readonly KeyValue[]): StoredCatalog {
   const under = (prefix: string): readonly KeyValue[] => entries.filter(({ key }) => key.startsWith(prefix));
   const [logs, replicas] = [under(prefixes.logs).map(decodeLog), under(prefixes.replicas).map(decodeReplica)];
   return {
-    logs: new Map(logs.map((log) => [log.id, log])),
+    ...settled(logs, under(partitionedPrefixes.logs).map(decodePartitioned)),
     replicas: new Map(replicas.map((replica) => [replica.id, replica])),
     groups: groupsIn(under(groupKeys.prefix)),
   };

@@ -1,5 +1,5 @@
 import { defaultLog } from '@commitlog/api';
-import type { CatalogLog } from '@commitlog/catalog';
+import type { CatalogLog, PartitionedLog } from '@commitlog/catalog';
 import { logOfSetAside, setAsidePath } from '@commitlog/cluster/internal';
 import type { GroupToRestore } from '@commitlog/groups/internal';
 import { StoredCarrier, storedExtent } from '@commitlog/replicated-log';
@@ -18,7 +18,9 @@ export interface StoredCopies extends CopyChoice {
 }
 
 /** What a restore keeps of a log's entry in the catalog. */
-export type ListedLog = Pick<CatalogLog, 'id' | 'name' | 'settings' | 'createdMs' | 'stream' | 'deadLettersOf'>;
+export type ListedLog = Pick<CatalogLog, 'id' | 'name' | 'settings' | 'createdMs' | 'stream' | 'deadLettersOf'> & {
+  readonly partitionOf?: PartitionedLog;
+};
 
 /** What stopped nodes know of their cluster. */
 export interface StoredNodes {
@@ -111,7 +113,12 @@ export async function readStoredNodes(
   const logs: StoredNodes['logs'][number][] = [];
   for (const log of all.filter(({ isCarrier, state }) => !isCarrier && (state === 'created' || state === 'active'))) {
     const { id, name, settings, createdMs, stream, deadLettersOf } = log;
-    const optional = { ...(stream && { stream }), ...(deadLettersOf && { deadLettersOf }) };
+    const partitionOf = log.partition && catalogs[0]!.partitioned.get(log.partition.of);
+    const optional = {
+      ...(stream && { stream }),
+      ...(partitionOf && { partitionOf }),
+      ...(deadLettersOf && { deadLettersOf }),
+    };
     logs.push({ log: { id, name, settings, createdMs, ...optional }, stored: await copiesOf(log) });
   }
   const first = await copiesOf({ id: defaultLog, state: 'active' });

@@ -79,7 +79,7 @@ it('shows the events of the log that is asked for', async () => {
   expect(node).toBe(member.self);
   expect(await ask(leader.adminAddress, '/trace?log=nope')).toMatchObject({
     status: 404,
-    body: 'this node does not store the log "nope"\n',
+    body: 'this node does not store the log "nope"\nFor a partitioned log, name a partition, such as "nope/0"\n',
   });
 });
 

@@ -1,0 +1,77 @@
+import { partitionName } from '@commitlog/api';
+import type { CatalogLog, PartitionedLog } from '@commitlog/catalog';
+import { contentTypeOf, isPlaced, type PartitionedRecord, placeIn } from '@commitlog/catalog/internal';
+
+/** All logs, and the partitioned logs that are not deleted, by their ids. */
+export interface SettledLogs {
+  readonly logs: ReadonlyMap<string, CatalogLog>;
+  readonly partitioned: ReadonlyMap<string, PartitionedLog>;
+}
+
+/**
+ * A cluster may stop while a change has reached only some partitions. This completes such changes,
+ * so that a restore has all partitions of a log or none.
+ */
+export function settled(stored: readonly CatalogLog[], records: readonly PartitionedRecord[]): SettledLogs {
+  const logs = new Map(stored.map((log) => [log.id, log]));
+  const partitioned = new Map<string, PartitionedLog>();
+  // A tentative task has changed no partition yet, and may still fail.
+  for (const record of records.filter(({ task }) => !task?.isTentative)) {
+    const { deletedMs, ...live } = record.log;
+    if (deletedMs === undefined || record.task?.kind === 'undelete') partitioned.set(live.id, live);
+    for (const log of remainingChanges(record, stored)) logs.set(log.id, log);
+  }
+  return { logs, partitioned };
+}
+
+function remainingChanges({ log: whole, task }: PartitionedRecord, logs: readonly CatalogLog[]): readonly CatalogLog[] {
+  if (task === undefined) return [];
+  const indexes = Array.from({ length: whole.count - task.next }, (_, at) => task.next + at);
+  const members = logs.filter(({ partition }) => partition?.of === whole.id && partition.index >= task.next);
+  const deadLettersOf = ({ id }: CatalogLog): CatalogLog[] => logs.filter((log) => log.deadLettersOf === id);
+  switch (task.kind) {
+    case 'create':
+      return indexes.map((index) => emptyPartition(whole, index));
+    case 'adopt': {
+      const places = new Map(indexes.map((index) => [partitionName(whole.name, index), placeIn(whole, index)]));
+      return logs.filter(({ name }) => places.has(name)).map((log) => ({ ...log, partition: places.get(log.name)! }));
+    }
+    case 'change': {
+      const changed = Object.fromEntries((task.changed ?? []).map((name) => [name, whole.settings[name]]));
+      return members.map((log) => ({ ...log, settings: { ...log.settings, ...changed } }));
+    }
+    case 'delete':
+      // A restore keeps such a log only if a fork reads it.
+      return [...members, ...members.flatMap(deadLettersOf)].map((log) => {
+        return { ...log, stream: { ...log.stream, contentType: contentTypeOf(log), forksOnlyMs: whole.deletedMs! } };
+      });
+    case 'undelete':
+      return members
+        .filter(({ partition }) => partition?.isDeletedWithAll)
+        .flatMap((log) => [log, ...deadLettersOf(log).filter(({ isDeletedWithSource }) => isDeletedWithSource)])
+        .map((log) => undeleted(log, task.formerName ?? whole.name, whole.name));
+    case 'purge':
+      return [];
+  }
+}
+
+function emptyPartition(whole: PartitionedLog, index: number): CatalogLog {
+  const { name, settings, createdMs, contentType } = whole;
+  // A restore gives it new ids.
+  const id = `${whole.id}-${index}`;
+  return {
+    ...{ id, group: id, name: partitionName(name, index), settings, createdMs, partition: placeIn(whole, index) },
+    ...(contentType !== undefined && { stream: { contentType } }),
+    state: 'created',
+  };
+}
+
+function undeleted(log: CatalogLog, formerName: string, name: string): CatalogLog {
+  const { forksOnlyMs: _, ...stream } = log.stream ?? { contentType: contentTypeOf(log) };
+  return {
+    ...log,
+    stream,
+    name: log.name.startsWith(`${formerName}/`) ? name + log.name.slice(formerName.length) : log.name,
+    state: isPlaced(log) ? 'active' : 'created',
+  };
+}
