@@ -1,10 +1,11 @@
-import type { Commitlog, Compression, ConnectSettings } from '@commitlog/client';
+import type { Commitlog, Compression, ConnectSettings, PartitionedLog } from '@commitlog/client';
 import { untilAborted } from '@commitlog/runtime';
 import type { Command } from 'commander';
 import { type Connection, type ConnectionOptions, connectionOf, withConnection } from './connection.js';
 import { CommandError } from './errors.js';
 import type { Invocation } from './invocation.js';
 import { nonEmpty } from './kinds.js';
+import { findPartitioned, mayBePartitioned } from './partitioned-logs.js';
 import { awaitChange, requireGoing, unlessAborted } from './pause.js';
 
 export interface LogClientOptions extends ConnectionOptions {
@@ -25,6 +26,44 @@ export function withLog(
 ): Promise<void> {
   const { log, compression = 'none' } = options;
   return withConnectedLog({ connection: connectionOf(options, invocation), log, compression }, invocation, run);
+}
+
+/** What the name in `--log` stands for. */
+export type Target = Commitlog | PartitionedLog<Uint8Array>;
+
+export function isPartitioned(target: Target): target is PartitionedLog<Uint8Array> {
+  return 'partitions' in target;
+}
+
+/**
+ * Runs an operation with a log or a partitioned log. It tries the log first, because that works
+ * while the catalog has no leader.
+ */
+export async function withTarget(
+  options: LogClientOptions,
+  invocation: Invocation,
+  run: (target: Target, signal: AbortSignal) => Promise<void>,
+  connection: Connection = connectionOf(options, invocation),
+): Promise<void> {
+  const { log, compression = 'none' } = options;
+  let isConnected = false;
+  try {
+    await withConnectedLog({ connection, log, compression }, invocation, (client, signal) => {
+      isConnected = true;
+      return run(client, signal);
+    });
+  } catch (error) {
+    if (isConnected || !mayBePartitioned(error)) throw error;
+    await withConnectedLog({ connection, compression, lazy: true }, invocation, async (client, signal) =>
+      run(await untilAborted(openPartitioned(client, log, error), signal), signal),
+    );
+  }
+}
+
+/** @param refusal the error of a call for one log. It is thrown if the name is not partitioned */
+async function openPartitioned(client: Commitlog, name: string, refusal: unknown): Promise<PartitionedLog<Uint8Array>> {
+  if ((await findPartitioned(client.logs, name)) === undefined) throw refusal;
+  return await client.partitioned(name);
 }
 
 /**

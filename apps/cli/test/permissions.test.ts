@@ -185,5 +185,5 @@ it('names similar logs to a client that may only administer them', async () => {
   expect((await runAsTeam('log', 'describe', 'orders-ue')).err).toContain(
     'did you mean "orders-eu" or "orders/0" or "orders/1"?',
   );
-  expect((await runAsTeam('log', 'describe', 'orders')).err).toContain('use one partition, such as "orders/0"');
+  expect((await runAsTeam('log', 'describe', 'orders')).out).toContain('orders/0 to orders/1');
 });

@@ -9,7 +9,7 @@ import type { World } from '../world.js';
 /** What backups of earlier releases do not have. */
 type LaterSettings = Pick<
   LogDescription,
-  'contentType' | 'ttlMs' | 'expireTimeMs' | 'fork' | 'deleteTimeMs' | 'deadLettersOf'
+  'contentType' | 'ttlMs' | 'expireTimeMs' | 'fork' | 'deleteTimeMs' | 'deadLettersOf' | 'partition'
 >;
 
 /** A log in the backup of a cluster. */
@@ -50,6 +50,10 @@ export interface BackupContents {
   readonly clusterId?: string | undefined;
   readonly logs: readonly BackedUpLog[];
   readonly groups: readonly BackedUpGroup[];
+  /** The settings of partitioned logs. Each partition has their number and hash too. */
+  readonly partitioned?: readonly LogDescription[] | undefined;
+  /** Set if the backup has only the partitioned log with this name. */
+  readonly only?: string | undefined;
 }
 
 /** The content of the file. */
@@ -126,12 +130,12 @@ async function readList(path: string, world: Pick<World, 'files'>): Promise<Back
     if (checksum !== undefined && checksum !== checksumOf(stored)) {
       throw new SyntaxError('its checksum does not match (if you have edited the file, remove the field "checksum")');
     }
-    const { version: found, clusterId, logs, deletedLogs = [], groups } = stored;
+    const { version: found, clusterId, logs, deletedLogs = [], groups, partitioned, only } = stored;
     if (found !== version) throw new TypeError(`expected version ${version}, found ${String(found)}`);
-    for (const [name, list] of Object.entries({ logs, deletedLogs, groups })) {
+    for (const [name, list] of Object.entries({ logs, deletedLogs, groups, partitioned: partitioned ?? [] })) {
       if (!Array.isArray(list)) throw new TypeError(`expected a list "${name}"`);
     }
-    return { clusterId, logs: [...logs, ...deletedLogs], groups };
+    return { clusterId, logs: [...logs, ...deletedLogs], groups, partitioned, only };
   } catch (cause) {
     const message = `${path} cannot be used: ${(cause as Error).message}`;
     throw new CommandError('wrong-file', message, { path, cause });
@@ -195,7 +199,7 @@ export async function setAside(dir: string, path: string, world: Pick<World, 'fi
 
 async function writeList(
   path: string,
-  { clusterId, logs, groups }: BackupContents,
+  { clusterId, logs, groups, partitioned, only }: BackupContents,
   { files }: Pick<World, 'files'>,
 ): Promise<void> {
   const stored: StoredContents = {
@@ -204,6 +208,8 @@ async function writeList(
     logs: logs.filter(({ deleteTimeMs }) => deleteTimeMs === undefined),
     deletedLogs: logs.filter(({ deleteTimeMs }) => deleteTimeMs !== undefined),
     groups,
+    partitioned,
+    only,
   };
   const text = `${JSON.stringify({ checksum: checksumOf(stored), ...stored }, undefined, 2)}\n`;
   await replaceFile(files, { path, text, permissions: 0o666 }).catch((error: unknown) => {

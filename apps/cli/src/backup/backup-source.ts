@@ -1,4 +1,5 @@
 import type { ListedLog } from '@commitlog/agent';
+import type { LogDescription } from '@commitlog/client';
 import { hasErrorCode } from '@commitlog/runtime';
 import { CommandError } from '../errors.js';
 import { logDirectoryIn } from '../log-directory.js';
@@ -39,8 +40,12 @@ export async function clusterInBackup(
     const message = `the backup in ${dir} lists no logs: its first run did not finish, or was not allowed to read any. Run \`commitlog backup\` again, or use another backup`;
     throw new CommandError('wrong-file', message, { path: dir });
   }
+  const partitioned = new Map(contents.partitioned?.map((log) => [log.name, log]));
   const logs = await mapAtOnce(listed, openedMax, async (log) => {
-    return { log: listedOf(log), found: await recordsOf(log, dir, components) };
+    return {
+      log: { ...listedOf(log), ...partitionOf(log, partitioned) },
+      found: await recordsOf(log, dir, components),
+    };
   });
   return {
     clusterId: contents.clusterId,
@@ -117,6 +122,18 @@ function listedOf(log: BackedUpLog): ListedLog {
   const { id, name, replicas, retention, createTimeMs: createdMs, deadLettersOf } = log;
   const purpose = deadLettersOf === undefined ? {} : { deadLettersOf };
   return { id, name, settings: { replicas, retention }, createdMs, ...streamOf(log), ...purpose };
+}
+
+function partitionOf(
+  log: BackedUpLog,
+  partitioned: ReadonlyMap<string, LogDescription>,
+): Pick<ListedLog, 'partitionOf'> {
+  if (log.partition === undefined || log.deleteTimeMs !== undefined) return {};
+  const { id, name, partitions: count, hash } = log.partition;
+  // The last run may not have been allowed to list the partitioned log.
+  const { replicas, retention, contentType, createTimeMs: createdMs } = partitioned.get(name) ?? log;
+  const settings = { replicas: replicas as BackedUpLog['replicas'], retention };
+  return { partitionOf: { id, name, count, hash, settings, createdMs, ...(contentType && { contentType }) } };
 }
 
 function streamOf(log: BackedUpLog): Pick<ListedLog, 'stream'> {

@@ -2,6 +2,7 @@ import { ApiError } from '@commitlog/api';
 import type { Commitlog, CommitlogError, LogDescription } from '@commitlog/client';
 import { untilAborted } from '@commitlog/runtime';
 import { CommandError, type ExpectedError } from '../errors.js';
+import { listPartitioned, partitionNames } from '../partitioned-logs.js';
 import type { World } from '../world.js';
 import { requireDistinct } from './backup-check.js';
 import {
@@ -27,7 +28,7 @@ interface Failure {
   readonly nextOffset?: number;
 }
 
-export interface UpdatedBackup {
+export interface UpdatedBackup extends Pick<BackupContents, 'only'> {
   readonly logs: readonly UpdatedLog[];
   /** Number of consumer groups. */
   readonly groups: number;
@@ -40,6 +41,8 @@ export interface UpdatedBackup {
 }
 
 interface Options {
+  /** Copies only the partitioned log with this name, and no groups. Later runs keep to that. */
+  readonly only?: string | undefined;
   /** Whether to check all earlier records, and to replace what cannot be read or continued. */
   readonly repairs: boolean;
   readonly signal: AbortSignal;
@@ -69,9 +72,21 @@ export async function updateBackup(
   const { world, askClusterId, onRollback, signal, repairs } = options;
   const answerTo = <T>(request: Promise<T>): Promise<T> => untilAborted(request, signal);
   const before = await openContents(dir, options);
+  const { only } = before;
   // Before the records, so that the backup has all records that the groups have processed.
-  let groups = await answerTo(groupsOf(client));
-  const listed = await answerTo(logsOf(client));
+  let groups = only !== undefined ? [] : await answerTo(groupsOf(client));
+  const isWanted = (name: string | undefined): boolean => only === undefined || name === only;
+  const listed = (await answerTo(logsOf(client))).filter(({ partition }) => isWanted(partition?.name));
+  const hasPartitions = listed.some(({ partition }) => partition !== undefined);
+  if (only !== undefined && !hasPartitions) {
+    throw new ApiError(
+      'LOG_NOT_FOUND',
+      `${dir} is the backup of "${only}", but this client finds no such partitioned log`,
+    );
+  }
+  const partitioned = hasPartitions
+    ? (await answerTo(listPartitioned(client.logs))).filter(({ name }) => isWanted(name))
+    : undefined;
   const entries = earlierEntries(listed, before.logs);
   const clusterId = await askClusterId();
   const mayHaveGap = checkCluster(dir, before, { clusterId, entries }) === 'accepted';
@@ -84,7 +99,7 @@ export async function updateBackup(
     { ...options, client, drafts, askCluster: askClusterId },
   );
   await run.copy(listed);
-  if (run.writers.size > 0) {
+  if (only === undefined && run.writers.size > 0) {
     await run.addInputs(withoutRenamed(await answerTo(logsOf(client)), listed, before.logs));
     groups = withWriters(groups, await answerTo(groupsOf(client, run.writers)));
   }
@@ -98,12 +113,14 @@ export async function updateBackup(
   const saved =
     failures.length === 0
       ? current
-      : withEarlierCursors(current, before.groups.map(withIds), completeLogs(outcomes, contents));
+      : withEarlierCursors(current, before.groups.map(withIds), completeLogs(outcomes, contents), partitioned);
   const kept = deniedGroups.map(({ earlier }) => withIds(earlier));
   const after = {
     clusterId: clusterId ?? before.clusterId,
     logs: withSourceIds(contents, before.logs, idOf),
     groups: [...saved, ...kept],
+    partitioned,
+    only,
   };
   requireDistinct(dir, after.logs);
   const losses = lossesOf(before, after, entries);
@@ -115,13 +132,16 @@ export async function updateBackup(
     return fork !== undefined && !known.has(fork.source) && fork.offset > 0 && firstOffset <= fork.offset;
   });
   return {
-    ...{ logs, groups: groups.length, failures, groupFailures: deniedGroups },
+    ...{ logs, groups: groups.length, failures, groupFailures: deniedGroups, only },
     partialForks: partialForks.map(({ entry }) => entry.name),
   };
 }
 
 /** The list of the last run. A repair replaces a damaged one. */
-async function openContents(dir: string, { world, repairs, onWarning }: Options & Components): Promise<BackupContents> {
+async function openContents(
+  dir: string,
+  { world, repairs, only, onWarning }: Options & Components,
+): Promise<BackupContents> {
   const found = await salvageContents(dir, world);
   const damage = found?.damage;
   if (damage !== undefined) {
@@ -129,7 +149,16 @@ async function openContents(dir: string, { world, repairs, onWarning }: Options 
     if (!repairs) throw new CommandError('wrong-file', `${damage.message}: add --repair to replace it`, { path });
     onWarning(`the list of logs is written again. The damaged one is ${await setAside(dir, path, world)}`);
   }
-  const contents = found ?? { logs: [], groups: [] };
+  const isNew = found === undefined || (damage !== undefined && found.logs.length === 0);
+  const contents = isNew ? { logs: [], groups: [], only } : found;
+  if (only !== undefined && contents.only !== only) {
+    const what = contents.only === undefined ? 'all logs' : `"${contents.only}"`;
+    throw new CommandError(
+      'wrong-file',
+      `${dir} is the backup of ${what}: leave out --log, or name an empty directory`,
+      { path: dir },
+    );
+  }
   // A run repairs duplicate ids and names, but cannot separate the records of two logs.
   requireDistinct(dir, contents.logs, ['directory']);
   // From now on, the directory is the backup of a cluster, also if this run is interrupted.
@@ -258,10 +287,12 @@ function withEarlierCursors(
   groups: readonly BackedUpGroup[],
   earlier: readonly BackedUpGroup[],
   complete: readonly BackedUpLog[],
+  partitioned: readonly LogDescription[] = [],
 ): BackedUpGroup[] {
   const cursorsOf = new Map(earlier.map(({ name, cursors }) => [name, cursors]));
   const ids = new Set(complete.map(({ id }) => id));
   const names = new Set(complete.map(({ name }) => name));
+  for (const log of partitioned) if (partitionNames(log).every((name) => names.has(name))) names.add(log.name);
   return groups.map((group) => {
     const before = cursorsOf.get(group.name);
     const cursors = Object.entries(group.cursors).map(([log, cursor]) => {

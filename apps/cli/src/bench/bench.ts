@@ -2,7 +2,7 @@ import type { Commitlog } from '@commitlog/client';
 import { Progress } from '../presentation/progress.js';
 import { count } from '../presentation/quantity.js';
 import type { World } from '../world.js';
-import { consume, isAllThere } from './consume.js';
+import { consume, isAllThere, type LogRange } from './consume.js';
 import type { Measured, Watch } from './measured.js';
 import { Payload } from './payload.js';
 import { produce } from './produce.js';
@@ -32,12 +32,12 @@ export interface BenchResult {
 
 /** @throws CommitlogError, CommandError `interrupted` */
 export async function bench(
-  log: Commitlog,
+  logs: readonly Commitlog[],
   settings: BenchSettings,
   signal: AbortSignal,
   world: World,
 ): Promise<BenchResult> {
-  const run = new Run(log, settings, signal, world);
+  const run = new Run(logs, settings, signal, world);
   try {
     return settings.what === 'consume' ? { consume: await run.consumeWhatIsThere() } : await run.produceFirst();
   } finally {
@@ -46,14 +46,14 @@ export async function bench(
 }
 
 class Run {
-  readonly #log: Commitlog;
+  readonly #logs: readonly Commitlog[];
   readonly #settings: BenchSettings;
   readonly #signal: AbortSignal;
   readonly #world: World;
   readonly #progress: Progress;
 
-  constructor(log: Commitlog, settings: BenchSettings, signal: AbortSignal, world: World) {
-    this.#log = log;
+  constructor(logs: readonly Commitlog[], settings: BenchSettings, signal: AbortSignal, world: World) {
+    this.#logs = logs;
     this.#settings = settings;
     this.#signal = signal;
     this.#world = world;
@@ -62,8 +62,9 @@ class Run {
 
   async consumeWhatIsThere(): Promise<Measured> {
     const { records, warmUp } = this.#settings;
-    await this.#consume('warming up', { from: 'start', limit: warmUp });
-    return this.#consume('consuming', { from: 'start', limit: records });
+    const starts = this.#logs.map((log) => ({ log, from: 'start' as const }));
+    await this.#consume('warming up', sharing(starts, warmUp));
+    return this.#consume('consuming', sharing(starts, records));
   }
 
   async produceFirst(): Promise<BenchResult> {
@@ -72,18 +73,17 @@ class Run {
     const payload = new Payload(size, this.#world.random);
     const paced = { payload, inFlight, signal, ...(rate !== undefined && { rate }) };
     const appending = (name: string, from: number, many: number) =>
-      produce(this.#log, { ...paced, from, records: many }, this.#with(name, many));
+      produce(this.#logs, { ...paced, from, records: many }, this.#with(name, many));
     if (warmUp > 0) await appending('warming up', 0, warmUp);
-    const { firstOffset, lastOffset, ...produced } = await appending('producing', warmUp, records);
-    const range = { from: { offset: firstOffset }, limit: lastOffset - firstOffset + 1, signal };
-    if (what === 'both' && warmUp > 0) await this.#consume('warming up', { ...range, limit: warmUp });
-    const consumed = what === 'both' ? await this.#consume('consuming', range) : undefined;
+    const { ranges, ...produced } = await appending('producing', warmUp, records);
+    if (what === 'both' && warmUp > 0) await this.#consume('warming up', sharing(ranges, warmUp));
+    const consumed = what === 'both' ? await this.#consume('consuming', ranges) : undefined;
     const { watch } = this.#with('verifying', records);
     const wanted = { payload, from: warmUp, records };
     return {
       produce: produced,
       ...(consumed && { consume: consumed }),
-      ...(verify && { verified: await isAllThere(this.#log, wanted, range, watch) }),
+      ...(verify && { verified: await isAllThere(ranges, wanted, signal, watch) }),
     };
   }
 
@@ -91,8 +91,9 @@ class Run {
     this.#progress.end();
   }
 
-  #consume(name: string, range: Pick<Parameters<typeof consume>[1], 'from' | 'limit'>): Promise<Measured> {
-    return consume(this.#log, { ...range, signal: this.#signal }, this.#with(name, range.limit ?? 0));
+  #consume(name: string, ranges: readonly LogRange[]): Promise<Measured> {
+    const records = ranges.reduce((sum, { limit }) => sum + limit, 0);
+    return consume(ranges, this.#signal, this.#with(name, records));
   }
 
   #with(name: string, all: number): { clock: World['clock']; watch: Watch } {
@@ -105,4 +106,9 @@ class Run {
       });
     return { clock, watch };
   }
+}
+
+/** Divides a number of records evenly. */
+function sharing(starts: readonly Omit<LogRange, 'limit'>[], records: number): readonly LogRange[] {
+  return starts.map((start, at) => ({ ...start, limit: Math.floor((records + at) / starts.length) }));
 }

@@ -1,6 +1,7 @@
 import type { Commitlog } from '@commitlog/client';
 import { type Clock, untilAborted } from '@commitlog/runtime';
 import { pause, requireGoing } from '../pause.js';
+import type { LogRange } from './consume.js';
 import { Latencies } from './latencies.js';
 import { type Measured, measured, type Watch } from './measured.js';
 import type { Payload } from './payload.js';
@@ -17,10 +18,9 @@ export interface ProduceSettings {
   readonly signal: AbortSignal;
 }
 
-/** What was appended, and at which offsets. Records of other clients may lie between the two. */
+/** What was appended, and at which offsets. Records of other clients may lie in between. */
 export interface Produced extends Measured {
-  readonly firstOffset: number;
-  readonly lastOffset: number;
+  readonly ranges: readonly LogRange[];
 }
 
 /**
@@ -31,15 +31,14 @@ export interface Produced extends Measured {
  * @throws CommitlogError the first failure; CommandError `interrupted`
  */
 export async function produce(
-  log: Commitlog,
+  logs: readonly Commitlog[],
   { payload, from, records, inFlight, rate, signal }: ProduceSettings,
   { clock, watch }: { readonly clock: Clock; readonly watch: Watch },
 ): Promise<Produced> {
-  const producer = log.producer();
+  const lanes = logs.map((log) => ({ log, producer: log.producer(), first: Number.POSITIVE_INFINITY, last: -1 }));
   const latencies = new Latencies();
   const beganMs = clock.monotonicMs();
   let [next, appended, done, hasFailed] = [0, 0, 0, false];
-  let [firstOffset, lastOffset] = [Number.POSITIVE_INFINITY, -1];
   const appendOneByOne = async (): Promise<void> => {
     while (next < records && !signal.aborted && !hasFailed) {
       const at = next;
@@ -53,11 +52,12 @@ export async function produce(
       // Number the records when they are appended: those that wait for the same time may wake in
       // any order.
       const value = payload.make(from + appended);
+      const lane = lanes[appended % lanes.length]!;
       appended += 1;
-      const { offset } = await producer.append(value);
+      const { offset } = await lane.producer.append(value);
       latencies.record(clock.monotonicMs() - dueMs);
-      firstOffset = Math.min(firstOffset, offset);
-      lastOffset = Math.max(lastOffset, offset);
+      lane.first = Math.min(lane.first, offset);
+      lane.last = Math.max(lane.last, offset);
       done += 1;
       watch(done);
     }
@@ -67,13 +67,16 @@ export async function produce(
   } catch (error) {
     hasFailed = true;
     // Otherwise closing the client would wait for the open appends.
-    await producer.writable.abort(error);
+    await Promise.all(lanes.map(({ producer }) => producer.writable.abort(error)));
     requireGoing(signal);
     throw error;
   }
   const ms = clock.monotonicMs() - beganMs;
-  await producer.close();
+  await Promise.all(lanes.map(({ producer }) => producer.close()));
   requireGoing(signal);
   const bytes = records * payload.size;
-  return { ...measured({ records, bytes, ms }, latencies.percentiles), firstOffset, lastOffset };
+  const ranges = lanes
+    .slice(0, records)
+    .map(({ log, first, last }) => ({ log, from: { offset: first }, limit: last - first + 1 }));
+  return { ...measured({ records, bytes, ms }, latencies.percentiles), ranges };
 }

@@ -1,3 +1,4 @@
+import type { Commitlog } from '@commitlog/client';
 import { untilAborted } from '@commitlog/runtime';
 import type { Command } from 'commander';
 import { BackupLog, type Repair } from '../backup/backup-log.js';
@@ -8,7 +9,7 @@ import { whileLocked } from '../directory-lock.js';
 import { CommandError, exitStatus, statusOf } from '../errors.js';
 import type { Invocation } from '../invocation.js';
 import { nonEmpty } from '../kinds.js';
-import { withClient, withLog } from '../log-client.js';
+import { isPartitioned, withClient, withTarget } from '../log-client.js';
 import { Progress } from '../presentation/progress.js';
 import { count, range, some } from '../presentation/quantity.js';
 import { table } from '../presentation/table.js';
@@ -19,7 +20,8 @@ interface BackupOptions extends ConnectionOptions {
   readonly repair?: boolean;
 }
 
-const onlyDefault = 'This backup has only the log "default". To back up all logs, name an empty directory.\n';
+const onlyOne = (log: string): string =>
+  `This backup has only the log "${log}". To back up all logs, name an empty directory.\n`;
 const noLogs =
   'commitlog: warning: this client may not read any log, so the backup is empty. It needs the permission "consume"\n';
 const earlierCursors =
@@ -33,7 +35,7 @@ export function backupCommand(parent: Command, invocation: Invocation): void {
       'copy the logs and consumer groups of a running cluster to a directory; later runs add only what is new',
     )
     .argument('<dir>', 'directory of the backup; the first run creates it', nonEmpty)
-    .option('--log <name>', 'copy only this log, without its settings', nonEmpty)
+    .option('--log <name>', 'copy only the records of this log, or only this partitioned log', nonEmpty)
     .option('--repair', 'also check all earlier records, and copy damaged ones again')
     .addHelpText(
       'after',
@@ -58,8 +60,19 @@ Examples:
       // without `--log` can leave both files. BACKUP.json decides then, as it does for `restore`.
       const isOneLog = log !== undefined || (names.includes('MANIFEST') && !names.includes('BACKUP.json'));
       if (!isOneLog) return await backUpCluster(dir, options, invocation);
-      const hint = log === undefined ? onlyDefault : '';
-      await backUpLog(dir, { ...options, log: log ?? 'default' }, hint, invocation);
+      const hint = log === undefined ? onlyOne('default') : '';
+      const chosen = { ...options, log: log ?? 'default' };
+      await withTarget(chosen, invocation, async (target, signal) => {
+        if (!isPartitioned(target)) return await backUpLog(target, { ...chosen, dir, hint, signal }, invocation);
+        if (names.includes('MANIFEST')) {
+          throw new CommandError(
+            'wrong-file',
+            `${dir} is the backup of one log, but "${log}" has partitions: name an empty directory`,
+            { path: dir },
+          );
+        }
+        await backUpCluster(dir, chosen, invocation);
+      });
     });
 }
 
@@ -80,7 +93,16 @@ async function backUpCluster(dir: string, options: BackupOptions, invocation: In
   await withClient(options, invocation, async (client, signal) => {
     const askClusterId = () => clusterIdOf(options, invocation, signal);
     const update = () =>
-      updateBackup(dir, client, { world, signal, repairs, onProgress, askClusterId, onRollback, onWarning });
+      updateBackup(dir, client, {
+        world,
+        signal,
+        repairs,
+        only: options.log,
+        onProgress,
+        askClusterId,
+        onRollback,
+        onWarning,
+      });
     const updated = await whileLocked({ dir, waitMs: 0 }, world, update).finally(() => progress.end());
     const { groups, failures } = updated;
     const logs = updated.logs.map(({ entry: { name, nextOffset }, added, firstOffset }) => ({
@@ -108,6 +130,7 @@ async function backUpCluster(dir: string, options: BackupOptions, invocation: In
       { heading: 'offsets' },
     ];
     const whole = `${dir} has ${some(logs.length, 'log')} with ${some(records, 'record')}, and ${some(groups, 'consumer group')}`;
+    const hint = updated.only === options.log ? '' : onlyOne(updated.only!);
     const listed = logs.map(({ name, ...log }) => ({ log: name, ...log }));
     print({
       json: {
@@ -124,7 +147,7 @@ async function backUpCluster(dir: string, options: BackupOptions, invocation: In
         })),
       },
       lines: listed,
-      text: `added and verified ${count(added)}${andRepaired(repair)}: ${whole}\n\n${table(columns, rows, { rowsMax })}`,
+      text: `added and verified ${count(added)}${andRepaired(repair)}: ${whole}\n\n${table(columns, rows, { rowsMax })}${hint}`,
     });
     reportDamage(repair, invocation);
     reportFailures(updated, invocation);
@@ -175,36 +198,38 @@ No records were removed. If this is the wrong cluster, copy ${keptPath} over BAC
 }
 
 async function backUpLog(
-  dir: string,
-  options: BackupOptions & { readonly log: string },
-  hint: string,
+  log: Commitlog,
+  {
+    dir,
+    hint,
+    signal,
+    ...options
+  }: BackupOptions & { readonly dir: string; readonly hint: string; readonly signal: AbortSignal },
   invocation: Invocation,
 ): Promise<void> {
   const { world, print } = invocation;
   const progress = new Progress(world.err, world.clock);
   const onBatch = (_: unknown, left: number): void => progress.show(() => `backing up: ${some(left, 'record')} left`);
-  await withLog(options, invocation, async (log, signal) => {
-    // `default` has the same id in every cluster.
-    const isDefault = options.log === 'default';
-    const logId = isDefault ? undefined : await logIdOf(log, signal);
-    const sourceId = isDefault ? await clusterIdOf(options, invocation, signal) : logId;
-    const backup = await BackupLog.open(dir, world);
-    try {
-      const update = await backup.update(log, { logId, sourceId, repairs: options.repair === true, signal, onBatch });
-      const { added, end, repaired, damage } = update;
-      await backup.saveEnd(end, Math.max(log.cluster.term, 1));
-      const { firstOffset, nextOffset } = backup;
-      const whole = `${dir} has ${some(nextOffset - firstOffset, 'record')}, offsets ${range(firstOffset, nextOffset - 1)}`;
-      print({
-        json: { dir, log: options.log, added, firstOffset, nextOffset, repaired, damage },
-        text: `added and verified ${count(added)}${andRepaired(update)}: ${whole}\n${hint}`,
-      });
-      reportDamage(update, invocation);
-    } finally {
-      progress.end();
-      await backup.close();
-    }
-  });
+  // `default` has the same id in every cluster.
+  const isDefault = options.log === 'default';
+  const logId = isDefault ? undefined : await logIdOf(log, signal);
+  const sourceId = isDefault ? await clusterIdOf(options, invocation, signal) : logId;
+  const backup = await BackupLog.open(dir, world);
+  try {
+    const update = await backup.update(log, { logId, sourceId, repairs: options.repair === true, signal, onBatch });
+    const { added, end, repaired, damage } = update;
+    await backup.saveEnd(end, Math.max(log.cluster.term, 1));
+    const { firstOffset, nextOffset } = backup;
+    const whole = `${dir} has ${some(nextOffset - firstOffset, 'record')}, offsets ${range(firstOffset, nextOffset - 1)}`;
+    print({
+      json: { dir, log: options.log, added, firstOffset, nextOffset, repaired, damage },
+      text: `added and verified ${count(added)}${andRepaired(update)}: ${whole}\n${hint}`,
+    });
+    reportDamage(update, invocation);
+  } finally {
+    progress.end();
+    await backup.close();
+  }
 }
 
 function clusterIdOf(

@@ -9,7 +9,7 @@ import { CommandError, exitStatus } from '../errors.js';
 import type { Invocation } from '../invocation.js';
 import { bytes, integer } from '../kinds.js';
 import { LocalCluster } from '../local-cluster/local-cluster.js';
-import { type LogClientOptions, withConnectedLog, withLogFlags } from '../log-client.js';
+import { isPartitioned, type LogClientOptions, withLogFlags, withTarget } from '../log-client.js';
 import { facts } from '../presentation/facts.js';
 import { count, size, some } from '../presentation/quantity.js';
 import { table } from '../presentation/table.js';
@@ -71,6 +71,7 @@ export function benchCommands(parent: Command, invocation: Invocation): void {
 function examples(what: What): string {
   return `
 Without --cluster, the records stay in the log. With --rate, the latency of a record counts from its scheduled time.
+The partitions of a partitioned log get the records in turn, without keys.
 
 Examples:
   commitlog bench ${what} --cluster 3 --records 1000000 --verify
@@ -126,12 +127,17 @@ async function measure(
 ): Promise<void> {
   const { world } = invocation;
   const durability = await durabilityOf(connection, world, directory);
-  await withConnectedLog({ connection, log }, invocation, async (client, signal) => {
-    const result = await bench(client, settings, signal, world);
-    if (result.verified === false) invocation.status = exitStatus.negative;
-    const json = { ...settings, ...result, durability, environment: world.machine };
-    invocation.print({ json, text: inWords(settings, result, durability, invocation) });
-  });
+  await withTarget(
+    { log },
+    invocation,
+    async (target, signal) => {
+      const result = await bench(isPartitioned(target) ? target.partitions : [target], settings, signal, world);
+      if (result.verified === false) invocation.status = exitStatus.negative;
+      const json = { ...settings, ...result, durability, environment: world.machine };
+      invocation.print({ json, text: inWords(settings, result, durability, invocation) });
+    },
+    connection,
+  );
 }
 
 function inWords(

@@ -65,7 +65,10 @@ function namesOf(invocation: Invocation): Names {
       return members.map(({ nodeId }) => nodeId);
     },
     logs: async () => {
-      const names = await listed((client) => client.logs.list());
+      const names = await listed(async function* ({ logs }) {
+        yield* logs.list();
+        yield* logs.list({ partitioned: true });
+      });
       // An older cluster has no other, and one that does not answer has this one, too.
       return names.length === 0 ? [defaultLog] : names;
     },

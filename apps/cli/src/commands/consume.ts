@@ -1,11 +1,18 @@
-import type { Commitlog, ReadFrom } from '@commitlog/client';
+import type { LogRecord, PartitionedLog, PartitionedReadOptions, ReadFrom } from '@commitlog/client';
 import { type Command, Option } from 'commander';
 import { withConnection } from '../connection.js';
 import { CommandError } from '../errors.js';
 import { consumeGroup, type MemberOptions } from '../groups/consume-group.js';
 import type { Invocation } from '../invocation.js';
 import { integer, listOf, nonEmpty } from '../kinds.js';
-import { type LogClientOptions, withClient, withLog, withLogFlags } from '../log-client.js';
+import {
+  isPartitioned,
+  type LogClientOptions,
+  type Target,
+  withClient,
+  withLogFlags,
+  withTarget,
+} from '../log-client.js';
 import { requireGoing } from '../pause.js';
 import { delimiterOption } from '../records/delimiter.js';
 import { type Place, place, readFrom } from '../records/place.js';
@@ -28,9 +35,17 @@ interface TailOptions extends ReadingOptions {
   readonly last: number;
 }
 
+/** A read whose batches name their log if there are several. */
+interface NamedBatches {
+  batches(): AsyncIterable<{ readonly records: readonly LogRecord<Uint8Array>[]; readonly log?: string }>;
+  readonly nextOffset?: number | undefined;
+}
+
 const footer = `
 With --output ndjson, each record is a line { offset, term, timeMs, producerTimeMs, key, headers, value }. Bytes that are not valid UTF-8
 are in valueBase64 and keyBase64, as base64. With --json, the output is one object { records: […], nextOffset }.
+
+For a partitioned log, each record also has log, the name of its partition, and --last counts in each partition.
 
 Without --follow, a leader confirms the end of the log. If there is none, the command prints what it has read and exits with status 3.`;
 
@@ -66,7 +81,7 @@ Examples:
   commitlog consume --from 15min --follow | grep error
   commitlog consume --from 1000 --limit 10 --output ndjson
   commitlog consume --delimiter '\\0' | xargs -0 ls -d
-  commitlog consume --group billing --log 'orders/*'`,
+  commitlog consume --group billing --log orders`,
     )
     .action(async ({ log: logs = ['default'], group, ...options }: ConsumeOptions) => {
       if (options.from !== undefined && options.last !== undefined) {
@@ -80,7 +95,7 @@ Examples:
         throw new CommandError('usage', `${flag} needs --group`);
       }
       const from = options.last === undefined ? where : { last: options.last };
-      await withLog({ ...options, log: log! }, invocation, (client, signal) =>
+      await withTarget({ ...options, log: log! }, invocation, (client, signal) =>
         consume(client, { ...options, log: log!, from }, signal, invocation),
       );
     });
@@ -92,7 +107,7 @@ export function tailCommand(parent: Command, invocation: Invocation): void {
     .option('-n, --last <number>', 'number of records to print', integer(), 10)
     .addHelpText('after', `${footer}\n\nExamples:\n  commitlog tail\n  commitlog tail -n 100 --follow`)
     .action((options: TailOptions) =>
-      withLog(options, invocation, (log, signal) =>
+      withTarget(options, invocation, (log, signal) =>
         consume(log, { ...options, from: { last: options.last } }, signal, invocation),
       ),
     );
@@ -128,7 +143,7 @@ async function consumeAsMember(
 }
 
 async function consume(
-  log: Commitlog,
+  target: Target,
   { from, follow = false, limit, linearizable = false, ...options }: ReadingOptions & { readonly from: ReadFrom },
   interruption: AbortSignal,
   { world, format }: Invocation,
@@ -136,12 +151,19 @@ async function consume(
   const { out } = world;
   const signal = AbortSignal.any([interruption, out.closed]);
   const consistency = linearizable ? { consistency: 'linearizable' as const } : {};
-  const reading = log.read({ from, follow, signal, ...consistency, ...(limit !== undefined && { limit }) });
+  if (isPartitioned(target) && typeof from === 'object' && 'offset' in from) {
+    const names = `"${target.partitions[0]!.name}" to "${target.partitions.at(-1)!.name}"`;
+    throw new CommandError('usage', `each partition has its own offsets: give --from a time, or --log one of ${names}`);
+  }
+  const wanted = { follow, signal, ...consistency, ...(limit !== undefined && { limit }) };
+  const reading: NamedBatches = isPartitioned(target)
+    ? readPartitions(target, { ...wanted, from } as PartitionedReadOptions)
+    : target.read({ ...wanted, from });
   const printed = await printerOf(format, options);
   out.write(printed.head);
   try {
     for await (const batch of reading.batches()) {
-      out.write(printed.records(batch.records));
+      out.write(printed.records(batch.records, batch.log));
       await out.drained();
       if (out.isClosed) return;
     }
@@ -153,4 +175,21 @@ async function consume(
     throw error;
   }
   out.write(printed.tail(reading.nextOffset));
+}
+
+function readPartitions(
+  log: PartitionedLog<Uint8Array>,
+  { limit = Number.POSITIVE_INFINITY, ...options }: PartitionedReadOptions,
+): NamedBatches {
+  return {
+    async *batches() {
+      if (limit === 0) return;
+      let left = limit;
+      for await (const { records, partition } of log.read(options).batches()) {
+        yield { records: records.slice(0, left), log: log.partitions[partition]!.name };
+        left -= records.length;
+        if (left <= 0) return;
+      }
+    },
+  };
 }

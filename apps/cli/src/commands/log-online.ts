@@ -1,12 +1,16 @@
 import { type adminV1, offsetOutOfRange } from '@commitlog/api';
 import type { Command } from 'commander';
+import { mapAtOnce } from '../backup/at-once.js';
 import type { Admin } from '../cluster/admin.js';
 import { type ConnectionOptions, withConnection } from '../connection.js';
 import { CommandError } from '../errors.js';
 import type { Invocation } from '../invocation.js';
 import { integer, nonEmpty } from '../kinds.js';
+import { withRequests } from '../log-client.js';
+import { findPartitioned, mayBePartitioned, partitionNames } from '../partitioned-logs.js';
 import { facts } from '../presentation/facts.js';
 import { count, moment, range, size, some } from '../presentation/quantity.js';
+import { table } from '../presentation/table.js';
 import { withAdmin, withAdminChange } from './cluster.js';
 
 interface LogOptions extends ConnectionOptions {
@@ -18,6 +22,11 @@ interface TrimOptions extends LogOptions {
   readonly dryRun?: boolean;
 }
 
+type Info = ReturnType<typeof shown>;
+
+/** Number of partitions that are asked at a time. */
+const askedMax = 32;
+
 export function logInfoCommand(parent: Command, invocation: Invocation): void {
   withConnection(parent.command('info'))
     .description('print the offsets, times and size of a log; the size is the one on the node that answers')
@@ -25,24 +34,51 @@ export function logInfoCommand(parent: Command, invocation: Invocation): void {
     .option('--log <name>', 'the same as the argument', nonEmpty)
     .action((name: string | undefined, options: LogOptions) =>
       withAdmin({ ...options, isForLog: true }, invocation, async (admin) => {
-        const info = shown(await infoOf(admin, logOf(name, options)));
-        const { start, end, records } = info;
-        const told = facts([
-          ['log', info.log],
-          [
-            'records',
-            records === 0
-              ? `none; the next offset is ${count(end)}`
-              : `${count(records)}, offsets ${range(start, end - 1)}`,
-          ],
-          ['appended', info.firstAppend === null ? 'never' : `${info.firstAppend} to ${info.lastAppend ?? 'now'}`],
-          ['batches', `committed up to index ${count(info.commitIndex)}, from ${count(info.startIndex)} on`],
-          ['on disk', `${size(info.bytes)} in ${some(info.segments, 'segment')}`],
-          ['producers', count(info.producers)],
-        ]);
-        invocation.print({ json: info, text: told });
+        const log = logOf(name, options);
+        try {
+          printInfo(shown(await infoOf(admin, log)), invocation);
+        } catch (error) {
+          if (!mayBePartitioned(error)) throw error;
+          await withRequests(options, invocation, async ({ logs }) => {
+            const partitioned = await findPartitioned(logs, log);
+            if (partitioned === undefined) throw error;
+            const infos = await mapAtOnce(partitionNames(partitioned), askedMax, (each) => infoOf(admin, each));
+            printPartitions(log, infos.map(shown), invocation);
+          });
+        }
       }),
     );
+}
+
+function printInfo(info: Info, invocation: Invocation): void {
+  const { start, end, records } = info;
+  const told = facts([
+    ['log', info.log],
+    [
+      'records',
+      records === 0 ? `none; the next offset is ${count(end)}` : `${count(records)}, offsets ${range(start, end - 1)}`,
+    ],
+    ['appended', info.firstAppend === null ? 'never' : `${info.firstAppend} to ${info.lastAppend ?? 'now'}`],
+    ['batches', `committed up to index ${count(info.commitIndex)}, from ${count(info.startIndex)} on`],
+    ['on disk', `${size(info.bytes)} in ${some(info.segments, 'segment')}`],
+    ['producers', count(info.producers)],
+  ]);
+  invocation.print({ json: info, text: told });
+}
+
+function printPartitions(log: string, partitions: readonly Info[], { print }: Invocation): void {
+  const records = partitions.reduce((sum, each) => sum + each.records, 0);
+  const bytes = partitions.reduce((sum, each) => sum + each.bytes, 0);
+  const numbers = ['records', 'start', 'end', 'on disk'].map((heading) => ({ heading, isNumber: true }));
+  const rows = partitions.map((each) => [
+    each.log,
+    ...[each.records, each.start, each.end].map(count),
+    size(each.bytes),
+    each.lastAppend ?? 'never',
+  ]);
+  const sentence = `"${log}" has ${some(records, 'record')} in ${some(partitions.length, 'partition')}, ${size(bytes)} on disk`;
+  const text = `${sentence}\n\n${table([{ heading: 'partition' }, ...numbers, { heading: 'last append' }], rows)}`;
+  print({ json: { log, records, bytes, partitions }, lines: partitions, text });
 }
 
 export function logTrimCommand(parent: Command, invocation: Invocation): void {

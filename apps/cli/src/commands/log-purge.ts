@@ -6,6 +6,7 @@ import { CommandError } from '../errors.js';
 import type { Invocation } from '../invocation.js';
 import { nonEmpty } from '../kinds.js';
 import { withClient } from '../log-client.js';
+import { folded } from '../partitioned-logs.js';
 import { awaitChange } from '../pause.js';
 import { some } from '../presentation/quantity.js';
 
@@ -61,13 +62,16 @@ export function logPurgeCommand(parent: Command, invocation: Invocation): void {
 }
 
 async function deletedLogs(logs: Logs, wanted: string, selection: Selection): Promise<readonly DeletedLog[]> {
-  const found: DeletedLog[] = [];
-  for await (const { name, id } of logs.list({ prefix: wanted, deleted: true })) {
-    // Logs with exactly this name come first.
-    if (name !== wanted && !selection.prefix) break;
-    if (id === (selection.id ?? id)) found.push({ name, id });
-  }
-  return found;
+  const list = async (partitioned: boolean): Promise<readonly LogDescription[]> => {
+    const found: LogDescription[] = [];
+    for await (const log of logs.list({ prefix: wanted, deleted: true, partitioned })) {
+      // Logs with exactly this name come first.
+      if (log.name !== wanted && !selection.prefix) break;
+      if (log.id === (selection.id ?? log.id)) found.push(log);
+    }
+    return found;
+  };
+  return folded(await list(false), await list(true)).map(({ name, id }) => ({ name, id }));
 }
 
 function nothingToPurge(name: string, { id, prefix }: Selection): CommandError {

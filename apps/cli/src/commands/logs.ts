@@ -1,10 +1,13 @@
+import { partitionHashes } from '@commitlog/api';
 import type {
+  AdoptOptions,
   Commitlog,
   LogDescription,
-  LogDetails,
   LogSettings,
   Logs,
   NameOptions,
+  PartitionedLogSettings,
+  PartitionHash,
   Retention,
 } from '@commitlog/client';
 import { untilAborted } from '@commitlog/runtime';
@@ -12,15 +15,15 @@ import { type Command, InvalidArgumentError, Option } from 'commander';
 import { confirmName } from '../confirmation.js';
 import type { ConnectionOptions } from '../connection.js';
 import { withConnection } from '../connection.js';
+import { CommandError } from '../errors.js';
 import type { Invocation } from '../invocation.js';
 import { bytes, duration, integer, nonEmpty } from '../kinds.js';
 import { withChange, withClient, withRequests } from '../log-client.js';
 import { warnOfMissingUnit } from '../missing-unit.js';
+import { findPartitioned, folded, listPartitioned } from '../partitioned-logs.js';
 import { awaitChange } from '../pause.js';
-import { facts } from '../presentation/facts.js';
-import { age, moment, size, some } from '../presentation/quantity.js';
-import { table } from '../presentation/table.js';
-import { visible } from '../records/record-line.js';
+import { described, kept, logTable, shown } from '../presentation/log-descriptions.js';
+import { moment, some } from '../presentation/quantity.js';
 
 interface SettingsOptions extends ConnectionOptions {
   readonly replicas?: 1 | 3 | 5;
@@ -35,6 +38,7 @@ interface CreateOptions extends SettingsOptions, NameOptions {
   /** In ms. */
   readonly ttl?: number;
   readonly partitions?: number;
+  readonly hash?: PartitionHash;
 }
 
 interface ListOptions extends ConnectionOptions {
@@ -67,11 +71,12 @@ export function logsCommands(parent: Command, invocation: Invocation): void {
     .addOption(
       new Option(
         '--partitions <number>',
-        'create this number of logs, <name>/0, <name>/1 …, and divide the records among them by key',
+        'divide the records by key among this number of logs, <name>/0, <name>/1 …; up to 1024',
       )
         .argParser(integer(1))
-        .conflicts(['contentType', 'ttl']),
+        .conflicts('ttl'),
     )
+    .addOption(hashOption())
     .option('--force', forceHelp)
     .addHelpText(
       'after',
@@ -79,24 +84,45 @@ export function logsCommands(parent: Command, invocation: Invocation): void {
 Examples:
   commitlog log create orders
   commitlog log create orders --retention 30d
+  commitlog log create orders --partitions 8
   commitlog log create chat/42 --content-type application/json --ttl 7d`,
     )
-    .action((name: string, { contentType, ttl, partitions, force = false, ...options }: CreateOptions) =>
+    .action((name: string, { contentType, ttl, partitions, hash, force = false, ...options }: CreateOptions) =>
       withChange(options, invocation, async (client) => {
-        const settings = { ...settingsOf(options, {}), force };
+        const settings = {
+          ...settingsOf(options, {}),
+          force,
+          ...(contentType && { contentType }),
+          ...(hash && { hash }),
+        };
         if (partitions !== undefined) return await createPartitions(client, { name, partitions, settings }, invocation);
+        if (hash !== undefined) throw new CommandError('usage', '--hash needs --partitions');
         const log = await client.logs.create(name, {
           ...settings,
-          ...(contentType !== undefined && { contentType }),
           ...(ttl !== undefined && ({ ttl: `${ttl}ms` } as const)),
         });
         const text = `created the log "${name}". To append to it: commitlog produce --log ${name}\n`;
         print({ json: shown(log), text });
       }),
     );
+  withConnection(parent.command('adopt'))
+    .description('make the existing logs <name>/0, <name>/1 … one partitioned log; their records stay')
+    .argument('<name>', 'name of the partitioned log', nonEmpty)
+    .requiredOption('--partitions <number>', 'number of partitions that the producers use', integer(1))
+    .addOption(hashOption())
+    .addHelpText('after', '\nExample:\n  commitlog log adopt orders --partitions 8')
+    .action((name: string, { partitions, hash, ...options }: ConnectionOptions & AdoptOptions) =>
+      withChange(options, invocation, async ({ logs }) => {
+        const log = await logs.adopt(name, { partitions, ...(hash && { hash }) });
+        print({
+          json: shown(log),
+          text: `"${name}" is a log with ${some(partitions, 'partition')} and the hash ${log.hash}\n`,
+        });
+      }),
+    );
   withConnection(parent.command('list'))
     .description('list the logs that you may append to, read or manage')
-    .argument('[prefix]', 'only logs whose names begin with this text')
+    .argument('[prefix]', 'only logs whose names begin with this text; orders/ shows the partitions of orders')
     .option('--deleted', 'list the deleted logs that can be undeleted')
     .addHelpText('after', '\nExamples:\n  commitlog log list\n  commitlog log list shops/')
     .action((prefix: string | undefined, { deleted = false, ...options }: ListOptions) =>
@@ -108,7 +134,8 @@ Examples:
     .action((name: string, options: ConnectionOptions) =>
       withRequests(options, invocation, async ({ logs }) => {
         const log = await logs.describe(name);
-        print({ json: { ...shown(log), servers: log.servers }, text: described(log) });
+        const partitions = log.logs && { logs: log.logs.map(shown), missing: log.missing };
+        print({ json: { ...shown(log), servers: log.servers, ...partitions }, text: described(log) });
       }),
     );
   withSettings(parent.command('change'), { replicas: '', limit: ', or unlimited' }, invocation)
@@ -142,7 +169,7 @@ Examples:
           : '';
         print({
           json: { ...shown(log), ...(log.isPending && { isPending: true }) },
-          text: `deleted the log "${name}". ${advice}\n${pending}`,
+          text: `deleted the log "${name}"${consequenceOf(log)}. ${advice}\n${pending}`,
         });
       });
     });
@@ -157,6 +184,18 @@ Examples:
         print({ json: shown(log), text: `the log "${log.name}" is back\n` });
       }),
     );
+}
+
+function hashOption(): Option {
+  return new Option(
+    '--hash <hash>',
+    "selects the partition of a key; crc32 by default, murmur2 as in Kafka's Java client",
+  ).choices(partitionHashes);
+}
+
+function consequenceOf({ partitions, partition }: LogDescription): string {
+  if (partitions !== undefined) return ` with its ${some(partitions, 'partition')}`;
+  return partition === undefined ? '' : `, so "${partition.name}" lacks a partition`;
 }
 
 /** How long a deleted log can be undeleted. */
@@ -190,11 +229,13 @@ async function createPartitions(
     name,
     partitions,
     settings,
-  }: { readonly name: string; readonly partitions: number; readonly settings: LogSettings & NameOptions },
+  }: { readonly name: string; readonly partitions: number; readonly settings: PartitionedLogSettings },
   { print }: Invocation,
 ): Promise<void> {
   const logs = (await client.partitioned(name, partitions, settings)).partitions.map((log) => log.name);
-  const text = `created ${some(logs.length, 'partition')} of "${name}". Programs open them with client.partitioned('${name}', ${partitions})\n`;
+  const text = (await findPartitioned(client.logs, name))
+    ? `created the log "${name}" with ${some(partitions, 'partition')}. To append to it: commitlog produce --log ${name} --key KEY\n`
+    : `${logs[0]} to ${logs.at(-1)} are separate logs, which programs open with client.partitioned('${name}', ${partitions}). To use them by one name: commitlog log adopt ${name} --partitions ${partitions}\n`;
   print({ json: { name, partitions: logs }, text });
 }
 
@@ -243,53 +284,12 @@ function settingsOf({ replicas, retention, maxBytes }: SettingsOptions, before: 
 async function list(logs: Logs, options: { prefix?: string; deleted: boolean }, { print }: Invocation): Promise<void> {
   const found: LogDescription[] = [];
   for await (const log of logs.list(options)) found.push(log);
-  const rows = found.map((log) => [
-    log.name,
-    log.state,
-    `${log.replicas}`,
-    kept(log),
-    moment(log.deleteTimeMs ?? log.createTimeMs),
-  ]);
-  const columns = [
-    { heading: 'log' },
-    { heading: 'state' },
-    { heading: 'replicas', isNumber: true },
-    { heading: 'records' },
-    { heading: options.deleted ? 'deleted' : 'created' },
-  ];
+  const partitioned = await listPartitioned(logs, options);
+  // Programs get every log, also the partitions.
   const lines = found.map(shown);
-  print({ json: { logs: lines }, lines, text: found.length === 0 ? 'no logs\n' : table(columns, rows) });
-}
-
-function shown({ createTimeMs, expireTimeMs, deleteTimeMs, ...log }: LogDescription) {
-  const { name, id, state, replicas, retention, contentType, ttlMs } = log;
-  return {
-    ...{ name, id, state, replicas, retention, contentType, created: moment(createTimeMs) },
-    ...(ttlMs !== undefined && { ttlMs }),
-    ...(expireTimeMs !== undefined && { expires: moment(expireTimeMs) }),
-    ...(deleteTimeMs !== undefined && { deleted: moment(deleteTimeMs) }),
-  };
-}
-
-function described(log: LogDetails): string {
-  const { name, id, state, replicas, servers, createTimeMs, contentType, ttlMs, expireTimeMs } = log;
-  return facts([
-    ['log', name],
-    ['state', state === 'created' ? 'created; nothing was appended yet' : state],
-    ['replicas', `${servers.join(', ') || 'none until the first append'}; ${replicas} wanted`],
-    ['records', kept(log)],
-    ['type', visible(Buffer.from(contentType))],
-    ['ttl', ttlMs === undefined ? 'none' : `${age(ttlMs)} without appends and HTTP reads`],
-    ...(expireTimeMs === undefined ? [] : [['expires', moment(expireTimeMs)] as const]),
-    ['created', moment(createTimeMs)],
-    ['id', id],
-  ]);
-}
-
-function kept({ retention: { maxAgeMs, maxBytes } }: Pick<LogDescription, 'retention'>): string {
-  const limits = [
-    ...(maxAgeMs === undefined ? [] : [`for ${age(maxAgeMs)}`]),
-    ...(maxBytes === undefined ? [] : [`up to ${size(maxBytes)}`]),
-  ];
-  return limits.length === 0 ? 'all are kept' : `kept ${limits.join(', ')}`;
+  print({
+    json: { logs: lines, ...(partitioned.length > 0 && { partitioned: partitioned.map(shown) }) },
+    lines,
+    text: logTable(folded(found, partitioned), options.deleted ? 'deleted' : 'created'),
+  });
 }

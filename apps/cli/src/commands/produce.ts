@@ -1,16 +1,18 @@
 import type { Buffer } from 'node:buffer';
-import type { Appended, Commitlog, Producer } from '@commitlog/client';
+import type { Appended, Commitlog, RecordOptions } from '@commitlog/client';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { CommandError, exitStatus } from '../errors.js';
 import { formatNamed, type Invocation } from '../invocation.js';
-import { listOf } from '../kinds.js';
-import { type LogClientOptions, withLog, withLogFlags } from '../log-client.js';
-import { requireGoing } from '../pause.js';
+import { listOf, nonEmpty } from '../kinds.js';
+import { isPartitioned, type LogClientOptions, type Target, withLogFlags, withTarget } from '../log-client.js';
+import { requireGoing, unlessAborted } from '../pause.js';
 import { Progress } from '../presentation/progress.js';
 import { some } from '../presentation/quantity.js';
-import { AppendedInput, type InputPosition } from '../records/appended-input.js';
+import { AppendedInput, type InputPosition, type InputReport } from '../records/appended-input.js';
 import { delimiterOption } from '../records/delimiter.js';
 import { inputOf, until, withReadErrors } from '../records/input.js';
+import { InputProducers } from '../records/input-producers.js';
+import { PartitionedInput } from '../records/partitioned-input.js';
 import { recordsIn } from '../records/records-in.js';
 import type { Input } from '../world.js';
 
@@ -19,6 +21,7 @@ interface ProduceOptions extends LogClientOptions {
   readonly delimiter: Buffer;
   readonly format: 'value' | 'ndjson';
   readonly key?: string;
+  readonly keyField?: string;
   readonly header?: readonly Header[];
   readonly name?: string;
 }
@@ -48,7 +51,12 @@ export function produceCommand(parent: Command, invocation: Invocation): void {
         .argParser(inputFormat)
         .default('value'),
     )
-    .option('--key <text>', 'key of every record')
+    .option('--key <text>', 'key of every record; in a partitioned log, it selects the partition')
+    .addOption(
+      new Option('--key-field <path>', 'each value is JSON, and this field is its key, such as customer.id')
+        .argParser(nonEmpty)
+        .conflicts('key'),
+    )
     .option('--header <name=value>', 'header of every record; may be repeated', listOf(header))
     .option('--name <name>', 'producer name; an earlier producer with the same name is stopped')
     .addOption(
@@ -62,11 +70,12 @@ export function produceCommand(parent: Command, invocation: Invocation): void {
 Records are sent as they arrive. Ctrl-C ends the input and waits for the acknowledgements. After a failure, the command prints up to
 which line the input is in the log, so that you can continue with the next line. A regular file is checked before the first record is sent.
 
-With --output ndjson, each acknowledgement is a line { offset, term, timeMs }.
+With --output ndjson, each acknowledgement is a line { offset, term, timeMs }. For a partitioned log, it also has log and line.
 
 Examples:
   echo hello | commitlog produce
   commitlog produce lines.txt
+  commitlog produce orders.jsonl --log orders --key-field customer.id
   tail -f app.log | commitlog produce --header host=$(hostname)
   find . -print0 | commitlog produce --delimiter '\\0'
   commitlog consume --output ndjson | commitlog produce --format ndjson --servers other:7654`,
@@ -79,23 +88,32 @@ Examples:
       const file = named ?? options.file ?? '-';
       const input = file === '-' ? withReadErrors(world.in, 'standard input') : await inputOf(pathOf(file), world);
       if (input.isTerminal) world.err.write('Type one record per line. Ctrl-D ends the input.\n');
-      await check(input, options, invocation);
-      await withLog(options, invocation, (log, signal) => produce(log, { ...options, input }, signal, invocation));
+      const keylessLine = await check(input, options, invocation);
+      await withTarget(options, invocation, (target, signal) => {
+        if (isPartitioned(target) && options.key === undefined && options.keyField === undefined) {
+          if (options.format === 'value' || keylessLine !== undefined) throw missingKey(target, keylessLine);
+        }
+        return produce(target, { ...options, input }, signal, invocation);
+      });
     });
 }
 
 /**
- * Reads a regular file to its end, so that nothing is appended of one with a mistake. @throws
- * CommandError for the first wrong record
+ * Reads a regular file to its end, so that nothing is appended of one with a mistake.
+ *
+ * @returns the first line without a key
+ * @throws CommandError for the first wrong record
  */
-async function check(input: Input, options: ProduceOptions, { world }: Invocation): Promise<void> {
+async function check(input: Input, options: ProduceOptions, { world }: Invocation): Promise<number | undefined> {
   const chunks = input.preview?.();
-  if (chunks === undefined) return;
+  if (chunks === undefined) return undefined;
+  let keylessLine: number | undefined;
   const progress = new Progress(world.err, world.clock);
   const signal = world.interruption();
   try {
     let records = 0;
-    for await (const _ of recordsIn(until(chunks, signal), options)) {
+    for await (const record of recordsIn(until(chunks, signal), options)) {
+      if (record.options.key === undefined) keylessLine ??= record.line;
       records += 1;
       progress.show(() => `checked ${some(records, 'record')}`);
     }
@@ -103,10 +121,11 @@ async function check(input: Input, options: ProduceOptions, { world }: Invocatio
     progress.end();
   }
   requireGoing(signal);
+  return keylessLine;
 }
 
 async function produce(
-  log: Commitlog,
+  target: Target,
   options: ProduceOptions & { readonly input: Input },
   signal: AbortSignal,
   invocation: Invocation,
@@ -115,13 +134,15 @@ async function produce(
   const { input, key, header: headers = [], name } = options;
   const shared = { ...(key !== undefined && { key }), ...(headers.length > 0 && { headers }) };
   const progress = new Progress(world.err, world.clock);
-  const appended = new AppendedInput(options.delimiter);
+  const appended: InputReport = isPartitioned(target)
+    ? new PartitionedInput(options.delimiter)
+    : new AppendedInput(options.delimiter);
   const failure = new AbortController();
   const ended = AbortSignal.any([signal, failure.signal]);
-  const producer = log.producer({ settleMs, ...(name !== undefined && { name }) });
+  const producers = new InputProducers({ settleMs, ...(name !== undefined && { name }) });
   const acknowledged = (place: Appended, at: InputPosition): void => {
     appended.acknowledged(place, at);
-    if (format === 'ndjson') world.out.write(`${JSON.stringify(placeOf(place))}\n`);
+    if (format === 'ndjson') world.out.write(`${JSON.stringify(placeOf(place, isPartitioned(target) ? at : {}))}\n`);
     progress.show(() => appended.summary);
   };
   const failed = (error: unknown, at: InputPosition): void => {
@@ -134,31 +155,32 @@ async function produce(
     invocation.errorDetails = appended.lines;
   };
   try {
+    if (name !== undefined && isPartitioned(target)) await unlessAborted(producers.open(target.partitions), signal);
     const records = recordsIn(until(input.chunks(), ended), options, () => ended.aborted);
     let record = 0;
     for await (const { value, options: own, line } of records) {
-      await producer.ready;
+      const log = logOf(target, key ?? own.key, line);
+      await producers.ready(log);
+      if (failure.signal.aborted) break;
       record += 1;
-      const at = { record, line };
-      producer.append(value, { ...own, ...shared }).then(
+      const at = { record, line, log: log.name };
+      producers.append(log, value, { ...own, ...shared }).then(
         (place) => acknowledged(place, at),
         (error: unknown) => failed(error, at),
       );
       // Wait for a slow reader of the acknowledgements, so that they do not fill the memory.
       if (format === 'ndjson') await world.out.drained();
     }
-    await closed(producer, appended, invocation);
+    await closed(producers, appended, invocation);
   } catch (error) {
     // The first error is the one to report.
-    await closed(producer, appended, invocation).catch(() => {});
+    await closed(producers, appended, invocation).catch(() => {});
     report();
     throw error;
   }
   progress.end();
-  const { records, first, last } = appended;
-  const json = { records, firstOffset: first?.offset ?? null, lastOffset: last?.offset ?? null };
   // With ndjson, each acknowledgement was printed already.
-  print({ json, lines: [], text: `${appended.summary}\n` });
+  print({ json: appended.result, lines: [], text: `${appended.summary}\n` });
   if (!signal.aborted) return;
   report();
   invocation.status = exitStatus.interrupted;
@@ -168,24 +190,36 @@ async function produce(
  * Waits until the outcome of every record is known. If that takes long, says so and lets Ctrl-C end
  * it.
  */
-async function closed(producer: Producer<Uint8Array>, appended: AppendedInput, { world }: Invocation): Promise<void> {
+async function closed(producers: InputProducers, appended: InputReport, { world }: Invocation): Promise<void> {
   const signal = world.interruption();
-  const stopWaiting = (): void => void producer.writable.abort(signal.reason).catch(() => {});
+  const stopWaiting = (): void => producers.abort(signal.reason);
   const timer = world.clock.after(silentMsMax, () => {
     world.err.write(`${appended.report}Waiting for the acknowledgement of later records. Ctrl-C stops waiting.\n`);
     // If the signal was aborted before, the next Ctrl-C ends the process.
     signal.addEventListener('abort', stopWaiting, { once: true });
   });
   try {
-    await producer.close();
+    await producers.close();
   } finally {
     timer.cancel();
     signal.removeEventListener('abort', stopWaiting);
   }
 }
 
-function placeOf({ offset, term, timeMs }: Appended): object {
-  return { offset, term, timeMs };
+function logOf(target: Target, key: RecordOptions['key'], line: number): Commitlog {
+  if (!isPartitioned(target)) return target;
+  if (key === undefined) throw missingKey(target, line);
+  return target.partitionOf(key);
+}
+
+function missingKey({ name }: Target, line: number | undefined): CommandError {
+  const message = `"${name}" is a partitioned log, so each record needs a key: add --key or --key-field`;
+  if (line === undefined) return new CommandError('usage', message);
+  return new CommandError('wrong-input', `line ${line} has no key. ${message}`);
+}
+
+function placeOf({ offset, term, timeMs }: Appended, { log, line }: Partial<InputPosition>): object {
+  return { log, line, offset, term, timeMs };
 }
 
 function header(text: string): Header {

@@ -8,10 +8,11 @@ import { requireValidSetting } from '../agent-settings.js';
 import type { Side } from '../backup/intact-records.js';
 import { planRestore, type RestorePlan } from '../backup/restore-plan.js';
 import { lossesInWords, missingInWords, restoreReport } from '../backup/restore-report.js';
+import { selected } from '../backup/restore-selection.js';
 import { type RestoreSource, sourceIn } from '../backup/restore-source.js';
 import { CommandError } from '../errors.js';
 import type { Invocation } from '../invocation.js';
-import { nonEmpty } from '../kinds.js';
+import { listOf, nonEmpty } from '../kinds.js';
 import { requireGoing } from '../pause.js';
 import { Progress } from '../presentation/progress.js';
 import { count, some } from '../presentation/quantity.js';
@@ -23,6 +24,7 @@ interface RestoreOptions {
   readonly clusterName: string;
   readonly skipDamaged?: boolean;
   readonly keep: Side;
+  readonly log?: readonly string[];
 }
 
 /** Maximum number of losses in an error. */
@@ -40,6 +42,11 @@ export function restoreCommand(parent: Command, invocation: Invocation): void {
     )
     .requiredOption('--node-id <id>', 'id of that node, as in its certificate', nonEmpty)
     .option('--cluster-name <name>', 'name of the cluster, as in its certificates', nonEmpty, 'commitlog')
+    .option(
+      '--log <name>',
+      'restore only this log or partitioned log, with its dead letters and groups; may be repeated',
+      listOf(nonEmpty),
+    )
     .option('--skip-damaged', 'restore the rest if records are damaged in all sources, and list what is lost')
     .addOption(
       new Option('--keep <records>', 'with --skip-damaged: keep the records of a log before its damage, or after it')
@@ -73,7 +80,8 @@ async function restore(directories: readonly string[], options: RestoreOptions, 
   await requireValidSetting('node-id', nodeId);
   await requireValidSetting('cluster-name', clusterName);
   await requireNew(dir, world);
-  const source = await sourceIn(sources, world);
+  const found = await sourceIn(sources, world);
+  const source = options.log === undefined ? found : selected(found, options.log);
   const signal = world.interruption();
   const checking = new Progress(world.err, world.clock);
   const onProgress = (log: string): void => checking.show(() => `checking ${log}`);

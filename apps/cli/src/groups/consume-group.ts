@@ -7,6 +7,7 @@ import { Progress } from '../presentation/progress.js';
 import { some } from '../presentation/quantity.js';
 import { type PrintingOptions, printerOf } from '../records/record-printer.js';
 import { ConfirmedEnd } from './confirmed-end.js';
+import { unadoptedNames } from './matching-logs.js';
 
 export interface MemberOptions extends PrintingOptions, ConnectionOptions {
   readonly group: string;
@@ -30,6 +31,14 @@ export async function consumeGroup(
   const printed = await printerOf(format, options);
   // Ends the command if no server answers in time. The consumer itself has no deadline.
   await untilAborted(client.groups.list({ prefix: group })[Symbol.asyncIterator]().next(), interruption);
+  // Only a hint: the consumer reports errors itself.
+  for (const name of await untilAborted(
+    unadoptedNames(client, logs).catch(() => []),
+    interruption,
+  )) {
+    const advice = `To read them, use --log '${name}/*', or run commitlog log adopt ${name} --partitions N`;
+    world.err.write(`commitlog: warning: there is no log "${name}", but logs such as "${name}/0". ${advice}\n`);
+  }
   const waiting = new Progress(world.err, clock);
   const reason = `other members have all logs of the group, or none matches ${logs.join(', ')}`;
   let hasHadLogs = false;

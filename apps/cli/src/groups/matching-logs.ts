@@ -1,5 +1,6 @@
-import { defaultLog } from '@commitlog/api';
+import { defaultLog, partitionName } from '@commitlog/api';
 import type { Commitlog, CommitlogError } from '@commitlog/client';
+import { findPartitioned, partitionNames } from '../partitioned-logs.js';
 
 /** Number of logs whose permission is checked at the same time. */
 const checksMax = 64;
@@ -17,8 +18,20 @@ export async function matchingLogs(client: Commitlog, patterns: readonly string[
       // The log with exactly this name comes first.
       if (!isPrefix) break;
     }
+    const partitioned = isPrefix || found.has(pattern) ? undefined : await findPartitioned(client.logs, pattern);
+    for (const name of partitioned ? partitionNames(partitioned) : []) found.add(name);
   }
   return [...found];
+}
+
+/** The names that match no log, but look like that of partitions which were not adopted. */
+export async function unadoptedNames(client: Commitlog, patterns: readonly string[]): Promise<string[]> {
+  const exists = async (name: string): Promise<boolean> => (await matchingLogs(client, [name])).length > 0;
+  const found: string[] = [];
+  for (const name of patterns.filter((pattern) => !pattern.endsWith('*'))) {
+    if (!(await exists(name)) && (await exists(partitionName(name, 0)))) found.push(name);
+  }
+  return found;
 }
 
 /**

@@ -8,6 +8,16 @@ const lineFeed = Buffer.from('\n');
 export interface InputPosition {
   readonly record: number;
   readonly line: number;
+  /** The log or partition that gets the record. */
+  readonly log: string;
+}
+
+/** Follows the outcomes of an input's records. */
+export type InputReport = Pick<AppendedInput, 'acknowledged' | 'failed' | 'lines' | 'result' | 'summary' | 'report'>;
+
+/** What the input is made of, for people. */
+export function unitOf(delimiter: Buffer): 'line' | 'record' {
+  return delimiter.includes(lineFeed) ? 'line' : 'record';
 }
 
 /**
@@ -19,17 +29,16 @@ export class AppendedInput {
   records = 0;
   first: Appended | undefined;
   last: Appended | undefined;
-  /** What the input is made of, for people. */
   readonly #unit: 'line' | 'record';
   #acknowledgedLine = 0;
   #unknownLine = 0;
 
   constructor(delimiter: Buffer) {
-    this.#unit = delimiter.includes(lineFeed) ? 'line' : 'record';
+    this.#unit = unitOf(delimiter);
   }
 
-  acknowledged(place: Appended, { record, line }: InputPosition): void {
-    this.records = record;
+  acknowledged(place: Appended, { line }: InputPosition): void {
+    this.records += 1;
     this.first ??= place;
     this.last = place;
     this.#acknowledgedLine = line;
@@ -45,6 +54,11 @@ export class AppendedInput {
   get lines(): { readonly appendedLines: number; readonly possibleLines: number } {
     const appendedLines = this.#acknowledgedLine;
     return { appendedLines, possibleLines: Math.max(appendedLines, this.#unknownLine) };
+  }
+
+  /** For programs: what was appended. */
+  get result(): object {
+    return { records: this.records, firstOffset: this.first?.offset ?? null, lastOffset: this.last?.offset ?? null };
   }
 
   /** Such as `appended 3 records, offsets 7 to 9`. */

@@ -1,9 +1,13 @@
-import type { Buffer } from 'node:buffer';
+import { Buffer } from 'node:buffer';
 import type { RecordOptions } from '@commitlog/client';
+import { keyIn } from './key-field.js';
 import { jsonLineBytesMax, recordBytesMax } from './limits.js';
 import { recordOfJson } from './record-json.js';
 import { type Piece, Splitter } from './splitter.js';
 import { utf8Of } from './utf16.js';
+
+const byteOrderMark = Buffer.from('\uFEFF');
+const whitespace = Buffer.from(' \t\r\n');
 
 export interface RecordFormat {
   /**
@@ -12,6 +16,8 @@ export interface RecordFormat {
    */
   readonly format: 'value' | 'ndjson';
   readonly delimiter: Buffer;
+  /** The values are JSON, and this field of each is its key. */
+  readonly keyField?: string;
 }
 
 export interface InputRecord {
@@ -30,16 +36,23 @@ export interface InputRecord {
  */
 export async function* recordsIn(
   chunks: AsyncIterable<Uint8Array>,
-  { format, delimiter }: RecordFormat,
+  { format, delimiter, keyField }: RecordFormat,
   isCut: () => boolean = () => false,
 ): AsyncGenerator<InputRecord> {
   const isJson = format === 'ndjson';
   const splitter = new Splitter({ delimiter, pieceBytesMax: isJson ? jsonLineBytesMax : recordBytesMax });
   const recordOf = ({ bytes, line }: Piece): InputRecord | undefined => {
-    const record = isJson ? recordOfJson(bytes, line) : { value: bytes, options: {} };
-    return record && { ...record, line };
+    if (!isJson && keyField === undefined) return { value: bytes, options: {}, line };
+    const record = isJson ? recordOfJson(bytes, line) : recordOfJsonValue(bytes);
+    if (record === undefined) return undefined;
+    const { value, options } = record;
+    return {
+      value,
+      line,
+      options: keyField === undefined ? options : { ...options, key: keyIn(value, keyField, line) },
+    };
   };
-  for await (const chunk of isJson ? utf8Of(chunks) : chunks) {
+  for await (const chunk of isJson || keyField !== undefined ? utf8Of(chunks) : chunks) {
     for (const piece of splitter.push(chunk)) {
       const record = recordOf(piece);
       if (record !== undefined) yield record;
@@ -50,4 +63,11 @@ export async function* recordsIn(
     const record = recordOf(piece);
     if (record !== undefined) yield record;
   }
+}
+
+/** A byte-order mark belongs to the file, not to the value. A blank line is no record. */
+function recordOfJsonValue(line: Buffer): Omit<InputRecord, 'line'> | undefined {
+  const hasMark = byteOrderMark.equals(line.subarray(0, byteOrderMark.length));
+  const value = hasMark ? line.subarray(byteOrderMark.length) : line;
+  return value.every((byte) => whitespace.includes(byte)) ? undefined : { value, options: {} };
 }

@@ -26,5 +26,8 @@ it.each<[string, Uint8Array[], boolean]>([
   ['another order', [second, first, third], false],
   ['an altered record', [first, spoilt, third], false],
 ])('verifies a log with %s', async (_, values, expected) => {
-  expect(await isAllThere(logOf(values), { payload, from: 0, records: 3 }, {}, () => {})).toBe(expected);
+  const ranges = [{ log: logOf(values), from: 'start', limit: values.length }] as const;
+  expect(await isAllThere(ranges, { payload, from: 0, records: 3 }, new AbortController().signal, () => {})).toBe(
+    expected,
+  );
 });

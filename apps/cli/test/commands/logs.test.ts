@@ -125,19 +125,6 @@ it('creates a partitioned log, whose number of partitions stays', async () => {
   expect(await create('3')).toMatchObject({ status: 4, err: expect.stringContaining('"sales" has 2 partitions') });
 });
 
-it('points to the partitions when a partitioned log is used as one log', async () => {
-  await run(['log', 'create', 'visits', '--replicas', '1', '--partitions', '2']);
-  for (const command of [
-    ['produce', '--log'],
-    ['consume', '--log'],
-    ['log', 'describe'],
-  ]) {
-    const { status, err } = await run([...command, 'visits'], input('tea\n'));
-    expect([status, err]).toEqual([4, expect.stringContaining('use one partition, such as "visits/0"')]);
-    expect(err).not.toContain('log create');
-  }
-});
-
 it('refuses settings that no log can have', async () => {
   expect(await run(['log', 'create', 'x', '--replicas', '2'])).toMatchObject({
     status: 2,

@@ -1,0 +1,83 @@
+import { partitionName } from '@commitlog/api';
+import type { LogDescription, LogDetails } from '@commitlog/client';
+import { visible } from '../records/record-line.js';
+import { facts } from './facts.js';
+import { age, count, moment, size, some } from './quantity.js';
+import { table } from './table.js';
+
+/** A log or a partitioned log, for programs. */
+export function shown({ createTimeMs, expireTimeMs, deleteTimeMs, ...log }: LogDescription): object {
+  const { name, id, state, replicas, retention, contentType, ttlMs, partitions, hash, partition } = log;
+  return {
+    ...{ name, id, state, replicas, retention, contentType, created: moment(createTimeMs) },
+    ...(partitions !== undefined && { partitions, hash }),
+    ...(partition !== undefined && { partition }),
+    ...(ttlMs !== undefined && { ttlMs }),
+    ...(expireTimeMs !== undefined && { expires: moment(expireTimeMs) }),
+    ...(deleteTimeMs !== undefined && { deleted: moment(deleteTimeMs) }),
+  };
+}
+
+export function described(log: LogDetails): string {
+  if (log.partitions !== undefined) return describedPartitioned(log, log.partitions);
+  const { name, id, state, replicas, servers, createTimeMs, contentType, ttlMs, expireTimeMs } = log;
+  return facts([
+    ['log', log.partition === undefined ? name : `${name}, a partition of ${log.partition.name}`],
+    ['state', state === 'created' ? 'created; nothing was appended yet' : state],
+    ['replicas', `${servers.join(', ') || 'none until the first append'}; ${replicas} wanted`],
+    ['records', kept(log)],
+    ['type', visible(Buffer.from(contentType))],
+    ['ttl', ttlMs === undefined ? 'none' : `${age(ttlMs)} without appends and HTTP reads`],
+    ...(expireTimeMs === undefined ? [] : [['expires', moment(expireTimeMs)] as const]),
+    ['created', moment(createTimeMs)],
+    ['id', id],
+  ]);
+}
+
+export function kept({ retention: { maxAgeMs, maxBytes } }: Pick<LogDescription, 'retention'>): string {
+  const limits = [
+    ...(maxAgeMs === undefined ? [] : [`for ${age(maxAgeMs)}`]),
+    ...(maxBytes === undefined ? [] : [`up to ${size(maxBytes)}`]),
+  ];
+  return limits.length === 0 ? 'all are kept' : `kept ${limits.join(', ')}`;
+}
+
+function describedPartitioned(log: LogDetails, partitions: number): string {
+  const { name, id, hash, replicas, contentType, createTimeMs, logs = [], missing = [] } = log;
+  const different = logs.filter((each) => each.replicas !== replicas || kept(each) !== kept(log));
+  return facts([
+    ['log', name],
+    ['partitions', `${count(partitions)}: ${partitionName(name, 0)} to ${partitionName(name, partitions - 1)}`],
+    ...missing.map((index) => ['missing', `${partitionName(name, index)}: undelete it, or create it again`] as const),
+    ['hash', `${hash}`],
+    ['replicas', `${replicas} of each partition`],
+    ['records', kept(log)],
+    ...different.map((each) => ['except', `${each.name}: ${some(each.replicas, 'replica')}, ${kept(each)}`] as const),
+    ['type', visible(Buffer.from(contentType))],
+    ['created', moment(createTimeMs)],
+    ['id', id],
+  ]);
+}
+
+/** The column of partitions appears only if a log has some. */
+export function logTable(logs: readonly LogDescription[], time: 'created' | 'deleted'): string {
+  if (logs.length === 0) return 'no logs\n';
+  const hasPartitions = logs.some(({ partitions }) => partitions !== undefined);
+  const rows = logs.map((log) => [
+    log.name,
+    log.state,
+    ...(hasPartitions ? [log.partitions === undefined ? '-' : count(log.partitions)] : []),
+    `${log.replicas}`,
+    kept(log),
+    moment(log.deleteTimeMs ?? log.createTimeMs),
+  ]);
+  const columns = [
+    { heading: 'log' },
+    { heading: 'state' },
+    ...(hasPartitions ? [{ heading: 'partitions', isNumber: true }] : []),
+    { heading: 'replicas', isNumber: true },
+    { heading: 'records' },
+    { heading: time },
+  ];
+  return table(columns, rows);
+}

@@ -1,0 +1,121 @@
+import { join } from 'node:path';
+import { partitionOf } from '@commitlog/api';
+import { expect, it } from 'vitest';
+import { scratch, typed } from '../command-line.js';
+import { oneNode } from '../one-node.js';
+import { startedAt, valuesOf } from '../restored-node.js';
+
+const node = oneNode({ 'http.addr': '127.0.0.1:0' });
+const run = (command: string, input = '') =>
+  typed(command.split(' '), {
+    environment: { ...node.environment, COMMITLOG_DEADLINE: '60s' },
+    input: [Buffer.from(input)],
+  });
+const outOf = async (command: string, input?: string): Promise<string> => {
+  const result = await run(command, input);
+  if (result.status !== 0) throw new Error(`${command}: ${result.err}`);
+  return result.out;
+};
+const jsonOf = async (command: string) => JSON.parse(await outOf(`${command} --json`));
+
+it('uses a partitioned log by its name, from creation to purge', async () => {
+  await outOf('log create orders --partitions 3 --hash murmur2 --content-type application/json');
+  const keys = [...'123456'];
+  await outOf('produce --log orders --key-field id', keys.map((key) => `{"id":${key}}\n`).join(''));
+  const { records } = await jsonOf('consume --log orders');
+  expect(records.map(({ key, log }: Record<string, string>) => [key, log]).sort()).toEqual(
+    keys.map((key) => [key, `orders/${partitionOf(key, { count: 3, hash: 'murmur2' })}`]),
+  );
+  expect((await jsonOf('consume --log orders --limit 4')).records).toHaveLength(4);
+  expect((await jsonOf('consume --log orders --group g --no-follow')).records).toHaveLength(6);
+  expect(await jsonOf('log info orders')).toMatchObject({ records: 6 });
+  expect((await outOf('log list')).match(/orders\S*/g)).toEqual(['orders']);
+  expect((await outOf('log list orders/')).match(/orders\S*/g)).toHaveLength(3);
+  expect(await run('produce --log orders', '{}')).toMatchObject({ status: 2, err: expect.stringContaining('--key') });
+  for (const command of [
+    'consume --log orders --from 1',
+    'log trim orders --before 1',
+    'log recover orders --dry-run',
+  ]) {
+    expect((await run(command)).err).toContain('"orders/0" to "orders/2"');
+  }
+  await outOf('log change orders --retention 7d');
+  await outOf('log delete orders --yes');
+  await outOf('log undelete orders');
+  expect(await outOf('log describe orders/2')).toContain('kept for 7 d');
+  await outOf('log delete orders/1 --yes');
+  expect(await outOf('log describe orders')).toMatch(/missing +orders\/1/);
+  expect(await run('consume --log orders')).toMatchObject({ status: 4, err: expect.stringContaining('orders/1') });
+  await outOf('log delete orders --yes');
+  await outOf('log purge --prefix orders --yes');
+  expect(await outOf('log list --deleted')).toBe('no logs\n');
+});
+
+it('adopts existing logs, and measures them', async () => {
+  for (const name of ['old/0', 'old/1']) await outOf(`log create ${name}`);
+  expect(await outOf('log create old --partitions 2')).toContain('commitlog log adopt old --partitions 2');
+  await outOf('log adopt old --partitions 2');
+  expect(await jsonOf('bench both --log old --records 5 --warm-up 1 --verify')).toMatchObject({
+    consume: { records: 5 },
+    verified: true,
+  });
+});
+
+it('routes a POST by its key, with a producer for each key', async () => {
+  await outOf('log create web --partitions 2 --content-type application/json');
+  const url = `${node.url()}/streams/web`;
+  const post = (headers: Record<string, string>, body = '0') =>
+    fetch(url, { method: 'POST', body, headers: { 'content-type': 'application/json', ...headers } });
+  const producer = { 'producer-id': 'p', 'producer-epoch': '0', 'producer-seq': '0' };
+  // At least two of the keys share a partition.
+  for (const key of ['Zoë', 'b', 'd']) {
+    const headers = { ...producer, 'record-key': encodeURIComponent(key) };
+    const log = `web/${partitionOf(key, { count: 2, hash: 'crc32' })}`;
+    const [first, repeated] = [await post(headers, '[1,2]'), await post(headers, '[1,2]')];
+    expect([first.status, repeated.status, first.headers.get('record-partition')]).toEqual([200, 204, log]);
+    expect((await jsonOf(`tail --log ${log} -n 2`)).records).toMatchObject([
+      { key, value: '1' },
+      { key, value: '2' },
+    ]);
+  }
+  for (const headers of [
+    {},
+    { 'record-key': 'Zoë' },
+    { 'record-key': '5%' },
+    { 'record-key': 'b', 'stream-closed': 'true' },
+  ]) {
+    expect((await post(headers)).status).toBe(400);
+  }
+  expect(await (await fetch(url)).text()).toContain('"web/0" to "web/1"');
+  expect(await jsonOf('log info web')).toMatchObject({ records: 6 });
+});
+
+it('keeps a partitioned log through backup and restore, and selects it by name', async () => {
+  const { dir } = await scratch();
+  const first = await startedAt(join(dir, 'data'), { bootstrap: true });
+  const settings = { hash: 'murmur2', contentType: 'text/plain', retention: { maxAgeMs: 86_400_000 } } as const;
+  await (await first.client.partitioned('orders', 3, settings)).append('tea', { key: 'a' });
+  await first.client.logs.change('orders/0', { retention: {} });
+  await first.client.logs.create('other');
+  const backUp = async (name: string, ...flags: string[]) =>
+    (await typed(['backup', join(dir, name), ...flags], { environment: first.environment })).status;
+  const only = ['--log', 'orders'];
+  expect([
+    await backUp('all'),
+    await backUp('all', ...only),
+    await backUp('one', ...only),
+    await backUp('one'),
+  ]).toEqual([0, 2, 0, 0]);
+  await first.stop();
+
+  for (const source of ['all', 'one', 'data']) {
+    const path = join(dir, `from-${source}`);
+    const restore = ['restore', join(dir, source), path, '--node-id', 'n1', ...(source === 'one' ? [] : only)];
+    expect(await typed(restore)).toMatchObject({ status: 0, err: '' });
+    const restored = await startedAt(path);
+    const { client } = restored;
+    expect(await client.logs.describe('orders')).toMatchObject({ ...settings, partitions: 3, missing: [] });
+    expect(await valuesOf(restored, (await client.partitioned('orders')).partitionOf('a').name)).toEqual(['tea']);
+    await expect(client.logs.describe('other')).rejects.toThrow('no log');
+  }
+});

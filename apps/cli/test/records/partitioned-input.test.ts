@@ -1,0 +1,14 @@
+import { expect, it } from 'vitest';
+import { PartitionedInput } from '../../src/records/partitioned-input.js';
+
+it('counts only the lines before the first gap as appended', () => {
+  const input = new PartitionedInput(Buffer.from('\n'));
+  const place = { offset: 0, term: 1, timeMs: 0 };
+  input.acknowledged(place, { record: 2, line: 3, log: 'a/1' });
+  expect(input.lines).toMatchObject({ appendedLines: 0, possibleLines: 3 });
+  input.acknowledged(place, { record: 1, line: 1, log: 'a/0' });
+  input.failed({ outcome: 'unknown' }, { record: 3, line: 4, log: 'a/0' });
+  input.acknowledged(place, { record: 4, line: 5, log: 'a/1' });
+  expect(input.lines).toMatchObject({ appendedLines: 3, possibleLines: 5 });
+  expect(input.report).toMatch(/lines 4 to 5.*a\/0 +1 +4\n *a\/1 +5 +5/s);
+});
