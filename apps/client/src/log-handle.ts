@@ -216,10 +216,10 @@ export class LogHandle<T> implements Commitlog<T> {
     const { hash, logs } = await (partitions === undefined
       ? client.open(name)
       : client.create(name, partitions, settings));
+    const directories = logs.map(({ log }) => this.#session.of(log).directory);
     return new Partitions(
-      name,
-      hash,
-      logs.map(({ log }) => this.log(log)),
+      { name, hash, ids: logs.map(({ id }) => id) },
+      { logs: logs.map(({ log }) => this.log(log)), directories },
     );
   }
 

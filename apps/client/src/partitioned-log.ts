@@ -1,5 +1,6 @@
 import { inspect } from 'node:util';
 import { type PartitionHash, type Partitioning, partitionOf } from '@commitlog/api/client';
+import type { Directory } from './cluster/directory.js';
 import type { Commitlog, KeyedAppendOptions, PartitionedLog } from './commitlog.js';
 import { CommitlogError } from './errors.js';
 import { rejected } from './failures.js';
@@ -10,18 +11,36 @@ import type { Appended } from './record.js';
 
 const requireReadOptions = optionsCheck<PartitionedReadOptions>('offsets');
 
+export interface PartitionsInit {
+  readonly name: string;
+  readonly hash: PartitionHash;
+  /** The ids of the partitions. */
+  readonly ids: readonly string[];
+}
+
+/** Each list has one entry for each partition. */
+export interface PartitionsComponents<T> {
+  readonly logs: readonly Commitlog<T>[];
+  readonly directories: readonly Pick<Directory, 'partitioning'>[];
+}
+
 /** Appends to the partition of a key, and reads all partitions. */
 export class Partitions<T> implements PartitionedLog<T> {
   readonly name: string;
   readonly hash: PartitionHash;
   readonly partitions: readonly Commitlog<T>[];
   readonly #partitioning: Partitioning;
+  readonly #ids: readonly string[];
+  readonly #directories: PartitionsComponents<T>['directories'];
 
-  constructor(name: string, hash: PartitionHash, partitions: readonly Commitlog<T>[]) {
+  constructor({ name, hash, ids }: PartitionsInit, { logs, directories }: PartitionsComponents<T>) {
     this.name = name;
     this.hash = hash;
-    this.partitions = partitions;
-    this.#partitioning = { count: partitions.length, hash };
+    this.partitions = logs;
+    this.#partitioning = { count: logs.length, hash };
+    this.#ids = ids;
+    this.#directories = directories;
+    for (const directory of directories) directory.partitioning = this.#partitioning;
   }
 
   partitionOf(key: Uint8Array | string): Commitlog<T> {
@@ -52,6 +71,7 @@ export class Partitions<T> implements PartitionedLog<T> {
       const offset = offsets?.[partition];
       return log.read({
         ...options,
+        logId: this.#ids[partition],
         ...(offset !== undefined && { from: { offset } }),
         // Node.js warns of a signal with many listeners.
         ...(signal instanceof AbortSignal && { signal: AbortSignal.any([signal]) }),
@@ -61,8 +81,15 @@ export class Partitions<T> implements PartitionedLog<T> {
   }
 
   #numberOf(key: Uint8Array | string): number {
-    if (typeof key === 'string' || key instanceof Uint8Array) return partitionOf(key, this.#partitioning);
-    throw invalid(`key: expected text or bytes, which select the partition, got ${String(key)}`);
+    if (typeof key !== 'string' && !(key instanceof Uint8Array)) {
+      throw invalid(`key: expected text or bytes, which select the partition, got ${String(key)}`);
+    }
+    const partition = partitionOf(key, this.#partitioning);
+    // The results of `partitioned` share their producers, which check only the latest one.
+    const { count, hash } = this.#directories[partition]!.partitioning!;
+    if (count === this.partitions.length && hash === this.hash) return partition;
+    const message = `"${this.name}" now has ${count} partitions by ${hash}: call \`partitioned\` again`;
+    throw new CommitlogError('LOG_NOT_FOUND', message, { outcome: 'not-applied' });
   }
 
   /** Refuses options that make sense for only one log. */

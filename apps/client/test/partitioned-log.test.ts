@@ -87,6 +87,20 @@ test('is adopted and managed by its name', async () => {
   expect(await logs.purge('chat')).toEqual([expect.any(String), id]);
 });
 
+test('refuses to use its old count after the log was created again', async () => {
+  const old = await client.partitioned('grown', 1);
+  await old.append('first', { key: 'tea' });
+  await client.logs.delete('grown');
+  await client.logs.create('grown', { partitions: 2 });
+  const refusal = { code: 'LOG_NOT_FOUND', outcome: 'not-applied' };
+  for (const key of keys) await expect(old.append('stale', { key })).rejects.toMatchObject(refusal);
+  await expect(all(old.read())).rejects.toMatchObject({ code: 'LOG_NOT_FOUND' });
+  const grown = await client.partitioned('grown');
+  await Promise.all(keys.map((key) => grown.append(key, { key })));
+  await expect(old.append('stale', { key: 'tea' })).rejects.toMatchObject(refusal);
+  expect(await valuesOf(grown.read())).toEqual(keys);
+});
+
 test('a group pauses, transforms and replays by names', async () => {
   await client.logs.create('bills', { partitions: 2, hash: 'murmur2' });
   const bills = await client.partitioned('bills');

@@ -5,7 +5,7 @@
  */
 
 export { Broker, type BrokerComponents } from './broker.js';
-export type { AppendCall, Appended, AppendOptions, ProducerRequest } from './calls/append-types.js';
+export type { AppendCall, Appended, AppendOptions, ProducerAnswer, ProducerRequest } from './calls/append-types.js';
 export type { Call, Caller } from './calls/call.js';
 export type { SessionOptions } from './calls/permissions.js';
 export type { LogBounds, LogInfo, LogLocation, ReadOptions, Slice } from './calls/read-types.js';

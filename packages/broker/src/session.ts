@@ -1,6 +1,6 @@
 import { type ApiError, defaultLog } from '@commitlog/api';
-import type { OpenedProducer, RequestResult } from '@commitlog/replicated-log';
-import type { AppendCall, Appended, AppendOptions, ProducerRequest } from './calls/append-types.js';
+import type { RequestResult } from '@commitlog/replicated-log';
+import type { AppendCall, Appended, AppendOptions, ProducerAnswer, ProducerRequest } from './calls/append-types.js';
 import type { Call, Caller } from './calls/call.js';
 import { type Action, Permissions, type SessionOptions } from './calls/permissions.js';
 import type { LogBounds, LogLocation, ReadOptions, Slice } from './calls/read-types.js';
@@ -71,7 +71,7 @@ export class Session {
   }
 
   /** Opens a producer, whose batches are appended once even if they are sent again. */
-  openProducer(call: AppendCall, request: ProducerRequest): Promise<OpenedProducer> {
+  openProducer(call: AppendCall, request: ProducerRequest): Promise<ProducerAnswer> {
     return this.#appends.openProducer(call, request);
   }
 

@@ -48,6 +48,8 @@ export async function answerOpenProducer(
       epoch: opened.producerEpoch,
       inFlightMax: producerBatchesMax,
       lastOffset: opened.lastOffset === undefined ? undefined : BigInt(opened.lastOffset),
+      partitions: opened.partitioning?.count,
+      hash: opened.partitioning?.hash,
     };
   } catch (error) {
     throw withAddress(error, addressOf);

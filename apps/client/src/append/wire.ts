@@ -1,4 +1,4 @@
-import { ApiError, fromStatus, type logV1 } from '@commitlog/api/client';
+import { ApiError, fromStatus, type logV1, type Partitioning } from '@commitlog/api/client';
 import { compressBatch } from '@commitlog/record';
 import type { Clock, Timer } from '@commitlog/runtime';
 import type { Directory } from '../cluster/directory.js';
@@ -114,7 +114,12 @@ export class ProducerWire implements Wire {
     const { client, directory } = this.#with;
     // A lazy client has asked no server about the cluster yet.
     const known = directory.term === 0 ? directory.refresh() : undefined;
-    Promise.all([client.openProducer(request, settings), known]).then(
+    const opened = client.openProducer(request, settings).then((response) => {
+      // A group checks the id of its output instead.
+      if (owner === undefined) requirePartitioning(log, directory.partitioning, response);
+      return response;
+    });
+    Promise.all([opened, known]).then(
       ([{ producerId, epoch, inFlightMax, lastOffset }]) => {
         if (!this.#over(attempt)) return;
         const last = lastOffset === undefined ? undefined : Number(lastOffset);
@@ -295,4 +300,16 @@ function positionOf({ baseOffset, term, appendTimeMs }: logV1.Appended): BatchPo
 /** The error for a response of an unknown kind, from a newer server. */
 function unsaid(): ApiError {
   return new ApiError('UNKNOWN', 'the server sent a response of an unknown kind');
+}
+
+/** A new log needs a new producer, so no record reaches a partition that was chosen wrongly. */
+function requirePartitioning(
+  log: string,
+  expected: Partitioning | undefined,
+  { partitions, hash }: logV1.OpenProducerResponse,
+): void {
+  if (expected === undefined || partitions === undefined) return;
+  if (partitions === expected.count && hash === expected.hash) return;
+  const message = `expected "${log}" to be one of ${expected.count} partitions by ${expected.hash}, but it is now one of ${partitions} by ${hash}: call \`partitioned\` again`;
+  throw new ApiError('LOG_NOT_FOUND', message);
 }

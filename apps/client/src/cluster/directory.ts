@@ -1,4 +1,4 @@
-import { ApiError, type logV1 } from '@commitlog/api/client';
+import { ApiError, type logV1, type Partitioning } from '@commitlog/api/client';
 import { batchBytesMaxDefault } from '@commitlog/record';
 import { isPassing } from '../failures.js';
 import { LeaderSearch } from './leader-search.js';
@@ -63,6 +63,8 @@ export interface DirectoryComponents {
  * term counts. A term has at most one leader, so a former leader cannot replace the current one.
  */
 export class Directory implements Cluster {
+  /** If the log was opened as a partition: how the client has last learned to divide records. */
+  partitioning: Partitioning | undefined;
   readonly #with: DirectoryComponents;
   readonly #seeds: readonly string[];
   readonly #search: LeaderSearch;

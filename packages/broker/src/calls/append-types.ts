@@ -1,3 +1,4 @@
+import type { OpenedProducer } from '@commitlog/replicated-log';
 import type { Call } from './call.js';
 
 /**
@@ -32,4 +33,9 @@ export interface ProducerRequest {
   readonly groupEpoch?: number | undefined;
   /** Orders the requests of one client, so that a delayed one cannot fence a later one. */
   readonly attempt?: { readonly clientId: bigint; readonly number: bigint } | undefined;
+}
+
+export interface ProducerAnswer extends OpenedProducer {
+  /** Only in a partition: how its partitioned log divides records. */
+  readonly partitioning?: { readonly count: number; readonly hash: string };
 }

@@ -1,8 +1,7 @@
 import { ApiError, defaultLog } from '@commitlog/api';
 import { subjectOf } from '@commitlog/auth/server';
 import { isCompressed } from '@commitlog/record';
-import type { OpenedProducer } from '@commitlog/replicated-log';
-import type { AppendCall, Appended, AppendOptions, ProducerRequest } from '../calls/append-types.js';
+import type { AppendCall, Appended, AppendOptions, ProducerAnswer, ProducerRequest } from '../calls/append-types.js';
 import type { Caller } from '../calls/call.js';
 import type { Permissions } from '../calls/permissions.js';
 import { ledBy, needsUpgrade } from '../routing/errors.js';
@@ -63,7 +62,7 @@ export class Appends {
     return await this.#passOn(log, appender, (peer) => peer.appendValue(log, value));
   }
 
-  async openProducer(call: AppendCall, request: ProducerRequest): Promise<OpenedProducer> {
+  async openProducer(call: AppendCall, request: ProducerRequest): Promise<ProducerAnswer> {
     const { router, attempts } = this.#with;
     const log = this.#admit(call, request.group);
     // The id of the producer is valid in one log only. It must not be a deleted log with this name.
@@ -73,7 +72,9 @@ export class Appends {
     }
     // Without an `await` in between, the log gets the attempts in the order of their admission.
     attempts.admit(subjectOf(this.#caller.principal), { ...request, log });
-    return await openOnReplica(appender.replica, request, this.#caller);
+    const opened = await openOnReplica(appender.replica, request, this.#caller);
+    const { partition } = appender.log;
+    return partition === undefined ? opened : { ...opened, partitioning: partition };
   }
 
   close(): void {

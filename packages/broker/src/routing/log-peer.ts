@@ -1,9 +1,9 @@
 import { adminV1, logV1, type ServiceClient } from '@commitlog/api';
 import { requestsV1 } from '@commitlog/api/peer';
 import type { ForwardedCall } from '@commitlog/cluster/internal';
-import type { OpenedProducer, ReadFrom } from '@commitlog/replicated-log';
+import type { ReadFrom } from '@commitlog/replicated-log';
 import { bufferOf } from '@commitlog/runtime';
-import type { ProducerRequest } from '../calls/append-types.js';
+import type { ProducerAnswer, ProducerRequest } from '../calls/append-types.js';
 import type { Call } from '../calls/call.js';
 import type { LogBounds, LogInfo, LogLocation, ReadOptions, Slices } from '../calls/read-types.js';
 
@@ -27,10 +27,20 @@ export class LogPeer {
     return Number((await this.#log.produce({ log, record }, this.#settings)).offset);
   }
 
-  async openProducer(log: string, { name, group, groupEpoch, attempt }: ProducerRequest): Promise<OpenedProducer> {
+  async openProducer(log: string, { name, group, groupEpoch, attempt }: ProducerRequest): Promise<ProducerAnswer> {
     const request = { log, name, group, attempt, groupEpoch: toBigInt(groupEpoch) };
-    const { producerId, epoch, lastOffset } = await this.#log.openProducer(request, this.#settings);
-    const opened = { producerId: Number(producerId), producerEpoch: epoch };
+    const {
+      producerId,
+      epoch,
+      lastOffset,
+      partitions,
+      hash = '',
+    } = await this.#log.openProducer(request, this.#settings);
+    const opened = {
+      producerId: Number(producerId),
+      producerEpoch: epoch,
+      ...(partitions !== undefined && { partitioning: { count: partitions, hash } }),
+    };
     return lastOffset === undefined ? opened : { ...opened, lastOffset: Number(lastOffset) };
   }
 

@@ -275,7 +275,15 @@ export interface OpenProducerResponse {
    * Offset of the last record that this producer has appended, in any epoch. Absent if it has
    * appended none, or not since all servers know this field.
    */
-  lastOffset?: bigint | undefined;
+  lastOffset?:
+    | bigint
+    | undefined;
+  /**
+   * Only for a partition: the number of partitions and the hash of its partitioned log. A client
+   * that has chosen this log by other values must not append.
+   */
+  partitions?: number | undefined;
+  hash?: string | undefined;
 }
 
 function createBaseRecord(): Record {
@@ -1721,7 +1729,7 @@ export const OpenAttempt: MessageFns<OpenAttempt> = {
 };
 
 function createBaseOpenProducerResponse(): OpenProducerResponse {
-  return { producerId: 0n, epoch: 0, inFlightMax: 0, lastOffset: undefined };
+  return { producerId: 0n, epoch: 0, inFlightMax: 0, lastOffset: undefined, partitions: undefined, hash: undefined };
 }
 
 export const OpenProducerResponse: MessageFns<OpenProducerResponse> = {
@@ -1743,6 +1751,12 @@ export const OpenProducerResponse: MessageFns<OpenProducerResponse> = {
         throw new globalThis.Error("value provided for field message.lastOffset of type uint64 too large");
       }
       writer.uint32(104).uint64(message.lastOffset);
+    }
+    if (message.partitions !== undefined) {
+      writer.uint32(112).uint32(message.partitions);
+    }
+    if (message.hash !== undefined) {
+      writer.uint32(122).string(message.hash);
     }
     return writer;
   },
@@ -1792,6 +1806,22 @@ export const OpenProducerResponse: MessageFns<OpenProducerResponse> = {
             message.lastOffset = reader.uint64() as bigint;
             continue;
           }
+          case 14: {
+            if (tag !== 112) {
+              break;
+            }
+
+            message.partitions = reader.uint32();
+            continue;
+          }
+          case 15: {
+            if (tag !== 122) {
+              break;
+            }
+
+            message.hash = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1817,6 +1847,8 @@ export const OpenProducerResponse: MessageFns<OpenProducerResponse> = {
     message.lastOffset = (object.lastOffset !== undefined && object.lastOffset !== null)
       ? BigInt(object.lastOffset)
       : undefined;
+    message.partitions = object.partitions ?? undefined;
+    message.hash = object.hash ?? undefined;
     return message;
   },
 };
