@@ -55,7 +55,7 @@ export class Comparison {
     const { cases, rounds, leadInMs } = this.#flags;
     for (const load of cases.filter((other) => !this.#alternating.includes(other))) {
       for (let round = 1; round <= rounds; round += 1) {
-        // The first appends to so many partitions take seconds.
+        // The first appends to a large log take seconds.
         if (!(await this.#measure(name, load, round, round === 1 ? 4 * leadInMs : leadInMs))) break;
       }
     }
