@@ -20,7 +20,7 @@ const jsonOf = async (command: string) => JSON.parse(await outOf(`${command} --j
 
 it('uses a partitioned log by its name, from creation to purge', async () => {
   await outOf('log create orders --partitions 3 --hash murmur2 --content-type application/json');
-  const keys = [...'123456'];
+  const keys = ['1', '2', '3', '4', '5', '6'];
   await outOf('produce --log orders --key-field id', keys.map((key) => `{"id":${key}}\n`).join(''));
   const { records } = await jsonOf('consume --log orders');
   expect(records.map(({ key, log }: Record<string, string>) => [key, log]).sort()).toEqual(
