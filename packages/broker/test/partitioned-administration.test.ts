@@ -56,3 +56,14 @@ test.each([
   await expect(system.result(session.logs.trim({ log }, 0))).rejects.toMatchObject(refusal);
   expect(await system.result(session.locate([log], { isForAppend: true }))).toMatchObject([refusal]);
 });
+
+test('creates no partition of a deleted log for a producer that still runs', async () => {
+  const { system, sessionFor } = await withOrders();
+  const session = sessionFor(/./);
+  await system.result(session.logs.partitioned.delete('orders'));
+  const log = 'orders/0';
+  const refusal = { code: 'LOG_NOT_FOUND', message: expect.stringContaining('`commitlog log undelete orders`') };
+  await expect(system.result(session.appendValue({ log }, Buffer.from('tea')))).rejects.toMatchObject(refusal);
+  expect(await system.result(session.locate([log], { isForAppend: true }))).toMatchObject([refusal]);
+  await system.result(session.logs.partitioned.undelete('orders'));
+});

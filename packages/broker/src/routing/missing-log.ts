@@ -78,10 +78,14 @@ export async function reservedName(
     });
   }
   const place = parsePartition(name);
-  const parent = place && (await catalog.partitioned.find(place.name));
+  const parent = place && (await catalog.partitioned.find(place.name, { hasDeleted: true }));
   if (place === undefined || parent === undefined) return undefined;
   let hint = partitionsText(parent);
-  if (place.index < parent.count) {
+  if (parent.deletedMs !== undefined) {
+    // Producers that still run would create some of the partitions again, as ordinary logs.
+    if (place.index >= parent.count) return undefined;
+    hint = undeletionText(parent.name);
+  } else if (place.index < parent.count) {
     hint = (await isDeletedPartition(name, catalog))
       ? undeletionText(name)
       : `this partition of "${parent.name}" is gone. Replace it with \`commitlog log create ${name}\``;

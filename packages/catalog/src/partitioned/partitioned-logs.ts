@@ -58,10 +58,16 @@ export class PartitionedLogs implements PartitionedCatalog {
 
   async find(
     name: string,
-    { isCurrent = false }: Parameters<PartitionedCatalog['find']>[1] = {},
+    { isCurrent = false, hasDeleted = false }: Parameters<PartitionedCatalog['find']>[1] = {},
   ): Promise<PartitionedLog | undefined> {
     const stored = await findPartitioned(this.#with.store, name, { isCurrent });
-    return stored && isUsable(stored) ? stored.log : undefined;
+    if (stored !== undefined && isUsable(stored)) return stored.log;
+    if (!hasDeleted) return undefined;
+    let last: PartitionedLog | undefined;
+    for await (const { log } of this.#indexed({ prefix: `${partitionedPrefixes.deleted}${name} `, ...ownCopy })) {
+      if ((log.deletedMs ?? 0) >= (last?.deletedMs ?? 0)) last = log;
+    }
+    return last;
   }
 
   /** Completes an open task first, so that the caller never sees half of a change. */

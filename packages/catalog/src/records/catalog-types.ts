@@ -231,8 +231,15 @@ export interface OpenedPartitions {
  * leader of the system group completes it. Methods without a comment are like those of `Catalog`.
  */
 export interface PartitionedCatalog {
-  /** Reads no partition, so it is cheap enough for each request. */
-  find(name: string, options?: Pick<FindOptions, 'isCurrent'>): Promise<PartitionedLog | undefined>;
+  /**
+   * Reads no partition, so it is cheap enough for each request.
+   *
+   * @param options with `hasDeleted`, a deleted log is found if no other has the name
+   */
+  find(
+    name: string,
+    options?: Pick<FindOptions, 'isCurrent'> & { readonly hasDeleted?: boolean },
+  ): Promise<PartitionedLog | undefined>;
   /** A log with its partitions, and with every change that was answered before the call. */
   resolve(name: string, options?: Cancellation): Promise<PartitionedEntry | undefined>;
   /** Ordered by name. Deleted logs may share a name: for them, `after` has a space and the id. */
