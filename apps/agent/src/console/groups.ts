@@ -1,6 +1,6 @@
 import { ApiError, type groupsV1, partitionsMax } from '@commitlog/api';
 import type { GroupAnswer, GroupsAnswer, ShownCursor, ShownGroup } from '@commitlog/console';
-import { partitionedNameOf } from './named-log.js';
+import { inTurns, partitionedNameOf } from './named-log.js';
 import type { ConsoleRequest } from './request.js';
 
 const pageGroups = 20;
@@ -42,7 +42,7 @@ export async function groupOf(request: ConsoleRequest): Promise<GroupAnswer> {
     throw new ApiError('PERMISSION_DENIED', `you may not use the consumer group "${name}"`);
   }
   const { logs, members, next } = await pageOf(name, after, request);
-  const wholes = await Promise.all(logs.map(({ log }) => partitionedOf(log, request)));
+  const wholes = await inTurns(logs, request, ({ log }) => partitionedOf(log, request));
   const hosts = new Map(members.map(({ memberId, host }) => [memberId, host]));
   const shown = logs.map(({ log, deadLetterLog, deadLetters: count = 0n, memberId, cursor, lag }, at): ShownCursor => {
     const partitionOf = wholes[at];

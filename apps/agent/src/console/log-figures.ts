@@ -2,7 +2,8 @@ import { anyAction } from '@commitlog/broker/internal';
 import type { CatalogEntry, CatalogLog, PartitionedLog } from '@commitlog/catalog';
 import type { LogAnswer, ShownLog } from '@commitlog/console';
 import type { GroupCursor } from '@commitlog/groups/internal';
-import { TaskLimit, untilAborted } from '@commitlog/runtime';
+import { untilAborted } from '@commitlog/runtime';
+import { inTurns } from './named-log.js';
 import type { ConsoleRequest } from './request.js';
 
 /** A row of the console: a log, or the partitions of a log that the visitor may use. */
@@ -19,21 +20,16 @@ interface Figures {
 
 type State = Pick<ShownLog, 'start' | 'end' | 'bytes' | 'lastAppendMs'>;
 
-/** Number of partitions of a log that are asked at the same time. */
-const concurrentMax = 64;
 const risksWorstFirst = ['stopped', 'fragile', 'under-replicated'] as const;
 
 /** The size, lag and dead letters of each row, with the groups that read it. */
 export async function figuresOf(rows: readonly LogRow[], request: ConsoleRequest): Promise<Figures[]> {
   const cursors = await cursorsOf(rows, request);
   const figures = rows.map(async ({ partitioned, logs }) => {
-    const limit = new TaskLimit(concurrentMax);
-    const parts = await Promise.all(
-      logs.map(async ({ name, entry }): Promise<Figures> => {
-        if (entry === undefined) return { shown: { name, isMissing: true }, groups: [] };
-        return await limit.run(() => ofLog(entry, cursors.get(entry.log.id)!, request));
-      }),
-    );
+    const parts = await inTurns(logs, request, async ({ name, entry }): Promise<Figures> => {
+      if (entry === undefined) return { shown: { name, isMissing: true }, groups: [] };
+      return await ofLog(entry, cursors.get(entry.log.id)!, request);
+    });
     return partitioned === undefined ? parts[0]! : summed(partitioned.name, parts);
   });
   return await Promise.all(figures);

@@ -12,7 +12,7 @@ export interface ScanOptions {
   readonly before: number | undefined;
 }
 
-/** One step blocks the node for a few milliseconds at most. */
+/** Limits how long one step blocks the node. A single batch may be larger. */
 const step = { recordsMax: 4096, bytesMax: 1024 * 1024 };
 
 /** Goes through one log in steps, forward or backward, and knows the range that it has covered. */
@@ -24,8 +24,8 @@ export class LogScan {
   #start: number;
   /** The border between the records that are covered and the others. */
   #at: number;
-  /** Number of records in the next step. */
-  #width = 256;
+  /** Number of records in the next step back. */
+  #width = step.recordsMax;
 
   private constructor(
     call: Call,
@@ -71,7 +71,9 @@ export class LogScan {
     const last = records.find((record) => !visit(record));
     if (last === undefined) this.#at = border;
     else this.#at = this.#isBackward ? last.offset : last.offset + 1;
-    if (bytes < step.bytesMax / 2) this.#width = Math.min(2 * this.#width, step.recordsMax);
+    // A read returns more bytes than the step needs, so only its records tell their size.
+    const valueBytes = records.reduce((sum, { value }) => sum + value.length, 0);
+    if (valueBytes < step.bytesMax / 4) this.#width = Math.min(2 * this.#width, step.recordsMax);
     return bytes;
   }
 

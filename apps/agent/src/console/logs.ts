@@ -5,7 +5,7 @@ import { contentTypeOf } from '@commitlog/catalog/internal';
 import type { LogAnswer, LogsAnswer, ShownSettings } from '@commitlog/console';
 import { byteUnits, defaultContentType, exactText, timeUnits, untilAborted } from '@commitlog/runtime';
 import { figuresOf, type LogRow } from './log-figures.js';
-import { findPartition, findPartitioned, namesIn, partitionedNameOf } from './named-log.js';
+import { findPartition, findPartitioned, inTurns, namesIn, partitionedNameOf } from './named-log.js';
 import type { ConsoleRequest } from './request.js';
 
 /** A page ends with the row that reaches one of these limits. */
@@ -73,8 +73,11 @@ async function standsWithSource(
 
 async function partitionsOf(partitioned: PartitionedLog, request: ConsoleRequest): Promise<LogRow> {
   const usable = namesIn(partitioned).filter((name) => request.context.mayUse(name, anyAction));
-  const logs = usable.map(async (name) => ({ name, entry: await findPartition(name, partitioned, request) }));
-  return { partitioned, logs: await Promise.all(logs) };
+  const logs = await inTurns(usable, request, async (name) => ({
+    name,
+    entry: await findPartition(name, partitioned, request),
+  }));
+  return { partitioned, logs };
 }
 
 /**

@@ -3,7 +3,7 @@ import type { Call } from '@commitlog/broker';
 import { anyAction, withCatalog } from '@commitlog/broker/internal';
 import type { CatalogEntry, CatalogLog, PartitionedLog } from '@commitlog/catalog';
 import type { StreamAction } from '@commitlog/http';
-import { TaskLimit } from '@commitlog/runtime';
+import { sleep, TaskLimit } from '@commitlog/runtime';
 import { type ConsoleRequest, requirePermission } from './request.js';
 
 /** The log that the parameters `log` and `log-id` name. */
@@ -13,7 +13,7 @@ export interface NamedLog {
 }
 
 /** Number of partitions that one request works on at the same time. */
-const concurrentMax = 16;
+const concurrentMax = 32;
 
 /** @throws ApiError `PERMISSION_DENIED`, which is audited; `LOG_NOT_FOUND` */
 export async function namedLog(request: ConsoleRequest, action: StreamAction): Promise<NamedLog> {
@@ -73,11 +73,24 @@ export async function eachPartition<Result>(
   work: (call: Call, index: number) => Promise<Result>,
 ): Promise<Result[]> {
   if (partitioned === undefined) return [await work({ log: name, logId: request.parameters['log-id'] }, 0)];
+  return await inTurns(namesIn(partitioned), request, async (log, index) => {
+    request.context.signal.throwIfAborted();
+    return await work(await partitionCall(log, partitioned, request), index);
+  });
+}
+
+/** Works on a few partitions at a time. */
+export async function inTurns<Partition, Result>(
+  partitions: readonly Partition[],
+  { clock }: ConsoleRequest,
+  work: (partition: Partition, index: number) => Promise<Result>,
+): Promise<Result[]> {
   const limit = new TaskLimit(concurrentMax);
-  const results = namesIn(partitioned).map((log, index) =>
+  const results = partitions.map((partition, index) =>
     limit.run(async () => {
-      request.context.signal.throwIfAborted();
-      return await work(await partitionCall(log, partitioned, request), index);
+      // Answers from memory never wait, and would hold up appends and heartbeats.
+      if (index >= concurrentMax) await sleep(0, clock);
+      return await work(partition, index);
     }),
   );
   return await Promise.all(results);

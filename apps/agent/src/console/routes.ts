@@ -39,6 +39,8 @@ const queries: Readonly<Record<string, Answer>> = {
 };
 
 const deadlineMs = 10_000;
+/** For actions and searches, which may work on 1,024 partitions. */
+const longDeadlineMs = 30_000;
 /** Without a leader, a query soon answers with what this node knows. */
 const leaderlessDeadlineMs = 2000;
 const bodyBytesMax = 1024 * 1024;
@@ -61,7 +63,6 @@ export function consoleRoutes({
       return reply.headers(headers).type('text/html; charset=utf-8').send(html);
     });
     const serve = (method: 'GET' | 'POST', what: string, answer: Answer): void => {
-      // A search has a budget of its own.
       const isQuick = what in queries && answer !== searchOf && answer !== downloadOf;
       server.route({
         method,
@@ -77,7 +78,8 @@ export function consoleRoutes({
           const ended = new AbortController();
           // The list of logs adds a listener for each log on its page.
           setMaxListeners(0, ended.signal);
-          const timeoutMs = isQuick && !hasLeader() ? leaderlessDeadlineMs : deadlineMs;
+          const quickMs = hasLeader() ? deadlineMs : leaderlessDeadlineMs;
+          const timeoutMs = isQuick ? quickMs : longDeadlineMs;
           const timer = clock.after(timeoutMs, () =>
             ended.abort(new ApiError('DEADLINE_EXCEEDED', 'no answer in time')),
           );

@@ -12,15 +12,24 @@ import type { ConsoleRequest } from './request.js';
 const budget = { ms: 2000, readBytes: 128 * 1024 * 1024, foundBytes: 4 * 1024 * 1024 };
 const textLengthMax = 1000;
 
+interface Purpose<Found> {
+  readonly recordsMax: number;
+  /** Whether each partition gets a share of `recordsMax`. That takes more reads. */
+  readonly isShared: boolean;
+  readonly formOf: (record: RecordView) => Found;
+}
+
 /** Finds records for the page. */
 export async function searchOf(request: ConsoleRequest): Promise<SearchAnswer> {
-  const answer = await request.searches.run(() => search(request, 100, shownRecord));
+  const answer = await request.searches.run(() =>
+    search(request, { recordsMax: 100, isShared: true, formOf: shownRecord }),
+  );
   return { ...answer, records: inTimeOrder(answer.records) };
 }
 
 /** Finds records for a file. */
 export function downloadOf(request: ConsoleRequest): Promise<SearchAnswer<object>> {
-  return request.searches.run(() => search(request, 10_000, wholeRecord));
+  return request.searches.run(() => search(request, { recordsMax: 10_000, isShared: false, formOf: wholeRecord }));
 }
 
 /**
@@ -31,8 +40,7 @@ export function downloadOf(request: ConsoleRequest): Promise<SearchAnswer<object
  */
 async function search<Found extends object>(
   request: ConsoleRequest,
-  recordsMax: number,
-  formOf: (record: RecordView) => Found,
+  { recordsMax, isShared, formOf }: Purpose<Found>,
 ): Promise<SearchAnswer<Found>> {
   const { parameters, context, broker, clock } = request;
   context.signal.throwIfAborted();
@@ -51,7 +59,7 @@ async function search<Found extends object>(
   const waiting = parts.filter(({ scan }) => scan.remaining > 0).sort((a, b) => b.scan.remaining - a.scan.remaining);
   for (let part = waiting.shift(); part !== undefined; part = waiting.shift()) {
     const { scan, partition, found } = part;
-    const shareEnd = spent.records + recordsMax / (waiting.length + 1);
+    const shareEnd = isShared ? spent.records + recordsMax / (waiting.length + 1) : recordsMax;
     spent.readBytes += await scan.step((record) => {
       if (!matches(record)) return true;
       const form = { ...(log.partitioned && { partition }), ...formOf(record) };

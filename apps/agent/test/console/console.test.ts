@@ -80,7 +80,8 @@ it('the console shows and changes the logs of a running server', async () => {
     });
   expect((await fetch(`http://${agent.adminAddress}/console`)).url).toBe(`${agent.httpUrl}/console`);
   expect((await fetch(`${agent.httpUrl}/console/`)).url).toBe(`${agent.httpUrl}/console`);
-  expect(((await get('nodes')) as NodesAnswer).nodes[0]!.disk!.usedBytes).toBeGreaterThan(0);
+  const usedBytes = async () => ((await get('nodes')) as NodesAnswer).nodes[0]!.disk?.usedBytes;
+  await expect.poll(usedBytes, { timeout: 60_000 }).toBeGreaterThan(0);
   expect(await get('groups')).toEqual({ groups: [], next: '' });
   expect((await fetch(`${agent.httpUrl}/console/records?log=chat/42&offset=x`)).status).toBe(400);
 

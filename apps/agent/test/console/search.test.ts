@@ -87,17 +87,17 @@ it.each(['backward', 'forward'])('a %s search finds exactly the matches in its r
 });
 
 it('a search without matches stops when its time is over', async () => {
-  const { ranges } = await searchOf(new Partitions(valuesOf(9000, 1)).request({ text: 'coffee' }));
-  expect(ranges).toEqual([{ start: 0, from: 5160, to: 9000, end: 9000 }]);
+  const { ranges } = await searchOf(new Partitions(valuesOf(20_000, 1)).request({ text: 'coffee' }));
+  expect(ranges).toEqual([{ start: 0, from: 20_000 - 4 * 4096, to: 20_000, end: 20_000 }]);
 });
 
 it('retention shortens a search, but fails a download that would have a gap', async () => {
   const log = new Partitions(valuesOf(9000, 1000));
   log.onStep = () => {
-    log.start = 8500;
+    log.start = 4500;
   };
   const { ranges } = await searchOf(log.request({ text: 'tea' }));
-  expect(ranges).toEqual([{ start: 8500, from: 8500, to: 9000, end: 9000 }]);
+  expect(ranges).toEqual([{ start: 4500, from: 4500, to: 9000, end: 9000 }]);
   log.start = 0;
   await expect(downloadOf(log.request({ offset: 'start' }))).rejects.toMatchObject({ code: 'OFFSET_OUT_OF_RANGE' });
 });

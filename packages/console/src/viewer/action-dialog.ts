@@ -56,6 +56,9 @@ class ActionDialog {
 
   #changed(): void {
     this.#isWarned = false;
+    for (const { controls, isHidden } of this.#action.fields ?? []) {
+      controls[0]!.closest('label')!.hidden = isHidden?.() ?? false;
+    }
     this.#command.replaceChildren(commandLine(commandOf(this.#action)));
     this.#say('');
   }

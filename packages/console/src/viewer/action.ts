@@ -39,7 +39,10 @@ export interface Action {
 /** The parameters of an action as it is filled in. */
 export function parametersOf({ name, subject, fields = [] }: Action): Parameters {
   const [, kind] = name.split('-') as [string, string];
-  const given = fields.map((field) => [field.option, field.value()] as const).filter(([, value]) => value !== '');
+  const given = fields
+    .filter((field) => !field.isHidden?.())
+    .map((field) => [field.option, field.value()] as const)
+    .filter(([, value]) => value !== '');
   return { [kind]: typeof subject === 'string' ? subject : subject.value(), ...Object.fromEntries(given) };
 }
 

@@ -10,6 +10,8 @@ export interface Field {
   readonly controls: readonly HTMLElement[];
   /** Empty: the option is left out. */
   readonly value: () => string;
+  /** Whether the values of other fields leave this one without a meaning. Default: false. */
+  readonly isHidden?: () => boolean;
 }
 
 type Attributes = Readonly<Record<string, string | boolean>>;

@@ -14,18 +14,22 @@ const types = ['application/json', 'text/plain', 'application/octet-stream'];
 export function createLog(prefix: string): Action {
   const type = element('input', { list: 'types', placeholder: 'application/octet-stream' });
   const list = element('datalist', { id: 'types' }, ...types.map((value) => element('option', { value })));
+  const count = textField('partitions', 'Partitions', { type: 'number', min: '1', max: '1024', placeholder: 'none' });
   return {
     name: 'create-log',
     title: 'New log',
     subject: requiredField('log', 'Name', { value: prefix }),
     fields: [
-      textField('partitions', 'Partitions', { type: 'number', min: '1', max: '1024', placeholder: 'none' }),
-      choiceField('hash', 'Hash that chooses a partition', { '': 'CRC-32', murmur2: 'murmur2, as in Kafka' }),
+      count,
+      {
+        ...choiceField('hash', 'Hash that chooses a partition', { '': 'CRC-32', murmur2: 'murmur2, as in Kafka' }),
+        isHidden: () => count.value() === '',
+      },
       { option: 'content-type', label: 'Type of the values', controls: [type, list], value: () => type.value.trim() },
       choiceField('replicas', 'Nodes that store it', { '': 'default', ...replicas }),
       limitField('retention', 'Keep records for'),
       limitField('max-bytes', 'Maximum size on a node'),
-      limitField('ttl', 'Delete it when unused for', { none: 'never' }),
+      { ...limitField('ttl', 'Delete it when unused for', { none: 'never' }), isHidden: () => count.value() !== '' },
     ],
     label: 'Create',
     run: async ({ parameters, server, signal }) => {

@@ -99,6 +99,8 @@ function show(): void {
   for (const link of document.querySelectorAll('nav a')) {
     link.setAttribute('aria-current', link.getAttribute('href') === `#/${part}` ? 'page' : 'false');
   }
+  // That page says the same.
+  cluster.root.hidden = what === 'nodes';
   notice.textContent = '';
   // The visitor may be allowed to see this view.
   access.hidden = true;

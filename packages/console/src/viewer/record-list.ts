@@ -147,8 +147,8 @@ export class RecordList {
       if (search.isBackward && this.#records.hasChildNodes()) this.#showOlder(found);
       else this.#show(found);
       this.#isComplete = true;
-      report();
     }
+    report();
     if (!search.isBackward && search.hasMore) return;
     while (this.#isLive.checked) {
       await pause(pauseMs(search.details.length), signal);
@@ -182,7 +182,9 @@ export class RecordList {
         : `; the log ends at ${countText(end)}`;
       fill(this.#status, `${recordsText(this.#records.childElementCount)}${extent}`);
       const isAtEnd = next >= end;
-      if (isLive && (isAtEnd || isBehind)) await pause(pauseMs(offsets?.length), signal);
+      // A busy log is never read to its very end.
+      const isNearEnd = isAtEnd || (isNewest && end - next < pageRecords);
+      if (isLive && (isNearEnd || isBehind)) await pause(pauseMs(offsets?.length), signal);
       signal.throwIfAborted();
       if (isLive || (!isAtEnd && shown < pageRecords)) continue;
       this.#more.hidden = isAtEnd;

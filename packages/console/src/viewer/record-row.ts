@@ -44,7 +44,7 @@ function contentOf({ offset, timeMs, key, value, headers, partition }: ShownReco
   ];
   return element(
     'div',
-    {},
+    { class: 'record' },
     element('dl', {}, ...fields.flatMap(([name, text]) => [element('dt', {}, name), element('dd', {}, text)])),
     element('pre', { tabindex: 0 }, foldedOut(value)),
     ...(value.isCut ? [element('p', {}, 'Only the beginning is shown.')] : []),

@@ -247,6 +247,10 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
     await page.keyboard.type('chat/');
     await page.getByRole('button', { name: 'New log' }).press('Enter');
     await page.getByLabel('Name', { exact: true }).fill('chat/44');
+    await page.getByLabel('Partitions').fill('8');
+    await page.getByLabel('Hash').selectOption('murmur2');
+    await page.getByText('commitlog log create chat/44 --partitions 8 --hash murmur2').waitFor();
+    await page.getByLabel('Partitions').fill('');
     await page.getByLabel('Keep records for').fill('30d');
     await page.getByText('commitlog log create chat/44 --retention 30d').waitFor();
     await picture(page, 'console-create');
