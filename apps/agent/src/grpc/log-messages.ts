@@ -50,6 +50,7 @@ export async function answerOpenProducer(
       lastOffset: opened.lastOffset === undefined ? undefined : BigInt(opened.lastOffset),
       partitions: opened.partitioning?.count,
       hash: opened.partitioning?.hash,
+      logId: opened.logId,
     };
   } catch (error) {
     throw withAddress(error, addressOf);

@@ -12,6 +12,8 @@ export interface ProducerIdentity {
   readonly inFlightMax: number;
   /** Offset of the last record that the producer has appended in any epoch, if the log knows it. */
   readonly lastOffset?: number | undefined;
+  /** The id of the log, if the server has named it. */
+  readonly logId?: string | undefined;
 }
 
 /** Position of a batch in the log. */

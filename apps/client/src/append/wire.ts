@@ -120,11 +120,11 @@ export class ProducerWire implements Wire {
       return response;
     });
     Promise.all([opened, known]).then(
-      ([{ producerId, epoch, inFlightMax, lastOffset }]) => {
+      ([{ producerId, epoch, inFlightMax, lastOffset, logId }]) => {
         if (!this.#over(attempt)) return;
         const last = lastOffset === undefined ? undefined : Number(lastOffset);
         this.#sender!.opened({
-          ...{ producerId: Number(producerId), producerEpoch: epoch, inFlightMax, lastOffset: last },
+          ...{ producerId: Number(producerId), producerEpoch: epoch, inFlightMax, lastOffset: last, logId },
         });
       },
       async (error: unknown) => {

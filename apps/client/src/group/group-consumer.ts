@@ -47,8 +47,8 @@ export interface GroupComponents {
 
 /** Number of answers without a matching log before the warning. The log may be on its way. */
 const unmatchedSyncsMax = 2;
-/** Number of calls that `transform` makes to its output at the same time. */
-const outputCallsMax = 512;
+/** Number of calls of `transform` at the same time. More would delay the renewal of the lease. */
+const outputCallsMax = { open: 32, append: 256 };
 
 /** A member of a group, and the work on its logs. */
 export class GroupConsumer<T> implements Consumer<T> {
@@ -125,7 +125,8 @@ export class GroupConsumer<T> implements Consumer<T> {
       requireHandler(handler);
     };
     const components = {
-      ...{ world, calls: new TaskLimit(outputCallsMax), findOutput: this.#outputFinder(target), fail: this.#fail },
+      ...{ world, findOutput: this.#outputFinder(target), fail: this.#fail },
+      calls: { open: new TaskLimit(outputCallsMax.open), append: new TaskLimit(outputCallsMax.append) },
       onError: (error: CommitlogError) => this.#tell('error', error),
       warn: (error: CommitlogError) => this.#warn(error),
     };

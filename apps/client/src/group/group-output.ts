@@ -10,7 +10,7 @@ import {
 } from '@commitlog/record';
 import { CommitlogError } from '../errors.js';
 import type { LogWorker } from './log-worker.js';
-import { callOutput, type OutputComponents } from './output-calls.js';
+import { callOutput, type OutputCall, type OutputComponents } from './output-calls.js';
 import type { GroupProducer } from './world.js';
 
 export interface GroupOutputInit {
@@ -61,7 +61,7 @@ export class GroupOutput {
    * @returns the header of the last result that counts; `undefined` if the log was lost
    */
   start(): Promise<{ readonly last?: ResultSource | undefined } | undefined> {
-    return this.#untilDone(async () => {
+    return this.#untilDone('open', async () => {
       const producer = await this.#open();
       if (producer?.lastOffset === undefined) return producer === undefined ? undefined : {};
       const last = await this.#recordAt(producer.lastOffset);
@@ -81,7 +81,7 @@ export class GroupOutput {
     const last = records.at(-1)!;
     const batch = [...records.slice(0, -1), { ...last, headers: [...(last.headers ?? []), source] }];
     let attempt: Attempt | undefined;
-    const isWritten = await this.#untilDone(async () => {
+    const isWritten = await this.#untilDone('append', async () => {
       if (this.#producer === undefined) {
         const producer = await this.#open();
         if (producer === undefined) return undefined;
@@ -136,8 +136,8 @@ export class GroupOutput {
   }
 
   /** A producer cannot be used after a failure, so the next attempt opens it again. */
-  #untilDone<R>(call: () => Promise<R | undefined>): Promise<R | undefined> {
-    return callOutput(this.#init.log, this.#worker, this.#with, () =>
+  #untilDone<R>(kind: OutputCall, call: () => Promise<R | undefined>): Promise<R | undefined> {
+    return callOutput({ log: this.#init.log, kind }, this.#worker, this.#with, () =>
       call().catch((error: unknown) => {
         this.close();
         throw error;

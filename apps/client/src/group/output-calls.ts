@@ -5,10 +5,13 @@ import { isFinal } from '../failures.js';
 import type { LogWorker } from './log-worker.js';
 import type { GroupWorld } from './world.js';
 
+/** Each kind has its own limit, so that results do not wait behind the openings of other logs. */
+export type OutputCall = 'open' | 'append';
+
 export interface OutputComponents {
   readonly world: Pick<GroupWorld, 'clock' | 'random' | 'openProducer' | 'get'>;
   /** Shared by all input logs of a consumer. While calls wait, results gather in larger batches. */
-  readonly calls: TaskLimit;
+  readonly calls: Readonly<Record<OutputCall, TaskLimit>>;
   readonly onError: (error: CommitlogError) => void;
   /** Stops the consumer. */
   readonly fail: (error: CommitlogError) => void;
@@ -17,11 +20,10 @@ export interface OutputComponents {
 /**
  * Repeats a call to the output of `transform` until it succeeds.
  *
- * @param log the name of the output, for messages
  * @returns `undefined` if the input log was lost or given up, or the consumer must stop
  */
 export async function callOutput<R>(
-  log: string,
+  { log, kind }: { readonly log: string; readonly kind: OutputCall },
   worker: LogWorker,
   { world, calls, onError, fail }: OutputComponents,
   call: () => Promise<R | undefined>,
@@ -29,7 +31,7 @@ export async function callOutput<R>(
   const backoff = new Backoff(world.random);
   for (;;) {
     try {
-      return await calls.run(async () => ((await worker.owned()) ? await call() : undefined));
+      return await calls[kind].run(async () => ((await worker.owned()) ? await call() : undefined));
     } catch (cause) {
       const error = cause as CommitlogError;
       if (isFinal(error)) {

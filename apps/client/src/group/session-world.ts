@@ -79,7 +79,7 @@ export class SessionWorld implements GroupWorld {
     try {
       await sender.open();
       // A log that gets the name after this check does not know the producer.
-      if (logId !== undefined && logId !== (await this.#idOf(log))) throw nameLost(logId);
+      if (logId !== undefined && logId !== (sender.identity?.logId ?? (await this.#idOf(log)))) throw nameLost(logId);
     } catch (error) {
       close();
       throw error;

@@ -66,7 +66,12 @@ export class StepWriter {
 
   /** @returns the first input offset that may lack results; `undefined` if the log was lost */
   async start(): Promise<number | undefined> {
-    const target = await callOutput(this.#init.to, this.#worker, this.#with, this.#with.findOutput);
+    const target = await callOutput(
+      { log: this.#init.to, kind: 'open' },
+      this.#worker,
+      this.#with,
+      this.#with.findOutput,
+    );
     if (target === undefined) return undefined;
     this.#target = target;
     const surveysFirst = target.logs.length === 1 || (this.#worker.assigned.losses ?? 0) > 0;

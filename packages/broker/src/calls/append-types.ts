@@ -38,4 +38,6 @@ export interface ProducerRequest {
 export interface ProducerAnswer extends OpenedProducer {
   /** Only in a partition: how its partitioned log divides records. */
   readonly partitioning?: { readonly count: number; readonly hash: string };
+  /** Only in a partition: its id. */
+  readonly logId?: string | undefined;
 }

@@ -74,7 +74,7 @@ export class Appends {
     attempts.admit(subjectOf(this.#caller.principal), { ...request, log });
     const opened = await openOnReplica(appender.replica, request, this.#caller);
     const { partition } = appender.log;
-    return partition === undefined ? opened : { ...opened, partitioning: partition };
+    return partition === undefined ? opened : { ...opened, partitioning: partition, logId: appender.log.id };
   }
 
   close(): void {

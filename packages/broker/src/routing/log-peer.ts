@@ -34,12 +34,13 @@ export class LogPeer {
       epoch,
       lastOffset,
       partitions,
+      logId,
       hash = '',
     } = await this.#log.openProducer(request, this.#settings);
     const opened = {
       producerId: Number(producerId),
       producerEpoch: epoch,
-      ...(partitions !== undefined && { partitioning: { count: partitions, hash } }),
+      ...(partitions !== undefined && { partitioning: { count: partitions, hash }, logId }),
     };
     return lastOffset === undefined ? opened : { ...opened, lastOffset: Number(lastOffset) };
   }

@@ -283,7 +283,11 @@ export interface OpenProducerResponse {
    * that has chosen this log by other values must not append.
    */
   partitions?: number | undefined;
-  hash?: string | undefined;
+  hash?:
+    | string
+    | undefined;
+  /** Only for a partition: its id. */
+  logId?: string | undefined;
 }
 
 function createBaseRecord(): Record {
@@ -1729,7 +1733,15 @@ export const OpenAttempt: MessageFns<OpenAttempt> = {
 };
 
 function createBaseOpenProducerResponse(): OpenProducerResponse {
-  return { producerId: 0n, epoch: 0, inFlightMax: 0, lastOffset: undefined, partitions: undefined, hash: undefined };
+  return {
+    producerId: 0n,
+    epoch: 0,
+    inFlightMax: 0,
+    lastOffset: undefined,
+    partitions: undefined,
+    hash: undefined,
+    logId: undefined,
+  };
 }
 
 export const OpenProducerResponse: MessageFns<OpenProducerResponse> = {
@@ -1757,6 +1769,9 @@ export const OpenProducerResponse: MessageFns<OpenProducerResponse> = {
     }
     if (message.hash !== undefined) {
       writer.uint32(122).string(message.hash);
+    }
+    if (message.logId !== undefined) {
+      writer.uint32(130).string(message.logId);
     }
     return writer;
   },
@@ -1822,6 +1837,14 @@ export const OpenProducerResponse: MessageFns<OpenProducerResponse> = {
             message.hash = reader.string();
             continue;
           }
+          case 16: {
+            if (tag !== 130) {
+              break;
+            }
+
+            message.logId = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1849,6 +1872,7 @@ export const OpenProducerResponse: MessageFns<OpenProducerResponse> = {
       : undefined;
     message.partitions = object.partitions ?? undefined;
     message.hash = object.hash ?? undefined;
+    message.logId = object.logId ?? undefined;
     return message;
   },
 };
