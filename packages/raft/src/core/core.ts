@@ -3,7 +3,7 @@ import { sendRead } from './appends.js';
 import type { PlacedConfiguration } from './configuration.js';
 import { persisted, storageFull, storageReady, writeFailed } from './durability.js';
 import type { Effect, Input, Role, StoredState } from './effect.js';
-import { campaign, campaignFirst, handlePeerLost, hurryElections } from './election.js';
+import { campaign, campaignFirst, handlePeerLost, hurryElections, isBackingOff } from './election.js';
 import type { Entry, Index, Term } from './entry.js';
 import { type EntryFormat, plainFormat } from './entry-format.js';
 import { checkFollowersRoom, maybeOffer } from './full-disk.js';
@@ -387,7 +387,7 @@ function apply(raft: Raft, input: Input): void {
 
 function tick(raft: Raft): void {
   if (raft.isLeader) tickLeader(raft);
-  else if (raft.nowMs >= campaignDueMs(raft)) campaign(raft, 'heard no leader');
+  else if (raft.nowMs >= campaignDueMs(raft) && !isBackingOff(raft)) campaign(raft, 'heard no leader');
   else if (raft.role === 'follower' && raft.isAloneFromStart && raft.isPromotable) campaign(raft, 'the only voter');
   maybeOffer(raft);
   maybeFetch(raft);

@@ -32,6 +32,21 @@ export function campaign(raft: Raft, cause: string): void {
   else campaignForVote(raft, cause, false);
 }
 
+/** How often the time for an election doubles. */
+const doublingsMax = 3;
+
+/**
+ * Whether the election of this term gets more time. The groups of a crowded node share a disk. If
+ * their votes take longer than the timeout, each new attempt adds writes that make the others fail,
+ * too. So the time doubles with each failed election.
+ */
+export function isBackingOff(raft: Raft): boolean {
+  const failures = raft.termsSinceCommit - 1;
+  // Without pre-vote, terms also pass while a member is cut off.
+  if (!raft.sleep.isCrowded || !raft.settings.isPreVoteOn || raft.leader !== null || failures < 1) return false;
+  return raft.nowMs - raft.termEnteredAtMs < raft.electionTimeoutMs * 2 ** Math.min(failures, doublingsMax);
+}
+
 /** The first member of a new group campaigns before any election timeout has passed. */
 export function campaignFirst(raft: Raft): void {
   const isNew = raft.term === raft.startTerm && raft.leader === null && raft.vote === null;

@@ -67,6 +67,9 @@ export class Raft {
    * its leader or has just started.
    */
   urgentUntilMs: number = Number.NEGATIVE_INFINITY;
+  /** Number of terms that have begun since the commit index last advanced. */
+  termsSinceCommit = 0;
+  termEnteredAtMs = 0;
   readonly votes: Map<MemberId, boolean> = new Map();
   /** When each member was first found to campaign together with this one, in this term. */
   readonly rivals: Map<MemberId, number> = new Map();
@@ -351,6 +354,7 @@ export class Raft {
     if (index <= this.commitIndex) return false;
     invariant(index <= this.lastIndex, () => `commit ${index} is past the log's end ${this.lastIndex}`);
     this.commitIndex = index;
+    this.termsSinceCommit = 0;
     this.outbox.add({ kind: 'commit', upTo: index });
     this.trace?.('commit', cause, { upTo: index });
     return true;

@@ -117,6 +117,8 @@ function enterTerm(raft: Raft, term: Term): void {
   raft.vote = null;
   raft.outbox.isHardStateDirty = true;
   raft.rivals.clear();
+  raft.termsSinceCommit += 1;
+  raft.termEnteredAtMs = raft.nowMs;
   raft.acknowledgedIndex = 0;
   // Requests to the leader of the old term, and its confirmations, must be repeated.
   raft.readAskedAtMs = Number.NEGATIVE_INFINITY;
