@@ -1,4 +1,5 @@
 import { ApiError, Bundler, bundledMax, type Outgoing } from '@commitlog/api';
+import type { Clock } from '@commitlog/runtime';
 
 interface Bundle<Message> {
   readonly number: bigint;
@@ -20,10 +21,10 @@ export class Answers<Response> {
   }
 
   /** From now on, the responses of one turn of the event loop are sent as one message. */
-  useBundles(): void {
+  useBundles(clock: Clock): void {
     this.#bundler ??= new Bundler({
       send: (messages) => this.#send({ number: 0n, result: { $case: 'bundle', value: { messages } } }),
-      defer: (work) => setImmediate(work),
+      defer: (work) => clock.after(0, work),
     });
   }
 

@@ -10,7 +10,7 @@ import {
   toStatus,
 } from '@commitlog/api';
 import type { Broker } from '@commitlog/broker';
-import { untilAborted } from '@commitlog/runtime';
+import { type Clock, untilAborted } from '@commitlog/runtime';
 import type { AppendObserver } from '../observability/request-metrics.js';
 import { Answers, handleBundle } from './bundles.js';
 import { concurrently } from './concurrently.js';
@@ -20,6 +20,7 @@ import { answerAppend, answerOpenProducer, readOptionsOf, readResponseOf } from 
 export interface ManyLogsServiceComponents extends Listener {
   readonly broker: Pick<Broker, 'session'>;
   readonly observeAppend: AppendObserver;
+  readonly clock: Clock;
 }
 
 /** Maximum number of logs that one call locates. */
@@ -123,7 +124,7 @@ export class ManyLogsService implements Handlers<typeof manyLogsV1.ManyLogsDefin
       await answers.write({ number, result });
     };
     const handle = async ({ number, action, acceptsBundles }: manyLogsV1.AppendManyRequest): Promise<void> => {
-      if (acceptsBundles) answers.useBundles();
+      if (acceptsBundles) answers.useBundles(this.#with.clock);
       switch (action?.$case) {
         case 'bundle':
           return await handleBundle(action.value, handle);
@@ -190,7 +191,7 @@ export class ManyLogsService implements Handlers<typeof manyLogsV1.ManyLogsDefin
       if (status !== undefined) await answers.write({ number, result: { $case: 'end', value: status } });
     };
     const handle = async ({ number, action, acceptsBundles }: manyLogsV1.ReadManyRequest): Promise<void> => {
-      if (acceptsBundles) answers.useBundles();
+      if (acceptsBundles) answers.useBundles(this.#with.clock);
       switch (action?.$case) {
         case 'bundle':
           return await handleBundle(action.value, handle);

@@ -1,6 +1,7 @@
 import { ApiError, anonymous, type CallContext, fromStatus, manyLogsV1 } from '@commitlog/api';
 import type { AppendOptions, Call, Caller, ReadOptions } from '@commitlog/broker';
 import { brokerWith } from '@commitlog/broker/test/test-broker.js';
+import { nodeClock } from '@commitlog/runtime/node';
 import { expect, it } from 'vitest';
 import { ManyLogsService } from '../../src/grpc/many-logs-service.js';
 
@@ -58,7 +59,7 @@ function serviceWith(fakes: Partial<Record<'append' | 'openProducer' | 'read', F
     return Object.assign(real, Object.fromEntries(checked));
   };
   const components = { broker: { session }, features: { has: () => true }, observeAppend: () => () => {} };
-  return new ManyLogsService(components as unknown as Components);
+  return new ManyLogsService({ ...components, clock: nodeClock } as unknown as Components);
 }
 
 const appendedAt = (baseOffset: number) => ({ baseOffset, term: 1, appendTime: 0, isDuplicate: false });
@@ -155,7 +156,8 @@ it('sends as many responses of a read as the client accepts, and ends a read alo
     async *read({ log }: Call, _: ReadOptions, { signal }: Caller) {
       try {
         if (log === 'missing') throw new ApiError('LOG_NOT_FOUND', 'there is no such log');
-        for (let nextOffset = 1; !signal.aborted; nextOffset += 1) yield { bytes: Buffer.alloc(0), nextOffset, endOffset: 9 };
+        for (let nextOffset = 1; !signal.aborted; nextOffset += 1)
+          yield { bytes: Buffer.alloc(0), nextOffset, endOffset: 9 };
       } finally {
         ended.push(log);
       }

@@ -44,7 +44,7 @@ export interface SharedCallsComponents {
   readonly clock: Clock;
   /** Runs a function after the current turn. */
   readonly defer: (work: () => void) => void;
-  /** Whether the client uses so many logs that their messages should travel together. */
+  /** Whether the client uses enough logs to gain from bundles. */
   readonly hasManyLogs: () => boolean;
 }
 

@@ -4,7 +4,7 @@ import { TestSystem } from './test-system.js';
 test('finds a log again without a read, until the catalog changes', async () => {
   const system = await TestSystem.open('cached', { unwatchedPrefixes: ['cursors/'] });
   const { store } = system;
-  const get = vi.fn(store.get);
+  const get = vi.fn<typeof store.get>(store.get);
   const catalog = system.catalogOn({ ...store, get });
   const find = () => system.result(catalog.find('orders'));
   const { id } = await system.result(system.catalog.create('orders', {}));
