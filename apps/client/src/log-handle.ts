@@ -216,6 +216,7 @@ export class LogHandle<T> implements Commitlog<T> {
     const { hash, logs } = await (partitions === undefined
       ? client.open(name)
       : client.create(name, partitions, settings));
+    for (const { log } of logs) this.#session.of(log).useAsPartition({ count: logs.length, hash });
     const directories = logs.map(({ log }) => this.#session.of(log).directory);
     return new Partitions(
       { name, hash, ids: logs.map(({ id }) => id) },

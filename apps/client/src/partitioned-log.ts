@@ -40,7 +40,6 @@ export class Partitions<T> implements PartitionedLog<T> {
     this.#partitioning = { count: logs.length, hash };
     this.#ids = ids;
     this.#directories = directories;
-    for (const directory of directories) directory.partitioning = this.#partitioning;
   }
 
   partitionOf(key: Uint8Array | string): Commitlog<T> {

@@ -1,4 +1,4 @@
-import type { groupsV1, logsV1, ServiceClient } from '@commitlog/api/client';
+import type { groupsV1, logsV1, Partitioning, ServiceClient } from '@commitlog/api/client';
 import type { Timer } from '@commitlog/runtime';
 import { Sender } from './append/sender.js';
 import type { SenderObserver, SenderSettings } from './append/sender-components.js';
@@ -131,6 +131,14 @@ export class Session {
    */
   connect(): Promise<void> {
     return this.connections.reach(this.init.log, this.directory);
+  }
+
+  /** Notes that the log is a partition. Records that were divided in another way are refused. */
+  useAsPartition(partitioning: Partitioning): void {
+    const { count, hash } = this.directory.partitioning ?? partitioning;
+    // Appends that still wait stay with the former sender.
+    if (count !== partitioning.count || hash !== partitioning.hash) this.#appends = undefined;
+    this.directory.partitioning = partitioning;
   }
 
   /** The sender for appends without a producer. */

@@ -90,6 +90,8 @@ test('is adopted and managed by its name', async () => {
 test('refuses to use its old count after the log was created again', async () => {
   const old = await client.partitioned('grown', 1);
   await old.append('first', { key: 'tea' });
+  const producer = old.partitionOf('tea').producer();
+  await producer.append('second', { key: 'tea' });
   await client.logs.delete('grown');
   await client.logs.create('grown', { partitions: 2 });
   const refusal = { code: 'LOG_NOT_FOUND', outcome: 'not-applied' };
@@ -98,6 +100,10 @@ test('refuses to use its old count after the log was created again', async () =>
   const grown = await client.partitioned('grown');
   await Promise.all(keys.map((key) => grown.append(key, { key })));
   await expect(old.append('stale', { key: 'tea' })).rejects.toMatchObject(refusal);
+  await expect(producer.append('stale', { key: 'tea' })).rejects.toMatchObject({
+    outcome: 'not-applied',
+    cause: { code: 'LOG_NOT_FOUND' },
+  });
   expect(await valuesOf(grown.read())).toEqual(keys);
 });
 

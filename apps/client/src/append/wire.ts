@@ -72,12 +72,15 @@ export class ProducerWire implements Wire {
   /** Whether a server has named a leader since the last acknowledged batch. */
   #isHinted = false;
   #askTimer: Timer | undefined;
+  /** How the records of this sender were divided. The directory may learn of another way later. */
+  #partitioning: Partitioning | undefined;
 
   constructor(init: ProducerWireInit, components: ProducerWireComponents) {
     this.#init = init;
     this.#with = components;
     const { directory } = components;
     this.#leader = directory.leader;
+    this.#partitioning = directory.partitioning;
     this.#unwatch = [
       directory.onChange(() => this.#directoryChanged()),
       directory.onLeaderReady(() => this.#sender?.leaderReady()),
@@ -115,8 +118,9 @@ export class ProducerWire implements Wire {
     // A lazy client has asked no server about the cluster yet.
     const known = directory.term === 0 ? directory.refresh() : undefined;
     const opened = client.openProducer(request, settings).then((response) => {
+      this.#partitioning ??= directory.partitioning;
       // A group checks the id of its output instead.
-      if (owner === undefined) requirePartitioning(log, directory.partitioning, response);
+      if (owner === undefined) requirePartitioning(log, this.#partitioning, response);
       return response;
     });
     Promise.all([opened, known]).then(
