@@ -183,6 +183,7 @@ export class CrashRecovery {
       const error = new Error(`the process ended or stopped responding ${deaths} times while it handled this record`);
       const failed = { log: worker.assigned.log, offset: view.offset, error, attempts: deaths };
       const isGivenUp = await attempts.giveUp(worker, view, failed);
+      if (isGivenUp) processor.gaveUp?.(view.offset);
       // A loop may not have acknowledged the records before it.
       if (isGivenUp && worker.cursor >= this.#givenOffset) worker.processed(part.nextOffset);
       return;

@@ -83,6 +83,10 @@ export class TransformProcessor<T, U> implements Processor {
     while (this.#isWriting) await this.#changes.next();
   }
 
+  gaveUp(offset: number): void {
+    this.#with.output.gaveUp(offset);
+  }
+
   async settled(): Promise<void> {
     await this.idle();
     this.#with.output.close();

@@ -11,6 +11,8 @@ export interface Processor {
   process(batch: StoredBatch): Promise<void>;
   /** Waits for work that continues after `process`. More batches may follow. Never rejects. */
   idle?(): Promise<void>;
+  /** A record has become a dead letter without being given to `process`. */
+  gaveUp?(offset: number): void;
   /** Resolves when no handler is running. Never rejects. */
   settled(): Promise<void>;
   /** A slow handler that holds up the log, although an earlier worker may have started it. */

@@ -86,6 +86,12 @@ describe.each([
   });
 });
 
+test('a record with some results is reported if crashes make it a dead letter', async () => {
+  const world = await interrupted();
+  const { errors } = await world.own({ cursor: 1n, losses: 9, deaths: { offset: 1n, count: 9 } });
+  expect(errors).toEqual([expect.stringContaining('offset 1 of in became a dead letter')]);
+});
+
 test('a dead letter before an interrupted step gets no results', async () => {
   const world = new World();
   world.put('in', 'a0', 'b1', 'c01');
