@@ -11,7 +11,6 @@ import {
   TlsHandshakeError,
 } from '@commitlog/api/client';
 import { type Clock, type Random, sleep, type Timer } from '@commitlog/runtime';
-import { Rounds } from './append/rounds.js';
 import { answerOf, type ClusterAnswer, Directory } from './cluster/directory.js';
 import { LogLocator, type Wanted } from './cluster/log-locator.js';
 import { type DirectoryTarget, serveDirectory } from './cluster/resolver.js';
@@ -63,7 +62,6 @@ export class Connections {
   /** All servers of the cluster. Its term and its leader are those of the log `default`. */
   readonly cluster: Directory;
   readonly calls: SharedCalls;
-  readonly rounds: Rounds;
   readonly #init: ConnectionsInit;
   readonly #with: ConnectionsComponents;
   readonly #target: DirectoryTarget;
@@ -96,7 +94,6 @@ export class Connections {
     const shared = { log: this.#log, manyLogs, cluster: this.cluster, clock: components.clock };
     const hasManyLogs = (): boolean => this.#hasManyLogs;
     this.calls = new SharedCalls({ ownCallsMax }, { ...shared, defer: components.defer, hasManyLogs });
-    this.rounds = new Rounds(components);
     this.#locator = new LogLocator(shared);
     this.cluster.onConnected((added) => {
       for (const directory of ledBy(added, [this.cluster, ...this.#directories])) directory.leaderConnected();

@@ -163,7 +163,7 @@ export class Session {
     const observer = senderObserver?.(log);
     const sender = new Sender(
       { deadlineMs, pendingBytesMax, ...how },
-      { wire, clock, random, defer, rounds: connections.rounds, ...(observer !== undefined && { observer }) },
+      { wire, clock, random, defer, ...(observer !== undefined && { observer }) },
     );
     wire.attach(sender);
     this.#senders.set(sender, wire);

@@ -55,12 +55,8 @@ export class InFlight {
   maySend(batch: PendingBatch, producer: ProducerIdentity, isUrgent: boolean): boolean {
     if (this.isEmpty) return true;
     if (batch.isConditional || this.#batches[0]!.isConditional) return false;
-    return (this.isFull(batch) || isUrgent) && this.#batches.length < Math.min(inFlightMax, producer.inFlightMax);
-  }
-
-  /** Whether the first unsent batch has no reason to wait for more records. */
-  isFull(batch: PendingBatch): boolean {
-    return batch.byteLength >= concurrentBytesMin || this.#unsent.batches.length > 1;
+    const isFull = batch.byteLength >= concurrentBytesMin || this.#unsent.batches.length > 1;
+    return (isFull || isUrgent) && this.#batches.length < Math.min(inFlightMax, producer.inFlightMax);
   }
 
   /** Gives a batch the next sequence, and sends it. */

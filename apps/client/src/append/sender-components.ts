@@ -3,7 +3,6 @@ import type { RecordInput } from '@commitlog/record';
 import type { Clock, Random } from '@commitlog/runtime';
 import type { CommitlogError } from '../errors.js';
 import type { PendingAppend, PendingBatch } from './pending.js';
-import type { Rounds } from './rounds.js';
 
 /** The identity of an open producer, and the number of batches that may be unanswered. */
 export interface ProducerIdentity {
@@ -79,8 +78,6 @@ export interface SenderComponents {
    * together.
    */
   readonly defer: (work: () => void) => void;
-  /** Shared by all senders of a client. Without it, a batch waits for no other sender. */
-  readonly rounds?: Rounds;
   readonly observer?: SenderObserver;
 }
 

@@ -231,7 +231,6 @@ export class Sender {
     const batch = this.#inFlight.answered();
     if (batch === undefined) return;
     this.#hasAnswered = true;
-    this.#with.rounds?.answered(this);
     if (answer instanceof ApiError) this.#refusedBy(answer, batch);
     else this.#applied(batch, answer);
     if (this.#phase === 'draining' && this.#inFlight.unanswered === 0) this.#drained();
@@ -287,15 +286,9 @@ export class Sender {
     if (wasRefused) this.#pump(true);
   }
 
-  /** The round for which a batch has waited begins. */
-  resume(): void {
-    this.#schedulePump();
-  }
-
   /** Discards the current stream. The next request opens a new one. */
   #reset(): void {
     this.#hasAnswered = false;
-    this.#with.rounds?.answered(this);
     this.#with.wire.reset();
   }
 
@@ -363,13 +356,9 @@ export class Sender {
       const batch = this.#unsent.batches[0];
       if (batch === undefined || !this.#inFlight.maySend(batch, this.#identity!, isUrgent)) return;
       if (this.#limitRefresh.delays(batch)) return;
-      const rounds = isUrgent || this.#inFlight.isFull(batch) ? undefined : this.#with.rounds;
-      if (rounds?.delays(this)) return;
       this.#unsent.shift();
-      if (batch.byteLength <= this.#with.wire.batchBytesMax) {
-        this.#inFlight.send(batch, this.#identity!);
-        rounds?.sent(this);
-      } else this.#refuseTooLarge(batch);
+      if (batch.byteLength <= this.#with.wire.batchBytesMax) this.#inFlight.send(batch, this.#identity!);
+      else this.#refuseTooLarge(batch);
     }
   }
 

@@ -1,5 +1,4 @@
 import { baseSequenceOf, countOf, records } from '@commitlog/record';
-import type { Rounds } from '../../src/append/rounds.js';
 import { Sender } from '../../src/append/sender.js';
 import type { SenderSettings, Wire } from '../../src/append/sender-components.js';
 import type { Appended } from '../../src/record.js';
@@ -41,7 +40,8 @@ export interface Outcome {
 }
 
 /** A sender on a wire that the test controls. */
-export function openSender(settings: Partial<SenderSettings> = {}, clock = new VirtualClock(), rounds?: Rounds) {
+export function openSender(settings: Partial<SenderSettings> = {}) {
+  const clock = new VirtualClock();
   const wire = new ScriptedWire();
   const sender = new Sender(
     {
@@ -52,7 +52,7 @@ export function openSender(settings: Partial<SenderSettings> = {}, clock = new V
       settleMs: 0,
       ...settings,
     },
-    { wire, clock, random: new SeededRandom(1), defer: (work) => clock.after(0, work), ...(rounds && { rounds }) },
+    { wire, clock, random: new SeededRandom(1), defer: (work) => clock.after(0, work) },
   );
   let epoch = -1;
   const opened = (): void => {
