@@ -1,5 +1,5 @@
 import type { Commitlog, Compression, ConnectSettings, PartitionedLog } from '@commitlog/client';
-import { untilAborted } from '@commitlog/runtime';
+import { hasErrorCode, untilAborted } from '@commitlog/runtime';
 import type { Command } from 'commander';
 import { type Connection, type ConnectionOptions, connectionOf, withConnection } from './connection.js';
 import { CommandError } from './errors.js';
@@ -62,8 +62,12 @@ export async function withTarget(
 
 /** @param refusal the error of a call for one log. It is thrown if the name is not partitioned */
 async function openPartitioned(client: Commitlog, name: string, refusal: unknown): Promise<PartitionedLog<Uint8Array>> {
-  if ((await findPartitioned(client.logs, name)) === undefined) throw refusal;
-  return await client.partitioned(name);
+  if ((await findPartitioned(client.logs, name)) !== undefined) return await client.partitioned(name);
+  if (!hasErrorCode(refusal, 'LOG_NOT_FOUND')) throw refusal;
+  // A rule may name the log instead of its partitions. Then the denial says what is missing.
+  return await client.partitioned(name).catch((error: unknown) => {
+    throw hasErrorCode(error, 'PERMISSION_DENIED') ? error : refusal;
+  });
 }
 
 /**

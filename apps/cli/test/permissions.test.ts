@@ -12,7 +12,7 @@ const forker = ['anonymous, *, admin', 'anonymous, *, consume', 'anonymous, a/se
 
 /** A node on which `root` may do everything, and `team` has these grants: `<name>, <action>`. */
 async function nodeWith(...grants: string[]) {
-  const { dir, run, start } = await secured('127.0.0.1');
+  const { dir, run, start, audited } = await secured('127.0.0.1');
   const rules = [...operator, ...forker, ...grants.map((grant) => `team, ${grant}`)];
   await writeFile(
     join(dir, 'policy.csv'),
@@ -47,6 +47,7 @@ async function nodeWith(...grants: string[]) {
   const flags = ['--servers', address, '--tls-ca', 'ca/ca.crt', '--tls-cert', 'team.crt', '--tls-key', 'team.key'];
   return {
     root,
+    audited,
     team: await clientOf('team'),
     create,
     fork,
@@ -186,4 +187,25 @@ it('names similar logs to a client that may only administer them', async () => {
     'did you mean "orders-eu" or "orders/0" or "orders/1"?',
   );
   expect((await runAsTeam('log', 'describe', 'orders')).out).toContain('orders/0 to orders/1');
+});
+
+it('a partitioned log needs only the permissions of its partitions', async () => {
+  const grants = ['orders/*, consume', 'billing, admin', 'visits, consume'];
+  const { root, audited, runAsTeam } = await nodeWith(...grants);
+  await root.partitioned('visits', 2);
+  await root.partitioned('secret', 2);
+  for (const partition of (await root.partitioned('orders', 2)).partitions) await partition.append('tea');
+  audited.length = 0;
+  expect(await runAsTeam('consume', '--log', 'orders')).toMatchObject({ status: 0, out: 'tea\ntea\n' });
+  expect(audited).toEqual([]);
+  expect((await runAsTeam('consume', '--log', 'visits')).err).toContain('a rule must name "visits/*"');
+  expect((await runAsTeam('consume', '--log', 'secret')).err).not.toContain('partition');
+  expect(audited).not.toEqual([]);
+
+  const failing = root.consumer({ group: 'billing', logs: ['orders'], maxAttempts: 1 });
+  void failing.run(() => Promise.reject(new Error('no money')));
+  await expect.poll(() => failing.logs.map(({ cursor }) => cursor), { timeout: 60_000 }).toEqual([1, 1]);
+  await failing.close();
+  expect((await runAsTeam('group', 'replay', 'billing', '--log', 'orders')).out).toContain('replayed 2 dead letters');
+  expect((await runAsTeam('group', 'reset', 'billing', '--log', 'orders', '--to', 'start')).out).toContain('in 2 logs');
 });

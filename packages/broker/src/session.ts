@@ -1,4 +1,4 @@
-import { type ApiError, defaultLog } from '@commitlog/api';
+import { type ApiError, defaultLog, requireLogName } from '@commitlog/api';
 import type { RequestResult } from '@commitlog/replicated-log';
 import type { AppendCall, Appended, AppendOptions, ProducerAnswer, ProducerRequest } from './calls/append-types.js';
 import type { Call, Caller } from './calls/call.js';
@@ -9,6 +9,7 @@ import { Appends, type AppendsComponents } from './requests/appends.js';
 import { Streams, type StreamsComponents } from './requests/streams.js';
 import type { LogLeaders } from './routing/log-leaders.js';
 import type { LogLocations } from './routing/log-locations.js';
+import { refusePartitioned } from './routing/missing-log.js';
 
 /** The parts of the broker, which all sessions share. */
 export type SessionComponents = AppendsComponents &
@@ -66,6 +67,9 @@ export class Session {
    * @param termMin waits for a leader of this term or a later one, for a second at most
    */
   async leaderOf(log?: string, termMin?: number): Promise<LogLocation> {
+    if (log !== undefined && !this.#caller.mayUse(requireLogName(log))) {
+      await refusePartitioned(log, this.#caller, this.#with.logs()?.catalog);
+    }
     const name = log === undefined ? defaultLog : this.#permissions.requireUser(log);
     return await this.#with.leaders.find(name, this.#caller, termMin);
   }

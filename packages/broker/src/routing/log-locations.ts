@@ -1,4 +1,4 @@
-import { ApiError } from '@commitlog/api';
+import { ApiError, requireLogName } from '@commitlog/api';
 import type { CatalogEntry } from '@commitlog/catalog';
 import { logsPerTurn, preferredLeader } from '@commitlog/catalog/internal';
 import { nodeOf } from '@commitlog/raft';
@@ -8,7 +8,7 @@ import { withCatalog } from '../calls/catalog-errors.js';
 import { Permissions } from '../calls/permissions.js';
 import type { LogLocation } from '../calls/read-types.js';
 import type { LogRouter } from './log-router.js';
-import { missingLog, reservedName } from './missing-log.js';
+import { missingLog, refusePartitioned, reservedName } from './missing-log.js';
 import type { Logs } from './routes.js';
 
 export interface LogLocationsComponents {
@@ -87,6 +87,7 @@ class Search {
   /** @throws ApiError if the caller cannot use the log; errors of the catalog */
   async locate(given: string, isForAppend: boolean): Promise<LogLocation> {
     const { mayUse } = this.#caller;
+    if (!mayUse(requireLogName(given))) await refusePartitioned(given, this.#caller, this.#logs.catalog);
     const name = new Permissions(this.#caller).requireUser(given, isForAppend ? 'produce' : 'consume');
     const entry = await this.#find(name);
     if (entry !== undefined && entry.log.state !== 'created') return this.#locationOf(entry);

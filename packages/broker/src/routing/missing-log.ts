@@ -1,5 +1,5 @@
 import { ApiError, defaultLog, partitionName } from '@commitlog/api';
-import type { Catalog } from '@commitlog/catalog';
+import type { Catalog, PartitionedLog } from '@commitlog/catalog';
 import { parsePartition, partitionsText } from '@commitlog/catalog/internal';
 import type { Caller } from '../calls/call.js';
 import { anyAction } from '../calls/permissions.js';
@@ -71,12 +71,7 @@ export async function reservedName(
   catalog: Pick<Catalog, 'list' | 'partitioned'>,
 ): Promise<ApiError | undefined> {
   const same = await catalog.partitioned.find(name);
-  if (same !== undefined) {
-    const message = `${partitionsText(same)}, and this call needs one log: name a partition. Records with a key belong to its partition, which client.partitioned('${name}') selects`;
-    return new ApiError('LOG_NOT_FOUND', message, {
-      metadata: { log: name, partitioned: name, partitions: same.count },
-    });
-  }
+  if (same !== undefined) return needsOneLog(same);
   const place = parsePartition(name);
   const parent = place && (await catalog.partitioned.find(place.name, { hasDeleted: true }));
   if (place === undefined || parent === undefined) return undefined;
@@ -93,6 +88,28 @@ export async function reservedName(
   return new ApiError('LOG_NOT_FOUND', `there is no log "${name}": ${hint}`, {
     metadata: { log: name, partitioned: parent.name },
   });
+}
+
+/**
+ * Precedes the denial of a name. Clients look up `orders` to learn what it is, and their permission
+ * is for `orders/*`. That is no case for the audit log.
+ *
+ * @throws ApiError `LOG_NOT_FOUND` for a partitioned log whose first partition the caller may use
+ */
+export async function refusePartitioned(
+  name: string,
+  { mayUse }: Pick<Caller, 'mayUse'>,
+  catalog: Pick<Catalog, 'partitioned'> | undefined,
+): Promise<void> {
+  if (!mayUse(partitionName(name, 0))) return;
+  const found = await catalog?.partitioned.find(name).catch(() => undefined);
+  if (found !== undefined) throw needsOneLog(found);
+}
+
+function needsOneLog(log: PartitionedLog): ApiError {
+  const { name, count } = log;
+  const message = `${partitionsText(log)}, and this call needs one log: name a partition. Records with a key belong to its partition, which client.partitioned('${name}') selects`;
+  return new ApiError('LOG_NOT_FOUND', message, { metadata: { log: name, partitioned: name, partitions: count } });
 }
 
 /** The error for a partitioned log that does not exist. */
