@@ -222,7 +222,8 @@ export class GroupCoordinator {
     if (heard instanceof ApiError) {
       return { error: toStatus(heard), logs: [], leaseMs: 0, syncEveryMs: until(dueMs) };
     }
-    const { group, replay, id, matchesNoLog } = heard;
+    const { group, replay, id, matchesNoLog, patterns } = heard;
+    const missingPartition = patterns.map((name) => this.#index.missingPartitionOf(name)).find(Boolean);
     const logs: groupsV1.AssignedLog[] = [];
     let isWaiting = group?.isWaiting(id, nowMs) === true || replay?.isWaiting(id, nowMs) === true;
     for (const [logId, stored] of group?.logsOf(id) ?? []) {
@@ -248,6 +249,7 @@ export class GroupCoordinator {
       syncEveryMs,
       ownsHeld: group?.ownsHeld(id) && replay?.ownsHeld(id) !== false,
       ...(matchesNoLog && { matchesNoLog }),
+      ...(missingPartition !== undefined && { missingPartition }),
     };
   }
 
@@ -290,6 +292,7 @@ interface Heard {
   readonly replay: Group | undefined;
   readonly id: string;
   readonly matchesNoLog: boolean;
+  readonly patterns: readonly string[];
 }
 
 function assignedOf(log: string, logId: string, stored: StoredCursor): groupsV1.AssignedLog {
@@ -315,7 +318,13 @@ function heardBy(
   const group = find(name);
   if (replays === undefined) group?.hear(report, nowMs);
   const replay = group && replays?.hear(group, report, find, nowMs);
-  return { group, replay, id: report.id, matchesNoLog: report.selection.logs.size === 0 };
+  return {
+    group,
+    replay,
+    id: report.id,
+    matchesNoLog: report.selection.logs.size === 0,
+    patterns: report.subscription?.patterns ?? [],
+  };
 }
 
 /** @returns the error, if it is one for the client */

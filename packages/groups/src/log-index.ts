@@ -1,5 +1,12 @@
 import { defaultLog } from '@commitlog/api';
-import { decodeLog, isForksOnly, ownCopy, partitionedNameOf, prefixes } from '@commitlog/catalog/internal';
+import {
+  decodeLog,
+  isForksOnly,
+  ownCopy,
+  partitionedNameOf,
+  partitionNames,
+  prefixes,
+} from '@commitlog/catalog/internal';
 import type { SystemStore } from '@commitlog/cluster';
 import { type KeyValue, KvError } from '@commitlog/kv';
 import { type Clock, type Logger, sleep, Wakeup } from '@commitlog/runtime';
@@ -65,6 +72,15 @@ export class LogIndex {
   /** The log with a name, or the partitions of the partitioned log with it. */
   named(name: string): readonly IndexedLog[] {
     return Array.from(this.#named.get(name) ?? [], (id) => this.#logs.get(id)!);
+  }
+
+  /** The first partition that a partitioned log lacks. Takes constant time if there is none. */
+  missingPartitionOf(name: string): string | undefined {
+    const ids = this.#named.get(name);
+    const [first = ''] = ids ?? [];
+    const { partitioned, partitions = 0 } = this.#logs.get(first) ?? {};
+    if (partitioned !== name || ids?.size === partitions) return undefined;
+    return partitionNames(name, partitions).find((each) => !this.#named.has(each));
   }
 
   /** The dead-letter logs of a log, ordered by id. Usually there is at most one. */

@@ -71,7 +71,7 @@ function invalid(field: string, message: string): ApiError {
 function isSame(state: groupsV1.MemberState, before: groupsV1.MemberState): boolean {
   if (state.error !== undefined || before.error !== undefined || state.logs.length !== before.logs.length) return false;
   if (state.ownsHeld !== before.ownsHeld) return false;
-  if (state.matchesNoLog !== before.matchesNoLog) return false;
+  if (state.matchesNoLog !== before.matchesNoLog || state.missingPartition !== before.missingPartition) return false;
   return state.logs.every(({ logId, epoch, log }, at) => {
     const other = before.logs[at]!;
     return logId === other.logId && epoch === other.epoch && log === other.log;

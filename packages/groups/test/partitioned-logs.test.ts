@@ -46,3 +46,12 @@ it('resets all partitions by the name, or none if one is missing', async () => {
   await groups.system.result(groups.system.catalog.delete('orders/1'));
   await expect(reset()).rejects.toThrow('there is no log "orders/1"');
 });
+
+it('tells a member of a missing partition, and lets it read the others', async () => {
+  const groups = await allowing(/^orders\//);
+  await createOrders(groups);
+  const member = groups.member({ logs: ['orders'] });
+  expect((await member.sync()).missingPartition).toBeUndefined();
+  await groups.system.result(groups.system.catalog.delete('orders/1'));
+  expect(await member.sync()).toMatchObject({ missingPartition: 'orders/1', logs: [{ log: 'orders/0' }] });
+});

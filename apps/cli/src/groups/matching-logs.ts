@@ -1,6 +1,6 @@
 import { defaultLog, partitionName } from '@commitlog/api';
 import type { Commitlog, CommitlogError } from '@commitlog/client';
-import { findPartitioned, partitionNames } from '../partitioned-logs.js';
+import { findPartitioned } from '../partitioned-logs.js';
 
 /** Number of logs whose permission is checked at the same time. */
 const checksMax = 64;
@@ -19,7 +19,8 @@ export async function matchingLogs(client: Commitlog, patterns: readonly string[
       if (!isPrefix) break;
     }
     const partitioned = isPrefix || found.has(pattern) ? undefined : await findPartitioned(client.logs, pattern);
-    for (const name of partitioned ? partitionNames(partitioned) : []) found.add(name);
+    // Fails if a partition is missing.
+    for (const { name } of partitioned ? (await client.partitioned(pattern)).partitions : []) found.add(name);
   }
   return [...found];
 }

@@ -63,6 +63,8 @@ export class GroupConsumer<T> implements Consumer<T> {
   readonly #observer: ConsumerObserver;
   readonly #pauses = new Pauses((log) => partitionedOf(log, this.#settings));
   readonly #changes = new Changes();
+  /** What the last answers have lacked, and their number. */
+  #absence: string | undefined;
   #unmatchedSyncs = 0;
   #member: Member | undefined;
   #iteration: RecordIteration<T> | undefined;
@@ -267,14 +269,14 @@ export class GroupConsumer<T> implements Consumer<T> {
     if (this.#failure !== undefined) throw this.#failure;
   }
 
-  #synced({ matchesNoLog }: groupsV1.MemberState): void {
+  #synced(state: groupsV1.MemberState): void {
     this.#observer.synced();
     this.#iteration?.touch();
     this.#tell('progress', this.logs);
-    this.#unmatchedSyncs = matchesNoLog === true ? this.#unmatchedSyncs + 1 : 0;
-    if (this.#unmatchedSyncs !== unmatchedSyncsMax || this.#closing !== undefined) return;
-    const patterns = this.#settings.logs.map((log) => `"${log}"`).join(', ');
-    const message = `no log that this client may consume matches ${patterns}, so the consumer waits for one: check the names and the permission "consume"`;
+    const message = absenceIn(state, this.#settings.logs);
+    this.#unmatchedSyncs = message === this.#absence ? this.#unmatchedSyncs + 1 : 1;
+    this.#absence = message;
+    if (message === undefined || this.#unmatchedSyncs !== unmatchedSyncsMax || this.#closing !== undefined) return;
     this.#warn(new CommitlogError('LOG_NOT_FOUND', message, { retryable: true }));
   }
 
@@ -376,6 +378,21 @@ export class GroupConsumer<T> implements Consumer<T> {
 }
 
 type ProcessorOf = (worker: LogWorker, attempts: Attempts) => Processor;
+
+/** The warning for logs that a member asks for, and that do not exist. */
+function absenceIn(
+  { matchesNoLog, missingPartition }: groupsV1.MemberState,
+  logs: readonly string[],
+): string | undefined {
+  if (missingPartition !== undefined) {
+    return `the partition "${missingPartition}" is missing, so the group reads only the others: undelete it, or create it again`;
+  }
+  if (matchesNoLog !== true) return undefined;
+  const patterns = logs.map((log) => `"${log}"`).join(', ');
+  const name = logs.find((log) => !log.endsWith('*'));
+  const hint = name === undefined ? '' : `. For ordinary logs such as "${name}/0", read "${name}/*", or use logs.adopt`;
+  return `no log that this client may consume matches ${patterns}, so the consumer waits for one: check the names and the permission "consume"${hint}`;
+}
 
 function seekDropped(log: string, offset: number): CommitlogError {
   const message = `the seek to offset ${offset} of "${log}" had no effect: the consumer gave up the log before it got there`;

@@ -53,13 +53,14 @@ test('an awaited run() only rejects, even if it fails at once', async () => {
 });
 
 test.each([
-  [true, [expect.stringContaining('matches "jobs/*"')]],
-  [false, []],
-])('a consumer without logs warns once, if none matches: %s', async (matchesNoLog, expected) => {
+  [{ missingPartition: 'jobs/1' }, [expect.stringContaining('"jobs/1" is missing')]],
+  [{ matchesNoLog: true }, [expect.stringContaining('matches "jobs/*"')]],
+  [{ matchesNoLog: false }, []],
+])('a consumer warns once of logs that do not exist: %j', async (absence, expected) => {
   const { world, consumer, warnings } = open();
   const sync = world.sync.bind(world);
   world.sync = async (request) => ({
-    members: (await sync(request)).members.map((state) => ({ ...state, matchesNoLog })),
+    members: (await sync(request)).members.map((state) => ({ ...state, ...absence })),
   });
   void consumer.run(() => {});
   await world.pass(10_000);

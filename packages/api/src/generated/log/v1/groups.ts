@@ -148,6 +148,10 @@ export interface MemberState {
   matchesNoLog?:
     | boolean
     | undefined;
+  /** The first partition that is missing in a partitioned log which the member names. */
+  missingPartition?:
+    | string
+    | undefined;
   /**
    * True if the member still owns each log in `held` that it has not released, in that epoch. So a
    * log that is missing in `logs` has had no other owner, even if the lease had ended.
@@ -1202,7 +1206,15 @@ export const SyncResponse: MessageFns<SyncResponse> = {
 };
 
 function createBaseMemberState(): MemberState {
-  return { error: undefined, logs: [], leaseMs: 0, syncEveryMs: 0, matchesNoLog: undefined, ownsHeld: undefined };
+  return {
+    error: undefined,
+    logs: [],
+    leaseMs: 0,
+    syncEveryMs: 0,
+    matchesNoLog: undefined,
+    missingPartition: undefined,
+    ownsHeld: undefined,
+  };
 }
 
 export const MemberState: MessageFns<MemberState> = {
@@ -1221,6 +1233,9 @@ export const MemberState: MessageFns<MemberState> = {
     }
     if (message.matchesNoLog !== undefined) {
       writer.uint32(400).bool(message.matchesNoLog);
+    }
+    if (message.missingPartition !== undefined) {
+      writer.uint32(410).string(message.missingPartition);
     }
     if (message.ownsHeld !== undefined) {
       writer.uint32(240).bool(message.ownsHeld);
@@ -1281,6 +1296,14 @@ export const MemberState: MessageFns<MemberState> = {
             message.matchesNoLog = reader.bool();
             continue;
           }
+          case 51: {
+            if (tag !== 410) {
+              break;
+            }
+
+            message.missingPartition = reader.string();
+            continue;
+          }
           case 30: {
             if (tag !== 240) {
               break;
@@ -1313,6 +1336,7 @@ export const MemberState: MessageFns<MemberState> = {
     message.leaseMs = object.leaseMs ?? 0;
     message.syncEveryMs = object.syncEveryMs ?? 0;
     message.matchesNoLog = object.matchesNoLog ?? undefined;
+    message.missingPartition = object.missingPartition ?? undefined;
     message.ownsHeld = object.ownsHeld ?? undefined;
     return message;
   },
