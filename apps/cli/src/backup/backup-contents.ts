@@ -71,7 +71,6 @@ interface StoredContents extends BackupContents {
 const fileName = 'BACKUP.json';
 /** Replaces a damaged list. It may be older, because earlier releases do not update it. */
 const copyName = `${fileName}.copy`;
-const version = 1;
 const fileBytesMax = 256 * 1024 * 1024;
 /** Maximum number of earlier lists in a backup. */
 const keptMax = 10;
@@ -131,7 +130,7 @@ async function readList(path: string, world: Pick<World, 'files'>): Promise<Back
       throw new SyntaxError('its checksum does not match (if you have edited the file, remove the field "checksum")');
     }
     const { version: found, clusterId, logs, deletedLogs = [], groups, partitioned, only } = stored;
-    if (found !== version) throw new TypeError(`expected version ${version}, found ${String(found)}`);
+    if (found !== 1 && found !== 2) throw new TypeError(`expected version 1 or 2, found ${String(found)}`);
     for (const [name, list] of Object.entries({ logs, deletedLogs, groups, partitioned: partitioned ?? [] })) {
       if (!Array.isArray(list)) throw new TypeError(`expected a list "${name}"`);
     }
@@ -203,7 +202,8 @@ async function writeList(
   { files }: Pick<World, 'files'>,
 ): Promise<void> {
   const stored: StoredContents = {
-    version,
+    // Earlier releases refuse version 2. They would drop the hash, which moves the keys.
+    version: logs.some(({ partition }) => partition !== undefined && partition.hash !== 'crc32') ? 2 : 1,
     clusterId,
     logs: logs.filter(({ deleteTimeMs }) => deleteTimeMs === undefined),
     deletedLogs: logs.filter(({ deleteTimeMs }) => deleteTimeMs !== undefined),

@@ -1,3 +1,4 @@
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { partitionOf } from '@commitlog/api';
 import { expect, it } from 'vitest';
@@ -45,7 +46,9 @@ it('uses a partitioned log by its name, from creation to purge', async () => {
   expect(await outOf('log describe orders/2')).toContain('kept for 7 d');
   await outOf('log delete orders/1 --yes');
   expect(await outOf('log describe orders')).toMatch(/missing +orders\/1/);
-  expect(await run('consume --log orders')).toMatchObject({ status: 4, err: expect.stringContaining('orders/1') });
+  for (const command of ['consume --log orders', 'consume --log orders --group g --no-follow']) {
+    expect(await run(command)).toMatchObject({ status: 4, err: expect.stringContaining('orders/1') });
+  }
   await outOf('log delete orders --yes');
   await outOf('log purge --prefix orders --yes');
   expect(await outOf('log list --deleted')).toBe('no logs\n');
@@ -107,6 +110,8 @@ it('keeps a partitioned log through backup and restore, and selects it by name',
     await backUp('one'),
   ]).toEqual([0, 2, 0, 0]);
   await first.stop();
+  // Earlier releases would drop the hash, and read only version 1.
+  expect(JSON.parse(await readFile(join(dir, 'all/BACKUP.json'), 'utf8'))).toMatchObject({ version: 2 });
 
   for (const source of ['all', 'one', 'data']) {
     const path = join(dir, `from-${source}`);
