@@ -321,6 +321,7 @@ export class Agent {
         const entry = await catalog.find(name);
         return entry && (await replicas.replicaOf(entry.log))?.member;
       },
+      findPartitioned: async (name) => await this.#node?.logs.catalog.partitioned.find(name),
       timelinePage: (address) => timelinePage({ address, origins }),
       timelineAccess: { isRemote, origins, host: at.host },
       gatewayUrl: () => this.httpUrl,

@@ -1,3 +1,5 @@
+import type { PartitionedLog } from '@commitlog/catalog';
+import { partitionsText } from '@commitlog/catalog/internal';
 import { isWildcard } from '@commitlog/cluster/internal';
 import { connectSources, type LivePageAddress } from '@commitlog/timeline';
 import { type Asked, type BrowserAccessSettings, browserAccess } from './browser-access.js';
@@ -34,6 +36,7 @@ export interface EndpointsComponents {
   readonly trace: Pick<TraceStreams, 'refusal' | 'open'>;
   /** Finds the member of a log on this node; `undefined` if it has none. */
   readonly memberOf: (log: string) => Promise<TracedMember | undefined>;
+  readonly findPartitioned: (log: string) => Promise<PartitionedLog | undefined>;
   /** Returns the HTML of the page that shows live traces, requested at this URL. */
   readonly timelinePage: (address: string) => string;
   /** Who may see traces and their page. */
@@ -102,10 +105,17 @@ export class Endpoints {
   }
 
   async #timeline(path: '/timeline' | '/trace', asked: Asked): Promise<EndpointAnswer> {
-    const { trace, memberOf, timelinePage, timelineAccess } = this.#with;
+    const { trace, memberOf, findPartitioned, timelinePage, timelineAccess } = this.#with;
     const access = browserAccess(asked, timelineAccess);
     if (!access.isGranted) return { status: 403, type: text, body: `${access.reason}\n` };
     const headers = { 'cache-control': 'no-store', ...access.headers };
+    const log = new URLSearchParams(asked.query).get('log');
+    // Also for the page, which cannot show why a trace is refused.
+    const partitioned = log === null ? undefined : await findPartitioned(log).catch(() => undefined);
+    if (partitioned !== undefined) {
+      const body = `${partitionsText(partitioned)}: name one of them, as in ${path}?log=${log}/0\n`;
+      return { status: 404, type: text, headers, body };
+    }
     if (path === '/timeline') {
       const address = `http://${asked.headers.host}${path}${asked.query ?? ''}`;
       const policy = pageHeaders({ address, origins: timelineAccess.origins });
@@ -113,15 +123,9 @@ export class Endpoints {
     }
     const { refusal } = trace;
     if (refusal !== undefined) return { status: 503, type: text, headers, body: `${refusal}\n` };
-    const log = new URLSearchParams(asked.query).get('log');
     const member = log === null ? undefined : await memberOf(log);
     if (log !== null && member === undefined) {
-      return {
-        status: 404,
-        type: text,
-        headers,
-        body: `this node does not store the log "${log}"\nFor a partitioned log, name a partition, such as "${log}/0"\n`,
-      };
+      return { status: 404, type: text, headers, body: `this node does not store the log "${log}"\n` };
     }
     return { status: 200, type: 'text/event-stream', headers, body: (reader) => trace.open(reader, member) };
   }

@@ -79,7 +79,16 @@ it('shows the events of the log that is asked for', async () => {
   expect(node).toBe(member.self);
   expect(await ask(leader.adminAddress, '/trace?log=nope')).toMatchObject({
     status: 404,
-    body: 'this node does not store the log "nope"\nFor a partitioned log, name a partition, such as "nope/0"\n',
+    body: 'this node does not store the log "nope"\n',
+  });
+});
+
+it('names the partitions of a partitioned log instead of an empty page', async () => {
+  const { node, adminAddress } = await cluster.leader();
+  await node.logs.catalog.partitioned.open('visits', { count: 2 });
+  expect(await ask(adminAddress, '/timeline?log=visits')).toMatchObject({
+    status: 404,
+    body: expect.stringContaining('"visits/0" to "visits/1"'),
   });
 });
 

@@ -1,7 +1,9 @@
+import { partitionName, partitionsMax } from '@commitlog/api';
 import type { Decision } from '@commitlog/auth';
 import type { Command } from 'commander';
 import { CommandError, exitStatus } from '../errors.js';
 import type { Invocation } from '../invocation.js';
+import { integer } from '../kinds.js';
 import { readText, writeNew } from '../small-file.js';
 
 /** Loaded on demand: it takes longer to load than the rest of the program. */
@@ -13,6 +15,7 @@ const policyBytesMax = 1024 * 1024;
 interface AclOptions {
   readonly aclPolicy?: string;
   readonly aclModel?: string;
+  readonly partitions?: number;
 }
 
 const examples = `
@@ -66,6 +69,7 @@ function asking(command: Command): Command {
       '[log]',
       'name of a log, or for join, of a consumer group; * means all (default: * for join and admin, otherwise the log "default")',
     )
+    .option('--partitions <number>', 'the log is partitioned: check all its partitions', integer(1))
     .option('--acl-policy <file>', 'access-control policy (or COMMITLOG_ACL_POLICY)')
     .option('--acl-model <file>', 'Casbin model, if not the built-in one (or COMMITLOG_ACL_MODEL)')
     .addHelpText('after', examples);
@@ -86,6 +90,11 @@ async function ask(
   if (!actions.includes(action)) {
     throw new CommandError('usage', `unknown action "${action}": expected one of ${actions.join(', ')}`);
   }
+  const { partitions } = options;
+  const isForLog = log !== undefined && !log.endsWith('*') && action !== 'join';
+  if (partitions !== undefined && (!isForLog || partitions > partitionsMax)) {
+    throw new CommandError('usage', `--partitions needs the name of a log, and a number up to ${partitionsMax}`);
+  }
   const policy = options.aclPolicy ?? world.environment.COMMITLOG_ACL_POLICY;
   if (!policy) throw new CommandError('usage', '--acl-policy is missing: name the policy file');
   const model = options.aclModel ?? (world.environment.COMMITLOG_ACL_MODEL || undefined);
@@ -93,7 +102,15 @@ async function ask(
   const audit = new AuditTrail({}, { clock: world.clock, write: () => {} });
   const settings = { policy: pathOf(policy), model: model === undefined ? defaultModelPath : pathOf(model) };
   const access = await openAccessControl(settings, { ...world, audit });
-  const about = log ?? (action === 'admin' || action === 'join' ? '*' : 'default');
+  const isDenied = (name: string): boolean => !access.explain(subject, action, name).isAllowed;
+  let about = log ?? (action === 'admin' || action === 'join' ? '*' : 'default');
+  if (partitions !== undefined) {
+    const names = Array.from({ length: partitions }, (_, index) => partitionName(about, index));
+    about = names.find(isDenied) ?? names[0]!;
+  } else if (isForLog && isDenied(about) && !isDenied(partitionName(about, 0))) {
+    // The policy does not tell which logs are partitioned.
+    world.err.write(`commitlog: "${about}/0" is allowed. If "${about}" is a partitioned log, add --partitions\n`);
+  }
   const decision = access.explain(subject, action, about);
   if (!decision.isAllowed) invocation.status = exitStatus.negative;
   return { subject, action, log: about, ...decision };

@@ -77,3 +77,12 @@ it('says where to move a rule that was appended to the example policy', async ()
   expect(status).toBe(2);
   expect(err).toMatch(/continues after "# end" in line \d+: move that line to the end of the file/);
 });
+
+it('checks all partitions of a partitioned log', async () => {
+  const { dir, run } = await policy();
+  await writeFile(join(dir, 'policy.csv'), 'p, shop, orders/*, produce, allow\np, shop, orders/2, *, deny\n# end\n');
+  const explain = (...flags: string[]) => run('acl', 'explain', 'shop', 'produce', 'orders', ...flags);
+  expect(await explain()).toMatchObject({ status: 1, err: expect.stringContaining('add --partitions') });
+  expect(await explain('--partitions', '2')).toMatchObject({ status: 0 });
+  expect(await explain('--partitions', '3')).toMatchObject({ status: 1, out: expect.stringContaining('orders/2:') });
+});

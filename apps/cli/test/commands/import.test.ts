@@ -151,3 +151,10 @@ it("explains a directory that is not the older service's", async () => {
   const raft = await typed(['import', join(dir, 'raft/log')], { environment });
   expect(raft.err).toContain(`this is the log of Raft, whose entries are not the service's records: import ${dir}`);
 });
+
+it('needs one partition of a partitioned log, because the records have no keys', async () => {
+  const dir = await olderDirectory();
+  await typed(['log', 'create', 'visits', '--partitions', '2'], { environment });
+  expect((await typed(['import', dir, '--log', 'visits'], { environment })).err).toContain('"visits/0" to "visits/1"');
+  expect(await typed(['import', dir, '--log', 'visits/1'], { environment })).toMatchObject({ status: 0 });
+});
