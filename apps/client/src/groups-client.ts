@@ -211,6 +211,7 @@ function logOf({
   deadLetterLog,
   deadLetters,
   takesReplays,
+  restoredResults,
 }: groupsV1.GroupLog): GroupLogDescription {
   return {
     ...{ log, logId, ...(memberId !== '' && { memberId }), cursor: Number(cursor) },
@@ -225,5 +226,6 @@ function logOf({
     ...(deadLetterLog !== undefined && { deadLetterLog }),
     ...(deadLetters !== undefined && { deadLetters: Number(deadLetters) }),
     ...(takesReplays !== undefined && { takesReplays }),
+    ...(restoredResults !== undefined && { restoredResults: restoredResults.nextOffsets.map(Number) }),
   };
 }

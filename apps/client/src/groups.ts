@@ -51,6 +51,11 @@ export interface GroupLogDescription {
   readonly resetEpoch?: number;
   /** The log with the results, if the last member that got this log runs `transform`. */
   readonly outputLog?: string;
+  /**
+   * After a restore, for each partition of the output: the offset up to which it has its results.
+   * Absent once the cursor has passed them all.
+   */
+  readonly restoredResults?: readonly number[];
   /** The oldest running handler, if it has run for longer than its consumer's `slowHandlerMs`. */
   readonly slowHandler?: { readonly offset: number; readonly runningMs: number };
   /** A record that is still to be processed, and how many processes died while it ran alone. */

@@ -14,6 +14,7 @@ import { leaseMs } from './lease.js';
 import type { IndexedLog, LogIndex } from './log-index.js';
 import type { LogPositions } from './log-positions.js';
 import { requireFrom, requireGroupName, requireWish } from './requests.js';
+import { reportedResults } from './restored-cursors.js';
 import type { FindGroup, Rounds } from './rounds.js';
 import { isPrefix, matcherOf } from './selections.js';
 import { isBacklog, subscribersOf } from './subscriptions.js';
@@ -118,6 +119,7 @@ export class GroupAdministration {
         skipped: BigInt(stored!.skipped + stored!.skippedBefore),
         resetEpoch: stored!.resetEpoch,
         outputLog: stored!.outputLog,
+        ...reportedResults(stored!),
         takesReplays: stored!.takesReplays === true,
         slowHandler: slowHandlers.get(log.id),
         deaths: stored && reportedDeaths(stored),

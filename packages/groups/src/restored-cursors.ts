@@ -21,6 +21,11 @@ export interface GroupToRestore {
   readonly outputs?: ReadonlyMap<string, string>;
   /** Whether the last owner of each log could take a replay for this group alone. */
   readonly takesReplays?: ReadonlyMap<string, boolean>;
+  /**
+   * For each input, the offsets that an earlier restore has found, by partition. Their results name
+   * an id that the input no longer has.
+   */
+  readonly restoredResults?: ReadonlyMap<string, Readonly<Record<number, number>>>;
 }
 
 /** A log that may have results of `transform`. */
@@ -66,12 +71,19 @@ export class RestoredCursors {
   readonly #lowest: Map<string, number> = new Map();
   /** The names of logs with results that no cursor can move to. */
   readonly #repeated: Set<string> = new Set();
+  /** The results that an earlier restore has found, until they are found again. */
+  readonly #unseen: Set<string> = new Set();
 
   constructor(groups: readonly GroupToRestore[]) {
     this.#groups = new Map(groups.map((group) => [group.name, group]));
     this.#lastResults = new Map(groups.map(({ name }) => [name, new Map()]));
     for (const { cursors } of groups) {
       for (const [log, cursor] of cursors) this.#lowest.set(log, Math.min(cursor, this.#lowest.get(log) ?? cursor));
+    }
+    for (const group of groups) {
+      for (const log of group.restoredResults?.keys() ?? []) {
+        for (const { key } of earlierResults(group, log)) this.#unseen.add(key);
+      }
     }
   }
 
@@ -96,9 +108,14 @@ export class RestoredCursors {
     for (const log of new Set([...group.cursors.keys(), ...results.keys()])) {
       const [input, last] = [inputs.get(log), results.get(log)];
       if (input === undefined) continue;
-      const { cursor, ...others } =
+      const { cursor, restoredResults }: Place =
         last === undefined ? { cursor: group.cursors.get(log) } : this.#placeAfter(last, group, input);
       if (cursor === undefined) continue;
+      const ahead: Record<string, number> = { ...restoredResults };
+      for (const { key, partition, offset } of earlierResults(group, log)) {
+        if (!this.#unseen.has(key))
+          ahead[partition] = Math.max(Math.min(offset, input.nextOffset), ahead[partition] ?? 0);
+      }
       // `default` keeps its id. Its former results must not count in the next restore.
       const laterEpochs = [...(last?.values() ?? [])].map((result) => result.epoch + 1);
       const epoch = Math.min(Math.max(first.epoch, ...laterEpochs), first.epoch + epochsAheadMax);
@@ -106,7 +123,7 @@ export class RestoredCursors {
       const takesReplays = group.takesReplays?.get(log);
       cursors.set(log, {
         ...first,
-        ...others,
+        ...(Object.keys(ahead).length > 0 && { restoredResults: ahead }),
         outputLog,
         takesReplays,
         epoch,
@@ -125,6 +142,7 @@ export class RestoredCursors {
     const { logId, nextOffset, epoch, writer } = source;
     if (writer === undefined && nextOffset > (this.#lowest.get(logId) ?? nextOffset)) this.#warnOfRepetition(output);
     if (writer?.log !== output.name) return;
+    this.#unseen.delete(resultKey(writer.group, output.name, nextOffset));
     const expected = this.#groups.get(writer.group)?.outputs?.get(logId);
     const isPlain = expected === undefined || expected === output.name;
     const partition = isPlain ? undefined : source.step && partitionIn(expected, output.name);
@@ -196,6 +214,20 @@ export function reportedResults(stored: StoredCursor): Pick<groupsV1.AssignedLog
   if (ahead === undefined) return undefined;
   const length = Math.max(...Object.keys(ahead).map(Number)) + 1;
   return { restoredResults: { nextOffsets: Array.from({ length }, (_, partition) => BigInt(ahead[partition] ?? 0)) } };
+}
+
+function earlierResults(
+  { name, outputs, restoredResults }: GroupToRestore,
+  log: string,
+): { readonly key: string; readonly partition: string; readonly offset: number }[] {
+  return Object.entries<number>(restoredResults?.get(log) ?? {}).map(([partition, offset]) => {
+    const output = partitionName(outputs?.get(log) ?? '', Number(partition));
+    return { key: resultKey(name, output, offset), partition, offset };
+  });
+}
+
+function resultKey(group: string, output: string, nextOffset: number): string {
+  return `${group} ${output} ${nextOffset}`;
 }
 
 /** The number of a log in a partitioned log; `undefined` if its name is not that of a partition. */

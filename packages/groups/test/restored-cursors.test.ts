@@ -63,3 +63,24 @@ it.each<[string, Partial<typeof usual>, number, bigint[]?]>([
   expect(reportedResults({ ...restored, cursor: 9 })).toBeUndefined();
   expect(reportedResults(resetCursor(restored, 0))).toBeUndefined();
 });
+
+it('keeps the offsets of an earlier restore for the partitions that still have those results', async () => {
+  const group = { name: 'billing', createdMs: 10_000, ...usual, restoredResults: new Map([['in', [7, 8, 6]]]) };
+  const cursors = new RestoredCursors([group]);
+  const results = [
+    ['out/0', 'former', 7],
+    ['out/1', 'former', 4],
+    ['out/2', 'former', 6],
+    ['out/2', 'in', 9],
+  ] as const;
+  for (const [name, input, offset] of results) {
+    const step = { firstOffset: offset - 1, partitions: 1, checksum: 1 };
+    const headers = [sourceHeaderOf(input, offset, 20, { ...writer, log: name }, step)];
+    const batches = async function* () {
+      yield encodeBatch([{ value: Buffer.from('tea'), headers }]);
+    };
+    await cursors.observe({ name }, batches()).next();
+  }
+  const found = cursors.of(group, new Map([['in', { name: 'orders', nextOffset: 10 }]]), 30_000).get('in')!;
+  expect([found.cursor, found.restoredResults]).toEqual([5, { 0: 7, 2: 9 }]);
+});

@@ -96,6 +96,7 @@ function groupsIn(entries: readonly KeyValue[]): readonly GroupToRestore[] {
   type ByLog = Record<'cursors' | 'resetEpochs', Map<string, number>> & {
     outputs: Map<string, string>;
     takesReplays: Map<string, boolean>;
+    restoredResults: Map<string, Readonly<Record<number, number>>>;
   };
   const groups = new Map<string, GroupToRestore & ByLog>();
   // The key of a group comes before those of its cursors.
@@ -112,6 +113,7 @@ function groupsIn(entries: readonly KeyValue[]): readonly GroupToRestore[] {
         resetEpochs: new Map(),
         outputs: new Map(),
         takesReplays: new Map(),
+        restoredResults: new Map(),
       });
     }
     const found = scan.next(entry);
@@ -119,6 +121,7 @@ function groupsIn(entries: readonly KeyValue[]): readonly GroupToRestore[] {
     groups.get(name)?.cursors.set(found.log, found.stored.cursor);
     groups.get(name)?.resetEpochs.set(found.log, found.stored.resetEpoch);
     if (found.stored.takesReplays) groups.get(name)?.takesReplays.set(found.log, true);
+    if (found.stored.restoredResults) groups.get(name)?.restoredResults.set(found.log, found.stored.restoredResults);
     if (found.stored.outputLog !== undefined) groups.get(name)?.outputs.set(found.log, found.stored.outputLog);
   }
   return [...groups.values()];

@@ -42,6 +42,8 @@ export interface BackedUpGroup {
   readonly outputs?: Readonly<Record<string, string>>;
   /** Whether the members take a replay for this group alone, by the id of each log. */
   readonly takesReplays?: Readonly<Record<string, boolean>>;
+  /** The offsets that an earlier restore has found for a partitioned output, by input id. */
+  readonly restoredResults?: Readonly<Record<string, readonly number[]>>;
 }
 
 /** What the backup of a cluster has, as of its last run. */

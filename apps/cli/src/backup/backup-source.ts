@@ -62,6 +62,7 @@ export async function clusterInBackup(
         resetEpochs = {},
         outputs = {},
         takesReplays = {},
+        restoredResults = {},
       }) => {
         return {
           name,
@@ -71,6 +72,7 @@ export async function clusterInBackup(
           resetEpochs: new Map(Object.entries(resetEpochs)),
           outputs: new Map(Object.entries(outputs)),
           takesReplays: new Map(Object.entries(takesReplays)),
+          restoredResults: new Map(Object.entries(restoredResults)),
         };
       },
     ),

@@ -345,6 +345,9 @@ async function groupsOf({ groups }: Commitlog, only?: ReadonlySet<string>): Prom
         outputLog === undefined ? [] : [[logId, outputLog]],
       );
       const replays = described.logs.flatMap(({ logId, takesReplays }) => (takesReplays ? [[logId, true]] : []));
+      const restored = described.logs.flatMap(({ logId, restoredResults }) =>
+        restoredResults === undefined ? [] : [[logId, restoredResults]],
+      );
       found.push({
         name,
         createTimeMs,
@@ -353,6 +356,7 @@ async function groupsOf({ groups }: Commitlog, only?: ReadonlySet<string>): Prom
         resetEpochs: Object.fromEntries(epochs),
         outputs: Object.fromEntries(outputs),
         ...(replays.length > 0 && { takesReplays: Object.fromEntries(replays) }),
+        ...(restored.length > 0 && { restoredResults: Object.fromEntries(restored) }),
       });
     }
   } catch (error) {

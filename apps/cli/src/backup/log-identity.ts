@@ -109,5 +109,6 @@ export function withCursorIds(group: BackedUpGroup, idOf: (id: string) => string
     resetEpochs: withIds(group.resetEpochs),
     outputs: withIds(group.outputs),
     ...(group.takesReplays && { takesReplays: withIds(group.takesReplays) }),
+    ...(group.restoredResults && { restoredResults: withIds(group.restoredResults) }),
   };
 }

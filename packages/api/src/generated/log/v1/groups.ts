@@ -419,7 +419,11 @@ export interface GroupLog {
    * Number of this group's dead letters that no replay has finished. Absent with `omits_lag`, and
    * if they were not counted in time.
    */
-  deadLetters?: bigint | undefined;
+  deadLetters?:
+    | bigint
+    | undefined;
+  /** As in AssignedLog. */
+  restoredResults?: RestoredResults | undefined;
 }
 
 export interface ResetGroupRequest {
@@ -3132,6 +3136,7 @@ function createBaseGroupLog(): GroupLog {
     takesReplays: undefined,
     deadLetterLog: undefined,
     deadLetters: undefined,
+    restoredResults: undefined,
   };
 }
 
@@ -3199,6 +3204,9 @@ export const GroupLog: MessageFns<GroupLog> = {
         throw new globalThis.Error("value provided for field message.deadLetters of type uint64 too large");
       }
       writer.uint32(336).uint64(message.deadLetters);
+    }
+    if (message.restoredResults !== undefined) {
+      RestoredResults.encode(message.restoredResults, writer.uint32(402).fork()).join();
     }
     return writer;
   },
@@ -3336,6 +3344,14 @@ export const GroupLog: MessageFns<GroupLog> = {
             message.deadLetters = reader.uint64() as bigint;
             continue;
           }
+          case 50: {
+            if (tag !== 402) {
+              break;
+            }
+
+            message.restoredResults = RestoredResults.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3375,6 +3391,9 @@ export const GroupLog: MessageFns<GroupLog> = {
     message.deadLetterLog = object.deadLetterLog ?? undefined;
     message.deadLetters = (object.deadLetters !== undefined && object.deadLetters !== null)
       ? BigInt(object.deadLetters)
+      : undefined;
+    message.restoredResults = (object.restoredResults !== undefined && object.restoredResults !== null)
+      ? RestoredResults.fromPartial(object.restoredResults)
       : undefined;
     return message;
   },
