@@ -11,6 +11,7 @@ import {
   TlsHandshakeError,
 } from '@commitlog/api/client';
 import { type Clock, type Random, sleep, type Timer } from '@commitlog/runtime';
+import { ClientTurns } from './append/turns.js';
 import { answerOf, type ClusterAnswer, Directory } from './cluster/directory.js';
 import { LogLocator, type Wanted } from './cluster/log-locator.js';
 import { type DirectoryTarget, serveDirectory } from './cluster/resolver.js';
@@ -62,6 +63,7 @@ export class Connections {
   /** All servers of the cluster. Its term and its leader are those of the log `default`. */
   readonly cluster: Directory;
   readonly calls: SharedCalls;
+  readonly turns: ClientTurns;
   readonly #init: ConnectionsInit;
   readonly #with: ConnectionsComponents;
   readonly #target: DirectoryTarget;
@@ -94,6 +96,7 @@ export class Connections {
     const shared = { log: this.#log, manyLogs, cluster: this.cluster, clock: components.clock };
     const hasManyLogs = (): boolean => this.#hasManyLogs;
     this.calls = new SharedCalls({ ownCallsMax }, { ...shared, defer: components.defer, hasManyLogs });
+    this.turns = new ClientTurns(components.backgroundClock);
     this.#locator = new LogLocator(shared);
     this.cluster.onConnected((added) => {
       for (const directory of ledBy(added, [this.cluster, ...this.#directories])) directory.leaderConnected();

@@ -159,7 +159,8 @@ export class Session {
     const { connections, directory } = this;
     const init = { log, name: producer, deadlineMs, owner, compression };
     const nextAttempt = () => connections.nextAttempt();
-    const wire = new ProducerWire(init, { client: this.#calls, directory, clock, backgroundClock, nextAttempt });
+    const { turns } = connections;
+    const wire = new ProducerWire(init, { client: this.#calls, directory, turns, clock, backgroundClock, nextAttempt });
     const observer = senderObserver?.(log);
     const sender = new Sender(
       { deadlineMs, pendingBytesMax, ...how },

@@ -27,6 +27,8 @@ export interface BatchPosition {
  * methods of `Sender`, never during the call.
  */
 export interface Wire {
+  /** Whether a request must wait for those of other logs. Then `resume` is called. Default: no. */
+  delays?(request: 'open' | 'send', resume: () => void): boolean;
   /** The largest batch that the cluster accepts, in bytes. Known once the producer is open. */
   readonly batchBytesMax: number;
   /** Why requests may be waiting, although none has failed. */

@@ -87,13 +87,14 @@ export class Sender {
   #watchers: (() => void)[] = [];
   readonly #openers: Openers;
   readonly #limitRefresh: LimitRefresh;
+  readonly #resume = (): void => this.#pump();
 
   constructor(settings: SenderSettings, components: SenderComponents) {
     this.#settings = settings;
     this.#with = components;
     this.#backoff = new Backoff(components.random);
     this.#openers = new Openers(components.clock);
-    this.#limitRefresh = new LimitRefresh(components, () => this.#pump());
+    this.#limitRefresh = new LimitRefresh(components, this.#resume);
     this.#unsent = new Unsent(settings.pendingBytesMax, (append, error) => this.#refuseInvalid(append, error));
     this.#inFlight = new InFlight(this.#unsent, components);
     const { observer } = components;
@@ -348,6 +349,7 @@ export class Sender {
   #pump(isUrgent = false): void {
     this.#unsent.removeEmpty();
     if (this.#phase === 'closed' && (this.#unsent.batches.length > 0 || !this.#openers.isEmpty)) {
+      if (this.#with.wire.delays?.('open', this.#resume)) return;
       this.#phase = 'opening';
       this.#openingSinceMs = this.#with.clock.monotonicMs();
       this.#with.wire.open();
@@ -356,6 +358,7 @@ export class Sender {
       const batch = this.#unsent.batches[0];
       if (batch === undefined || !this.#inFlight.maySend(batch, this.#identity!, isUrgent)) return;
       if (this.#limitRefresh.delays(batch)) return;
+      if (this.#inFlight.isEmpty && this.#with.wire.delays?.('send', this.#resume)) return;
       this.#unsent.shift();
       if (batch.byteLength <= this.#with.wire.batchBytesMax) this.#inFlight.send(batch, this.#identity!);
       else this.#refuseTooLarge(batch);

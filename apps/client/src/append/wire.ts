@@ -6,6 +6,7 @@ import type { Compression } from '../settings.js';
 import type { LogCalls } from '../shared/shared-calls.js';
 import type { Sender } from './sender.js';
 import type { BatchPosition, Wire } from './sender-components.js';
+import type { ClientTurns, Turn, Turns } from './turns.js';
 
 export interface ProducerWireInit {
   /** The log's name. */
@@ -25,6 +26,7 @@ export interface ProducerWireInit {
 export interface ProducerWireComponents {
   readonly client: Pick<LogCalls, 'append' | 'openProducer'>;
   readonly directory: Directory;
+  readonly turns: ClientTurns;
   readonly clock: Clock;
   /** A clock whose timers do not keep the process alive. */
   readonly backgroundClock: Clock;
@@ -60,6 +62,7 @@ export class ProducerWire implements Wire {
   /** The current attempt. Results of earlier ones are ignored. */
   #attempt: { readonly abort: AbortController; readonly stream?: AppendStream } | undefined;
   #unanswered = 0;
+  #turn: { readonly turn: Turn; readonly of: Turns } | undefined;
   #stallTimer: Timer | undefined;
   #idleTimer: Timer | undefined;
   /** Whether a batch was sent since the last check. */
@@ -104,7 +107,12 @@ export class ProducerWire implements Wire {
     this.#sender = sender;
   }
 
+  delays(request: 'open' | 'send', resume: () => void): boolean {
+    return this.#turnsFor(request).delays(resume);
+  }
+
   open(): void {
+    this.#beginTurn('open');
     const { log, name, deadlineMs, owner } = this.#init;
     const ofGroup = owner && { group: owner.group, groupEpoch: BigInt(owner.epoch) };
     const request = { log, name, attempt: this.#with.nextAttempt(), ...ofGroup };
@@ -125,6 +133,7 @@ export class ProducerWire implements Wire {
     });
     Promise.all([opened, known]).then(
       ([{ producerId, epoch, inFlightMax, lastOffset, logId }]) => {
+        if (this.#attempt === attempt) this.#endTurn(true);
         if (!this.#over(attempt)) return;
         const last = lastOffset === undefined ? undefined : Number(lastOffset);
         this.#sender!.opened({
@@ -146,6 +155,7 @@ export class ProducerWire implements Wire {
 
   send(batch: Buffer, expectedOffset: number | undefined): void {
     const stream = this.#attempt?.stream ?? this.#start();
+    if (this.#unanswered === 0) this.#beginTurn('send');
     this.#unanswered += 1;
     this.#isBusy = true;
     this.#watchStall();
@@ -167,6 +177,7 @@ export class ProducerWire implements Wire {
     this.#stallTimer?.cancel();
     this.#stallTimer = undefined;
     attempt?.abort.abort();
+    this.#endTurn(false);
   }
 
   /** Closes the wire for good. */
@@ -175,6 +186,22 @@ export class ProducerWire implements Wire {
     this.#idleTimer?.cancel();
     this.#askTimer?.cancel();
     this.reset();
+  }
+
+  #turnsFor(request: 'open' | 'send'): Turns {
+    const { turns, directory } = this.#with;
+    return request === 'open' ? turns.opens : turns.appendsTo(directory.leader);
+  }
+
+  #beginTurn(request: 'open' | 'send'): void {
+    const of = this.#turnsFor(request);
+    this.#turn ??= { of, turn: of.begin() };
+  }
+
+  #endTurn(isServed: boolean): void {
+    const held = this.#turn;
+    this.#turn = undefined;
+    held?.of.end(held.turn, isServed);
   }
 
   #start(): AppendStream {
@@ -205,6 +232,7 @@ export class ProducerWire implements Wire {
   }
 
   #answered(result: logV1.AppendResponse['result']): void {
+    this.#endTurn(result?.$case === 'appended');
     if (this.#unanswered === 0) this.#stallTimer?.cancel();
     if (this.#unanswered === 0) this.#stallTimer = undefined;
     if (result?.$case === 'appended') {

@@ -2,6 +2,7 @@ import { notLeader } from '@commitlog/api';
 import { ApiError, type logV1, type ServiceClient } from '@commitlog/api/client';
 import { expect, test } from 'vitest';
 import { Sender } from '../../src/append/sender.js';
+import { ClientTurns } from '../../src/append/turns.js';
 import { ProducerWire } from '../../src/append/wire.js';
 import { Directory } from '../../src/cluster/directory.js';
 import { SeededRandom, VirtualClock } from './network.js';
@@ -42,6 +43,7 @@ function senderOf(client: object, clock: VirtualClock, { directory = knownLeader
     {
       client: client as ServiceClient<typeof logV1.LogDefinition>,
       directory,
+      turns: new ClientTurns(clock),
       clock,
       backgroundClock: clock,
       nextAttempt,
