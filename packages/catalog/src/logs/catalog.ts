@@ -73,6 +73,8 @@ export class SystemCatalog implements Catalog {
   readonly #store: SystemStore;
   readonly #count: LogCount;
   readonly #activation: Activation;
+  /** By the logs' ids. */
+  readonly #activating = new Map<string, Promise<CatalogEntry>>();
   readonly #names: LogNames;
   readonly #lookup: Lookup;
   readonly #creation: Creation;
@@ -290,6 +292,13 @@ export class SystemCatalog implements Catalog {
   async activate(id: string, first?: string): Promise<CatalogEntry> {
     const ofDefault = this.#with.defaultEntry?.();
     if (id === ofDefault?.log.id) return ofDefault;
+    // Clients that have waited long ask again. Their transactions would only conflict.
+    const running = this.#activating.get(id) ?? this.#activate(id, first).finally(() => this.#activating.delete(id));
+    this.#activating.set(id, running);
+    return await running;
+  }
+
+  async #activate(id: string, first: string | undefined): Promise<CatalogEntry> {
     // The caller has just found the log. The transaction checks that, so this node's copy is enough
     // at first.
     let isCurrent = false;
