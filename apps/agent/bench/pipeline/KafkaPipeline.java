@@ -47,7 +47,7 @@ final class KafkaPipeline {
   private final AtomicLong repeated = new AtomicLong();
   private long sent;
   private volatile long arrived;
-  private volatile Window window;
+  private volatile Window window = new Window(0, 0, 1, new AtomicLong(), new Histogram(3));
   private volatile Exception failure;
   private volatile boolean isClosing;
   private final Callback acknowledge =
@@ -91,6 +91,8 @@ final class KafkaPipeline {
     while (consumer.assignment().size() < partitions) consumer.poll(Duration.ofMillis(100));
     for (var partition : consumer.assignment()) consumer.position(partition);
     reader.start();
+    while (sent < KEY_COUNT) appendDue(0, 0, 0);
+    while (arrived < sent) pause(50);
   }
 
   /** Tries until all three brokers have registered. */

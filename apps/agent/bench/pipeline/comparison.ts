@@ -40,7 +40,7 @@ export class Comparison {
       for (const count of new Set(this.#alternating.map(({ partitions }) => partitions))) {
         const cases = this.#alternating.filter(({ partitions }) => partitions === count);
         for (const name of systems) {
-          for (const load of cases) await this.#measure(name, load, round, this.#flags.leadInMs);
+          for (const load of cases) await this.#measure(name, load, round);
           await this.#endTurn(name);
         }
       }
@@ -52,20 +52,19 @@ export class Comparison {
   }
 
   async #measureLargeLogs(name: SystemName): Promise<void> {
-    const { cases, rounds, leadInMs } = this.#flags;
+    const { cases, rounds } = this.#flags;
     for (const load of cases.filter((other) => !this.#alternating.includes(other))) {
       for (let round = 1; round <= rounds; round += 1) {
-        // The first appends to a large log take seconds.
-        if (!(await this.#measure(name, load, round, round === 1 ? 4 * leadInMs : leadInMs))) break;
+        if (!(await this.#measure(name, load, round))) break;
       }
     }
   }
 
-  #measure(name: SystemName, load: Case, number: number, leadInMs: number): Promise<boolean> {
+  #measure(name: SystemName, load: Case, number: number): Promise<boolean> {
     const what = `round ${number}, ${caseText(load)}`;
     return this.#attempt(name, what, async () => {
       const system = await this.#warm(name);
-      const round = await system.run(load, leadInMs, this.#flags.measuredMs);
+      const round = await system.run(load, this.#flags.leadInMs, this.#flags.measuredMs);
       if (round.recordsPerSecond === 0) throw new Error('no record arrived in the measured time');
       this.#results.push({ name, load, round });
       this.#parts.say(`${what}, ${name}: ${roundText(round)}`);

@@ -2,7 +2,7 @@
  * The client of `pnpm bench pipeline` for Commitlog; KafkaPipeline.java does the same for Kafka.
  * Its arguments are the URL of an SDK, and the settings of `connect` as JSON. Commands:
  *
- * - `open NAME PARTITIONS` creates a log, and answers when a group reads all its partitions.
+ * - `open NAME PARTITIONS` creates a log, and answers when a group has read a record of each key.
  * - `run RATE LEAD_IN_MS MEASURED_MS` answers three times: after the lead-in, after the measured
  *   time, and with the figures when every record is acknowledged and has arrived.
  * - `close` deletes the log, and purges its replicas.
@@ -63,6 +63,9 @@ class Pipeline {
     this.#group = this.#reader.consumer({ group: this.#name, logs: `${this.#name}/*`, from: 'start' });
     this.#group.runBatches((batch) => this.#handle(batch)).catch(this.#fail);
     while (this.#group.logs.length < this.#partitions) await this.#pause(50);
+    // The first append to a partition creates its replicas.
+    while (this.#sent < keyCount) this.#appendDue(0, 0, 0);
+    while (this.#arrivals.count < this.#sent) await this.#pause(50);
   }
 
   async run(rate: number, leadInMs: number, measuredMs: number): Promise<Delivery> {

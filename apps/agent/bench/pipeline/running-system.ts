@@ -35,7 +35,9 @@ export class RunningSystem {
     if (partitions !== this.#partitions) {
       await this.deleteLog();
       this.#partitions = partitions;
+      const startMs = performance.now();
       await this.#driver.ask(`open pipeline-${++this.#logsCreated} ${partitions}`, startMsMax);
+      console.error(`${partitions} new partitions were in use after ${Math.round(performance.now() - startMs)} ms`);
       await this.#testbed.settle();
     }
     await this.#driver.ask(`run ${rate} ${leadInMs} ${measuredMs}`, leadInMs + answerMsMax);

@@ -50,7 +50,7 @@ function commitlogOf(checkout: string): PipelineSystem {
       await cluster.start(...cluster.nodes);
       await cluster.leader(3);
       const servers = cluster.nodes.map((node) => cluster.addressOf(node));
-      const settings = { servers, tls: cluster.tlsFiles('writer'), deadlineMs: 120_000 };
+      const settings = { servers, tls: cluster.tlsFiles('writer'), deadlineMs: 180_000 };
       return [process.execPath, ...process.execArgv, pathOf('driver-main.ts'), sdk, JSON.stringify(settings)];
     },
   };
