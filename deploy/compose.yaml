@@ -1,5 +1,5 @@
 # Three servers with certificates, Prometheus and Grafana on one machine, to try them out.
-# docs/operations.md has the commands.
+# docs/deploy.md has the commands.
 name: commitlog
 
 x-image: &image

@@ -1,5 +1,6 @@
 # Alerts for Prometheus. Each one has a test in alerts.test.yaml. The descriptions name sections of
-# docs/operations.md. Nodes with the same job, and in Kubernetes the same namespace, are one cluster.
+# docs/recover.md and docs/secure.md. Nodes with the same job, and in Kubernetes the same namespace,
+# are one cluster.
 groups:
   - name: commitlog
     rules:

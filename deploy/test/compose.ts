@@ -10,7 +10,7 @@ const run = promisify(execFile);
 
 /**
  * Checks compose.yaml by Compose's schema, and runs its services with the commands of
- * docs/operations.md. Grafana is not run.
+ * docs/deploy.md. Grafana is not run.
  */
 export async function checkCompose(): Promise<{ readonly services: number }> {
   const flags = ['-f', join(repository, 'deploy/compose.yaml'), '--profile', '*', 'config', '--format', 'json'];

@@ -15,7 +15,7 @@ const values = join(repository, 'deploy/test/helm-values');
 
 /**
  * Renders the chart with each file of values, validates the result by Kubernetes' API server, and
- * runs the commands of docs/operations.md with Kubernetes' own controllers.
+ * runs the commands of docs/deploy.md with Kubernetes' own controllers.
  */
 export async function checkHelm(): Promise<{ readonly variants: number; readonly resources: number }> {
   const helm = await toolPath('helm');

@@ -48,7 +48,7 @@ export async function checkMonitoring(): Promise<Readonly<Record<string, number>
   const expressions = [...alerts, ...queries].map(({ expr }) => expr);
   const used = new Set(expressions.flatMap((expr) => expr.match(/\b(commitlog|process|nodejs)_\w+/g) ?? []));
 
-  const example = blockOf('## Monitoring', 'yaml');
+  const example = blockOf('## Metrics and alerts', 'yaml', 'docs/monitor.md');
   const { path: dir, remove } = temporaryDirectory('commitlog-monitoring-');
   const cluster = await ProcessCluster.create(dir, ['n1', 'n2', 'n3']);
   let prometheus: Prometheus | undefined;

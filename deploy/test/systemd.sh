@@ -1,4 +1,4 @@
-# Installs the systemd unit with the commands of docs/operations.md ($COMMANDS) and its configuration
+# Installs the systemd unit with the commands of docs/deploy.md ($COMMANDS) and its configuration
 # ($CONFIGURATION), and runs the service's commands ($EXEC_START, $EXEC_RELOAD) as its user.
 . "$HARNESS"
 

@@ -4,7 +4,7 @@ import { repository, runIsolated } from './isolated.js';
 import { blockOf } from './operations.js';
 import { toolPath } from './tools.js';
 
-/** Installs and runs the unit as docs/operations.md says. systemd itself need not run here. */
+/** Installs and runs the unit as docs/deploy.md says. systemd itself need not run here. */
 export async function checkSystemd(): Promise<{ readonly exposure: number }> {
   const unit = readFileSync(join(repository, 'deploy/systemd/commitlog.service'), 'utf8');
   const field = (key: string): string => new RegExp(`^${key}=(.*)$`, 'm').exec(unit)![1]!;

@@ -41,7 +41,7 @@ export function startProblem(error: unknown, configuration: Configuration): stri
       return `this user may not use port ${port} of ${setting}: choose a port above 1023`;
     case 'ERR_RAFT_STORAGE':
     case 'corrupt':
-      return `${(error as Error).message}. See "A disk is damaged" in docs/operations.md`;
+      return `${(error as Error).message}. See "A disk is damaged" in docs/recover.md`;
     default:
       return error instanceof Error ? error.message : String(error);
   }

@@ -11,7 +11,11 @@ import { packageDirectory, program, scratch, typed } from './command-line.js';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 const read = (path: string): string => readFileSync(join(root, path), 'utf8');
-const pages = ['apps/cli/README.md', 'docs/operations.md'];
+const operations = ['deploy', 'secure', 'monitor', 'change', 'upgrade', 'recover', 'limits'];
+const pages = [
+  { name: 'apps/cli/README.md', page: read('apps/cli/README.md') },
+  { name: 'the pages on operations', page: operations.map((name) => read(`docs/${name}.md`)).join('\n') },
+];
 
 /** The lines that begin with `commitlog`, from the blocks of shell, as words. */
 function commandLines(page: string): string[][] {
@@ -36,8 +40,8 @@ function commandsInText(page: string): string[][] {
     .filter(({ length }) => length > 0);
 }
 
-describe.each(pages)('%s', (page) => {
-  const commands = [...commandLines(read(page)), ...commandsInText(read(page))];
+describe.each(pages)('$name', ({ page }) => {
+  const commands = [...commandLines(page), ...commandsInText(page)];
   const ours = [
     ...new Map(
       commands
@@ -67,7 +71,7 @@ describe.each(pages)('%s', (page) => {
   });
 
   it('runs agents with existing settings', async () => {
-    for (const [, ...args] of commandLines(read(page)).filter(([first]) => first === 'agent' || first === 'config')) {
+    for (const [, ...args] of commandLines(page).filter(([first]) => first === 'agent' || first === 'config')) {
       const flags = args.filter((arg, at) => !(at === 0 && !arg.startsWith('-')));
       const readFile = (): string => 'insecure: true\nnode-id: n1\n';
       const problems = await readConfiguration(flags, { environment: {}, readFile }).then(
@@ -79,9 +83,9 @@ describe.each(pages)('%s', (page) => {
   });
 });
 
-it('the configuration in docs/operations.md is valid', async () => {
+it('the configuration in docs/deploy.md is valid', async () => {
   const { dir } = await scratch();
-  const [, yaml] = /```yaml\n([\s\S]*?)```/.exec(read('docs/operations.md'))!;
+  const [, yaml] = /```yaml\n([\s\S]*?)```/.exec(read('docs/deploy.md'))!;
   await writeFile(join(dir, 'n1.yaml'), yaml!);
   const { status, out } = await typed(['config', 'show', '--config', 'n1.yaml'], { cwd: dir });
   expect(status).toBe(0);

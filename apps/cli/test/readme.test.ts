@@ -37,6 +37,13 @@ describe.each([
   'docs/start.md',
   'docs/internals/log-format.md',
   'docs/operations.md',
+  'docs/deploy.md',
+  'docs/secure.md',
+  'docs/monitor.md',
+  'docs/change.md',
+  'docs/upgrade.md',
+  'docs/limits.md',
+  'docs/recover.md',
   'apps/cli/README.md',
   'packages/log/README.md',
 ])('%s', (page) => {

@@ -100,7 +100,7 @@ export const logName = 'default';
 /** Timeout of a handshake with a node. On a busy machine, TLS alone takes more than a second. */
 const proveMs = 5000;
 const entriesLost =
-  'this node lacks records that it has acknowledged: is its data directory an older copy? See "A node was started from an older copy" in docs/operations.md';
+  'this node lacks records that it has acknowledged: is its data directory an older copy? See "A node was started from an older copy" in docs/recover.md';
 
 /** Opens the logs and the store of a node. */
 export async function openParts(

@@ -36,7 +36,7 @@ it('a single node names its damaged snapshot, and serves all logs once that is r
   await writeFile(path, 'damaged');
   await expect(cluster.start(node)).rejects.toThrow('does not serve');
   expect(await logged()).toContain(`this node cannot run: ${path} is damaged`);
-  expect(await logged()).toContain('docs/operations.md');
+  expect(await logged()).toContain('docs/recover.md');
 
   await rm(path);
   await cluster.start(node);

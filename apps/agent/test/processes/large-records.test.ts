@@ -9,7 +9,7 @@ import { ProcessCluster } from '../../faults/cluster.js';
 
 const records = 32;
 const recordBytes = 8 * 2 ** 20;
-/** What docs/operations.md promises for a node. All records together have 256 MiB. */
+/** What docs/deploy.md promises for a node. All records together have 256 MiB. */
 const residentMebibytesMax = 512;
 /**
  * A server refuses records for which it has no memory. On a busy machine an election may be in

@@ -64,7 +64,7 @@ function inWords(dir: string, findings: readonly DecidedFinding[]): string {
         'The node neither uses nor changes this data. It may have records that no other node has.',
         `If the cluster works without this data:     commitlog quarantine discard ${dir}`,
         `If the disks of most nodes were put back:   commitlog quarantine accept ${dir}`,
-        'See "A node was started from an older copy" in docs/operations.md.',
+        'See "A node was started from an older copy" in docs/recover.md.',
       ];
   return [...found, '', ...next, ''].join('\n');
 }

@@ -9,7 +9,7 @@ const patiently = { timeout: 60_000 };
 
 it('the commands of docs/backup.md bring all logs back into the configured data-dir', async () => {
   const { dir: root } = await scratch();
-  const dataDir = join(root, /^data-dir: (\S+)/m.exec(await page('operations.md'))![1]!);
+  const dataDir = join(root, /^data-dir: (\S+)/m.exec(await page('deploy.md'))![1]!);
   const blocks = [...(await page('backup.md')).matchAll(/```sh\n([^`]*)\n```/g)].map(([, block]) => block!);
   const examples = (await typed(['restore', '--help'])).out.match(/(?<=^ {2})commitlog restore .*/gm)!;
   expect(blocks.join('\n').split('\n')).toEqual(expect.arrayContaining(examples));

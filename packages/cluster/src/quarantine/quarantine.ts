@@ -11,7 +11,7 @@ import { type QuarantineFinding, readDecision, readQuarantine, type Suspect, sav
 
 /** How often a node looks for an operator's decision, while it needs one. */
 export const decisionEveryMs = 1000;
-export const seeQuarantineDocs = 'See "A node was started from an older copy" in docs/operations.md';
+export const seeQuarantineDocs = 'See "A node was started from an older copy" in docs/recover.md';
 
 /**
  * Keeps data that is an older copy, or that conflicts with its leader, unused and unchanged until
