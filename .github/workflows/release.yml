@@ -31,7 +31,8 @@ jobs:
         id: changesets
         with:
           version: npm run release:version
-          publish: npm run release
+          # Without pending changesets, each push runs this. It would fail until there is a token.
+          publish: ${{ secrets.NPM_TOKEN != '' && 'npm run release' || '' }}
         env:
           GITHUB_TOKEN: ${{ secrets.GITHUB_TOKEN }}
           NPM_TOKEN: ${{ secrets.NPM_TOKEN }}

@@ -5,11 +5,13 @@ import { expect, it } from 'vitest';
 import { temporaryDirectory } from '../temporary.mjs';
 import { root, workspacePackages } from '../workspace.mjs';
 
-it('a release raises the versions of the packages, and of the root with them', () => {
+it('a release raises the versions of the packages, and of the root and the chart with them', () => {
   const { path: copy, remove } = temporaryDirectory('commitlog-release-');
   const manifests = workspacePackages().map(({ folder }) => `${folder}/package.json`);
   const others = ['package.json', 'pnpm-workspace.yaml', 'scripts/copy-version.mjs', 'scripts/workspace.mjs'];
-  for (const path of [...manifests, ...others, '.changeset/config.json']) cpSync(join(root, path), join(copy, path));
+  const chart = 'deploy/helm/commitlog/Chart.yaml';
+  for (const path of [...manifests, ...others, chart, '.changeset/config.json'])
+    cpSync(join(root, path), join(copy, path));
   symlinkSync(join(root, 'node_modules'), join(copy, 'node_modules'));
   writeFileSync(join(copy, '.changeset/change.md'), '---\n"@commitlog/cli": major\n---\n\nA change.\n');
   execFileSync('git', ['init', '-q'], { cwd: copy });
@@ -21,5 +23,7 @@ it('a release raises the versions of the packages, and of the root with them', (
   const versionOf = (path: string) => JSON.parse(readFileSync(join(copy, path), 'utf8')).version;
   expect(versionOf('apps/cli/package.json')).toMatch(/^[1-9]\d*\.0\.0$/);
   expect(versionOf('package.json')).toBe(versionOf('apps/cli/package.json'));
+  const version = versionOf('package.json');
+  expect(readFileSync(join(copy, chart), 'utf8')).toContain(`\nversion: ${version}\nappVersion: ${version}\n`);
   remove();
 });

@@ -3,5 +3,5 @@ name: commitlog
 description: A distributed commit log, with certificates, monitoring and disruption budget.
 type: application
 version: 0.1.0
-appVersion: 0.0.0
+appVersion: 0.1.0
 kubeVersion: ">=1.28.0-0"
