@@ -5,6 +5,13 @@ export interface Turn {
   readonly beganMs: number;
 }
 
+export interface TurnsSettings {
+  /** A slow answer takes twice as long as the fastest one, and this much more. */
+  readonly queueMs: number;
+  /** The places grow by at most this factor after each second without an answer. */
+  readonly growthMax: number;
+}
+
 /** Number of requests that never wait. */
 const placesMin = 8;
 const placesMax = 4096;
@@ -12,6 +19,8 @@ const placesMax = 4096;
 const forgetting = 0.0005;
 /** Time without any answer after which the running requests no longer hold up the others. */
 const patienceMs = 1000;
+/** Number of checks in that time. A blocked process uses up only one. */
+const checksMax = 4;
 
 /**
  * Limits how many logs have a request under way, once the answers become slow. The others wait in
@@ -19,7 +28,7 @@ const patienceMs = 1000;
  * and their timeouts would add more work.
  */
 export class Turns {
-  readonly #queueMs: number;
+  readonly #settings: TurnsSettings;
   readonly #clock: Clock;
   readonly #running = new Set<Turn>();
   readonly #waiting = new Set<() => void>();
@@ -28,9 +37,8 @@ export class Turns {
   #hasAnswer = false;
   #timer: Timer | undefined;
 
-  /** @param queueMs a slow answer takes twice as long as the fastest one, and this much more */
-  constructor(queueMs: number, clock: Clock) {
-    this.#queueMs = queueMs;
+  constructor(settings: TurnsSettings, clock: Clock) {
+    this.#settings = settings;
     this.#clock = clock;
   }
 
@@ -40,6 +48,11 @@ export class Turns {
     this.#waiting.add(resume);
     this.#watch();
     return true;
+  }
+
+  /** The request no longer waits here. */
+  withdraw(resume: () => void): void {
+    this.#waiting.delete(resume);
   }
 
   begin(): Turn {
@@ -61,7 +74,7 @@ export class Turns {
     const fastestMs = this.#fastest.ms + forgetting * (atMs - this.#fastest.atMs);
     if (ms < fastestMs) this.#fastest = { ms, atMs };
     this.#hasAnswer = true;
-    if (ms > 2 * fastestMs + this.#queueMs) this.#places = Math.max(placesMin, this.#places - 0.5);
+    if (ms > 2 * fastestMs + this.#settings.queueMs) this.#places = Math.max(placesMin, this.#places - 0.5);
     else if (this.#waiting.size > 0) this.#places = Math.min(placesMax, this.#places + 0.5);
   }
 
@@ -73,20 +86,34 @@ export class Turns {
     }
   }
 
-  /** Logs without a quorum may have taken all places. */
-  #watch(): void {
-    this.#timer ??= this.#clock.after(patienceMs, () => {
+  /** @param silentBefore number of checks in a row that have found no answer */
+  #watch(silentBefore = 0): void {
+    if (this.#timer !== undefined) return;
+    this.#hasAnswer = false;
+    this.#timer = this.#clock.after(patienceMs / checksMax, () => {
       this.#timer = undefined;
-      if (!this.#hasAnswer) this.#running.clear();
-      this.#hasAnswer = false;
-      this.#resume();
-      if (this.#waiting.size > 0) this.#watch();
+      if (this.#waiting.size === 0) return;
+      const silent = this.#hasAnswer ? 0 : silentBefore + 1;
+      this.#watch(silent % checksMax);
+      if (silent === checksMax) this.#passStuck();
     });
+  }
+
+  /** Logs without a quorum, or with a paused leader, have all places. More of them may wait. */
+  #passStuck(): void {
+    const wanted = this.#running.size + this.#waiting.size;
+    this.#places = Math.min(placesMax, wanted, this.#places * this.#settings.growthMax);
+    this.#running.clear();
+    this.#resume();
   }
 }
 
 /** Openings may wait longer in the server, where they share transactions of the catalog. */
-const queueMsOf = { opens: 200, appends: 20 };
+const ofOpens: TurnsSettings = { queueMs: 200, growthMax: 2 };
+/** All logs of a silent leader must send: only an unanswered batch makes a log seek a new one. */
+const ofAppends: TurnsSettings = { queueMs: 20, growthMax: Number.POSITIVE_INFINITY };
+/** Number of leaders that are remembered. Servers may get a new address with each restart. */
+const leadersMax = 1024;
 
 /** All turns of a client. */
 export class ClientTurns {
@@ -97,12 +124,15 @@ export class ClientTurns {
 
   constructor(clock: Clock) {
     this.#clock = clock;
-    this.opens = new Turns(queueMsOf.opens, clock);
+    this.opens = new Turns(ofOpens, clock);
   }
 
   /** Each server has its own, so that a slow one does not hold up the logs of the others. */
   appendsTo(leader: string | undefined): Turns {
-    const turns = this.#appends.get(leader) ?? new Turns(queueMsOf.appends, this.#clock);
+    const known = this.#appends.get(leader);
+    if (known !== undefined) return known;
+    if (this.#appends.size === leadersMax) this.#appends.clear();
+    const turns = new Turns(ofAppends, this.#clock);
     this.#appends.set(leader, turns);
     return turns;
   }

@@ -63,6 +63,8 @@ export class ProducerWire implements Wire {
   #attempt: { readonly abort: AbortController; readonly stream?: AppendStream } | undefined;
   #unanswered = 0;
   #turn: { readonly turn: Turn; readonly of: Turns } | undefined;
+  /** The request that waits for its turn. */
+  #delayed: { readonly resume: () => void; readonly by: Turns } | undefined;
   #stallTimer: Timer | undefined;
   #idleTimer: Timer | undefined;
   /** Whether a batch was sent since the last check. */
@@ -95,6 +97,8 @@ export class ProducerWire implements Wire {
   }
 
   get trouble(): ApiError | undefined {
+    if (this.#delayed !== undefined)
+      return new ApiError('UNAVAILABLE', 'earlier requests of this client are unanswered');
     return this.#with.directory.leader === undefined ? new ApiError('NO_LEADER', 'no leader is known') : undefined;
   }
 
@@ -108,7 +112,11 @@ export class ProducerWire implements Wire {
   }
 
   delays(request: 'open' | 'send', resume: () => void): boolean {
-    return this.#turnsFor(request).delays(resume);
+    const by = this.#turnsFor(request);
+    if (this.#delayed?.by !== by) this.#withdraw();
+    if (!by.delays(resume)) return false;
+    this.#delayed ??= { resume, by };
+    return true;
   }
 
   open(): void {
@@ -185,6 +193,7 @@ export class ProducerWire implements Wire {
     for (const unwatch of this.#unwatch) unwatch();
     this.#idleTimer?.cancel();
     this.#askTimer?.cancel();
+    this.#withdraw();
     this.reset();
   }
 
@@ -193,7 +202,14 @@ export class ProducerWire implements Wire {
     return request === 'open' ? turns.opens : turns.appendsTo(directory.leader);
   }
 
+  #withdraw(): void {
+    this.#delayed?.by.withdraw(this.#delayed.resume);
+    this.#delayed = undefined;
+  }
+
   #beginTurn(request: 'open' | 'send'): void {
+    // Otherwise the end of this turn could resume the sender in the middle of its own `reset`.
+    this.#withdraw();
     const of = this.#turnsFor(request);
     this.#turn ??= { of, turn: of.begin() };
   }
@@ -291,6 +307,8 @@ export class ProducerWire implements Wire {
       this.#hasLeaderChanged = true;
       this.#sender?.leaderChanged();
     }
+    // A batch must not wait for the answers of its former leader.
+    this.#delayed?.resume();
   }
 
   #watchIdle(): void {

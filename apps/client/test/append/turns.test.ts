@@ -5,7 +5,7 @@ import { VirtualClock } from './network.js';
 /** Logs that always have another request. */
 function load(logs: number, answerMsOf: (log: number, running: number) => number) {
   const clock = new VirtualClock();
-  const turns = new Turns(20, clock);
+  const turns = new Turns({ queueMs: 20, growthMax: 2 }, clock);
   const state = { clock, running: 0, served: Array.from({ length: logs }, () => 0) };
   for (let log = 0; log < logs; log += 1) {
     const request = (): void => {

@@ -37,20 +37,24 @@ const knownLeader = {
   ...{ onChange: watch, onLeaderReady: watch, refresh: ask, seekLeader: ask },
 } as unknown as Directory;
 
-function senderOf(client: object, clock: VirtualClock, { directory = knownLeader, isNamed = true } = {}) {
+function senderOf(
+  client: object,
+  clock: VirtualClock,
+  { directory = knownLeader, isNamed = true, turns = new ClientTurns(clock), deadlineMs = 1000 } = {},
+) {
   const wire = new ProducerWire(
-    { log: 'default', name: 'till', deadlineMs: 1000 },
+    { log: 'default', name: 'till', deadlineMs },
     {
       client: client as ServiceClient<typeof logV1.LogDefinition>,
       directory,
-      turns: new ClientTurns(clock),
+      turns,
       clock,
       backgroundClock: clock,
       nextAttempt,
     },
   );
   const sender = new Sender(
-    { deadlineMs: 1000, settleMs: 0, pendingBytesMax: 1_048_576, mode: isNamed ? 'stream' : 'independent', isNamed },
+    { deadlineMs, settleMs: 0, pendingBytesMax: 1_048_576, mode: isNamed ? 'stream' : 'independent', isNamed },
     { wire, clock, random: new SeededRandom(1), defer: queueMicrotask },
   );
   wire.attach(sender);
@@ -144,4 +148,53 @@ test('an append that expires while a server waits for an election names the caus
     message: expect.stringMatching(/no leader is known$/),
   });
   wire.close();
+});
+
+const never = () => new Promise<never>(() => {});
+const opens = async () => ({ producerId: 1n, epoch: 0, inFlightMax: 5 });
+
+/** Logs with one append each for the paused leader `n1`. The servers know that `n2` leads now. */
+function logsOfPausedLeader(count: number, clock: VirtualClock) {
+  const turns = new ClientTurns(clock);
+  const ledBy = (id: string, term: number) => ({ term, servers: [{ id, address: id, isLeader: true }] });
+  return Array.from({ length: count }, () => {
+    const directory = new Directory(['n1'], { ask: async () => ledBy('n2', 2), pause: never });
+    directory.update(ledBy('n1', 1));
+    const append = () => ({ ...streamWith(undefined), ...(directory.leader === 'n1' && { write: never }) });
+    const { sender } = senderOf({ openProducer: opens, append }, clock, { directory, turns, deadlineMs: 30_000 });
+    const log = { directory, isAppended: false };
+    void sender.append({ value: Buffer.from('tea') }).then(() => {
+      log.isAppended = true;
+    });
+    return log;
+  });
+}
+
+test('all logs of a paused leader find the next one, also those that wait in turn', async () => {
+  const clock = new VirtualClock();
+  const logs = logsOfPausedLeader(100, clock);
+  await clock.pass(2500);
+  expect(logs.filter(({ isAppended }) => isAppended).length).toBe(100);
+});
+
+test('a batch that waits for its turn goes to a new leader at once', async () => {
+  const clock = new VirtualClock();
+  const last = logsOfPausedLeader(20, clock).at(-1)!;
+  await clock.pass(10);
+  await last.directory.refresh();
+  await clock.pass(10);
+  expect(last.isAppended).toBe(true);
+});
+
+test('a healthy log opens its producer behind hundreds of unanswered openings', async () => {
+  const clock = new VirtualClock();
+  const shared = { turns: new ClientTurns(clock), deadlineMs: 30_000 };
+  for (let log = 0; log < 200; log += 1) void senderOf({ openProducer: never }, clock, shared).sender.open();
+  const { sender } = senderOf({ openProducer: opens }, clock, shared);
+  void sender.open();
+  const hasty = senderOf({ openProducer: opens }, clock, { ...shared, deadlineMs: 500 });
+  const failure = hasty.sender.open().catch(String);
+  await clock.pass(4500);
+  expect(sender.identity).toMatchObject({ producerId: 1 });
+  expect(await failure).toContain('earlier requests of this client are unanswered');
 });
