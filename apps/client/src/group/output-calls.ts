@@ -1,4 +1,4 @@
-import { sleep, type TaskLimit } from '@commitlog/runtime';
+import { type Clock, sleep, type TaskLimit } from '@commitlog/runtime';
 import { Backoff } from '../backoff.js';
 import { CommitlogError } from '../errors.js';
 import { isFinal } from '../failures.js';
@@ -17,6 +17,9 @@ export interface OutputComponents {
   readonly fail: (error: CommitlogError) => void;
 }
 
+/** A call counts towards its limit for this long. Its partition may have no quorum. */
+const countedMs = 1000;
+
 /**
  * Repeats a call to the output of `transform` until it succeeds.
  *
@@ -24,14 +27,20 @@ export interface OutputComponents {
  */
 export async function callOutput<R>(
   { log, kind }: { readonly log: string; readonly kind: OutputCall },
-  worker: LogWorker,
+  worker: Pick<LogWorker, 'owned' | 'isEnding'>,
   { world, calls, onError, fail }: OutputComponents,
   call: () => Promise<R | undefined>,
 ): Promise<R | undefined> {
   const backoff = new Backoff(world.random);
   for (;;) {
     try {
-      return await calls[kind].run(async () => ((await worker.owned()) ? await call() : undefined));
+      const begun = await calls[kind].run(async () => {
+        if (!(await worker.owned())) return undefined;
+        const result = call();
+        await settledOrLate(result, world.clock);
+        return { result };
+      });
+      return await begun?.result;
     } catch (cause) {
       const error = cause as CommitlogError;
       if (isFinal(error)) {
@@ -45,4 +54,15 @@ export async function callOutput<R>(
       await sleep(backoff.nextMs(), world.clock);
     }
   }
+}
+
+function settledOrLate(result: Promise<unknown>, clock: Clock): Promise<void> {
+  return new Promise((resolve) => {
+    const timer = clock.after(countedMs, resolve);
+    const settled = (): void => {
+      timer.cancel();
+      resolve();
+    };
+    result.then(settled, settled);
+  });
 }
