@@ -163,9 +163,15 @@ export class SessionWorld implements GroupWorld {
     request: groupsV1.SyncRequest,
     timeoutMs: number,
   ): Promise<groupsV1.SyncResponse> {
-    const timer = afterUnblocked(this.clock, timeoutMs, () => stream.close());
+    let isLate = false;
+    const timer = afterUnblocked(this.clock, timeoutMs, () => {
+      isLate = true;
+      stream.close();
+    });
     try {
       return await stream.sync(request);
+    } catch (error) {
+      throw isLate ? unanswered(timeoutMs) : error;
     } finally {
       timer.cancel();
     }
@@ -186,6 +192,11 @@ export class SessionWorld implements GroupWorld {
  */
 function isElsewhere(error: unknown): boolean {
   return error instanceof ApiError && ['NOT_LEADER', 'NO_LEADER', 'UNIMPLEMENTED'].includes(error.code);
+}
+
+function unanswered(timeoutMs: number): ApiError {
+  const message = `the coordinator of the consumer groups did not answer within ${timeoutMs} ms, so the consumer tries again. If this repeats, check the network, and the load of the servers and of this process`;
+  return new ApiError('DEADLINE_EXCEEDED', message);
 }
 
 function nameLost(id: string): CommitlogError {

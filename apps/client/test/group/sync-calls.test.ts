@@ -109,3 +109,21 @@ test('a consumer joins although the stream reaches a server of an earlier releas
     expect(errors).toEqual([]);
   }
 });
+
+test('a consumer says that the coordinator has not answered in time', async () => {
+  const members = [groupsV1.MemberState.fromPartial({ leaseMs: 3000, syncEveryMs: 10 })];
+  const client = await clientOf({
+    sync: () => ({ members, coordinator: 'n1' }),
+    syncStream: (_requests, { signal }) =>
+      new Promise<void>((resolve) => signal.addEventListener('abort', () => resolve())),
+  });
+  const errors: unknown[] = [];
+  const error = (reported: unknown): void => {
+    errors.push(reported);
+    void consumer.close();
+  };
+  const consumer = client.consumer({ group: 'billing', logs: 'orders', on: { error } });
+  await consumer.run(() => {});
+  expect(errors[0]).toMatchObject({ code: 'DEADLINE_EXCEEDED', retryable: true });
+  expect(String(errors[0])).toContain('did not answer within 1000 ms');
+});
