@@ -139,7 +139,8 @@ test('chooses the founders of a log once, although many nodes ask together', asy
   const { catalog } = system;
   const { id } = await system.result(catalog.create('orders', {}));
 
-  const entries = await system.result(Promise.all(Array.from({ length: 8 }, () => catalog.activate(id))));
+  const asked = ['a', 'b', 'c'].map((node) => system.catalogOn(system.store).activate(id, node));
+  const entries = await system.result(Promise.all(asked));
 
   const [{ log, replicas }] = entries as [CatalogEntry];
   for (const entry of entries) expect(entry.log.founders).toEqual(log.founders);
@@ -147,6 +148,29 @@ test('chooses the founders of a log once, although many nodes ask together', asy
   expect(replicas.map((replica) => `${replica.node}@${replica.id}`)).toEqual(log.founders);
   system.nodes = new Map([['d', 'up']]);
   expect((await system.result(catalog.activate(id))).log.founders).toEqual(log.founders);
+});
+
+test('shares a running activation, but not its outcome afterwards', async () => {
+  const system = await TestSystem.open('shared activation');
+  const { id } = await system.result(system.catalog.create('orders', {}));
+  let transactions = 0;
+  const catalog = system.catalogOn({
+    ...system.store,
+    transact: (transaction) => {
+      transactions += 1;
+      return transactions === 1 ? Promise.reject(new Error('no leader')) : system.store.transact(transaction);
+    },
+  });
+  const askTwice = async () => {
+    const outcomes = await system.result(Promise.allSettled([catalog.activate(id), catalog.activate(id)]));
+    return outcomes.map(({ status }) => status);
+  };
+
+  expect(await askTwice()).toEqual(['rejected', 'rejected']);
+  expect(await askTwice()).toEqual(['fulfilled', 'fulfilled']);
+  expect(transactions).toBe(2);
+  await system.result(system.catalog.delete('orders'));
+  await expect(system.result(catalog.activate(id))).rejects.toMatchObject({ code: 'not-found' });
 });
 
 test('either activates a log or deletes it first', async () => {
