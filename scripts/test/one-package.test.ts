@@ -16,3 +16,9 @@ it('all packages are checked when the earlier commit is unknown', () => {
   const { stdout } = run('scripts/affected.mjs', '0'.repeat(40));
   expect(JSON.parse(stdout)).toEqual(workspacePackages().map(({ folder }) => basename(folder)));
 });
+
+it('packing refuses an unknown name, and lists the known ones', () => {
+  const { status, stderr } = run('scripts/pack-package.mjs', 'log', 'rafts');
+  expect(status).toBe(2);
+  expect(stderr).toMatch(/raft, record, replicated-log.*found "rafts"/);
+});
