@@ -13,9 +13,7 @@ describe('the README at the top', () => {
       .replace('@commitlog/agent', 'commitlog/testing')
       .replace('@commitlog/client', 'commitlog');
     expect(readme).toContain(`\`\`\`ts\n${example}\`\`\``);
-    const [, printed] = /-s --filter @commitlog\/client example\n```\n\n(```\n.*?```)/s.exec(
-      read('apps/client/README.md'),
-    )!;
+    const [, printed] = /drinks\.mts` prints:\n\n(```\n.*?```)/s.exec(read('apps/client/README.md'))!;
     expect(readme).toContain(printed!);
   });
 

@@ -12,7 +12,9 @@ function read(path: string): string {
 }
 
 it.each(['journey.ts', 'worker.ts'])('the README contains %s, which has at most 25 lines', (name) => {
-  const example = read(`examples/${name}`);
+  const example = read(`examples/${name}`)
+    .replace('@commitlog/agent', 'commitlog/testing')
+    .replace('@commitlog/client', 'commitlog');
   expect(readme).toContain(`\`\`\`ts\n${example}\`\`\``);
   expect(example.trimEnd().split('\n').length).toBeLessThanOrEqual(25);
 });
