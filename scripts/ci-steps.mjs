@@ -104,7 +104,18 @@ const everyUpgradePassed = ({ upgrades }) =>
   upgrades.length === upgradedFrom.length && upgrades.every((/** @type {{ passed: boolean }} */ each) => each.passed);
 
 /** Without `npxGit`, which builds the package from git a second time. */
-const installChecks = ['tarballNpm', 'tarballPnpm', 'gitNpm', 'esbuild', 'vite', 'typesStrict', 'commonjs'];
+const installChecks = [
+  'tarballNpm',
+  'tarballPnpm',
+  'gitNpm',
+  'esbuild',
+  'vite',
+  'typesStrict',
+  'commonjs',
+  'links',
+  'commands',
+  'packages',
+];
 
 /** @type {Verdict} */
 const everyWayWorked = (report) => installChecks.every((name) => report[name]?.ok === true);
@@ -287,7 +298,7 @@ export const steps = [
   },
   {
     name: 'install',
-    what: 'the package `commitlog`, installed from a tarball and from git, bundled and compiled against',
+    what: 'the package `commitlog`, installed from a tarball and from git; its manual; single packages',
     command: `${pnpm} test:install ${installChecks.join(' ')} --json`,
     judged: everyWayWorked,
   },

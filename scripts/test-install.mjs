@@ -1,58 +1,26 @@
 /**
  * `pnpm test:install [--json] [NAME …]`: installs the package `commitlog` outside of this
- * repository, as the README describes, and uses it: every check appends a record to a cluster of
- * three servers and reads it back. Files that are not committed count, too.
+ * repository, as the README describes, and uses it: most checks append a record to a cluster of
+ * three servers and read it back. `links` and `commands` check the installed manual, and `packages`
+ * installs single packages. Files that are not committed count, too.
  *
  * With --json the last line of standard output has `{ ok, seconds, megabytes }` for each check: how
- * long it took to install, bundle or compile, and the size of the installed package with its
- * dependencies, or of the bundle.
+ * long it took to install, bundle, compile or check, and the size of the installed packages with
+ * their dependencies, or of the bundle.
  */
-import { spawnSync } from 'node:child_process';
-import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
 import { build as esbuild } from 'esbuild';
 import { build as vite } from 'vite';
-import { temporaryDirectory } from './temporary.mjs';
+import { checkCommands, checkLinks } from './install/manual.mjs';
+import { makeFolder, once, run, tarball, top } from './install/projects.mjs';
+import { checkSinglePackages } from './install/single-packages.mjs';
 import { root } from './workspace.mjs';
 
 /** The limit for the package with its dependencies, as `du` counts it. */
 const megabytesMax = 40;
-
-const top = temporaryDirectory('commitlog-install-').path;
-
-/**
- * The environment of a user's shell: npm and pnpm add variables for the scripts of this repository.
- * The cache is empty at first. npm 12 installs from git only where this is allowed.
- */
-const environment = {
-  ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^(npm_|pnpm_|INIT_CWD$|NODE_)/i.test(name))),
-  npm_config_cache: join(top, 'cache'),
-  npm_config_allow_git: 'root',
-};
-
-/**
- * @param {string} folder
- * @param {string} command
- * @param {readonly string[]} args
- * @returns {string} standard output
- * @throws Error with the output of a command that failed
- */
-function run(folder, command, ...args) {
-  const options = { cwd: folder, env: environment, encoding: /** @type {const} */ ('utf8'), timeout: 600_000 };
-  const { status, stdout, stderr, error } = spawnSync(command, args, options);
-  if (status === 0) return stdout;
-  throw new Error(`${command} ${args.join(' ')}: ${error?.message ?? `exit status ${status}`}\n${stdout}${stderr}`);
-}
-
-/** @type {(name: string, files?: Record<string, string>) => string} */
-function makeFolder(name, files = {}) {
-  const folder = join(top, name);
-  mkdirSync(folder, { recursive: true });
-  for (const [file, text] of Object.entries(files)) writeFileSync(join(folder, file), text);
-  return folder;
-}
 
 const megabytesOf = (/** @type {string} */ path) => Number.parseInt(run(top, 'du', '-sk', path), 10) / 1024;
 
@@ -62,22 +30,6 @@ async function secondsOf(work) {
   await work();
   return (performance.now() - startedMs) / 1000;
 }
-
-/** @type {<T>(make: () => T) => () => T} */
-function once(make) {
-  /** @type {{ readonly made: ReturnType<typeof make> } | undefined} */
-  let result;
-  return () => {
-    result ??= { made: make() };
-    return result.made;
-  };
-}
-
-const tarball = once(() => {
-  const folder = makeFolder('tarball');
-  run(root, 'npm', 'pack', '--pack-destination', folder);
-  return join(folder, ...readdirSync(folder));
-});
 
 /** The address of a git repository with the files of this one. */
 const gitAddress = once(() => {
@@ -197,6 +149,20 @@ async function compiles(name, type, compilerOptions) {
   return { seconds, megabytes: installedMegabytes(project()) };
 }
 
+/**
+ * Runs a check that gets the folder of the installed package, and returns the folder to measure.
+ *
+ * @type {(check: (installed: string) => string | Promise<string>) => Promise<Measured>}
+ */
+async function uses(check) {
+  const installed = join(project(), 'node_modules/commitlog');
+  let folder = '';
+  const seconds = await secondsOf(async () => {
+    folder = await check(installed);
+  });
+  return { seconds, megabytes: megabytesOf(folder) };
+}
+
 const { packageManager } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
 
 /** @type {Record<string, () => Promise<Measured>>} */
@@ -237,6 +203,13 @@ const checks = {
     await compiles('commonjs', 'commonjs', { module: 'Node16' });
     return compiles('commonjs', 'commonjs', { module: 'NodeNext' });
   },
+  links: () =>
+    uses((installed) => {
+      checkLinks(installed);
+      return installed;
+    }),
+  commands: () => uses(checkCommands),
+  packages: () => uses(checkSinglePackages),
 };
 
 const { values: flags, positionals: chosen } = parseArgs({

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -102,12 +102,5 @@ describe('docs/reference/api.md', () => {
       /^\| `(\w+)` \| ([\d,]+) /.exec(row)?.slice(1),
     );
     expect(found).toEqual(expected);
-  });
-
-  it('links to existing files', () => {
-    const named = [...page.matchAll(/\]\((\.\.\/\.\.\/packages\/[\w./-]+)\)/g)].map(([, path]) => path!);
-    expect(named.length).toBeGreaterThan(8);
-    for (const path of named)
-      expect([path, existsSync(new URL(`../../../docs/reference/${path}`, import.meta.url))]).toEqual([path, true]);
   });
 });

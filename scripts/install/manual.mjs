@@ -1,0 +1,117 @@
+/** Checks the manual in the installed package: its links, and the commands of its first pages. */
+import { once } from 'node:events';
+import { readdirSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { join } from 'node:path';
+import { brokenLinksOf, codeBlocksOf } from '../markdown.mjs';
+import { environment, makeFolder, tarball } from './projects.mjs';
+import { Terminal } from './terminal.mjs';
+
+/** @param {string} installed the folder of the package */
+export function checkLinks(installed) {
+  const pages = readdirSync(installed, { recursive: true, encoding: 'utf8' }).filter((path) => path.endsWith('.md'));
+  const broken = pages.flatMap((page) => brokenLinksOf(join(installed, page)).map((link) => `${page}: ${link}`));
+  if (broken.length === 0) return;
+  throw new Error(
+    `expected links to installed files, found:\n${broken.join('\n')}\n` +
+      'Name sources and tests by their paths, without a link. Add files for users to "files" in package.json.',
+  );
+}
+
+/** These commands are for a clone. CI runs each as a step of its own. */
+const forClone = /^npm (test|run demo)\b/;
+
+/** These commands run until Ctrl-C, so each gets a terminal of its own. */
+const lasting = /^(npx )?commitlog dev\b|^curl -N /;
+
+/** The ports that the pages use. */
+const ports = [7654, 7655, 7656, 7664, 7665, 7674, 7675];
+
+/**
+ * Runs the commands of the README, the tutorial and the page about HTTP, as one user in one folder.
+ *
+ * @param {string} installed the folder of the package
+ * @returns {Promise<string>} the user's folder
+ */
+export async function checkCommands(installed) {
+  const readme = join(installed, 'README.md');
+  const [drinks = ''] = codeBlocksOf(readme, 'ts');
+  const folder = makeFolder('manual', { 'package.json': '{}', 'drinks.mts': drinks });
+  await followPage(readme, folder, [
+    [/commitlog dev/, ':7656/console'],
+    [/drinks\.mts/, '3 milk no key'],
+  ]);
+
+  const before = readdirSync(folder).join(', ');
+  await followPage(join(installed, 'docs/start.md'), folder, [
+    [/status .*--wait/, 'All 3 voters are up'],
+    [/consume$/, 'tea\ncoffee\nwater\n'],
+    [/log list/, 'orders'],
+  ]);
+  const after = readdirSync(folder).join(', ');
+  if (after !== before) throw new Error(`after the tutorial, expected the files ${before}; found ${after}`);
+
+  await followPage(join(installed, 'docs/http.md'), folder, [
+    [/commitlog dev/, ':7656/console'],
+    [/offset=-1/, '[{"text":"hello"}]'],
+  ]);
+  return folder;
+}
+
+/**
+ * Types the commands of a page in their order. Each must succeed.
+ *
+ * @param {string} page
+ * @param {string} folder
+ * @param {readonly [RegExp, string][]} outputs commands of the page, and a part of their output
+ */
+async function followPage(page, folder, outputs) {
+  const commands = commandsOf(page);
+  for (const [pattern] of outputs) {
+    if (!commands.some((command) => pattern.test(command))) throw new Error(`${page} has no command ${pattern}`);
+  }
+  await requireFreePorts();
+  // By default, curl succeeds with any HTTP status.
+  const settings = makeFolder('settings', { '.curlrc': 'fail\nsilent\nshow-error\nnoproxy = "*"\n' });
+  const env = { ...environment, XDG_CONFIG_HOME: settings, CURL_HOME: settings };
+  const first = new Terminal(folder, env);
+  /** @type {Terminal[]} */
+  const others = [];
+  try {
+    for (const command of commands) {
+      const expected = outputs.find(([pattern]) => pattern.test(command))?.[1] ?? '';
+      // The pages say to stop `commitlog dev` first, because it uses the same ports.
+      if (command.startsWith('commitlog agent')) await Promise.all(others.map((other) => other.close()));
+      if (lasting.test(command)) {
+        const other = new Terminal(folder, env);
+        others.push(other);
+        await other.start(command, expected);
+      } else await first.run(command, expected);
+    }
+  } finally {
+    await Promise.all([first, ...others].map((terminal) => terminal.close()));
+  }
+}
+
+/**
+ * The archive stands for the path of the clone. The check `gitNpm` covers the slow build from git.
+ *
+ * @type {(page: string) => string[]}
+ */
+function commandsOf(page) {
+  return codeBlocksOf(page, 'sh')
+    .flatMap((block) => block.trim().split(/(?<!\\)\n/))
+    .filter((command) => !forClone.test(command))
+    .map((command) => command.replace('git+file:///path/to/clone', `'${tarball()}'`));
+}
+
+/** The commands must not reach a server that runs on this machine already. */
+async function requireFreePorts() {
+  for (const port of ports) {
+    const server = createServer().listen(port, '127.0.0.1');
+    await once(server, 'listening').catch((cause) => {
+      throw new Error(`the commands of the manual need port ${port}: stop the program that uses it`, { cause });
+    });
+    await once(server.close(), 'close');
+  }
+}
