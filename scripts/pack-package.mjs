@@ -27,7 +27,8 @@ function readArguments() {
     return found;
   });
   // npm runs scripts in the root, and passes the user's directory in INIT_CWD.
-  return { chosen, out: resolve(process.env.INIT_CWD ?? '.', values.out) };
+  const { INIT_CWD: cwd = '.' } = process.env;
+  return { chosen, out: resolve(cwd, values.out) };
 }
 
 /** @type {(chosen: readonly Package[]) => Package[]} */
