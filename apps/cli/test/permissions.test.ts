@@ -209,3 +209,29 @@ it('a partitioned log needs only the permissions of its partitions', async () =>
   expect((await runAsTeam('group', 'replay', 'billing', '--log', 'orders')).out).toContain('replayed 2 dead letters');
   expect((await runAsTeam('group', 'reset', 'billing', '--log', 'orders', '--to', 'start')).out).toContain('in 2 logs');
 });
+
+it('undelete --as needs consume for each log that gets a new name', async () => {
+  const denied = ['a', 'b.dead', 'c/1', 'd/0.dead'];
+  const denials = denied.map((log) => `${log}, consume, deny`);
+  const { root, create, audited, runAsTeam } = await nodeWith('*, admin', '*, consume', ...denials);
+  await create('a', 'b', 'open');
+  await root.partitioned('c', 2);
+  await (await root.partitioned('d', 1)).partitions[0]!.append('tea');
+  const failing = root.consumer({ group: 'billing', logs: ['a', 'b', 'd'], maxAttempts: 1 });
+  void failing.run(() => Promise.reject(new Error('no money')));
+  await expect.poll(() => failing.logs.map(({ cursor }) => cursor), { timeout: 60_000 }).toEqual([1, 1, 1]);
+  await failing.close();
+
+  for (const [at, log] of ['a', 'b', 'c', 'd', 'a.dead'].entries()) {
+    await root.logs.delete(log);
+    audited.length = 0;
+    expect(await runAsTeam('log', 'undelete', log, '--as', 'mine')).toMatchObject({
+      status: 4,
+      err: expect.stringContaining(`may not consume on log "${denied[at] ?? log}"`),
+    });
+    expect(audited).not.toEqual([]);
+    expect(await runAsTeam('log', 'undelete', log, '--as', log)).toMatchObject({ status: 0 });
+  }
+  await root.logs.delete('open');
+  expect(await runAsTeam('log', 'undelete', 'open', '--as', 'mine')).toMatchObject({ status: 0 });
+});

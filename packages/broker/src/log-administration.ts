@@ -1,4 +1,4 @@
-import { ApiError, defaultLog, offsetOutOfRange, requireLogName } from '@commitlog/api';
+import { ApiError, defaultLog, offsetOutOfRange, requireLogName, type Security } from '@commitlog/api';
 import type { Features } from '@commitlog/api/peer';
 import {
   type Catalog,
@@ -8,17 +8,13 @@ import {
   type LogPurpose,
   type LogSettings,
 } from '@commitlog/catalog';
-import {
-  type ChangeOptions,
-  type DeletedLog,
-  isForksOnly,
-  type NameOptions,
-  startOf,
-} from '@commitlog/catalog/internal';
+import { type ChangeOptions, type DeletedLog, type NameOptions, startOf } from '@commitlog/catalog/internal';
 import type { Call, Caller } from './calls/call.js';
 import { withCatalog } from './calls/catalog-errors.js';
+import { lastDeleted, namesWithDeadLetters, placeOf } from './calls/deleted-logs.js';
 import { anyAction, type Permissions } from './calls/permissions.js';
 import type { LogInfo } from './calls/read-types.js';
+import { deadLetterSourceOf, requireSource } from './calls/source-denials.js';
 import { type PageOptions, PartitionedAdministration, pageLogs } from './partitioned-administration.js';
 import { needsUpgrade, withApiErrors } from './routing/errors.js';
 import type { LogRouter } from './routing/log-router.js';
@@ -30,6 +26,7 @@ export interface LogAdministrationComponents {
   readonly logs: () => Pick<Logs, 'catalog'> | undefined;
   readonly features: Features;
   readonly router: Pick<LogRouter, 'read' | 'lead'>;
+  readonly security?: Security | undefined;
 }
 
 export interface ListOptions extends PageOptions {
@@ -171,25 +168,24 @@ export class LogAdministration {
     return await this.#withLog(name, (catalog) => catalog.delete(name, options));
   }
 
-  /** Restores the log with this name that was deleted last. */
+  /** Restores the log with this name that was deleted last. A new name needs `consume`, too. */
   async undelete(log: string, newName?: string, naming: Naming = {}): Promise<CatalogLog> {
     const { mayUse, signal } = this.#caller;
     const name = this.#permissions.require('admin', log);
-    const other = newName === undefined ? undefined : requireLogName(newName);
-    if (other !== undefined && !mayUse(other, ['admin'])) {
+    const other = requireLogName(newName ?? name);
+    if (other !== name && !mayUse(other, ['admin'], true)) {
       throw this.#permissions.denied(`not admin on log "${other}"`, { action: 'admin', log: other });
     }
     const catalog = this.#catalog;
     return await withCatalog(async () => {
       const latest = await lastDeleted(name, catalog);
-      if (latest !== undefined) return await catalog.undelete(latest.id, other, { ...naming, signal });
-      const named = await catalog.find(name, { isCurrent: true, hasForksOnly: true });
-      const message =
-        named !== undefined && isForksOnly(named.log)
-          ? stillHasForks(named.log)
-          : `no log "${name}" was deleted within the last 24 hours`;
-      throw new ApiError('LOG_NOT_FOUND', message, { metadata: { log: name } });
-    }, other ?? name);
+      if (latest === undefined) {
+        const message = `no log "${name}" was deleted within the last 24 hours`;
+        throw new ApiError('LOG_NOT_FOUND', message, { metadata: { log: name } });
+      }
+      if (other !== name) await this.#requireRenaming(latest);
+      return await catalog.undelete(latest.id, other, { ...naming, signal });
+    }, other);
   }
 
   /** Erases a deleted log now. */
@@ -202,6 +198,13 @@ export class LogAdministration {
     // An older node would leave the records of a small log in the shared files.
     if (!this.#with.features.has('purges')) throw needsUpgrade('purges of deleted logs');
     return await withCatalog(() => this.#catalog.purge({ id, name }, { signal: this.#caller.signal }), name);
+  }
+
+  async #requireRenaming(log: CatalogLog): Promise<void> {
+    const { security = 'insecure' } = this.#with;
+    this.#permissions.requireRenaming(await namesWithDeadLetters([log], this.#catalog));
+    const source = await deadLetterSourceOf(log, this.#catalog);
+    if (source !== undefined) requireSource(security, this.#caller.principal, log.name, source);
   }
 
   /** @throws ApiError `FAILED_PRECONDITION` */
@@ -226,32 +229,4 @@ export class LogAdministration {
       }
     });
   }
-}
-
-/** The log with this name that was deleted last. */
-async function lastDeleted(name: string, catalog: Catalog): Promise<CatalogLog | undefined> {
-  let latest: CatalogLog | undefined;
-  for (let from: { readonly after?: string } = {}; ; ) {
-    const { logs, hasMore } = await catalog.list({ prefix: name, isDeleted: true, ...from });
-    for (const log of logs) {
-      // Logs with exactly this name come first.
-      if (log.name !== name) return latest;
-      if ((log.deletedMs ?? 0) > (latest?.deletedMs ?? -1)) latest = log;
-    }
-    if (!hasMore || logs.length === 0) return latest;
-    from = { after: placeOf(logs.at(-1)!) };
-  }
-}
-
-/** Where a list continues after a log. Deleted logs may share a name. */
-function placeOf({ name, id, state }: CatalogLog): string {
-  return state === 'deleted' ? `${name} ${id}` : name;
-}
-
-/** Says when a deleted log that forks still read can be undeleted. */
-function stillHasForks({ name, stream }: CatalogLog): string {
-  const { expiresAtMs } = stream ?? {};
-  const limit =
-    expiresAtMs === undefined ? '' : `, but only before its expiry time ${new Date(expiresAtMs).toISOString()}`;
-  return `the deleted log "${name}" still has forks: it can be undeleted for 24 hours after the last one is deleted${limit}`;
 }

@@ -11,6 +11,7 @@ import type {
 import { type ChangeOptions, type NameOptions, partitionNames } from '@commitlog/catalog/internal';
 import type { Caller } from './calls/call.js';
 import { withCatalog } from './calls/catalog-errors.js';
+import { deletedPartitions, namesWithDeadLetters } from './calls/deleted-logs.js';
 import { type Action, anyAction, type Permissions } from './calls/permissions.js';
 import { missingPartitioned } from './routing/missing-log.js';
 
@@ -125,8 +126,14 @@ export class PartitionedAdministration {
   async undelete(log: string, newName?: string, naming: Naming = {}): Promise<PartitionedLog> {
     const name = requireLogName(newName ?? log);
     return await withCatalog(async () => {
-      const { id, count } = await this.#deleted(log);
+      const deleted = await this.#deleted(log);
+      const { id, count } = deleted;
       this.require('admin', { name, count });
+      if (name !== deleted.name) {
+        this.#permissions.requireRenaming(partitionNames(deleted.name, count));
+        const partitions = await deletedPartitions(deleted, this.#catalog);
+        this.#permissions.requireRenaming(await namesWithDeadLetters(partitions, this.#catalog));
+      }
       return await this.#catalog.partitioned.undelete(id, name, { ...naming, signal: this.#caller.signal });
     }, name);
   }

@@ -13,6 +13,7 @@ import {
   encodeLog,
   entryChange,
   entryOf,
+  isForksOnly,
   keys,
   memberOf,
   putReplica,
@@ -224,8 +225,9 @@ export class Placer {
   #note(entry: CatalogEntry): void {
     const { id, state } = entry.log;
     const isDeleted = state === 'deleted' || state === 'purged';
+    const wasDeleted = this.#purges.has(id) || isForksOnly((this.#entries.get(id) ?? entry).log);
     // A log that is undeleted gets its whole time to live again.
-    if (isDeleted || this.#purges.has(id)) this.#with.uses.forget(id);
+    if (isDeleted || wasDeleted) this.#with.uses.forget(id);
     this.#purges.note(entry);
     if (!this.#hasCopyEnded && isCopied(this.#entries.get(id)) && !isCopied(entry)) {
       this.#hasCopyEnded = true;

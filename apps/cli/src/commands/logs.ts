@@ -10,7 +10,6 @@ import type {
   PartitionHash,
   Retention,
 } from '@commitlog/client';
-import { untilAborted } from '@commitlog/runtime';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { confirmName } from '../confirmation.js';
 import type { ConnectionOptions } from '../connection.js';
@@ -163,7 +162,7 @@ Examples:
       if (!yes) await confirmName(name, 'log', invocation.world);
       await withClient(options, invocation, async ({ logs }, signal) => {
         const log = await awaitChange(logs.delete(name), signal);
-        const advice = await undeleteAdvice(log, logs, signal);
+        const advice = undeleteAdvice(log);
         const pending = log.isPending
           ? 'A majority of its replicas has not confirmed this yet. Until then, they may accept appends, and the name is not free.\n'
           : '';
@@ -202,25 +201,12 @@ function consequenceOf({ partitions, partition }: LogDescription): string {
 const undeleteMs = 24 * 3_600_000;
 
 /** Says whether and when a log that was just deleted can be undeleted. */
-async function undeleteAdvice(log: LogDescription, logs: Logs, signal: AbortSignal): Promise<string> {
+function undeleteAdvice(log: LogDescription): string {
   const { name, fork, deleteTimeMs = 0, expireTimeMs = Number.POSITIVE_INFINITY } = log;
   if (fork !== undefined) return 'It was a fork, so it cannot be undeleted';
-  // The log is deleted already, so the command succeeds even if this request does not.
-  const hasForks = await untilAborted(isForkSource(log, logs), signal).catch(() => undefined);
-  if (hasForks === true) {
-    const limit = Number.isFinite(expireTimeMs) ? `, but only before its expiry time ${moment(expireTimeMs)}` : '';
-    return `It still has forks: it can be undeleted for 24 hours after the last one is deleted${limit}`;
-  }
   const when =
     expireTimeMs < deleteTimeMs + undeleteMs ? `Until it expires at ${moment(expireTimeMs)}` : 'Within 24 hours';
-  const condition = hasForks === undefined ? ', unless it still has forks' : '';
-  return `${when} you can bring it back${condition}: commitlog log undelete ${name}`;
-}
-
-/** Whether forks still read a deleted log. Such a log keeps its name, so it is listed first. */
-async function isForkSource({ name, id }: LogDescription, logs: Logs): Promise<boolean> {
-  for await (const first of logs.list({ prefix: name, forkSources: true })) return first.id === id;
-  return false;
+  return `${when} you can bring it back: commitlog log undelete ${name}`;
 }
 
 async function createPartitions(

@@ -151,35 +151,12 @@ it('does not offer to bring back a deleted fork', async () => {
   );
 });
 
-it('says that a deleted log comes back only after its forks are deleted', async () => {
-  await put('root');
-  await put('shoot', { 'stream-forked-from': '/streams/root' });
-  expect((await run(['log', 'delete', 'root', '--yes'])).out).toBe(
-    'deleted the log "root". It still has forks: it can be undeleted for 24 hours after the last one is deleted\n',
-  );
-  expect(await run(['log', 'undelete', 'root'])).toMatchObject({
-    status: 4,
-    err: expect.stringContaining('still has forks'),
-  });
-  await run(['log', 'delete', 'shoot', '--yes']);
-  expect(await run(['log', 'undelete', 'root'])).toMatchObject({ status: 0 });
-});
-
 it('offers to bring back a deleted log only until it expires', async () => {
   const expiry = new Date(Date.now() + 3_600_000).toISOString();
   await put('flash', { 'stream-expires-at': expiry });
   await put('flashback', { 'stream-expires-at': '2999-01-01T00:00:00Z' });
   expect((await run(['log', 'delete', 'flash', '--yes'])).out).toContain(`Until it expires at ${expiry}`);
   expect((await run(['log', 'delete', 'flashback', '--yes'])).out).toContain('Within 24 hours you can bring it back');
-});
-
-it('names the expiry time of a deleted log that still has forks', async () => {
-  const expiry = new Date(Date.now() + 3_600_000).toISOString();
-  await put('annual', { 'stream-expires-at': expiry });
-  await put('seedling', { 'stream-forked-from': '/streams/annual' });
-  const limit = `after the last one is deleted, but only before its expiry time ${expiry}`;
-  expect.soft((await run(['log', 'delete', 'annual', '--yes'])).out).toContain(limit);
-  expect((await run(['log', 'undelete', 'annual'])).err).toContain(limit);
 });
 
 it('refuses to bring back a stream whose expiry time has passed', async () => {

@@ -55,6 +55,14 @@ export class Permissions {
     throw this.denied(`neither append to log "${log}" nor read it`, { log });
   }
 
+  /** Other rules apply to a new name, so only a reader may rename logs. Audits a denial. */
+  requireRenaming(logs: readonly string[]): void {
+    const log = logs.find((each) => !this.#caller.mayUse(each, ['consume'], true));
+    if (log === undefined) return;
+    const what = `not consume on log "${log}", which a new name needs: undelete the log under its old name`;
+    throw this.denied(what, { action: 'consume', log });
+  }
+
   /** For the producers of a consumer group. Audits a denial. */
   requireMember(group: string): void {
     if (this.#caller.mayUse(group, ['join'], true)) return;

@@ -92,7 +92,7 @@ export class ForkRead {
   /** The records before `end` that the sources still have, in order and without a gap. */
   async #inheritedBy({ source: id }: LogFork, end: number): Promise<readonly Inherited[]> {
     const source = await this.#with.logOf(id);
-    if (source === undefined) return [];
+    if (source === undefined || source.state === 'purged') return [];
     const known = await this.#boundsOf(source, false);
     // A replica that is behind may not know that the source was trimmed.
     const { start } = known.end >= end ? known : await this.#boundsOf(source, true);
@@ -121,10 +121,17 @@ export class ForkRead {
     throw new ApiError('UNAVAILABLE', `the read of log "${log.name}" has ended early: try again`);
   }
 
-  #read({ id: logId, name: log }: CatalogLog, options: ReadOptions): AsyncIterable<Slice> {
+  async *#read({ id: logId, name: log }: CatalogLog, options: ReadOptions): AsyncIterable<Slice> {
     // Only its sources may be deleted.
     const hasForksOnly = logId !== this.#log.id;
-    return this.#with.readOwn({ log, logId }, { ...this.#options, ...options, hasForksOnly, follow: false });
+    try {
+      yield* this.#with.readOwn({ log, logId }, { ...this.#options, ...options, hasForksOnly, follow: false });
+    } catch (error) {
+      if (!(hasForksOnly && error instanceof ApiError && error.code === 'LOG_NOT_FOUND')) throw error;
+      // A client would take the fork for deleted.
+      const message = `the source of the fork "${this.#log.name}" was purged or renamed during the read: try again`;
+      throw new ApiError('UNAVAILABLE', message, { cause: error });
+    }
   }
 }
 

@@ -1,4 +1,4 @@
-import { offsetOutOfRange } from '@commitlog/api';
+import { ApiError, offsetOutOfRange } from '@commitlog/api';
 import type { CatalogLog } from '@commitlog/catalog';
 import { expect, it } from 'vitest';
 import type { ReadOptions } from '../../src/index.js';
@@ -40,6 +40,14 @@ it("names the fork's offsets if the source is trimmed during the read", async ()
 it('asks to try again if the source is trimmed while its start is read', async () => {
   const reading = read(() => {
     throw offsetOutOfRange(0, { start: 5000, end: 9000 });
+  });
+  await expect(reading).rejects.toMatchObject({ code: 'UNAVAILABLE' });
+});
+
+it('asks to try again if the source is purged during the read', async () => {
+  const reading = read(({ from }) => {
+    if (from === 'start') return [0, 9000];
+    throw new ApiError('LOG_NOT_FOUND', 'there is no log "source"');
   });
   await expect(reading).rejects.toMatchObject({ code: 'UNAVAILABLE' });
 });

@@ -42,13 +42,13 @@ import { type Plan, transact, transactionOf } from '../records/transact.js';
 import { Activation, type ActivationComponents } from './activation.js';
 import { Creation } from './creation.js';
 import { DeadLetterLogs } from './dead-letter-logs.js';
-import { deletion } from './deletion.js';
+import { deletion, isLive } from './deletion.js';
 import { LogCount } from './log-count.js';
 import { LogNames, type LogNamesComponents } from './log-names.js';
 import { existing, hasSettings, requireName, requireSettings, requireTtl } from './log-settings.js';
 import { Lookup, type LookupComponents } from './lookup.js';
 import { urgentPurge } from './purges.js';
-import { renamed } from './reserved-names.js';
+import { undeletion } from './undeletion.js';
 
 export interface SystemCatalogComponents extends ActivationComponents, LogNamesComponents, LookupComponents {
   /** Limits the number of logs. Default: the usual limits. */
@@ -100,6 +100,10 @@ export class SystemCatalog implements Catalog {
 
   findById(id: string): Promise<CatalogEntry | undefined> {
     return this.#lookup.findById(id);
+  }
+
+  findForks(sourceIds: readonly string[], limit: number): Promise<readonly CatalogLog[]> {
+    return this.#lookup.findForks(sourceIds, limit);
   }
 
   recent(name: string): CatalogLog | undefined {
@@ -233,43 +237,8 @@ export class SystemCatalog implements Catalog {
       if (found === undefined || found.log.isCarrier || found.log.state === 'purged') {
         throw notFound(`with the id "${id}"`);
       }
-      const { log } = found;
-      const name = as ?? log.name;
-      if (log.state !== 'deleted') {
-        // The repetition of a call whose answer was lost.
-        if (log.name === name) return { result: log };
-        throw new CatalogError('exists', `the log is not deleted: its name is "${log.name}"`);
-      }
-      if (name === defaultLog || (await this.#names.ownerOf(name, { isCurrent: true })) !== undefined) {
-        throw new CatalogError('exists', `there is another log "${name}" now: undelete this one under another name`);
-      }
-      const source = log.stream?.fork?.source;
-      if (source !== undefined) {
-        const message = `"${log.name}" is a fork and has left its source: fork the source again`;
-        throw new CatalogError('invalid', message, { field: 'log' });
-      }
-      const { expiresAtMs = Number.POSITIVE_INFINITY } = log.stream ?? {};
-      if (this.#with.clock.wallMs() >= expiresAtMs) {
-        const message = `"${log.name}" expired at ${new Date(expiresAtMs).toISOString()}, so it cannot be undeleted`;
-        throw new CatalogError('invalid', message, { field: 'log' });
-      }
-      await this.#count.requireRoomAgain(name);
-      const { deletedMs: _, isDeletedWithSource: _withSource, ...named } = await renamed(this.#store, log, name);
-      const undeleted: CatalogLog = { ...named, state: isPlaced(log) ? 'active' : 'created' };
-      const naming = await this.#names.naming(undeleted, options);
-      const letters = await this.#deadLetterLogs.undeletion(undeleted);
-      return {
-        result: undeleted,
-        transaction: {
-          if: [{ key: keys.log(id), modRevision: found.revision }, ...naming.conditions, ...letters.conditions],
-          do: [
-            ...naming.operations,
-            { kind: 'delete', key: keys.deleted(log) },
-            putLog(undeleted),
-            ...letters.operations,
-          ],
-        },
-      };
+      const parts = { count: this.#count, names: this.#names, deadLetterLogs: this.#deadLetterLogs };
+      return await undeletion(found, as ?? found.log.name, options, { ...this.#with, ...parts });
     });
   }
 
@@ -279,13 +248,13 @@ export class SystemCatalog implements Catalog {
       if (found === undefined || found.log.state === 'purged') {
         throw new CatalogError('not-found', `there is no deleted log with the id "${id}": it may be purged already`);
       }
-      if (found.log.state !== 'deleted' || found.log.name !== name) {
+      if (isLive(found.log) || found.log.name !== name) {
         throw new CatalogError(
           'exists',
           `the log with the id "${id}" is not a deleted log "${name}": it was not purged`,
         );
       }
-      return { result: found.log, transaction: transactionOf(await urgentPurge(this.#store, found)) };
+      return { result: found.log, transaction: transactionOf(await urgentPurge(found, this.#with)) };
     });
   }
 

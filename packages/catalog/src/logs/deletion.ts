@@ -2,17 +2,18 @@ import type { SystemStore } from '@commitlog/cluster';
 import type { Condition, Operation } from '@commitlog/kv';
 import { type Clock, defaultContentType } from '@commitlog/runtime';
 import {
-  encodeLog,
   isForksOnly,
   isPlaced,
   keys,
   ownCopy,
+  putLog,
   readDeadLetterLogs,
   readEntry,
   type StoredEntry,
 } from '../records/catalog-records.js';
 import type { CatalogLog } from '../records/catalog-types.js';
 import { type PendingSeal, putSeal, sealKey } from '../records/pending-seals.js';
+import { joined, nothing, type Part } from '../records/transact.js';
 
 export interface DeletionComponents {
   readonly store: SystemStore;
@@ -65,44 +66,63 @@ export function isLive(log: CatalogLog): boolean {
   return (log.state === 'created' || log.state === 'active') && !isForksOnly(log);
 }
 
-/**
- * A log that forks still read keeps its data and its name until the last of them is deleted, and is
- * deleted together with that one.
- */
+/** Whether a log was deleted, and is not purged yet. */
+export function isDeleted(log: CatalogLog): boolean {
+  return log.state === 'deleted' || isForksOnly(log);
+}
+
 async function deletionOfOne(
   stored: StoredEntry,
   nowMs: number,
   { store, isSealing }: DeletionComponents,
 ): Promise<Deletion> {
   const seal = isPlaced(stored.log) && isSealing?.() === true ? sealOf(stored) : undefined;
-  const conditions: Condition[] = [];
-  const operations: Operation[] = seal === undefined ? [] : [putSeal(seal)];
-  let result: CatalogLog = { ...stored.log, ...(seal && { sealRevision: seal.revision }) };
-  let fork: string | undefined;
-  for (let next: StoredEntry | undefined = { ...stored, log: result }; next !== undefined; ) {
-    const { log, revision }: StoredEntry = next;
-    const key = keys.log(log.id);
-    const { entries } = await store.range({ prefix: keys.fork(log.id, ''), limit: 2, ...ownCopy });
-    const isRead = entries.some((entry) => entry.key !== keys.fork(log.id, fork ?? ''));
-    const isWanted = fork === undefined || log.stream?.forksOnlyMs !== undefined;
-    const changed = isWanted ? (isRead ? forksOnly(log, nowMs) : deleted(log, nowMs)) : log;
-    if (fork === undefined) result = changed;
-    // Also an unchanged record: of two forks that are deleted together, one must see that the other
-    // is gone.
-    conditions.push({ key, modRevision: revision });
-    operations.push({ kind: 'put', key, value: encodeLog(changed) });
-    if (!isWanted || isRead) break;
-    operations.push(
-      { kind: 'delete', key: keys.name(log.name) },
-      { kind: 'put', key: keys.deleted(log), value: Buffer.alloc(0) },
-    );
-    const source = log.stream?.fork?.source;
-    if (source === undefined) break;
-    operations.push({ kind: 'delete', key: keys.fork(source, log.id) });
-    fork = log.id;
-    next = await readEntry(store, source, { isCurrent: false });
-  }
-  return { log: result, seals: seal === undefined ? [] : [seal], conditions, operations };
+  const sealed = { ...stored, log: { ...stored.log, ...(seal && { sealRevision: seal.revision }) } };
+  const { log, conditions, operations } = await marking(store, sealed, nowMs);
+  const seals = seal === undefined ? [] : [seal];
+  return { log, seals, conditions, operations: [...seals.map(putSeal), ...operations] };
+}
+
+/**
+ * Plans to mark a log as deleted. If forks still read it, it keeps its data and its name until the
+ * last of them is deleted, or until it is purged.
+ *
+ * @param leavingFork the id of a fork that the same transaction deletes
+ */
+async function marking(
+  store: SystemStore,
+  stored: StoredEntry,
+  nowMs: number,
+  leavingFork = '',
+): Promise<Part & { readonly log: CatalogLog }> {
+  const { id } = stored.log;
+  const { entries } = await store.range({ prefix: keys.fork(id, ''), limit: 2, ...ownCopy });
+  const isRead = entries.some(({ key }) => key !== keys.fork(id, leavingFork));
+  const log = isRead ? forksOnly(stored.log, nowMs) : deleted(stored.log, nowMs);
+  if (isRead) return { log, ...rewriting(stored, log) };
+  const listing: Part = {
+    conditions: [],
+    operations: [{ kind: 'put', key: keys.deleted(log), value: Buffer.alloc(0) }],
+  };
+  return { log, ...joined([rewriting(stored, log), listing, await release(store, log, nowMs)]) };
+}
+
+/** Plans to free the name of a log, and its source if it is a fork. */
+export async function release(store: SystemStore, { id, name, stream }: CatalogLog, nowMs: number): Promise<Part> {
+  const operations: Operation[] = [{ kind: 'delete', key: keys.name(name) }];
+  if (stream?.fork === undefined) return { conditions: [], operations };
+  operations.push({ kind: 'delete', key: keys.fork(stream.fork.source, id) });
+  const source = await readEntry(store, stream.fork.source, { isCurrent: false });
+  // Also an unchanged record: of two forks that are deleted together, one must see that the other
+  // is gone.
+  const ofSource =
+    source && (isForksOnly(source.log) ? await marking(store, source, nowMs, id) : rewriting(source, source.log));
+  return joined([{ conditions: [], operations }, ofSource ?? nothing]);
+}
+
+/** Plans to replace the record of a log, unless it has changed. */
+export function rewriting({ revision }: StoredEntry, log: CatalogLog): Part {
+  return { conditions: [{ key: keys.log(log.id), modRevision: revision }], operations: [putLog(log)] };
 }
 
 function sealOf({ log, revision }: StoredEntry): PendingSeal {
@@ -110,10 +130,16 @@ function sealOf({ log, revision }: StoredEntry): PendingSeal {
   return { key: sealKey(log.name), log: log.id, revision: Math.max(revision, log.sealRevision ?? 0) + 1 };
 }
 
-function deleted(log: CatalogLog, deletedMs: number): CatalogLog {
-  if (log.stream === undefined) return { ...log, state: 'deleted', deletedMs };
-  const { forksOnlyMs: _, ...stream } = log.stream;
-  return { ...log, state: 'deleted', deletedMs, stream };
+export function deleted(log: CatalogLog, deletedMs: number): CatalogLog {
+  return { ...undeleted(log), state: 'deleted', deletedMs };
+}
+
+/** A log without the marks of its deletion. */
+export function undeleted({ deletedMs: _, ...log }: CatalogLog): CatalogLog {
+  const state = isPlaced(log) ? 'active' : 'created';
+  if (log.stream === undefined) return { ...log, state };
+  const { forksOnlyMs: _since, ...stream } = log.stream;
+  return { ...log, state, stream };
 }
 
 function forksOnly(log: CatalogLog, nowMs: number): CatalogLog {

@@ -85,7 +85,7 @@ function purposeText(log: CatalogLog): string {
 /** @throws CatalogError `exists` if the log has other settings than the given ones */
 export function existing(log: CatalogLog, settings: Partial<LogSettings>, purpose: LogPurpose): CatalogLog {
   if (isForksOnly(log)) {
-    const message = `"${log.name}" was deleted, and keeps its name as long as it has forks: use another name`;
+    const message = `"${log.name}" was deleted, and keeps its name as long as it has forks: use another name, or erase it with \`commitlog log purge ${log.name}\``;
     throw new CatalogError('exists', message);
   }
   if (!hasSettings(log.settings, settings)) {

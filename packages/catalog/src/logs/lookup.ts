@@ -9,6 +9,7 @@ import {
   isForksOnly,
   isHidden,
   keys,
+  ownCopy,
   readEntry,
   type StoredEntry,
   servedEntry,
@@ -60,6 +61,22 @@ export class Lookup {
   async findById(id: string): Promise<CatalogEntry | undefined> {
     const stored = await readEntry(this.#with.store, id, { isCurrent: false });
     return stored && (await servedEntry(this.#with.store, entryOf(stored)));
+  }
+
+  async findForks(sourceIds: readonly string[], limit: number): Promise<readonly CatalogLog[]> {
+    const { store } = this.#with;
+    const forks: CatalogLog[] = [];
+    const sources = [...sourceIds];
+    while (sources.length > 0 && forks.length < limit) {
+      const prefix = keys.fork(sources.shift()!, '');
+      const { entries } = await store.range({ prefix, limit: limit - forks.length, ...ownCopy });
+      for (const id of entries.map(({ key }) => key.slice(prefix.length))) {
+        const found = await store.get(keys.log(id), ownCopy);
+        if (found !== undefined) forks.push(decodeLog(found));
+        sources.push(id);
+      }
+    }
+    return forks;
   }
 
   recent(name: string): CatalogLog | undefined {

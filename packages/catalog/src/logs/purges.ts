@@ -4,6 +4,7 @@ import type { Logger } from '@commitlog/runtime';
 import {
   encodeLog,
   entryChange,
+  isForksOnly,
   keys,
   putReplica,
   readDeadLetterLogs,
@@ -12,7 +13,8 @@ import {
 } from '../records/catalog-records.js';
 import type { CatalogEntry, CatalogLog } from '../records/catalog-types.js';
 import { readPartitioned, recordChange } from '../records/partitioned-records.js';
-import { type Part, transact, transactionOf } from '../records/transact.js';
+import { joined, type Part, transact, transactionOf } from '../records/transact.js';
+import { type DeletionComponents, deleted, isDeleted, release } from './deletion.js';
 
 export interface PurgesInit {
   /** Time for which the records of a deleted log are kept, in ms. */
@@ -122,16 +124,20 @@ export class Purges {
 /**
  * Purges a deleted log with its dead letters, and makes their carriers erase the records from the
  * shared files at once. A log that has moved is given to its former carrier again, which may still
- * have its first records.
+ * have its first records. Forks keep only their own records, as after a trim of their source.
  */
-export async function urgentPurge(store: SystemStore, source: StoredEntry): Promise<Part> {
+export async function urgentPurge(source: StoredEntry, { store, clock, latestMs }: DeletionComponents): Promise<Part> {
+  const nowMs = latestMs?.() ?? clock.wallMs();
   const letters = await readDeadLetterLogs(store, source.log);
-  const purges = [source, ...letters.filter(({ log }) => log.state === 'deleted')].map((stored) => {
-    const { log } = stored;
+  const parts: Part[] = [];
+  for (const stored of [source, ...letters.filter(({ log }) => isDeleted(log))]) {
+    const log = deleted(stored.log, stored.log.deletedMs ?? nowMs);
     const carrier = log.carrier ?? log.formerCarrier;
-    return purge(stored, carrier === undefined ? log : { ...log, carrier, isUrgent: true });
-  });
-  return { conditions: purges.flatMap((each) => each.if ?? []), operations: purges.flatMap((each) => each.do ?? []) };
+    const change = purge(stored, carrier === undefined ? log : { ...log, carrier, isUrgent: true });
+    parts.push({ conditions: change.if ?? [], operations: change.do ?? [] });
+    if (isForksOnly(stored.log)) parts.push(await release(store, log, nowMs));
+  }
+  return joined(parts);
 }
 
 /** Tells the nodes to delete the data of a log. */

@@ -3,14 +3,13 @@ import { pagesOf } from '@commitlog/cluster/internal';
 import { mediaTypeOf } from '@commitlog/runtime';
 import { type Creation, wantedPartition } from '../logs/creation.js';
 import type { DeadLetterLogs } from '../logs/dead-letter-logs.js';
-import { contentTypeOf, type DeletionComponents, deletion, isLive } from '../logs/deletion.js';
+import { contentTypeOf, type DeletionComponents, deletion, isLive, rewriting, undeleted } from '../logs/deletion.js';
 import type { LogNames } from '../logs/log-names.js';
 import { urgentPurge } from '../logs/purges.js';
 import { CatalogError } from '../records/catalog-error.js';
 import {
   findStored,
   isForksOnly,
-  isPlaced,
   keys,
   ownCopy,
   prefixes,
@@ -70,15 +69,11 @@ export class PartitionChanges {
    * @throws CatalogError
    */
   async check(all: PartitionedLog, task: Task, index: number): Promise<Part> {
-    if (task.kind === 'change' || task.kind === 'delete') return nothing;
+    if (task.kind === 'change' || task.kind === 'delete' || task.kind === 'purge') return nothing;
     const { store, names } = this.#with;
     const name = partitionName(all.name, index);
     const owner = await names.ownerOf(name, known);
     const isOwn = owner?.log.partition?.of === all.id;
-    if (task.kind === 'purge') {
-      if (!isOwn) return nothing;
-      throw new CatalogError('exists', `forks still read "${name}", so nothing was purged: delete them first`);
-    }
     if (task.kind === 'adopt') {
       requireAdoptable(owner?.log, name, all);
       return { conditions: [{ key: keys.log(owner!.log.id), modRevision: owner!.revision }], operations: [] };
@@ -129,7 +124,7 @@ export class PartitionChanges {
     let first: Part | undefined;
     for await (const found of this.logsOf(all, index)) {
       if (first !== undefined) return { ...first, hasMore: true };
-      first = await urgentPurge(this.#with.store, found);
+      first = await urgentPurge(found, this.#with);
     }
     return first ?? nothing;
   }
@@ -148,16 +143,9 @@ export class PartitionChanges {
 
   async #undeletion(stored: StoredEntry, all: PartitionedLog, task: Task): Promise<Part> {
     const { names, deadLetterLogs } = this.#with;
-    const { deletedMs: _, ...old } = stored.log;
-    const { forksOnlyMs: _since, ...stream } = old.stream ?? { contentType: contentTypeOf(old) };
+    const { log: old } = stored;
     const { index } = old.partition!;
-    const log: CatalogLog = {
-      ...old,
-      ...(old.stream && { stream }),
-      name: partitionName(all.name, index),
-      partition: placeIn(all, index),
-      state: isPlaced(old) ? 'active' : 'created',
-    };
+    const log = { ...undeleted(old), name: partitionName(all.name, index), partition: placeIn(all, index) };
     const parts = [rewriting(stored, log), await deadLetterLogs.undeletion(log)];
     // A log that forks read has kept its name.
     if (isForksOnly(old) && old.name === log.name) return joined(parts);
@@ -168,10 +156,6 @@ export class PartitionChanges {
       await names.reservedNaming(log, task),
     ]);
   }
-}
-
-function rewriting({ revision }: StoredEntry, log: CatalogLog): Part {
-  return { conditions: [{ key: keys.log(log.id), modRevision: revision }], operations: [putLog(log)] };
 }
 
 function requireAdoptable(log: CatalogLog | undefined, name: string, all: PartitionedLog): void {

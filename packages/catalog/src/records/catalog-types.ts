@@ -10,7 +10,7 @@ export interface LogSettings {
 
 /** The records that a log has in common with another one. */
 export interface LogFork {
-  /** The id of the log that has them. It is kept as long as it has forks. */
+  /** The id of the log that has them. It is kept for its forks, unless it is purged. */
   readonly source: string;
   /** The offset of the first record that the fork does not share. Its own records begin here. */
   readonly offset: number;
@@ -281,6 +281,8 @@ export interface Catalog {
   find(name: string, options?: FindOptions): Promise<CatalogEntry | undefined>;
   /** A log in any state, except `default`, as this node's copy has it. */
   findById(id: string): Promise<CatalogEntry | undefined>;
+  /** The forks of some logs in this node's copy, and then the forks of these forks. */
+  findForks(sourceIds: readonly string[], limit: number): Promise<readonly CatalogLog[]>;
   /**
    * An active log that a current {@link find} has returned for this name, without a read of the
    * store. It may have changed since: ask {@link isNamed}. `undefined` if the leader of the catalog
@@ -337,7 +339,7 @@ export interface Catalog {
   undelete(id: string, as?: string, options?: NameOptions): Promise<CatalogLog>;
   /**
    * Makes the nodes erase a deleted log now. Fails with `not-found` if it is purged already, and
-   * with `exists` if it is not deleted under this name.
+   * with `exists` if it is not deleted under this name. Its forks keep only their own records.
    */
   purge(log: Pick<CatalogLog, 'id' | 'name'>, options?: Cancellation): Promise<CatalogLog>;
   /**

@@ -129,7 +129,6 @@ describe.each([3, many])('with %i partitions', (count) => {
       for (const name of ['orders', 'old']) {
         await catalog.partitioned.delete(id);
         expect((await catalog.list({ prefix: 'o' })).logs).toEqual([]);
-        await expect(catalog.partitioned.purge(id)).rejects.toThrow('forks still read "orders/1"');
         await expect(catalog.undelete(logs[0]!.id)).rejects.toThrow('undelete "orders"');
         await catalog.partitioned.undelete(id, name);
         const ids = (await catalog.partitioned.resolve(name))!.logs.map((log) => log?.id);

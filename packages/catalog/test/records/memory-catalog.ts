@@ -29,6 +29,10 @@ export class MemoryCatalog implements Catalog {
     return log && this.#entryOf(log);
   }
 
+  async findForks(): Promise<readonly CatalogLog[]> {
+    return [];
+  }
+
   recent(): CatalogLog | undefined {
     return undefined;
   }
