@@ -1,7 +1,8 @@
 /**
- * Validates the manifests in `$MANIFESTS` by Kubernetes' API server, and runs the commands of
- * `$COMMANDS` with the image in `$IMAGE`. The caller has isolated this process.
+ * Installs and changes a release with the image in `$IMAGE`, and prints what was checked as JSON.
+ * The caller has isolated this process.
  */
+import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { mkdirSync, mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -11,7 +12,9 @@ import { Network } from '../../apps/agent/faults/network.js';
 import type { Image } from './image.js';
 import { repository } from './isolated.js';
 import { Kubelet } from './kubelet.js';
-import { Kubernetes, type Resource } from './kubernetes.js';
+import { Kubernetes } from './kubernetes.js';
+import { checkManifests } from './manifests.js';
+import { blockOf } from './operations.js';
 import { toolPath } from './tools.js';
 
 const run = promisify(execFile);
@@ -19,21 +22,71 @@ const run = promisify(execFile);
 const dir = mkdtempSync(join(tmpdir(), 'commitlog-helm-'));
 const network = await Network.create(join(dir, 'network'));
 // The other end of this link is an address that all pods reach.
-const host = (await network.placeOf('none')).host.replace(/\d+$/, '1');
+const host = (await network.placeOf('client')).host.replace(/\d+$/, '1');
 mkdirSync(join(dir, 'kubernetes'));
 const kubernetes = await Kubernetes.start(join(dir, 'kubernetes'), host);
-for (const resource of JSON.parse(process.env.MANIFESTS!) as Resource[]) await kubernetes.validate(resource);
-
-const image = JSON.parse(process.env.IMAGE!) as Image;
-const kubelet = new Kubelet(dir, host, image, network, kubernetes);
+const kubelet = new Kubelet(dir, host, JSON.parse(process.env.IMAGE!) as Image, network, kubernetes);
 const failed = kubelet.run();
-const path = [dirname(await toolPath('helm')), process.env.PATH].join(delimiter);
-const env = { ...process.env, PATH: path, KUBECONFIG: kubernetes.kubeconfig };
-for (const line of process.env.COMMANDS!.trim().split('\n')) {
-  const done = run('sh', ['-c', line], { cwd: repository, env });
-  await Promise.race([done, failed]).catch((error: Error) => {
-    throw new Error(`${line}: ${error.message}\n${kubelet.output}`);
+const path = [dirname(await toolPath('helm')), dirname(await toolPath('kubectl')), process.env.PATH].join(delimiter);
+// No variable or file of the user leads these tools to another cluster.
+const env = { PATH: path, HOME: dir, KUBECONFIG: kubernetes.kubeconfig };
+
+async function shell(script: string): Promise<string> {
+  const done = run('sh', ['-exc', script], { cwd: repository, env, maxBuffer: 2 ** 26 });
+  const { stdout } = await Promise.race([done, failed]).catch((error: Error) => {
+    throw new Error(`${error.message}\n${kubelet.output}`);
   });
+  return stdout;
 }
+
+const follow = (heading: string): Promise<string> => shell(blockOf(heading, 'sh', 'docs/kubernetes.md'));
+
+let appended = '';
+
+/** Requires a healthy cluster of this size, whose log has all records and accepts another. */
+async function expectNodes(count: number): Promise<void> {
+  const { voters, learners } = JSON.parse(await kubelet.commitlog(['cluster', 'status', '--wait', '2min', '--json']));
+  assert.deepEqual({ voters, learners }, { voters: count, learners: 0 });
+  const line = `with ${count} nodes\n`;
+  await kubelet.commitlog(['produce', '--log', 'orders'], line);
+  appended += line;
+  assert.equal(await kubelet.commitlog(['consume', '--log', 'orders', '--linearizable']), appended);
+}
+
+const steps: Readonly<Record<string, () => Promise<void>>> = {
+  // Argo CD runs the job before any other resource exists.
+  async firstSync() {
+    await follow('## Argo CD and other tools');
+  },
+  async installUnderQuota() {
+    await follow('## Install');
+    await kubelet.commitlog(['log', 'create', 'orders', '--replicas', '3']);
+    await expectNodes(3);
+  },
+  async withoutLookup() {
+    await follow('## Argo CD and other tools');
+    await expectNodes(1);
+  },
+  // Ends with a rollback from three nodes to one.
+  async rollback() {
+    await follow('## Change the number of nodes');
+    await expectNodes(1);
+  },
+  async growVolumes() {
+    const pod = 'kubectl get pod log-commitlog-0 -o jsonpath={.metadata.uid}';
+    const before = await shell(pod);
+    await follow('## Grow the volumes');
+    assert.equal(await shell(pod), before);
+    assert.equal(await shell('kubectl get pvc -o jsonpath={..requests.storage}'), '20Gi 20Gi 20Gi');
+  },
+};
+
+const manifests = await checkManifests(kubernetes, shell);
+await shell('kubectl apply -f deploy/test/helm-cluster.yaml');
+for (const [name, step] of Object.entries(steps)) {
+  console.error(`${name}, after ${Math.round(process.uptime())} s`);
+  await step();
+}
+console.log(JSON.stringify({ ...manifests, steps: Object.keys(steps) }));
 // The kernel ends what is left with this process.
 process.exit();

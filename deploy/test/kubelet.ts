@@ -9,6 +9,7 @@ import type { Kubernetes } from './kubernetes.js';
 interface Files {
   readonly name?: string;
   readonly secretName?: string;
+  readonly optional?: boolean;
   readonly items?: readonly { readonly key: string; readonly path: string }[];
 }
 
@@ -107,6 +108,22 @@ export class Kubelet {
       .join('\n');
   }
 
+  /** Runs `commitlog` as the client `root`, like a pod of an application. @returns its output */
+  async commitlog(args: readonly string[], input?: string): Promise<string> {
+    const source = await this.#sourceOf({ name: 'client', secret: { secretName: 'log-commitlog-client' } }, '');
+    const tls = ['--tls-ca', '/client/ca.crt', '--tls-cert', '/client/tls.crt', '--tls-key', '/client/tls.key'];
+    const container = await Container.start(this.#image, await this.#network.placeOf('client'), {
+      command: [...args, '--servers', `${service}:7654`, '--deadline', '1min', ...tls],
+      input,
+      volumes: [
+        { source: source!, target: '/client', isReadOnly: true },
+        { source: this.#hosts, target: '/etc/hosts', isReadOnly: true },
+      ],
+    });
+    if ((await container.ended()) !== 0) throw new Error(`commitlog ${args.join(' ')}: ${container.output}`);
+    return container.output;
+  }
+
   /** @returns `undefined` while a volume is missing */
   async #start(pod: Pod): Promise<Running | undefined> {
     const { metadata, spec } = pod;
@@ -171,10 +188,10 @@ export class Kubelet {
       );
       return authority && { token: status.token, 'ca.crt': authority.data['ca.crt'], namespace: 'default' };
     }
-    const { secretName, name, items } = (volume.secret ?? volume.configMap)!;
+    const { secretName, name, items, optional } = (volume.secret ?? volume.configMap)!;
     const path = secretName === undefined ? `configmaps/${name}` : `secrets/${secretName}`;
     const found = await this.#kubernetes.find<{ data: Record<string, string> }>(`${namespace}/${path}`);
-    if (found === undefined) return undefined;
+    if (found === undefined) return optional ? {} : undefined;
     const encoding = secretName === undefined ? 'utf8' : 'base64';
     // Kubernetes waits until a Secret has all keys that are named.
     if (items?.some(({ key }) => !(key in found.data))) return undefined;

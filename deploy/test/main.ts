@@ -17,6 +17,7 @@ const checks: Readonly<Record<string, Check>> = {
   image: async () => (await import('./image.js')).checkImage(),
   compose: async () => (await import('./compose.js')).checkCompose(),
   helm: async () => (await import('./helm.js')).checkHelm(),
+  scale: async () => (await import('./scale.js')).checkScale(),
   systemd: async () => (await import('./systemd.js')).checkSystemd(),
   dashboards: async () => (await import('./monitoring.js')).checkMonitoring(),
   backup: async () => (await import('./backup.js')).checkBackup(),

@@ -2,8 +2,8 @@ import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, rename, rm } from 'node:fs/promises';
+import { homedir } from 'node:os';
 import { delimiter, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 
 const run = promisify(execFile);
@@ -18,7 +18,7 @@ interface Tool {
   readonly path?: string;
 }
 
-const kubernetes = condaPackages('kubernetes-server', 'etcd');
+const kubernetes = condaPackages('kubernetes-server', 'kubernetes-client', 'etcd');
 
 const tools = {
   buildah: { install: debianPackage('buildah') },
@@ -27,6 +27,7 @@ const tools = {
   helm: { install: condaPackages('kubernetes-helm'), path: 'bin/helm' },
   'kube-apiserver': { install: kubernetes, path: 'bin/kube-apiserver' },
   'kube-controller-manager': { install: kubernetes, path: 'bin/kube-controller-manager' },
+  kubectl: { install: kubernetes, path: 'bin/kubectl' },
   mmdebstrap: { install: debianPackage('mmdebstrap') },
   prometheus: { install: unpackedPackage('prometheus'), path: 'usr/bin/prometheus' },
   promtool: { install: unpackedPackage('prometheus'), path: 'usr/bin/promtool' },
@@ -53,7 +54,7 @@ function condaPackages(...names: readonly string[]): string {
 /** Where Docker keeps its subcommands, which are programs of their own. */
 const dockerPlugins = '/usr/libexec/docker/cli-plugins';
 
-const installed = fileURLToPath(new URL('../node_modules/.cache/tools', import.meta.url));
+const installed = join(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'commitlog', 'tools');
 
 /**
  * The path of a tool: that of this machine, or else one that is installed for these checks.

@@ -22,6 +22,7 @@ policy: |
   g, root, role:operator
 
 persistence:
+  # To change it later, follow "Grow the volumes" in docs/kubernetes.md.
   size: 10Gi
   # Default: the cluster's default storage class. Use local or other fast disks.
   storageClass: ""
@@ -32,6 +33,9 @@ certificates:
     # Uses cert-manager's CSI driver, which must be installed.
     enabled: false
     issuer:
+      # For an external issuer, such as awspca.cert-manager.io. Default: cert-manager.io.
+      group: ""
+      # Issuer, ClusterIssuer, or the kind of an external issuer.
       kind: Issuer
       name: ""
   # Secret with the key `gossip.keyring`. Default: the job creates one. Required with cert-manager.
@@ -59,12 +63,22 @@ http:
   # default, and without the Secret only tokens of an external issuer are accepted.
   tokenKeysSecret: ""
 
+# Of each node.
 resources:
   requests:
     cpu: 500m
     memory: 512Mi
   limits:
     memory: 1Gi
+
+# Of the jobs for certificates and scaling, and of `helm test`.
+jobResources:
+  requests:
+    cpu: 100m
+    memory: 128Mi
+  limits:
+    cpu: 1
+    memory: 512Mi
 
 nodeSelector: {}
 tolerations: []

@@ -7,6 +7,10 @@ http:
   enabled: true
 settings:
   retention.max-age: 30 d
+  retention.max-bytes: 1099511627776
+  segment.max-bytes: 134217728
+  auto-create: false
+  target-voters: 3
 networkPolicy:
   enabled: true
 dashboard:

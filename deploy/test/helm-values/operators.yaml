@@ -3,6 +3,8 @@ certificates:
   certManager:
     enabled: true
     issuer:
+      group: awspca.cert-manager.io
+      kind: AWSPCAClusterIssuer
       name: commitlog
   keyringSecret: gossip
 external:

@@ -1,11 +1,22 @@
-{{/* Name of all resources. It contains the chart's name once. */}}
+{{/* Shortens a name to the 52 characters that StatefulSets and CronJobs allow. It stays unique. */}}
+{{- define "commitlog.shortened" -}}
+{{- if le (len .) 52 }}{{ . }}{{ else }}{{ trunc 43 . }}-{{ sha256sum . | trunc 8 }}{{ end }}
+{{- end }}
+
+{{/* Name of all resources. It contains the chart's name once. Services allow no dots. */}}
 {{- define "commitlog.name" -}}
-{{- if contains .Chart.Name .Release.Name }}{{ .Release.Name }}{{ else }}{{ .Release.Name }}-{{ .Chart.Name }}{{ end }}
+{{- $suffix := ternary "" (printf "-%s" .Chart.Name) (contains .Chart.Name .Release.Name) }}
+{{- include "commitlog.shortened" (print .Release.Name $suffix | replace "." "-") }}
+{{- end }}
+
+{{/* Number of nodes that vote for `default` and the catalog. */}}
+{{- define "commitlog.voters" -}}
+{{ min .Values.replicas (get (.Values.settings | default dict) "target-voters" | default .Values.replicas) }}
 {{- end }}
 
 {{- define "commitlog.selector" -}}
 app.kubernetes.io/name: {{ .Chart.Name }}
-app.kubernetes.io/instance: {{ .Release.Name }}
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end }}
 
 {{- define "commitlog.labels" -}}
@@ -22,6 +33,12 @@ securityContext:
   allowPrivilegeEscalation: false
   readOnlyRootFilesystem: true
   capabilities: { drop: [ALL] }
+{{- end }}
+
+{{/* Settings of all containers besides nodes. Values of earlier charts lack `jobResources`. */}}
+{{- define "commitlog.jobContainer" -}}
+{{ include "commitlog.image" . }}
+resources: {{ toJson (.Values.jobResources | default .Values.resources) }}
 {{- end }}
 
 {{/* Settings of all pods. The user is that of the image. */}}
@@ -68,31 +85,28 @@ csi:
   readOnly: true
   volumeAttributes:
     csi.cert-manager.io/issuer-kind: {{ .root.Values.certificates.certManager.issuer.kind }}
-    csi.cert-manager.io/issuer-name: {{ required "certificates.certManager.issuer.name is missing" .root.Values.certificates.certManager.issuer.name }}
+    csi.cert-manager.io/issuer-name: {{ required "certificates.certManager.issuer.name is missing" .root.Values.certificates.certManager.issuer.name | quote }}
+    {{- with .root.Values.certificates.certManager.issuer.group }}
+    csi.cert-manager.io/issuer-group: {{ . | quote }}
+    {{- end }}
     csi.cert-manager.io/fs-group: "10001"
     {{- toYaml .attributes | nindent 4 }}
 {{- end }}
 
-{{/* A container that runs commands with the client certificate of `root`, and its volume. */}}
-{{- define "commitlog.client" -}}
-{{ include "commitlog.image" . }}
-env:
-  - { name: COMMITLOG_SERVERS, value: "{{ include "commitlog.name" . }}.{{ .Release.Namespace }}.svc:7654" }
-  # Nodes may be restarting.
-  - { name: COMMITLOG_DEADLINE, value: 2min }
-  - { name: COMMITLOG_TLS_CA, value: /certificates/ca.crt }
-  - { name: COMMITLOG_TLS_CERT, value: /certificates/tls.crt }
-  - { name: COMMITLOG_TLS_KEY, value: /certificates/tls.key }
-volumeMounts:
-  - { name: certificates, mountPath: /certificates, readOnly: true }
+{{/* Variables that let commands use the client certificate of `root`. */}}
+{{- define "commitlog.clientVariables" -}}
+- { name: COMMITLOG_TLS_CA, value: /certificates/ca.crt }
+- { name: COMMITLOG_TLS_CERT, value: /certificates/tls.crt }
+- { name: COMMITLOG_TLS_KEY, value: /certificates/tls.key }
 {{- end }}
 
+{{/* The volume with that certificate. With `optional`, the pod starts before the Secret exists. */}}
 {{- define "commitlog.clientVolume" -}}
 name: certificates
-{{- if .Values.certificates.certManager.enabled }}
-{{ include "commitlog.csi" (dict "root" . "attributes" (dict "csi.cert-manager.io/common-name" "root" "csi.cert-manager.io/key-usages" "client auth")) }}
+{{- if .root.Values.certificates.certManager.enabled }}
+{{ include "commitlog.csi" (dict "root" .root "attributes" (dict "csi.cert-manager.io/common-name" "root" "csi.cert-manager.io/key-usages" "client auth")) }}
 {{- else }}
-secret: { secretName: {{ include "commitlog.name" . }}-client, defaultMode: 0440 }
+secret: { secretName: {{ include "commitlog.name" .root }}-client, defaultMode: 0440, optional: {{ .optional }} }
 {{- end }}
 {{- end }}
 
@@ -107,11 +121,11 @@ spec:
   restartPolicy: OnFailure
   containers:
     - name: certificates
-      {{- include "commitlog.image" .root | nindent 6 }}
+      {{- include "commitlog.jobContainer" .root | nindent 6 }}
       command: [node, /scripts/certificates.mjs]
       workingDir: /work
       env:
-        - { name: NAMESPACE, value: {{ .root.Release.Namespace }} }
+        - { name: NAMESPACE, value: {{ .root.Release.Namespace | quote }} }
         - { name: RELEASE, value: {{ .name }} }
         - { name: NODES, value: {{ toJson .nodes | quote }} }
         {{- if (include "commitlog.http" .root | fromJson).enabled }}

@@ -11,11 +11,12 @@
 {{- $_ := set $nodes $pod (join "," $hosts) }}
 {{- end }}
 {{- $pod := include "commitlog.certificatesPod" (dict "root" . "name" $name "nodes" $nodes) }}
+{{- $job := include "commitlog.shortened" (printf "%s-certificates" $name) }}
 # Its pod cannot be changed, so that each other content needs another name.
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: {{ $name }}-certificates-{{ $pod | sha256sum | trunc 8 }}
+  name: {{ $job }}-{{ $pod | sha256sum | trunc 8 }}
   labels: {{- include "commitlog.labels" . | nindent 4 }}
 spec:
   backoffLimit: 10
@@ -24,7 +25,7 @@ spec:
 apiVersion: batch/v1
 kind: CronJob
 metadata:
-  name: {{ $name }}-certificates
+  name: {{ $job }}
   labels: {{- include "commitlog.labels" . | nindent 4 }}
 spec:
   schedule: "0 3 * * 0"
@@ -66,5 +67,5 @@ roleRef:
 subjects:
   - kind: ServiceAccount
     name: {{ $name }}-certificates
-    namespace: {{ .Release.Namespace }}
+    namespace: {{ .Release.Namespace | quote }}
 {{- end }}

@@ -55,7 +55,7 @@ spec:
             # A new node joins the cluster if there is one. Otherwise one of them creates it.
             - { name: COMMITLOG_BOOTSTRAP, value: "true" }
             - { name: COMMITLOG_JOIN, value: {{ join "," $join | quote }} }
-            - { name: COMMITLOG_TARGET_VOTERS, value: {{ .Values.replicas | quote }} }
+            - { name: COMMITLOG_TARGET_VOTERS, value: {{ include "commitlog.voters" . | quote }} }
             - { name: COMMITLOG_TLS_CA, value: /certificates/ca.crt }
             {{- if $certManager }}
             - { name: COMMITLOG_TLS_CERT, value: /certificates/tls.crt }
@@ -84,8 +84,9 @@ spec:
             - { name: COMMITLOG_HTTP_TLS_KEY, value: /http/tls.key }
             {{- end }}
             {{- end }}
-            {{- range $setting, $value := .Values.settings }}
-            - { name: COMMITLOG_{{ $setting | upper | replace "." "_" | replace "-" "_" }}, value: {{ $value | toString | quote }} }
+            {{- /* Helm reads numbers as floats, and only JSON prints large ones without an exponent. */}}
+            {{- range $setting, $value := omit (.Values.settings | default dict) "target-voters" }}
+            - { name: COMMITLOG_{{ $setting | upper | replace "." "_" | replace "-" "_" }}, value: {{ kindIs "string" $value | ternary $value (toJson $value) | quote }} }
             {{- end }}
           ports:
             - { name: commitlog, containerPort: 7654 }
@@ -138,9 +139,9 @@ spec:
         - name: keyring
           secret:
             {{- if $certManager }}
-            secretName: {{ required "certificates.keyringSecret is required with cert-manager" .Values.certificates.keyringSecret }}
+            secretName: {{ required "certificates.keyringSecret is required with cert-manager" .Values.certificates.keyringSecret | quote }}
             {{- else }}
-            secretName: {{ .Values.certificates.keyringSecret | default (printf "%s-nodes" $name) }}
+            secretName: {{ .Values.certificates.keyringSecret | default (printf "%s-nodes" $name) | quote }}
             {{- end }}
             defaultMode: 0440
             items: [{ key: gossip.keyring, path: gossip.keyring }]
@@ -149,14 +150,14 @@ spec:
         {{- if and $http.enabled $http.tokenKeysSecret }}
         - name: tokens
           secret:
-            secretName: {{ $http.tokenKeysSecret }}
+            secretName: {{ $http.tokenKeysSecret | quote }}
             defaultMode: 0440
             # Pods wait until the job has created it.
             items: [{ key: tokens.keyring, path: tokens.keyring }]
         {{- end }}
         {{- if and $http.enabled $http.tlsSecret }}
         - name: http
-          secret: { secretName: {{ $http.tlsSecret }}, defaultMode: 0440 }
+          secret: { secretName: {{ $http.tlsSecret | quote }}, defaultMode: 0440 }
         {{- end }}
   volumeClaimTemplates:
     - metadata:
@@ -164,7 +165,7 @@ spec:
       spec:
         accessModes: [ReadWriteOnce]
         {{- with .Values.persistence.storageClass }}
-        storageClassName: {{ . }}
+        storageClassName: {{ . | quote }}
         {{- end }}
         resources:
           requests: { storage: {{ .Values.persistence.size }} }

@@ -16,7 +16,14 @@ spec:
   restartPolicy: Never
   containers:
     - name: status
-      {{- include "commitlog.client" . | nindent 6 }}
+      {{- include "commitlog.jobContainer" . | nindent 6 }}
+      env:
+        - { name: COMMITLOG_SERVERS, value: "{{ $name }}.{{ .Release.Namespace }}.svc:7654" }
+        # Nodes may be restarting.
+        - { name: COMMITLOG_DEADLINE, value: 2min }
+        {{- include "commitlog.clientVariables" . | nindent 8 }}
+      volumeMounts:
+        - { name: certificates, mountPath: /certificates, readOnly: true }
       {{- if and $http.enabled $http.tokenKeysSecret (not $http.tlsSecret) }}
       command: [sh, -ec]
       args:
@@ -34,4 +41,4 @@ spec:
       args: [cluster, status, --wait]
       {{- end }}
   volumes:
-    - {{- include "commitlog.clientVolume" . | nindent 6 }}
+    - {{- include "commitlog.clientVolume" (dict "root" . "optional" false) | nindent 6 }}

@@ -1,0 +1,50 @@
+import assert from 'node:assert/strict';
+import { parseAllDocuments } from 'yaml';
+import type { Kubernetes, Resource } from './kubernetes.js';
+
+/** Files of `helm-values/` with names of releases, and texts that their manifests must contain. */
+const variants = [
+  { values: 'default', release: 'r'.repeat(30), texts: [] },
+  { values: 'default', release: 'log.v2', texts: [] },
+  {
+    values: 'node-port',
+    // The longest name that Helm allows.
+    release: 'r'.repeat(53),
+    texts: [
+      'SEGMENT_MAX_BYTES, value: "134217728"',
+      'RETENTION_MAX_BYTES, value: "1099511627776"',
+      'RETENTION_MAX_AGE, value: "30 d"',
+      'AUTO_CREATE, value: "false"',
+      'TARGET_VOTERS, value: "3"',
+    ],
+  },
+  { values: 'operators', release: 'true', texts: ['issuer-group: "awspca.cert-manager.io"'] },
+];
+
+/**
+ * Renders each variant of the chart, and lets the API server validate the result.
+ *
+ * @param shell runs a command in the root of the repository, and returns its output
+ */
+export async function checkManifests(
+  kubernetes: Kubernetes,
+  shell: (line: string) => Promise<string>,
+): Promise<{ readonly variants: number; readonly resources: number }> {
+  let resources = 0;
+  for (const { values, release, texts } of variants) {
+    const chart = `deploy/helm/commitlog --values deploy/test/helm-values/${values}.yaml`;
+    await shell(`helm lint --strict ${chart}`);
+    const rendered = await shell(`helm template ${release} ${chart}`);
+    for (const text of texts) assert(rendered.includes(text), `the manifests of ${values}.yaml lack ${text}`);
+    for (const document of parseAllDocuments(rendered)) {
+      const resource = document.toJS() as Resource | null;
+      // The API server knows these only where the Prometheus operator is installed.
+      if (resource === null || resource.apiVersion.startsWith('monitoring.coreos.com/')) continue;
+      await kubernetes.validate(resource);
+      // The API server accepts a longer name, but then refuses a label of the pods.
+      if (resource.kind === 'StatefulSet') assert(resource.metadata.name.length <= 52, resource.metadata.name);
+      resources += 1;
+    }
+  }
+  return { variants: variants.length, resources };
+}
