@@ -72,6 +72,7 @@ const besideForHostile = /** @type {Record<string, string[]>} */ ({ auth: ['api'
 const besideForTests = /** @type {Record<string, string[]>} */ ({
   client: ['agent', 'auth', 'kv'],
   groups: ['raft'],
+  http: ['web-page'],
   raft: ['timeline'],
 });
 

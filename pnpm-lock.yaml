@@ -592,6 +592,9 @@ importers:
         specifier: 5.12.10
         version: 5.12.10
     devDependencies:
+      '@commitlog/web-page':
+        specifier: workspace:^
+        version: link:../web-page
       '@durable-streams/client':
         specifier: 0.2.7
         version: 0.2.7

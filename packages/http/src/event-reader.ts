@@ -1,7 +1,7 @@
 import type { Clock } from '@commitlog/runtime';
 import type { FastifyReply } from 'fastify';
 import type { Visitor } from './access.js';
-import { expired, keepAlive, type PageEvents, pageEvents } from './event-stream.js';
+import { expired, keepAlive, type PageEvents, pageEvents, reconnectAfter } from './event-stream.js';
 import type { LiveRead, LiveReads } from './live-reads.js';
 import type { Caller, Page, StreamStore } from './stream-store.js';
 import type { TailPage, TailReader, Tails } from './tails.js';
@@ -33,6 +33,8 @@ export interface EventRequest {
 
 /** Proxies often end a connection that has been silent for a minute. */
 const keepAliveMs = 15_000;
+/** After the planned end of a response. By default, browsers wait for 3 seconds or more. */
+const reconnectMs = 500;
 
 /**
  * Sends a stream as server-sent events. A reader that takes its data slowly leaves the tail, and
@@ -100,7 +102,10 @@ export class EventReader implements TailReader, LiveRead {
 
   onTick(): void {
     const nowMs = this.#with.clock.monotonicMs();
-    if (this.#mayContinue() && nowMs >= this.#endsAtMs) this.end();
+    if (this.#mayContinue() && nowMs >= this.#endsAtMs) {
+      this.#write(reconnectAfter(reconnectMs));
+      this.end();
+    }
     if (this.#isOver || this.#isFull || this.#isReading) return;
     if (this.#leaveTail === undefined) void this.#read();
     else if (nowMs - this.#sentAtMs >= keepAliveMs) this.#write(keepAlive);

@@ -1,7 +1,7 @@
 import { Buffer } from 'node:buffer';
 import { isJson } from '@commitlog/runtime';
 import { isText } from './content-type.js';
-import { formatOffset } from './offset.js';
+import { formatEventId, formatOffset } from './offset.js';
 import { bodyOf } from './responses.js';
 import type { Page } from './stream-store.js';
 
@@ -9,6 +9,18 @@ const carriageReturn = 0x0d;
 const lineFeed = 0x0a;
 /** Maximum size of several records that wait for the end of a character. */
 const heldBytesMax = 8 * 1024 * 1024;
+
+/** Proxies must neither store, compress nor buffer events. The last header is that of nginx. */
+export const eventHeaders: Readonly<Record<string, string>> = {
+  'content-type': 'text/event-stream',
+  'cache-control': 'no-cache, no-store, no-transform',
+  'x-accel-buffering': 'no',
+};
+
+/** Tells an `EventSource` how long to wait after the end of a response. Other clients skip it. */
+export function reconnectAfter(delayMs: number): Buffer {
+  return Buffer.from(`retry:${delayMs}\n`);
+}
 
 /** A comment, which clients skip. It shows proxies that the connection is in use. */
 export const keepAlive: Buffer = Buffer.from(':\n');
@@ -44,10 +56,12 @@ export function pageEvents(page: Page, cursor: number, isAfterReturn: boolean): 
     ...(isClosed ? { streamClosed: true } : { streamCursor: String(cursor) }),
     ...(isAtEnd && { upToDate: true }),
   };
-  const data = values.length === 0 ? '' : `event: data${dataLines(sent, isAfterReturn)}\n\n`;
+  // Both events have it, because the connection may break between them.
+  const id = `\nid:${formatEventId(next, page.id)}`;
+  const data = values.length === 0 ? '' : `event: data${dataLines(sent, isAfterReturn)}${id}\n\n`;
   const lastByte = isText(contentType) ? values.findLast(({ length }) => length > 0)?.at(-1) : undefined;
   return {
-    bytes: Buffer.from(`${data}event: control\ndata:${JSON.stringify(control)}\n\n`),
+    bytes: Buffer.from(`${data}event: control\ndata:${JSON.stringify(control)}${id}\n\n`),
     next,
     isAfterReturn: lastByte === undefined ? isAfterReturn : lastByte === carriageReturn,
   };

@@ -4,10 +4,11 @@ import cors from '@fastify/cors';
 import { errorCodes, type FastifyInstance, type FastifyReply, type FastifyRequest, fastify } from 'fastify';
 import { bodyMsMax } from './body.js';
 import { StreamError } from './errors.js';
+import { eventHeaders, reconnectAfter } from './event-stream.js';
 import { HttpError, httpErrorOf, retryAfter } from './http-error.js';
 import { runPipelinedInOrder } from './pipelining.js';
 import { endedRequest, onRequestEnd } from './request-end.js';
-import { streamPaths } from './requests.js';
+import { lastEventIdOf, streamPaths } from './requests.js';
 import type { Gateway, GatewayComponents, GatewaySettings } from './settings.js';
 import { StreamRoutes } from './stream-routes.js';
 
@@ -166,6 +167,15 @@ function invalidContentType({ headers }: FastifyRequest): HttpError {
 /** Refuses a request with a message for people. Programs use the status and the headers. */
 function refuse(reply: FastifyReply, error: unknown, onFailure: (error: unknown) => void): void {
   const known = error instanceof StreamError ? httpErrorOf(error) : error;
+  const retryAfterS = known instanceof HttpError ? Number(known.headers['retry-after']) : 0;
+  if (retryAfterS > 0 && lastEventIdOf(reply.request) !== undefined) {
+    // An `EventSource` never reconnects after another status than 200.
+    reply
+      .code(200)
+      .headers(eventHeaders)
+      .send(reconnectAfter(retryAfterS * 1000));
+    return;
+  }
   const { statusCode = 500, message } = known as { statusCode?: number; message: string };
   const isExpected = known instanceof HttpError || statusCode < 500;
   if (!isExpected) onFailure(error);

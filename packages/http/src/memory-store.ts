@@ -56,7 +56,8 @@ export class MemoryStreamStore implements StreamStore {
     const shared = source === undefined ? { base: 0, copied: [] } : sharedPart(source, fork!);
     this.#created += 1;
     const stream: Stream = {
-      id: String(this.#created),
+      // Browsers keep ETags for longer than this process runs.
+      id: `${Math.floor(this.#clock.wallMs()).toString(36)}-${this.#created}`,
       settings: settingsOf(wanted, source),
       fork,
       source,

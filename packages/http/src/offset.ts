@@ -13,6 +13,30 @@ export function parseOffset(text: string): number | undefined {
   return Number.isSafeInteger(offset) ? offset : undefined;
 }
 
+/** A place in a stream. */
+export interface Position {
+  readonly from: number;
+  /** Distinguishes the stream from an earlier or later one with the same name. */
+  readonly streamId?: string;
+}
+
+/** The id of a server-sent event, which an `EventSource` sends back when it reconnects. */
+export function formatEventId(next: number, streamId: string): string {
+  return `${formatOffset(next)}.${encodeURIComponent(streamId)}`;
+}
+
+/** Parses an offset or the id of an event. @returns undefined for any other text */
+export function parsePosition(text: string): Position | undefined {
+  const [, offset = '', id] = /^([^.]*)(?:\.(.+))?$/.exec(text) ?? [];
+  const from = parseOffset(offset);
+  if (from === undefined) return undefined;
+  try {
+    return id === undefined ? { from } : { from, streamId: decodeURIComponent(id) };
+  } catch {
+    return undefined;
+  }
+}
+
 /** Cursors count intervals of this length. */
 const intervalMs = 20_000;
 /** 2024-10-09T00:00:00Z, where the protocol begins to count. */

@@ -3,7 +3,8 @@ import { defaultContentType, isJson } from '@commitlog/runtime';
 import type { FastifyRequest } from 'fastify';
 import { HttpError } from './http-error.js';
 import { jsonValues } from './json-values.js';
-import { parseOffset } from './offset.js';
+import { type Position, parseOffset, parsePosition } from './offset.js';
+import { pathPrefixOf } from './proxy-headers.js';
 import type { Append, Fork, NewStream, ProducerRequest } from './stream-store.js';
 
 /** The paths below which the streams are. The second one is that of the protocol's test suite. */
@@ -16,34 +17,64 @@ export interface ReadRequest {
   readonly from: number | 'end';
   /** Whether the client wants the first record that is left. `from` is 0 then. */
   readonly isFromStart: boolean;
+  /** The stream that `from` belongs to, if the client has sent the id of an event. */
+  readonly streamId?: string;
+  /** Whether an `EventSource` continues after an earlier response. */
+  readonly isReconnect: boolean;
   readonly live?: 'long-poll' | 'sse';
   /** The cursor of the previous live response. */
   readonly cursor?: number;
 }
 
 /** @throws HttpError 400 */
-export function readRequest(query: Readonly<Record<string, unknown>>): ReadRequest {
-  const { offset, live, cursor } = query;
+export function readRequest(request: FastifyRequest): ReadRequest {
+  const { offset, live, cursor } = request.query as Record<string, unknown>;
   if (live !== undefined && live !== 'long-poll' && live !== 'sse') {
     throw new HttpError(400, 'the parameter live must be "long-poll" or "sse": omit it to read without waiting');
   }
   if (live !== undefined && offset === undefined) {
     throw new HttpError(400, 'a live read needs an offset: offset=-1 for the start, offset=now for new records only');
   }
-  const isFromStart = offset === undefined || offset === '-1';
+  const lastEventId = lastEventIdOf(request);
+  const isReconnect = lastEventId !== undefined;
+  const isFromStart = !isReconnect && (offset === undefined || offset === '-1');
   return {
-    from: isFromStart ? 0 : startOf(offset),
+    ...(isReconnect ? positionAfter(lastEventId) : isFromStart ? { from: 0 } : startOf(offset)),
+    isReconnect,
     isFromStart,
     ...(live !== undefined && { live }),
     ...(typeof cursor === 'string' && /^\d{1,15}$/.test(cursor) && { cursor: Number(cursor) }),
   };
 }
 
-function startOf(offset: unknown): number | 'end' {
-  if (offset === 'now') return 'end';
-  const parsed = typeof offset === 'string' ? parseOffset(offset) : undefined;
+/** An `EventSource` reconnects to its first URL, so this id replaces the offset in it. */
+export function lastEventIdOf({ method, headers, query }: FastifyRequest): string | undefined {
+  const id = single(headers, 'last-event-id');
+  return id && method === 'GET' && (query as Record<string, unknown>).live === 'sse' ? id : undefined;
+}
+
+function positionAfter(eventId: string): Position {
+  const position = parsePosition(eventId);
+  if (position !== undefined) return position;
+  throw new HttpError(400, 'Last-Event-ID must be the id of an event of this stream: omit it to read from the offset');
+}
+
+function startOf(offset: unknown): Pick<ReadRequest, 'from' | 'streamId'> {
+  if (offset === 'now') return { from: 'end' };
+  const parsed = typeof offset === 'string' ? parsePosition(offset) : undefined;
   if (parsed !== undefined) return parsed;
   throw new HttpError(400, 'the parameter offset must be -1, now, or one value of the header Stream-Next-Offset');
+}
+
+/**
+ * Refuses a browser that wants to run a stream. This covers the pages that
+ * `Cross-Origin-Resource-Policy` lets through: those of the same origin, and of trusted ones.
+ *
+ * @throws HttpError 403
+ */
+export function requireNotLoadedAsCode(headers: RequestHeaders): void {
+  if (!/(script|worker|worklet|style|xslt)$/.test(single(headers, 'sec-fetch-dest') ?? '')) return;
+  throw new HttpError(403, 'a stream cannot be loaded as a script or a style: read it with fetch or EventSource');
 }
 
 /** A PUT request. `body` is empty if there is none. @throws HttpError 400, 413 */
@@ -81,15 +112,16 @@ function forkOf(headers: RequestHeaders): Fork | undefined {
     throw new HttpError(400, 'Stream-Fork-Offset must be a value of the header Stream-Next-Offset');
   }
   return {
-    source: nameIn(from),
+    source: nameIn(from, pathPrefixOf(headers)),
     ...(offset !== undefined && { offset }),
     ...(subOffsetText !== undefined && { subOffset: wholeNumber('Stream-Fork-Sub-Offset', subOffsetText) }),
   };
 }
 
-/** The name of a stream from the path of its URL. */
-function nameIn(path: string): string {
-  const prefix = streamPaths.find((each) => path.startsWith(each));
+/** The name of a stream from the path of its URL, with or without the prefix of a proxy. */
+function nameIn(path: string, proxyPrefix: string): string {
+  const prefixes = [...streamPaths.map((each) => `${proxyPrefix}${each}`), ...streamPaths];
+  const prefix = prefixes.find((each) => path.startsWith(each));
   try {
     if (prefix !== undefined) return decodeURIComponent(path.slice(prefix.length));
   } catch {

@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
 import { isJson } from '@commitlog/runtime';
-import { isPlain } from './content-type.js';
+import { isMedia, isPlain } from './content-type.js';
 import { HttpError } from './http-error.js';
 import { jsonArray } from './json-values.js';
 import { formatOffset } from './offset.js';
@@ -39,23 +39,21 @@ export function pageResponse(page: Page, from: number | 'end', isPublic: boolean
   else {
     // After a 304, a cache keeps its headers, such as `Stream-Up-To-Date`.
     const end = page.isClosed ? ':c' : page.isAtEnd ? '' : ':more';
-    headers.etag = `"${page.id}:${from}:${page.next}${end}"`;
-    headers['cache-control'] = cacheControl(page, isPublic && page.isPrivate !== true);
+    // After a trim, a read from the start begins later than `from`.
+    headers.etag = `"${page.id}:${page.next - page.values.length}:${page.next}${end}"`;
+    // Caches must ask each time: the permission may have ended, or another stream has the name.
+    headers['cache-control'] = `${isPublic && page.isPrivate !== true ? 'public' : 'private'}, no-cache`;
+    headers.vary = 'Origin, Authorization, Sec-Fetch-Dest';
   }
   return { status: 200, headers, body: bodyOf(page) };
 }
 
-/** The records from an offset on never change. But more of them may follow the last page. */
-function cacheControl({ isAtEnd, isClosed }: Page, isPublic: boolean): string {
-  const scope = isPublic ? 'public' : 'private';
-  return isAtEnd && !isClosed ? `${scope}, no-cache` : `${scope}, max-age=60, stale-while-revalidate=300`;
-}
-
-/** A browser that opens a stream neither renders it as a page, nor runs its scripts. */
+/** A browser does not render a stream as a page. Other sites can embed only media. */
 function contentHeaders({ contentType }: StreamSettings): Headers {
   return {
     'content-type': contentType,
     ...(!isPlain(contentType) && { 'content-disposition': 'attachment; filename="stream"' }),
+    ...(!isMedia(contentType) && { 'cross-origin-resource-policy': 'same-origin' }),
   };
 }
 

@@ -6,13 +6,23 @@ import { BodyMemory, readBody, requireUnencoded } from './body.js';
 import { isText } from './content-type.js';
 import { StreamError } from './errors.js';
 import { EventReader } from './event-reader.js';
+import { eventHeaders } from './event-stream.js';
 import { HttpError } from './http-error.js';
 import { LiveReads } from './live-reads.js';
 import { nextPage } from './long-poll.js';
 import { nextCursor } from './offset.js';
 import { needsPartition, routedAppend } from './partition-routing.js';
+import { publicUrlOf } from './proxy-headers.js';
 import { onRequestEnd } from './request-end.js';
-import { appendOf, keyOf, newStream, type ReadRequest, readRequest, streamPaths } from './requests.js';
+import {
+  appendOf,
+  keyOf,
+  newStream,
+  type ReadRequest,
+  readRequest,
+  requireNotLoadedAsCode,
+  streamPaths,
+} from './requests.js';
 import { appendResponse, pageResponse, type Response, stateHeaders } from './responses.js';
 import type { GatewayComponents, GatewaySettings } from './settings.js';
 import type { Caller, Page, Partitions, StreamStore } from './stream-store.js';
@@ -179,7 +189,7 @@ export class StreamRoutes {
     const { isNew, ...state } = await this.#store.create(name, wanted, caller);
     return {
       status: isNew ? 201 : 200,
-      headers: isNew ? { location: urlOf(request), ...stateHeaders(state) } : stateHeaders(state),
+      headers: isNew ? { location: publicUrlOf(request), ...stateHeaders(state) } : stateHeaders(state),
     };
   }
 
@@ -214,10 +224,16 @@ export class StreamRoutes {
 
   async #read(call: Call): Promise<Response | undefined> {
     const { name, request, caller } = call;
-    const wanted = readRequest(request.query as Record<string, unknown>);
+    requireNotLoadedAsCode(request.headers);
+    const wanted = readRequest(request);
     const { readBytesMax: bytesMax } = this.#settings;
     let page = await this.#store.read(name, { from: wanted.from, bytesMax }, caller);
+    if (wanted.streamId !== undefined && wanted.streamId !== page.id) throw createdAgain(name);
     requireNoGap(wanted, page);
+    if (wanted.isReconnect && page.isClosed && page.values.length === 0) {
+      // This status stops an `EventSource`, which reconnects after each 200.
+      return { status: 204, headers: pageResponse(page, 'end', false).headers };
+    }
     if (wanted.live === 'sse') return this.#sendEvents(call, wanted, page);
     if (wanted.live === 'long-poll' && isEmptyEnd(page)) {
       const from = page.next;
@@ -252,7 +268,7 @@ export class StreamRoutes {
     // Without new records, the leader confirms that there are none.
     const page = grown?.page ?? (await this.#store.read(name, { from: next, bytesMax }, caller));
     if (page.id === id) return page;
-    throw new HttpError(404, `the stream "${name}" was deleted and created again: read the new one from offset=-1`);
+    throw createdAgain(name);
   }
 
   #sendEvents({ name, request, reply, visitor, caller }: Call, { cursor }: ReadRequest, page: Page): undefined {
@@ -260,8 +276,7 @@ export class StreamRoutes {
     reply.hijack();
     reply.raw.writeHead(200, {
       ...(reply.getHeaders() as Record<string, string>),
-      'content-type': 'text/event-stream',
-      'cache-control': 'no-cache',
+      ...eventHeaders,
       ...(!isText(page.contentType) && { 'stream-sse-data-encoding': 'base64' }),
     });
     // With the header `Connection: close`, Node.js's `fetch` would take a response that breaks off
@@ -319,11 +334,8 @@ function isEmptyEnd({ values, isAtEnd, isClosed }: Page): boolean {
   return values.length === 0 && isAtEnd && !isClosed;
 }
 
-/** The protocol wants an absolute URL. A proxy in front of the server says how clients reach it. */
-function urlOf(request: FastifyRequest): string {
-  const { 'x-forwarded-proto': forwarded } = request.headers;
-  const protocol = forwarded === 'https' ? forwarded : request.protocol;
-  return `${protocol}://${request.host}${request.url.split('?', 1)[0]}`;
+function createdAgain(name: string): HttpError {
+  return new HttpError(404, `the stream "${name}" was deleted and created again: read the new one from offset=-1`);
 }
 
 /** For offset 0, a store begins with its first record. @throws HttpError 410 if that is later */

@@ -167,7 +167,7 @@ export class ClusterNode implements ClientServices {
     this.logsService = services.logsService;
     this.groupsService = services.groupsService;
     this.adminService = services.adminService;
-    this.streams = new ClusterStreams({ broker, clock });
+    this.streams = new ClusterStreams({ clusterId, broker, clock });
     this.external = clientServices((node) => roster.externalAddressOf(node), ofServices);
     this.raftService = transport.handlers;
     this.raftFrames = (frames, principal) => transport.serveFrames(frames, principal);

@@ -57,10 +57,12 @@ export function consoleRoutes({
   const searches = new TaskLimit(searchesMax);
   const bodyLimits = { bytesMax: bodyBytesMax, memory: new BodyMemory(8 * bodyBytesMax), clock };
   return (server) => {
-    for (const url of ['/', '/console/']) server.get(url, (_request, reply) => reply.redirect('/console'));
+    // Relative, because a proxy may add a prefix to all paths.
+    server.get('/', (_request, reply) => reply.redirect('console'));
+    server.get('/console/', (_request, reply) => reply.redirect('../console'));
     server.get('/console', (_request, reply) => {
       const { html, headers } = consolePage();
-      return reply.headers(headers).type('text/html; charset=utf-8').send(html);
+      return reply.headers(headers).header('cache-control', 'no-cache').type('text/html; charset=utf-8').send(html);
     });
     const serve = (method: 'GET' | 'POST', what: string, answer: Answer): void => {
       const isQuick = what in queries && answer !== searchOf && answer !== downloadOf;
@@ -103,7 +105,7 @@ export function consoleRoutes({
             const sent = Object.entries({ ...(request.query as object), ...(body && parametersIn(`${body.bytes}`)) });
             // A repeated parameter is a list.
             const parameters = Object.fromEntries(sent.map(([name, value]) => [name, String(value)]));
-            const host = String(headers.host ?? headers[':authority']);
+            const host = String(headers['x-forwarded-host'] ?? headers.host ?? headers[':authority']);
             return await answer({ ...components, parameters, visitor, context, host, searches });
           } catch (error) {
             throw error instanceof ApiError ? refusalOf(error) : error;

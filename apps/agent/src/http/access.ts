@@ -153,11 +153,17 @@ export class HttpAccess {
     const host = String(headers.host ?? headers[':authority'] ?? '');
     // The name of another site may have been made to point here (DNS rebinding).
     if (this.#isLocal && host !== this.#lastHost) {
-      if (!isNumericOrLocalhost(hostnameOf(`http://${host}`))) return 'use localhost or an IP address as the host';
+      const name = hostnameOf(`http://${host}`);
+      const isListed = name !== '' && this.#configuration['http.origins'].some((each) => hostnameOf(each) === name);
+      if (!isListed && !isNumericOrLocalhost(name)) {
+        return 'use localhost or an IP address as the host. Behind a proxy, add its origin to http.origins';
+      }
       this.#lastHost = host;
     }
     const { origin } = headers;
     if (typeof origin !== 'string' || this.isTrustedOrigin(origin)) return undefined;
+    // A proxy may have rewritten the host. Pages cannot set this header.
+    if (headers['sec-fetch-site'] === 'same-origin') return undefined;
     if (URL.canParse(origin) && new URL(origin).host === host) return undefined;
     return 'pages of this origin need a token. To allow them without one, add the origin to http.origins';
   }

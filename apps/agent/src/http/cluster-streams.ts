@@ -1,4 +1,4 @@
-import { isLogName, partitionName, partitionOf } from '@commitlog/api';
+import { defaultLog, isLogName, partitionName, partitionOf } from '@commitlog/api';
 import { type Broker, type LogBounds, MissingStream, type Session } from '@commitlog/broker';
 import type { CatalogLog } from '@commitlog/catalog';
 import { contentTypeOf, startOf } from '@commitlog/catalog/internal';
@@ -23,6 +23,7 @@ import { streamErrorOf, withStreamErrors } from './stream-errors.js';
 import { followPages, readPage, type Values } from './stream-pages.js';
 
 export interface ClusterStreamsComponents {
+  readonly clusterId: string;
   readonly broker: Pick<Broker, 'session'>;
   readonly clock: Clock;
 }
@@ -50,7 +51,7 @@ export class ClusterStreams implements StreamStore {
         const message = `there is a stream "${name}" that is ${bounds.isClosed ? 'closed' : 'open'}: use another name`;
         throw new StreamError('exists', message);
       }
-      return { isNew, ...stateOf(log, bounds) };
+      return { isNew, ...stateOf(log, bounds, this.#with.clusterId) };
     });
   }
 
@@ -58,7 +59,7 @@ export class ClusterStreams implements StreamStore {
     return withStreamErrors(async () => {
       const { streams } = this.#sessionOf(caller);
       const entry = await streams.find(name, { isCurrent: true });
-      return stateOf(entry.log, await streams.bounds(entry));
+      return stateOf(entry.log, await streams.bounds(entry), this.#with.clusterId);
     });
   }
 
@@ -109,7 +110,7 @@ export class ClusterStreams implements StreamStore {
       const { streams } = session;
       const known = await streams.find(name, { isCurrent: false });
       streams.use(known.log);
-      const pageOf = await pagesOf(known.log, session);
+      const pageOf = await pagesOf(known.log, session, this.#with.clusterId);
       // Records that this node has never change, so no leader is asked for them.
       const local = await streams.knownBounds(known);
       const isOld = local !== undefined && from !== 'end' && from >= startOf(known.log) && from < local.endOffset;
@@ -138,7 +139,7 @@ export class ClusterStreams implements StreamStore {
     const entry = await withStreamErrors(() => session.streams.find(name, { isCurrent: false }));
     const release = session.streams.hold(entry.log);
     try {
-      const pageOf = await pagesOf(entry.log, session);
+      const pageOf = await pagesOf(entry.log, session, this.#with.clusterId);
       for await (const page of followPages(session, entry, request)) yield pageOf(page, page);
     } catch (error) {
       caller.signal.throwIfAborted();
@@ -160,26 +161,28 @@ export class ClusterStreams implements StreamStore {
   }
 }
 
-function settingsOf(log: CatalogLog): StreamSettings & { readonly id: string } {
+function settingsOf(log: CatalogLog, clusterId: string): StreamSettings & { readonly id: string } {
   const { ttlSeconds, expiresAtMs } = log.stream ?? {};
   return {
-    id: log.id,
+    // `default` has the same id in every cluster, and a new cluster may get this address.
+    id: log.id === defaultLog ? clusterId : log.id,
     contentType: contentTypeOf(log),
     ...(ttlSeconds !== undefined && { ttlSeconds }),
     ...(expiresAtMs !== undefined && { expiresAtMs }),
   };
 }
 
-function stateOf(log: CatalogLog, { endOffset, isClosed }: LogBounds): StreamState {
-  return { end: endOffset, isClosed, ...settingsOf(log) };
+function stateOf(log: CatalogLog, { endOffset, isClosed }: LogBounds, clusterId: string): StreamState {
+  return { end: endOffset, isClosed, ...settingsOf(log, clusterId) };
 }
 
 /** Returns a function that makes the pages of a log. */
 async function pagesOf(
   log: CatalogLog,
   { streams }: Session,
+  clusterId: string,
 ): Promise<(values: Values, bounds: Omit<LogBounds, 'startOffset'>) => Page> {
-  const settings = { ...settingsOf(log), ...((await streams.hasDeadLetters(log)) && { isPrivate: true }) };
+  const settings = { ...settingsOf(log, clusterId), ...((await streams.hasDeadLetters(log)) && { isPrivate: true }) };
   return ({ values, next }, { endOffset, isClosed }) => {
     // Records that were appended since the end was confirmed may follow it.
     const isAtEnd = next >= endOffset;

@@ -127,7 +127,14 @@ export class Endpoints {
     if (log !== null && member === undefined) {
       return { status: 404, type: text, headers, body: `this node does not store the log "${log}"\n` };
     }
-    return { status: 200, type: 'text/event-stream', headers, body: (reader) => trace.open(reader, member) };
+    // Otherwise nginx holds the events back.
+    const unbuffered = { ...headers, 'x-accel-buffering': 'no' };
+    return {
+      status: 200,
+      type: 'text/event-stream',
+      headers: unbuffered,
+      body: (reader) => trace.open(reader, member),
+    };
   }
 }
 

@@ -111,6 +111,20 @@ describe('a request without a token', () => {
   });
 });
 
+describe('a request through a proxy', () => {
+  it('is admitted from a page of the same origin, although the host was rewritten', async () => {
+    const from = (site: string) => send(accessWith(secure), { origin: 'https://logs.example', 'sec-fetch-site': site });
+    await admitted(from('same-origin'));
+    for (const site of ['same-site', 'cross-site']) expect(await from(site)).toMatchObject({ status: 401 });
+  });
+
+  it('may have the host of a listed origin on a server without access control', async () => {
+    const access = accessWith({ ...insecure, 'http.origins': 'https://logs.example:8443,*' });
+    await admitted(send(access, { host: 'logs.example' }));
+    for (const host of ['other.example', '']) expect(await send(access, { host })).toMatchObject({ status: 401 });
+  });
+});
+
 describe('an outage of the external issuer', () => {
   it('is answered with 503, and logged once a minute', async () => {
     const problem = "cannot fetch the keys of the token's issuer: fetch failed (ECONNREFUSED)";

@@ -86,7 +86,11 @@ export class Server {
       throw new Error('The server does not answer.');
     });
     if (response.ok) return await response.json();
-    const reason = (await response.text()).trim();
+    // Nodes send their errors as plain text.
+    const isFromProxy = response.headers.get('content-type')?.startsWith('text/html');
+    const reason = isFromProxy
+      ? `A proxy in front of the server answers with the status ${response.status}.`
+      : (await response.text()).trim();
     if (response.status === 400 || response.status === 413) throw new RequestError(reason);
     throw response.status === 401 ? new AccessError(reason) : new Error(reason);
   }
