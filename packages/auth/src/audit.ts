@@ -63,7 +63,8 @@ export interface AuditTrailSettings {
   readonly eventsPerSecondMax?: number;
 }
 
-const textCharactersMax = 256;
+/** Enough for the longest subject and log name. */
+const textCharactersMax = 512;
 
 /** Events caused by changed files. They are rare, unlike those caused by requests. */
 const alwaysWritten: ReadonlySet<AuditEvent['kind']> = new Set([

@@ -80,6 +80,6 @@ describe('the audit trail', () => {
   it('cuts long strings', () => {
     const { audit, records } = new World();
     audit.record({ ...denied, log: 'x'.repeat(1_000_000) });
-    expect(JSON.stringify(records).length).toBeLessThan(600);
+    expect(JSON.stringify(records).length).toBeLessThan(850);
   });
 });

@@ -128,6 +128,9 @@ function http(values: Partial<Configuration>): Contradiction[] {
 
 /** Without issuer and audience, tokens of other services would be accepted. */
 function tokens(values: Partial<Configuration>): Contradiction[] {
+  if (values['http.token-ca'] !== undefined && !/^https:/i.test(values['http.token-jwks'] ?? '')) {
+    return [{ path: 'http.token-jwks', expected: 'a URL that begins with https://, because http.token-ca is set' }];
+  }
   const paths = ['http.token-jwks', 'http.token-issuer', 'http.token-audience'] as const;
   const given = paths.find((path) => values[path] !== undefined);
   if (given === undefined) return [];

@@ -143,16 +143,21 @@ function originsLike(isValid: (written: string) => boolean, expected: string): z
 /** Origins of web pages, each `scheme://host` or with a port. */
 export const origins: z.ZodType<readonly string[]> = originsLike(isOrigin, originsExpected);
 
-/** Origins of web pages, or `*` for all. */
+/** The origin of an app or a browser extension, such as `capacitor://localhost`. */
+const appOrigin = /^(?!https?:)[a-z][a-z\d+.-]*:\/\/[\w.-]+(:\d+)?$/;
+
+/** Origins of web pages and apps, or `*` for all. */
 export const originsOrAll: z.ZodType<readonly string[]> = originsLike(
-  (written) => written === '*' || isOrigin(written),
+  (written) => written === '*' || isOrigin(written) || appOrigin.test(written),
   `${originsExpected}; * stands for all`,
 );
 
-/** A URL that is fetched: HTTPS, or HTTP on this machine. */
-export const secureUrl: z.ZodType<string> = withForm(
-  'text',
-  z.string().refine(isSecureUrl, { error: 'expected a URL that begins with https://' }),
+/** A file, or a URL that is fetched: HTTPS, or HTTP on this machine. */
+export const secureUrlOrPath: z.ZodType<string> = withForm(
+  'path',
+  z.string().refine((written) => (/^\s*https?:|:\/\//i.test(written) ? isSecureUrl(written) : written !== ''), {
+    error: 'expected a URL that begins with https://, or the path of a file',
+  }),
 );
 
 function isSecureUrl(written: string): boolean {

@@ -12,7 +12,7 @@ import {
   origins,
   originsOrAll,
   path,
-  secureUrl,
+  secureUrlOrPath,
   text,
   wholeNumber,
 } from './kinds.js';
@@ -73,6 +73,7 @@ interface Settings {
   readonly 'timeline.origins': Defaulted<readonly string[]>;
   readonly 'http.token-keys': Setting<string>;
   readonly 'http.token-jwks': Setting<string>;
+  readonly 'http.token-ca': Setting<string>;
   readonly 'http.token-issuer': Setting<string>;
   readonly 'http.token-audience': Setting<string>;
   readonly 'http.origins': Defaulted<readonly string[]>;
@@ -248,8 +249,12 @@ export const settings: Settings = {
     what: 'keys that sign tokens for HTTP, one per line; the same on all nodes',
   },
   'http.token-jwks': {
-    kind: secureUrl,
-    what: 'URL of the keys of an external issuer of tokens (JSON Web Key Set)',
+    kind: secureUrlOrPath,
+    what: 'URL or file of the keys of an external issuer of tokens (JSON Web Key Set)',
+  },
+  'http.token-ca': {
+    kind: path('a file'),
+    what: 'CA certificates used to verify the server of http.token-jwks (PEM); by default those of Node.js',
   },
   'http.token-issuer': {
     kind: text('the claim iss of the tokens'),

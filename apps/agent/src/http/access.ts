@@ -119,7 +119,9 @@ export class HttpAccess {
     const nowMs = clock.monotonicMs();
     if (nowMs - this.#issuerWarnedAtMs < issuerWarningEveryMs) return;
     this.#issuerWarnedAtMs = nowMs;
-    logger.warn({ error }, `${error.message}. Requests with its tokens get 503: check http.token-jwks and the issuer`);
+    const { message } = error.cause instanceof AuthError ? error.cause : error;
+    const advice = 'check http.token-jwks, http.token-ca and the issuer';
+    logger.warn({ error }, `${message}. Requests with tokens of the issuer get 503: ${advice}`);
   }
 
   #visitor({ method, remoteAddress: peer }: Visit, token: VerifiedToken | undefined, done: () => void): HttpVisitor {

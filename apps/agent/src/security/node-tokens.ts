@@ -9,7 +9,7 @@ export interface NodeTokens {
   readonly keys: TokenKeys | undefined;
 }
 
-/** @throws AuthError for an invalid key file */
+/** @throws AuthError for an invalid file of keys or CA certificates */
 export async function openTokens(
   configuration: Configuration,
   {
@@ -28,6 +28,9 @@ export async function openTokens(
         ? TokenKeys.random(components.random)
         : undefined;
   const { 'http.token-jwks': jwks, 'http.token-issuer': issuer, 'http.token-audience': audience } = configuration;
-  const external = jwks === undefined ? undefined : { jwks, issuer: issuer!, audience: audience! };
-  return { tokens: new Tokens({ cluster, issuer: external }, { ...components, keys }), keys };
+  const { 'http.token-ca': ca } = configuration;
+  const external = jwks === undefined ? undefined : { jwks, ca, issuer: issuer!, audience: audience! };
+  const tokens = new Tokens({ cluster, issuer: external }, { ...components, keys });
+  await tokens.checkFiles();
+  return { tokens, keys };
 }

@@ -35,6 +35,8 @@ export interface AccessModel {
    * name.
    */
   readonly hasLiteralSubjects: boolean;
+  /** Whether the subject of a rule may be a role. */
+  readonly hasSubjectRoles: boolean;
   /** Whether a rule may have `*` as its subject. */
   readonly hasAnySubject: boolean;
   /**
@@ -118,6 +120,7 @@ export function readModel(text: string, path: string): AccessModel {
       ]),
     ),
     hasLiteralSubjects: isComparedLiterally(withoutRoles, subject),
+    hasSubjectRoles: new RegExp(`\\bg\\d*\\(\\s*${subject}\\s*,\\s*${ofSubject}\\b`).test(matcher),
     hasAnySubject: isComparedWithAny(matcher, ofSubject),
     isLiteral: isComparedLiterally(withoutRoles, object),
     hasPrefixPatterns: new RegExp(`keyMatch\\(\\s*${object}\\s*,\\s*p_\\w+\\s*\\)`).test(matcher),

@@ -1,6 +1,12 @@
 import { AuthError, wordsOf } from '../errors.js';
 import type { GiveWay } from '../give-way.js';
-import { parseNodeUri, subjectProblem } from '../principal.js';
+import {
+  externalPrefix,
+  externalSubjectProblem,
+  isExternalPattern,
+  parseNodeUri,
+  subjectProblem,
+} from '../principal.js';
 import { requireComplete } from './ending.js';
 import { isLogPattern } from './log-pattern.js';
 import type { AccessModel } from './model-file.js';
@@ -111,7 +117,10 @@ function checkLine(line: PolicyLine, model: AccessModel, actions: ReadonlySet<st
   const role = model.roles.get(kind);
   if (role !== undefined) {
     requireCount(values, role.valueCount, role.valueCount);
-    if (role.field === 'subject') for (const name of values.slice(0, 2)) requirePossibleName(name);
+    if (role.field === 'subject') {
+      requireNameOrPattern(values[0]!);
+      requirePossibleName(values[1]!);
+    }
     if (role.field === 'object') requireKnownObject(values[0]!, model);
   } else if (kind === 'p') {
     const optional = model.fields.at(-1) === 'eft' ? 1 : 0;
@@ -136,19 +145,29 @@ function requireCount(values: readonly string[], min: number, max: number): void
   if (values.includes('')) throw new Error('a value is empty');
 }
 
-function requireKnownSubject(subject: string, { hasLiteralSubjects, hasAnySubject }: AccessModel): void {
-  if (hasLiteralSubjects && !(hasAnySubject && subject === '*')) requirePossibleName(subject);
+function requireKnownSubject(subject: string, model: AccessModel): void {
+  if (!model.hasLiteralSubjects || (model.hasAnySubject && subject === '*')) return;
+  if (isExternalPattern(subject) && !model.hasSubjectRoles) {
+    throw new Error(`this model compares whole names, so "${subject}" matches no subject: use a model with roles`);
+  }
+  requireNameOrPattern(subject);
+}
+
+function requireNameOrPattern(name: string): void {
+  requirePossibleName(isExternalPattern(name) ? name.slice(0, -1) : name);
 }
 
 /**
- * A rule for a name that no certificate can have would silently do nothing, even if it is a denial.
+ * A rule for a name that no client can have would silently do nothing, even if it is a denial.
  */
 function requirePossibleName(name: string): void {
   if (/^spiffe:/i.test(name)) {
     if (parseNodeUri(name) === undefined) throw new Error(`"${name}" is not of the form spiffe://<cluster>/node/<id>`);
     return;
   }
-  const problem = subjectProblem(name.replace(/^role:/i, ''));
+  const problem = name.startsWith(externalPrefix)
+    ? externalSubjectProblem(name)
+    : subjectProblem(name.replace(/^role:/i, ''));
   if (problem !== undefined) throw new Error(`"${name}" cannot be the name of a client or role: ${problem}`);
 }
 

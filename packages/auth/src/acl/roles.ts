@@ -1,4 +1,5 @@
 import { DefaultRoleManager } from 'casbin';
+import { externalPatternsOf } from '../principal.js';
 
 /**
  * Role memberships, direct and inherited. Casbin's own manager stops after ten levels, which could
@@ -35,7 +36,8 @@ export class Roles extends DefaultRoleManager {
   }
 
   #allOf(name: string, domain: readonly string[]): ReadonlySet<string> {
-    const reached = new Set([name]);
+    // A pattern such as `jwt:*` is a role of each subject that it includes.
+    const reached = new Set([name, ...externalPatternsOf(name)]);
     // A Set also iterates over the values that are added meanwhile.
     for (const role of reached) for (const further of this.#direct.get(keyOf(role, domain)) ?? []) reached.add(further);
     return reached;

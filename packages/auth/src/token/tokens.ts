@@ -1,24 +1,15 @@
 import { createHash } from 'node:crypto';
-import type { Clock, Random } from '@commitlog/runtime';
-import {
-  createRemoteJWKSet,
-  decodeProtectedHeader,
-  errors,
-  type JWTPayload,
-  type JWTVerifyGetKey,
-  jwtVerify,
-  SignJWT,
-} from 'jose';
-import { AuthError, wordsOf } from '../errors.js';
-import { subjectProblem } from '../principal.js';
+import type { Clock, Files, Random } from '@commitlog/runtime';
+import { decodeProtectedHeader, errors, type JWSHeaderParameters, type JWTPayload, jwtVerify, SignJWT } from 'jose';
+import { AuthError } from '../errors.js';
+import { externalPrefix, externalSubjectProblem } from '../principal.js';
 import { Recent } from '../recent.js';
+import { IssuerKeys, type IssuerKeysSettings } from './issuer-keys.js';
 import type { TokenKeys } from './token-keys.js';
 import { hasRight, rightsProblem, type TokenRights } from './token-rights.js';
 
 /** An external issuer of tokens, such as an OpenID Connect provider. */
-export interface TokenIssuer {
-  /** Where the issuer publishes its keys. Redirects are not followed. */
-  readonly jwks: string;
+export interface TokenIssuer extends IssuerKeysSettings {
   /** The claim `iss` of its tokens. */
   readonly issuer: string;
   /** A value that the claim `aud` must contain: its tokens for other services are refused. */
@@ -36,6 +27,8 @@ export interface TokensComponents {
   readonly random: Random;
   /** Without keys, tokens can only come from the external issuer. */
   readonly keys?: TokenKeys | undefined;
+  /** Needed if the settings of the external issuer name a file. */
+  readonly files?: Files | undefined;
 }
 
 /** A new token: who creates it, and what it allows for how long. */
@@ -73,8 +66,6 @@ export type TokenAnswer = { readonly token: VerifiedToken } | { readonly refused
 const actions = ['produce', 'consume', 'admin'];
 const ttlDaysMax = 90;
 const ttlMs = { min: 1000, max: ttlDaysMax * 86_400_000 };
-/** Subjects of the external issuer begin with this, because it chooses their names. */
-const externalPrefix = 'jwt:';
 const externalAlgorithms = ['RS256', 'RS384', 'RS512', 'PS256', 'PS384', 'PS512', 'ES256', 'ES384', 'ES512', 'EdDSA'];
 /** How far the clock of the external issuer may be ahead. */
 const toleranceS = 5;
@@ -103,15 +94,24 @@ export class Tokens {
   readonly #clock: Clock;
   readonly #random: Random;
   readonly #keys: TokenKeys | undefined;
-  readonly #externalKeys: JWTVerifyGetKey | undefined;
+  readonly #externalKeys: IssuerKeys | undefined;
   readonly #remembered: Recent<Remembered> = new Recent(rememberedMax);
 
-  constructor(settings: TokensSettings, { clock, random, keys }: TokensComponents) {
+  constructor(settings: TokensSettings, { clock, random, keys, files }: TokensComponents) {
     this.#settings = settings;
     this.#clock = clock;
     this.#random = random;
     this.#keys = keys;
-    if (settings.issuer !== undefined) this.#externalKeys = keysOfIssuer(settings.issuer);
+    if (settings.issuer !== undefined) this.#externalKeys = new IssuerKeys(settings.issuer, { clock, files });
+  }
+
+  /**
+   * Reads the files of the external issuer, so that a mistake shows at the start. Fetches nothing.
+   *
+   * @throws AuthError `file`, `certificates`, `token-keys`
+   */
+  async checkFiles(): Promise<void> {
+    await this.#externalKeys?.checkFiles();
   }
 
   /** @throws AuthError `token` for invalid rights or times; `token-keys` without keys */
@@ -165,24 +165,31 @@ export class Tokens {
       if (secret === undefined) throw new AuthError('token', 'it is signed with an unknown key');
       const options = { ...required, algorithms: ['HS256'], issuer: this.#settings.cluster };
       const { payload } = await jwtVerify(text, secret, options);
-      const token = verifiedOf(id, payload, payload.sub!);
+      const token = verifiedOf(id, payload, subjectIn(payload));
       // A live read verifies its token once, and asks this before each event.
       const includes = (action: string, log: string): boolean =>
         this.#keys?.find(kid) !== undefined && token.includes(action, log);
       return { token: { ...token, includes }, keyId: kid };
     }
     const { issuer: external } = this.#settings;
-    if (external === undefined || this.#externalKeys === undefined) {
+    const keys = this.#externalKeys;
+    if (external === undefined || keys === undefined) {
       throw new AuthError('token', `its algorithm is ${alg}, and this cluster accepts only its own tokens`);
     }
     const { issuer, audience } = external;
     const options = { ...required, algorithms: externalAlgorithms, clockTolerance: toleranceS, issuer, audience };
-    const { payload } = await jwtVerify(text, this.#externalKeys, options);
-    const subject = `${externalPrefix}${payload.sub}`;
-    const problem = subjectProblem(subject);
+    const { payload } = await jwtVerify(text, (header: JWSHeaderParameters) => keys.keyFor(header), options);
+    const subject = `${externalPrefix}${subjectIn(payload)}`;
+    const problem = externalSubjectProblem(subject);
     if (problem !== undefined) throw new AuthError('token', `its subject cannot be used: ${problem}`);
     return { token: verifiedOf(id, payload, subject), keyId: undefined };
   }
+}
+
+/** jose checks only that the claim is present. @throws AuthError `token` */
+function subjectIn({ sub }: JWTPayload): string {
+  if (typeof sub === 'string' && sub !== '') return sub;
+  throw new AuthError('token', 'its claim "sub" is empty or not a string');
 }
 
 function verifiedOf(id: string, { exp, ...claims }: JWTPayload, subject: string): VerifiedToken {
@@ -212,31 +219,7 @@ function reasonOf(error: unknown): string {
   }
   if (error instanceof errors.JWSSignatureVerificationFailed) return 'its signature is not valid';
   if (error instanceof errors.JWKSNoMatchingKey) return 'it is signed with an unknown key';
+  if (error instanceof errors.JWKSMultipleMatchingKeys) return 'it does not name its key';
+  if (error instanceof errors.JWKSInvalid) return 'its issuer has published a private key instead of the public one';
   return 'it is not a valid JSON Web Token';
-}
-
-/** Fetches the keys of an external issuer when they are needed. */
-function keysOfIssuer({ jwks }: TokenIssuer): JWTVerifyGetKey {
-  const fetched = createRemoteJWKSet(new URL(jwks));
-  return async (header, token) => {
-    try {
-      return await fetched(header, token);
-    } catch (error) {
-      // The other errors of jose are those of fetching.
-      if (error instanceof errors.JWKSNoMatchingKey || error instanceof errors.JOSENotSupported) throw error;
-      if (error instanceof errors.JWKSMultipleMatchingKeys) throw new AuthError('token', 'it does not name its key');
-      throw new AuthError('issuer', `cannot fetch the keys of the token's issuer: ${fetchProblemOf(error)}`, {
-        cause: error,
-      });
-    }
-  };
-}
-
-/**
- * Adds the code of the cause, because `fetch` reports all network errors as "fetch failed". The
- * cause's message is left out: it may contain addresses, and any client can read this text.
- */
-function fetchProblemOf(error: unknown): string {
-  const cause = error instanceof TypeError ? error.cause : undefined;
-  return cause instanceof Error && 'code' in cause ? `${wordsOf(error)} (${cause.code})` : wordsOf(error);
 }

@@ -28,6 +28,32 @@ const read = (policy: string, model: string = ourModel): Promise<Policy> =>
   Policy.read({ text: model, path: 'model.conf' }, { text: policy, path: 'policy.csv' }, actions);
 const lines = (...written: string[]): string => `${written.join('\n')}\n`;
 
+describe('subjects of an external issuer', () => {
+  it('are matched by name and by prefix, in rules and in roles', async () => {
+    const long = `jwt:${'a'.repeat(255)}`;
+    const policy = await read(
+      lines(
+        'p, jwt:*, news, consume, allow',
+        'p, jwt:guest|*, news, consume, deny',
+        'p, role:shop, orders, consume, allow',
+        'g, jwt:system:serviceaccount:shop:*, role:shop',
+        `g, ${long}, role:shop`,
+      ),
+    );
+    const logsOf = (subject: string) =>
+      ['news', 'orders'].filter((log) => policy.decide(subject, 'consume', log).isAllowed);
+    for (const subject of [long, 'jwt:system:serviceaccount:shop:till'])
+      expect(logsOf(subject)).toEqual(['news', 'orders']);
+    expect(logsOf('jwt:system:serviceaccount:shop2:till')).toEqual(['news']);
+    expect(['jwt:guest|7', 'jwt:guest|', 'jwt', 'shop', 'anonymous'].flatMap(logsOf)).toEqual([]);
+  });
+
+  it('cannot be named by a pattern that would match nothing', async () => {
+    await expect(read(lines('p, jwt:*@example.com, *, consume, deny'))).rejects.toThrow('can only end a prefix');
+    await expect(read(lines('p, jwt:*, *, consume'), literalModel)).rejects.toThrow('use a model with roles');
+  });
+});
+
 describe('the default model', () => {
   it('matches logs by name and by prefix', async () => {
     const policy = await read(lines('p, shop, orders-*, produce, allow', 'p, shop, audit, consume, allow'));

@@ -149,6 +149,19 @@ describe('tokens of an external issuer', () => {
     expect(await external.verify((await tokens.create(request)).token)).toHaveProperty('refused');
   });
 
+  it('may have the subjects that identity providers generate', async () => {
+    for (const sub of ['a'.repeat(255), 'spiffe://example.org/ns/shop/sa/till', 'CN=Ann Lee,O=Shop', '#7', 'Алиса']) {
+      expect(await external.verify(await sign({ sub }))).toMatchObject({ token: { subject: `jwt:${sub}` } });
+    }
+  });
+
+  it('are refused if their subject is no string, too long, or a pattern', async () => {
+    for (const sub of [7, null, true, {}, ['root'], '', 'a'.repeat(256), '山'.repeat(200), '*', 'a\nb']) {
+      const answer = await external.verify(await sign({ sub: sub as string }));
+      expect(answer).toEqual({ refused: expect.stringMatching(/^its (claim "sub"|subject)/) });
+    }
+  });
+
   it('are refused with a hint at the clocks if they are not valid yet', async () => {
     const nowS = Math.floor(world.clock.wallMs() / 1000);
     expect(await external.verify(await sign({ sub: 'a', nbf: nowS + 3 }))).toHaveProperty('token');
