@@ -14,6 +14,7 @@ import { inputOf, until, withReadErrors } from '../records/input.js';
 import { InputProducers } from '../records/input-producers.js';
 import { PartitionedInput } from '../records/partitioned-input.js';
 import { recordsIn } from '../records/records-in.js';
+import { UnknownFields } from '../records/unknown-fields.js';
 import type { Input } from '../world.js';
 
 interface ProduceOptions extends LogClientOptions {
@@ -80,8 +81,10 @@ Examples:
   find . -print0 | commitlog produce --delimiter '\\0'
   commitlog consume --output ndjson | commitlog produce --format ndjson --servers other:7654`,
     )
-    .action(async (named: string | undefined, options: ProduceOptions) => {
+    .action(async (named: string | undefined, given: ProduceOptions) => {
       const { world, pathOf } = invocation;
+      const unknownFields = new UnknownFields((message) => world.err.write(`commitlog: warning: ${message}\n`));
+      const options = { ...given, unknownFields };
       if (named !== undefined && options.file !== undefined && named !== options.file) {
         throw new CommandError('usage', `two files are named, ${named} and ${options.file}: append them one by one`);
       }

@@ -2,6 +2,7 @@ import { Buffer, isUtf8 } from 'node:buffer';
 import type { LogRecord, RecordOptions } from '@commitlog/client';
 import { bufferOf } from '@commitlog/runtime';
 import { CommandError } from '../errors.js';
+import type { UnknownFields } from './unknown-fields.js';
 
 /** Bytes in JSON: `value` as text if they are valid UTF-8, otherwise `valueBase64`. */
 type Bytes<Name extends string> = { readonly [N in Name | `${Name}Base64`]?: string };
@@ -42,17 +43,20 @@ export function recordJson({
  * The record that one line describes. Its offset, term and time are ignored: the log assigns new
  * ones.
  *
+ * @param unknown is told of fields that a record does not have
  * @returns `undefined` for a blank line
  * @throws CommandError `wrong-input` where a byte of the record would be lost or changed
  */
 export function recordOfJson(
   line: Buffer,
   number: number,
+  unknown?: UnknownFields,
 ): { readonly value: Buffer; readonly options: RecordOptions } | undefined {
   try {
     const text = textOf(line);
     if (text.trim() === '') return undefined;
     const json = objectOf(text);
+    unknown?.check(json, number);
     const value = bytesOf(json, 'value');
     if (value === undefined) throw new WrongLine('expected "value" or "valueBase64", found neither');
     return {

@@ -4,6 +4,7 @@ import { keyIn } from './key-field.js';
 import { jsonLineBytesMax, recordBytesMax } from './limits.js';
 import { recordOfJson } from './record-json.js';
 import { type Piece, Splitter } from './splitter.js';
+import type { UnknownFields } from './unknown-fields.js';
 import { utf8Of } from './utf16.js';
 
 const byteOrderMark = Buffer.from('\uFEFF');
@@ -18,6 +19,8 @@ export interface RecordFormat {
   readonly delimiter: Buffer;
   /** The values are JSON, and this field of each is its key. */
   readonly keyField?: string;
+  /** Checks the lines of `ndjson`. */
+  readonly unknownFields?: UnknownFields;
 }
 
 export interface InputRecord {
@@ -36,14 +39,14 @@ export interface InputRecord {
  */
 export async function* recordsIn(
   chunks: AsyncIterable<Uint8Array>,
-  { format, delimiter, keyField }: RecordFormat,
+  { format, delimiter, keyField, unknownFields }: RecordFormat,
   isCut: () => boolean = () => false,
 ): AsyncGenerator<InputRecord> {
   const isJson = format === 'ndjson';
   const splitter = new Splitter({ delimiter, pieceBytesMax: isJson ? jsonLineBytesMax : recordBytesMax });
   const recordOf = ({ bytes, line }: Piece): InputRecord | undefined => {
     if (!isJson && keyField === undefined) return { value: bytes, options: {}, line };
-    const record = isJson ? recordOfJson(bytes, line) : recordOfJsonValue(bytes);
+    const record = isJson ? recordOfJson(bytes, line, unknownFields) : recordOfJsonValue(bytes);
     if (record === undefined) return undefined;
     const { value, options } = record;
     return {
