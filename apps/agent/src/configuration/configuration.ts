@@ -2,6 +2,7 @@ import { inspect } from 'node:util';
 import { isWithoutUnit, parseQuantity, quantityText, timeUnits } from '@commitlog/runtime';
 import type * as z from 'zod';
 import { contradictions } from './contradictions.js';
+import { invisibleCauses } from './invisible-characters.js';
 import { formOf } from './kinds.js';
 import { settingPaths } from './names.js';
 import { type Configuration, type Setting, type SettingPath, settings } from './settings.js';
@@ -72,7 +73,10 @@ export interface ResolvedConfiguration {
 export function resolveConfiguration(sources: ConfigurationSources): ResolvedConfiguration {
   const { flags = [], environment = {}, settings: given = {}, file } = sources;
   const fileSource = file ? fromYaml(file.content, file.name) : new Source('no file');
-  if (!(fileSource instanceof Source)) throw new ConfigurationError([{ path: '', ...fileSource }]);
+  if (!(fileSource instanceof Source)) {
+    // The parser may notice a mistake only in another line.
+    throw new ConfigurationError([...invisibleCauses(file!, () => true), { path: '', ...fileSource }]);
+  }
   const found = [fromProgram(given), fromFlags(flags), fromEnvironment(environment), fileSource];
   const problems: ConfigurationProblem[] = found.flatMap(({ misplaced }) => misplaced);
   const written = merge(found);
@@ -92,11 +96,12 @@ export function resolveConfiguration(sources: ConfigurationSources): ResolvedCon
     const { value, origin } = written.get(path) ?? { value: undefined, origin: 'not set' };
     if (!isBad(path)) problems.push({ path, value, origin, expected });
   }
-  if (problems.length > 0) throw new ConfigurationError(problems);
+  const causes = file ? invisibleCauses(file, (line) => problems.some(({ origin }) => origin === line)) : [];
+  if (problems.length > 0) throw new ConfigurationError([...causes, ...problems]);
   return {
     configuration: values as Configuration,
     shown: [...written].map(([path, each]) => ({ path, value: shownValue(path, each), origin: each.origin })),
-    warnings: [...found.flatMap(({ warnings }) => warnings), ...missingUnits(written)],
+    warnings: [...found.flatMap(({ warnings }) => warnings), ...missingUnits(written), ...causes.map(sentenceOf)],
   };
 }
 

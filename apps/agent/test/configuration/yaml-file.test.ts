@@ -93,3 +93,26 @@ describe('readConfiguration', () => {
     await expect(reading).rejects.toThrow('--config: expected one YAML file, got a and b');
   });
 });
+
+describe('invisible characters in a YAML file', () => {
+  it.each([
+    ['tls:\n\u00a0\u00a0ca: x', /^agent\.yaml:2: .* column 1, got 'a no-break space \(U\+00A0\)'/],
+    ['node-id:\u00a0n1', /^agent\.yaml:1: .* column 9, got 'a no-break space/],
+    ['insecure: true\nnode-id:\u00a0n1\nbootstrap: true', /^agent\.yaml:2: .*no-break space/],
+    ['node-id\u200b: n1', /an invisible character \(U\+200B\)/],
+    ['insecure: true\rnode-id: n1\r', /expected line ends of LF or CR LF, got 'CR alone'/],
+    ['# a node\rinsecure: true\r', /CR alone/],
+  ])('are named first as the cause in %j', (content, cause) => {
+    expect(problemsOf({ file: yaml(content) })[0]).toMatch(cause);
+  });
+
+  it('are not blamed for a mistake elsewhere', () => {
+    const file = yaml('data-dir: a\u00a0b\r\nbootstrap: perhaps # a\u00a0b\r\n');
+    expect(problemsOf({ flags: insecure, file })).toEqual([expect.stringContaining('perhaps')]);
+  });
+
+  it('cause a warning if CR hides optional settings', () => {
+    const { warnings } = resolveConfiguration({ flags: insecure, file: yaml('# a node\rbootstrap: true\r') });
+    expect(warnings).toEqual([expect.stringContaining('CR alone')]);
+  });
+});
