@@ -39,6 +39,7 @@ export class GroupsClient implements Groups {
 
   async *list(options: { readonly prefix?: string } = {}): AsyncGenerator<GroupSummary, void, undefined> {
     requireOptions(options);
+    this.#session.components.unknownOptions?.check('groups.list', options);
     const { prefix = '' } = options;
     for (let after = '', isFirst = true; isFirst || after !== ''; isFirst = false) {
       const request = { prefix, after, limit: pageMax };
@@ -72,6 +73,7 @@ export class GroupsClient implements Groups {
   async reset(name: string, options: ResetOptions): Promise<readonly MovedCursor[]> {
     requireSettings(options, "{ to: 'start' }");
     requireResetOptions(options);
+    this.#session.components.unknownOptions?.check('groups.reset', options);
     const { to, logs = [], dryRun = false } = options;
     const names = typeof logs === 'string' ? [logs] : [...logs];
     const request = { group: named(name), logs: names, to: wireFrom(to, 'to'), isDryRun: dryRun };
@@ -88,6 +90,7 @@ export class GroupsClient implements Groups {
 
   async *replay(group: string, options: ReplayOptions = {}): AsyncGenerator<ReplayStep, void, undefined> {
     requireReplayOptions(options);
+    this.#session.components.unknownOptions?.check('groups.replay', options);
     const wanted = new Set([options.logs ?? []].flat());
     const { logs } = await this.describe(group, { lag: false });
     // Without a warning, a misspelled name looks like a log without dead letters.

@@ -99,6 +99,7 @@ export class LogHandle<T> implements Commitlog<T> {
 
   producer(settings: ProducerSettings = {}): Producer<T> {
     requireProducerSettings(settings);
+    this.#session.components.unknownOptions?.check('producer', settings);
     const { name, settleMs = 0 } = settings;
     if (name !== undefined) requireName(name);
     requireOffset('settleMs', settleMs);
@@ -113,10 +114,12 @@ export class LogHandle<T> implements Commitlog<T> {
 
   read(options: ReadOptions = {}): Reading<T> {
     requireReadOptions(options);
+    this.#session.components.unknownOptions?.check('read', options);
     return options.cursor === undefined ? this.#read(options) : this.#readWithCursor(options.cursor, options);
   }
 
   consumer<U = T>(settings: ConsumerSettings<U>): Consumer<U> {
+    this.#session.components.unknownOptions?.check('consumer', settings);
     // Without a codec of its own, the consumer has values of this log's type.
     return consumersOf(this.#session).open(settings, this.#codec as unknown as Codec<U>);
   }
@@ -175,6 +178,7 @@ export class LogHandle<T> implements Commitlog<T> {
 
   async get(at: number | Position, given: GetOptions = {}): Promise<LogRecord<T>> {
     requireGetOptions(given);
+    this.#session.components.unknownOptions?.check('get', given);
     const { signal, logId, forkSource = false } = given;
     const offset = typeof at === 'number' ? at : at?.offset;
     requireOffset('offset', offset);
@@ -209,6 +213,7 @@ export class LogHandle<T> implements Commitlog<T> {
     partitions?: number,
     settings: PartitionedLogSettings = {},
   ): Promise<PartitionedLog<T>> {
+    this.#session.components.unknownOptions?.check('partitioned', settings);
     if (partitions === undefined && Object.values(settings ?? {}).some((value) => value !== undefined)) {
       throw invalid('partitions: expected a number, because settings are for creating the log');
     }

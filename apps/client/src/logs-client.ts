@@ -52,6 +52,7 @@ export class LogsClient implements Logs {
 
   async create(name: string, settings: NewLogSettings = {}): Promise<LogDescription> {
     requireNewLogSettings(settings);
+    this.#session.components.unknownOptions?.check('logs.create', settings);
     const { contentType, ttl, partitions, hash } = settings;
     if (partitions !== undefined) return await this.#createPartitioned(name, partitions, settings);
     if (hash !== undefined) throw invalid('hash: expected it only together with `partitions`');
@@ -72,11 +73,13 @@ export class LogsClient implements Logs {
   }
 
   async adopt(name: string, options: AdoptOptions): Promise<LogDescription> {
+    this.#session.components.unknownOptions?.check('logs.adopt', options);
     return describedPartitioned(await new PartitionsClient(this.#session).adopt(name, options));
   }
 
   async *list(options: ListOptions = {}): AsyncGenerator<LogDescription, void, undefined> {
     requireOptions(options);
+    this.#session.components.unknownOptions?.check('logs.list', options);
     const { prefix = '', deleted = false, forkSources, partitioned = false } = options;
     for (let after = '', isFirst = true; isFirst || after !== ''; isFirst = false) {
       const request = { prefix, deleted, after, limit: 0, forkSources };
@@ -93,6 +96,7 @@ export class LogsClient implements Logs {
   }
 
   async change(name: string, settings: Parameters<Logs['change']>[1]): Promise<LogDescription> {
+    this.#session.components.unknownOptions?.check('logs.change', settings);
     const requestOf = (wanted: LogSettings): logsV1.ChangeLogRequest => {
       requireSettings(wanted, "{ retention: { maxAge: '30d' } }");
       return { log: named(name), ...wireSettings(wanted) };
@@ -156,6 +160,7 @@ export class LogsClient implements Logs {
 
   async undelete(name: string, options: NameOptions & { readonly as?: string } = {}): Promise<LogDescription> {
     requireOptions(options);
+    this.#session.components.unknownOptions?.check('logs.undelete', options);
     const { as } = options;
     const request = { log: named(name), newName: as === undefined ? '' : named(as), force: forceOf(options) };
     let isPartitioned = false;
@@ -193,6 +198,7 @@ export class LogsClient implements Logs {
   async createToken(settings: TokenSettings): Promise<Token> {
     requireSettings(settings, "{ logs: 'chat/*', allow: 'consume' }");
     requireTokenSettings(settings);
+    this.#session.components.unknownOptions?.check('logs.createToken', settings);
     const { logs, allow, ttl = '1h' } = settings;
     const request = { logs: [logs].flat(), actions: [allow].flat(), ttlMs: BigInt(msOf('ttl', ttl)) };
     const { token, expireTimeMs } = await this.#call((client, how) => client.createToken(request, how));

@@ -11,6 +11,7 @@ import type { LogReading } from './read/log-reading.js';
 import type { ReadComponents, ReadObserver } from './read/stream.js';
 import type { Compression } from './settings.js';
 import type { LogCalls } from './shared/shared-calls.js';
+import type { UnknownOptions } from './unknown-options.js';
 
 export interface SessionInit extends ConnectionsInit {
   /** The log's name. */
@@ -27,6 +28,7 @@ export interface SessionComponents extends ConnectionsComponents {
   readonly senderObserver?: (log: string) => SenderObserver;
   readonly consumerObserver?: (group: string) => ConsumerObserver;
   readonly readObserver?: ReadObserver;
+  readonly unknownOptions?: UnknownOptions;
   /** Called when the servers or the leader of the client's first log have changed. */
   readonly onCluster?: (directory: Directory) => void;
   /** Releases the resources that the session was given. */

@@ -1,5 +1,5 @@
 import { freePorts } from '@commitlog/runtime/node';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { type Commitlog, connect } from '../src/index.js';
 
 const [port] = await freePorts(1);
@@ -86,4 +86,26 @@ test.each<Call>([
 ])('%s refuses null as its options', async (name) => {
   const message = expect.stringContaining('got null');
   await expect(call(name, null)).rejects.toMatchObject({ code: 'INVALID_ARGUMENT', message });
+});
+
+async function warningsOf(name: Call, options: object): Promise<unknown[]> {
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  onTestFinished(() => warn.mockRestore());
+  await Promise.allSettled([call(name, options), call(name, options)]);
+  return warn.mock.calls.map(([message]) => message);
+}
+
+test.each((Object.keys(calls) as Call[]).filter((name) => !name.endsWith('append')))(
+  '%s warns once of an unknown option',
+  async (name) => {
+    expect(await warningsOf(name, { colour: 'red', size: undefined })).toEqual([
+      expect.stringContaining(`${name} ignores the unknown option 'colour'`),
+    ]);
+  },
+);
+
+test('warns of an unknown limit of retention', async () => {
+  expect(await warningsOf('logs.create', { retention: { maxAge: '1d', size: 1 } })).toEqual([
+    "retention ignores the unknown option 'size': expected one of maxAge, maxAgeMs, maxBytes",
+  ]);
 });

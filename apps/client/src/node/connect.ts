@@ -15,12 +15,16 @@ import { LogHandle } from '../log-handle.js';
 import { optionsCheck } from '../options.js';
 import { Session } from '../session.js';
 import { type ConnectSettings, requireSettings, serversOf, type TlsSettings } from '../settings.js';
+import { UnknownOptions } from '../unknown-options.js';
 import { callerClock } from './clock.js';
 import { ConsumerObservation } from './consumer-observation.js';
 import { observeAppends, observeCluster, observeReads } from './observation.js';
 import { observeCalls } from './trace-context.js';
 
 const requireConnectSettings = optionsCheck<Pick<ConnectSettings, 'log'>>('log');
+const unknownOptions = new UnknownOptions((message) =>
+  process.emitWarning(message, { type: 'CommitlogWarning', code: 'INVALID_ARGUMENT' }),
+);
 
 /**
  * Connects to a cluster.
@@ -38,6 +42,7 @@ const requireConnectSettings = optionsCheck<Pick<ConnectSettings, 'log'>>('log')
 export async function connect<T = Uint8Array>(settings: ConnectSettings<T>): Promise<Commitlog<T>> {
   requireSettings(settings, "{ servers: 'n1.example:7654', tls }");
   requireConnectSettings(settings);
+  unknownOptions.check('connect', settings);
   const { log = 'default', deadlineMs = 10_000, pendingBytesMax = 16 * mebibyte, lazy = false } = settings;
   const { compression = 'none', traceHeaders = false } = settings;
   const servers = serversOf(settings.servers);
@@ -68,6 +73,7 @@ export async function connect<T = Uint8Array>(settings: ConnectSettings<T>): Pro
       senderObserver: (name) => observeAppends(name, traceHeaders),
       consumerObserver: (group) => new ConsumerObservation(group, traceHeaders),
       readObserver: observeReads,
+      unknownOptions,
       onCluster: observeCluster,
       onClosed: close,
     },
