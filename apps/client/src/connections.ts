@@ -152,11 +152,11 @@ export class Connections {
   }
 
   /**
-   * Waits until a server says where a log is, and checks that this client can use the log.
+   * Waits until a server says where a log is.
    *
    * @throws CommitlogError `UNAVAILABLE`, `LOG_NOT_FOUND`, `PERMISSION_DENIED`, `UNAUTHENTICATED`
    */
-  async reach(log: string, directory: Directory): Promise<void> {
+  async reach(directory: Directory): Promise<void> {
     const { clock } = this.#with;
     const { deadlineMs } = this.#init;
     let timer: Timer | undefined;
@@ -172,6 +172,11 @@ export class Connections {
     } finally {
       timer?.cancel();
     }
+  }
+
+  /** @throws CommitlogError `LOG_NOT_FOUND`, `PERMISSION_DENIED` */
+  async requireUsable(log: string, directory: Directory): Promise<void> {
+    const { deadlineMs } = this.#init;
     try {
       // Unlike a lookup, this call always checks the grant, and reaches a replica of the log.
       directory.update(answerOf(await this.#log.getServers({ log }, { timeoutMs: Math.min(askMs, deadlineMs) })));

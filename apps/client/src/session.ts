@@ -131,8 +131,9 @@ export class Session {
    *
    * @throws CommitlogError `UNAVAILABLE`, `LOG_NOT_FOUND`, `PERMISSION_DENIED`, `UNAUTHENTICATED`
    */
-  connect(): Promise<void> {
-    return this.connections.reach(this.init.log, this.directory);
+  async connect(): Promise<void> {
+    await this.connections.reach(this.directory);
+    await this.connections.requireUsable(this.init.log, this.directory);
   }
 
   /** Notes that the log is a partition. Records that were divided in another way are refused. */

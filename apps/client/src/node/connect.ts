@@ -36,8 +36,8 @@ const unknownOptions = new UnknownOptions((message) =>
  *
  * @throws CommitlogError `INVALID_ARGUMENT` for invalid settings or certificates. Unless `lazy`:
  * `UNAVAILABLE` if no server responds within `deadlineMs`, and at once if the TLS settings do not
- * fit; `PERMISSION_DENIED` without a grant for the log; `LOG_NOT_FOUND`, with the names of logs
- * that this client may use
+ * fit. If `log` is set: `PERMISSION_DENIED` without a grant for it; `LOG_NOT_FOUND`, with the names
+ * of logs that this client may use
  */
 export async function connect<T = Uint8Array>(settings: ConnectSettings<T>): Promise<Commitlog<T>> {
   requireSettings(settings, "{ servers: 'n1.example:7654', tls }");
@@ -79,7 +79,8 @@ export async function connect<T = Uint8Array>(settings: ConnectSettings<T>): Pro
     },
   );
   try {
-    if (!lazy) await session.connect();
+    // A client that names no log may have grants only for others than `default`.
+    if (!lazy) await (settings.log === undefined ? session.connections.reach(session.directory) : session.connect());
   } catch (error) {
     await session.close();
     throw error;
