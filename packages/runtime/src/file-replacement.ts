@@ -1,3 +1,4 @@
+import { dirname } from 'node:path';
 import { type FileAccess, type Files, hasErrorCode, type OpenFile } from './files.js';
 
 /** New content of a file. */
@@ -60,7 +61,7 @@ export async function stageFile(files: Files, { path, text, permissions }: FileR
   return {
     async commit() {
       await files.rename(stagedPath, path);
-      await files.syncDirectory(directoryOf(path));
+      await files.syncDirectory(dirname(path));
     },
     discard: () => files.remove(stagedPath),
   };
@@ -81,7 +82,7 @@ async function create(
     } finally {
       await file.close();
     }
-    await files.syncDirectory(directoryOf(path));
+    await files.syncDirectory(dirname(path));
   } catch (error) {
     // An incomplete file would block the next attempt.
     await files.remove(path).catch(() => {});
@@ -119,9 +120,4 @@ async function keepAccess(
     const why = `cannot keep the owner of ${path} (${owner}): change the file as that user or as root`;
     throw Object.assign(new Error(why, { cause: error }), { code: 'EPERM' });
   }
-}
-
-function directoryOf(path: string): string {
-  const end = path.lastIndexOf('/');
-  return end === -1 ? '.' : path.slice(0, end) || '/';
 }

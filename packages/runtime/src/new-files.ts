@@ -1,3 +1,4 @@
+import { basename, dirname } from 'node:path';
 import type { Files, Lock, OpenFile, OpenMode } from './files.js';
 
 /**
@@ -15,7 +16,7 @@ const settlingMax = 16;
 export class NewFiles implements Files {
   readonly #files: Files;
   readonly #durable: string;
-  /** By path. */
+  /** By absolute path, which has one spelling: on Windows, callers mix `/` and `\`. */
   readonly #made: Map<string, NewFile> = new Map();
   #isSettled = false;
 
@@ -36,7 +37,7 @@ export class NewFiles implements Files {
     for (let at = 0; at < made.length; at += settlingMax) {
       await Promise.all(made.slice(at, at + settlingMax).map(([path, file]) => file.settle(path, this.#files)));
     }
-    const directories = new Set([...this.#made.keys()].map(directoryOf));
+    const directories = new Set([...this.#made.keys()].map((path) => dirname(path)));
     await Promise.all([...directories].map((path) => this.#files.syncDirectory(path)));
     this.#isSettled = true;
     this.#made.clear();
@@ -44,11 +45,11 @@ export class NewFiles implements Files {
 
   async open(path: string, mode: OpenMode, permissions?: number): Promise<OpenFile> {
     if (this.#isSettled) return await this.#files.open(path, mode, permissions);
-    let file = this.#made.get(path);
+    let file = this.#made.get(this.absolute(path));
     if (mode === 'create') {
       if (file !== undefined) throw posixError('EEXIST', path);
       file = new NewFile(permissions);
-      this.#made.set(path, file);
+      this.#made.set(this.absolute(path), file);
     }
     if (file === undefined) throw posixError('ENOENT', path);
     return file.open();
@@ -61,8 +62,8 @@ export class NewFiles implements Files {
   async list(directory: string): Promise<string[]> {
     const names = await this.#files.list(directory);
     if (this.#isSettled) return names;
-    const made = [...this.#made.keys()].filter((path) => directoryOf(path) === directory);
-    return [...names, ...made.map((path) => path.slice(directory.length + 1))].sort();
+    const made = [...this.#made.keys()].filter((path) => dirname(path) === this.absolute(directory));
+    return [...names, ...made.map((path) => basename(path))].sort();
   }
 
   makeDirectory(directory: string): Promise<void> {
@@ -71,7 +72,7 @@ export class NewFiles implements Files {
 
   async rename(from: string, to: string): Promise<void> {
     if (this.#isSettled) return await this.#files.rename(from, to);
-    this.#made.set(to, this.#take(from));
+    this.#made.set(this.absolute(to), this.#take(from));
   }
 
   async remove(path: string): Promise<void> {
@@ -92,9 +93,9 @@ export class NewFiles implements Files {
   }
 
   #take(path: string): NewFile {
-    const file = this.#made.get(path);
+    const file = this.#made.get(this.absolute(path));
     if (file === undefined) throw posixError('ENOENT', path);
-    this.#made.delete(path);
+    this.#made.delete(this.absolute(path));
     return file;
   }
 }
@@ -175,10 +176,6 @@ class NewFile {
     resized.set(this.#bytes.subarray(0, length));
     this.#bytes = resized;
   }
-}
-
-function directoryOf(path: string): string {
-  return path.slice(0, path.lastIndexOf('/'));
 }
 
 function posixError(code: string, path: string): Error {

@@ -21,7 +21,7 @@ type Components = Pick<World, 'environment' | 'files' | 'clock'>;
 
 /** The file with the contexts, as the XDG Base Directory Specification places it. */
 function pathOf({ environment }: Components): string | undefined {
-  const { XDG_CONFIG_HOME: base, HOME: home } = environment;
+  const { XDG_CONFIG_HOME: base, HOME: home = environment.USERPROFILE } = environment;
   if (base) return join(base, 'commitlog', 'contexts.json');
   return home ? join(home, '.config', 'commitlog', 'contexts.json') : undefined;
 }

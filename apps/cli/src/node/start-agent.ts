@@ -16,6 +16,7 @@ export function startAgent(program: string, { args, logPath, directory }: StartA
     stdio: ['ignore', 'ignore', log, 'ipc'],
     // Ctrl-C is only for this process, which ends the agents when it no longer needs them.
     detached: true,
+    windowsHide: true,
   });
   closeSync(log);
   let hasEnded = false;

@@ -1,10 +1,13 @@
 import fs from 'node:fs';
 import { lstat, mkdir, open, readdir, readlink, realpath, rename, rmdir, stat, statfs, unlink } from 'node:fs/promises';
 import { basename, dirname, isAbsolute, resolve } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { type DiskSpace, type FileAccess, type Files, hasErrorCode, type OpenFile, type OpenMode } from '../files.js';
 import { openDirect, writeDirect } from './direct-io.js';
 import { lockDirectory, requireUnlocked } from './lock.js';
+
+const isWindows = process.platform === 'win32';
 
 /** The file system of this machine. */
 export const nodeFiles: Files = {
@@ -14,7 +17,7 @@ export const nodeFiles: Files = {
   followLinks,
   list: async (directory) => (await readdir(directory)).sort(),
   makeDirectory,
-  rename,
+  rename: isWindows ? renameWhenClosed : rename,
   remove: unlink,
   removeDirectory: rmdir,
   syncDirectory,
@@ -68,7 +71,8 @@ class NodeFile implements OpenFile {
 
   async permissions(): Promise<number> {
     const { mode } = await this.#call('fstat', statDescriptor);
-    return mode & 0o777;
+    // Windows has no permission bits: Node.js repeats those of the owner for all users.
+    return mode & (isWindows ? 0o700 : 0o777);
   }
 
   async access(): Promise<FileAccess> {
@@ -274,7 +278,25 @@ async function followLinks(path: string): Promise<string> {
   }
 }
 
+/** Windows refuses to replace a file that is open, for example in a reader or a virus scanner. */
+async function renameWhenClosed(from: string, to: string): Promise<void> {
+  for (const pauseMs of [10, 30, 100, 300, 1000]) {
+    try {
+      return await rename(from, to);
+    } catch (error) {
+      if (!hasErrorCode(error, 'EPERM', 'EACCES', 'EBUSY')) throw error;
+      await sleep(pauseMs);
+    }
+  }
+  await rename(from, to);
+}
+
 async function syncDirectory(directory: string): Promise<void> {
+  if (isWindows) {
+    // Windows refuses this sync. A missing directory is still an error.
+    await stat(directory);
+    return;
+  }
   const handle = await open(directory, 'r');
   try {
     await handle.sync();

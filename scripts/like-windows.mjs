@@ -1,0 +1,77 @@
+/**
+ * For tests: `node --import` this file to give a program the file rules of Windows. Paths have
+ * backslashes, all users seem to have access, only writable files can be synced, an open file
+ * cannot be replaced, and there is no /proc. It does not imitate drives, signals or sockets.
+ */
+import fs from 'node:fs';
+import { register, syncBuiltinESMExports } from 'node:module';
+
+/** @type {Map<number, { path: string, isWritable: boolean }>} by descriptor */
+const opened = new Map();
+
+const refusal = (/** @type {string} */ code, /** @type {string} */ what) =>
+  Object.assign(new Error(`${code}: ${what}`), { code });
+
+/** @type {(path: unknown) => unknown} */
+function onThisSystem(path) {
+  if (typeof path !== 'string') return path;
+  return /^\/proc\/|[<>:"|?*]/.test(path) ? '/no/such/file' : path.replaceAll('\\', '/');
+}
+
+function requireWritable(/** @type {number} */ descriptor) {
+  const file = opened.get(descriptor);
+  if (file?.isWritable === false) throw refusal('EPERM', `sync ${file.path}`);
+}
+
+/** @type {(owner: any, name: string, wrapper: (real: any, ...args: any[]) => unknown) => void} */
+function wrap(owner, name, wrapper) {
+  const real = owner[name];
+  owner[name] = Object.assign((/** @type {unknown[]} */ ...args) => wrapper(real, ...args), real);
+}
+
+wrap(fs, 'open', (open, path, flags, ...rest) => {
+  const done = rest.pop();
+  open(path, flags, ...rest, (/** @type {unknown} */ error, /** @type {number} */ descriptor) => {
+    if (!error) opened.set(descriptor, { path, isWritable: flags !== 'r' });
+    done(error, descriptor);
+  });
+});
+wrap(fs, 'close', (close, descriptor, done) => {
+  opened.delete(descriptor);
+  close(descriptor, done);
+});
+wrap(fs, 'fdatasync', (sync, descriptor, done) => {
+  requireWritable(descriptor);
+  sync(descriptor, done);
+});
+wrap(fs, 'fstat', (stat, ...args) => {
+  const done = args.pop();
+  stat(...args, (/** @type {unknown} */ error, /** @type {fs.Stats} */ stats) => {
+    if (!error) stats.mode |= 0o666;
+    done(error, stats);
+  });
+});
+wrap(fs.promises, 'open', async (open, path, flags, mode) => {
+  const handle = await open(path, flags, mode);
+  if (flags === 'r') handle.sync = () => Promise.reject(refusal('EPERM', `sync ${path}`));
+  return handle;
+});
+wrap(fs.promises, 'rename', async (rename, from, to) => {
+  if ([...opened.values()].some(({ path }) => path === to || path.startsWith(`${from}/`)))
+    throw refusal('EPERM', `rename to ${to}`);
+  await rename(from, to);
+});
+
+const withPath =
+  /^(open|l?stat|statfs|exists|mkdir|mkdtemp|read(dir|link|File)|writeFile|realpath|rm|rmdir|unlink)(Sync)?$/;
+for (const owner of [fs, fs.promises]) {
+  for (const name of Object.keys(owner).filter((each) => withPath.test(each))) {
+    wrap(owner, name, (real, path, ...rest) => real(onThisSystem(path), ...rest));
+  }
+}
+for (const name of ['rename', 'link']) wrap(fs.promises, name, (real, ...paths) => real(...paths.map(onThisSystem)));
+syncBuiltinESMExports();
+
+const hook = "export const resolve = (name, _, next) => next(name === 'node:path' ? 'node:path/win32' : name)";
+register(`data:text/javascript,${encodeURIComponent(hook)}`);
+Object.defineProperty(process, 'platform', { value: 'win32' });
