@@ -1,13 +1,20 @@
+import { execFile } from 'node:child_process';
 import { readdir, readFile } from 'node:fs/promises';
+import { promisify } from 'node:util';
 
-/**
- * The ids of processes whose command line names a file in a directory. Empty on systems other than
- * Linux.
- */
+/** The ids of processes whose command line names a file in a directory. */
 export async function processesOf(dir: string): Promise<number[]> {
-  const ids = (await readdir('/proc').catch(() => [])).filter((name) => /^\d+$/.test(name));
-  const commands = await Promise.all(ids.map((id) => readFile(`/proc/${id}/cmdline`, 'utf8').catch(() => '')));
-  return ids.filter((_, at) => commands[at]!.includes(dir)).map(Number);
+  return (await processes()).filter((line) => line.includes(dir)).map((line) => Number.parseInt(line, 10));
+}
+
+/** The id and the command line of each process. macOS has no /proc, and Linux may have no `ps`. */
+async function processes(): Promise<string[]> {
+  if (process.platform !== 'linux')
+    return (await promisify(execFile)('ps', ['-Aww', '-o', 'pid,args'])).stdout.split('\n');
+  const ids = (await readdir('/proc')).filter((name) => /^\d+$/.test(name));
+  return await Promise.all(
+    ids.map(async (id) => `${id} ${await readFile(`/proc/${id}/cmdline`, 'utf8').catch(() => '')}`),
+  );
 }
 
 export function isRunning(pid: number): boolean {

@@ -43,33 +43,39 @@ async function start(...names: readonly string[]) {
   return { cluster, leader, produce, hang: () => execFileSync('mkfifo', [fifoOf(leader.name)]) };
 }
 
-it('a leader whose disk hangs transfers leadership, and its process ends after SIGTERM', async () => {
-  const { cluster, leader, produce, hang } = await start('n1', 'n2', 'n3');
-  hang();
-  // The other nodes have it on disk.
-  await produce(leader);
-  await until('another node leads', async () => (await cluster.leader(3)) !== leader);
-  const ended = once(leader.process!, 'exit');
-  leader.process!.kill('SIGTERM');
-  await produce(await cluster.leader(3));
-  expect(await ended).toEqual([null, 'SIGTERM']);
-  expect(await readFile(cluster.logPath(leader), 'utf8')).toContain('does the disk hang?');
-});
+it.runIf(process.platform === 'linux')(
+  'a leader whose disk hangs transfers leadership, and its process ends after SIGTERM',
+  async () => {
+    const { cluster, leader, produce, hang } = await start('n1', 'n2', 'n3');
+    hang();
+    // The other nodes have it on disk.
+    await produce(leader);
+    await until('another node leads', async () => (await cluster.leader(3)) !== leader);
+    const ended = once(leader.process!, 'exit');
+    leader.process!.kill('SIGTERM');
+    await produce(await cluster.leader(3));
+    expect(await ended).toEqual([null, 'SIGTERM']);
+    expect(await readFile(cluster.logPath(leader), 'utf8')).toContain('does the disk hang?');
+  },
+);
 
-it('the second signal ends a process at once, although its disk hangs', async () => {
-  const { cluster, leader, produce, hang } = await start('n1');
-  hang();
-  produce(leader).catch(() => {
-    // The node ends before the record is on its disk.
-  });
-  await until('the disk hangs', async () => {
-    const { commitlog_raft_last_index: last, commitlog_raft_commit_index: commit } = await cluster.gauges(leader);
-    return last! > commit!;
-  });
-  const ended = once(leader.process!, 'exit');
-  leader.process!.kill('SIGTERM');
-  await until('the node stops', async () => (await readFile(cluster.logPath(leader), 'utf8')).includes('"stopping"'));
-  leader.process!.kill('SIGTERM');
-  expect(await ended).toEqual([null, 'SIGTERM']);
-  expect(await readFile(cluster.logPath(leader), 'utf8')).not.toContain('does the disk hang?');
-});
+it.runIf(process.platform === 'linux')(
+  'the second signal ends a process at once, although its disk hangs',
+  async () => {
+    const { cluster, leader, produce, hang } = await start('n1');
+    hang();
+    produce(leader).catch(() => {
+      // The node ends before the record is on its disk.
+    });
+    await until('the disk hangs', async () => {
+      const { commitlog_raft_last_index: last, commitlog_raft_commit_index: commit } = await cluster.gauges(leader);
+      return last! > commit!;
+    });
+    const ended = once(leader.process!, 'exit');
+    leader.process!.kill('SIGTERM');
+    await until('the node stops', async () => (await readFile(cluster.logPath(leader), 'utf8')).includes('"stopping"'));
+    leader.process!.kill('SIGTERM');
+    expect(await ended).toEqual([null, 'SIGTERM']);
+    expect(await readFile(cluster.logPath(leader), 'utf8')).not.toContain('does the disk hang?');
+  },
+);

@@ -2,6 +2,7 @@ import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
 import { expect, it, onTestFinished, vi } from 'vitest';
+import { hasLoopbackRange } from '../../../../scripts/loopback.mjs';
 import { ApiServer, ChannelCredentials, ClientTls, defaultLog, logV1, ServerCredentials } from '../../src/index.js';
 import type { TestCa } from '../certificates.js';
 import {
@@ -116,7 +117,7 @@ it('connects directly although the environment names a proxy', async () => {
   expect(await logClient(target).produce(produceRequest('direct'))).toEqual({ offset: 0n });
 });
 
-it('finds a server whose name has moved to another address', async () => {
+it.runIf(hasLoopbackRange)('finds a server whose name has moved to another address', async () => {
   const dns = await nameServer();
   const start = async (address: string): Promise<ApiServer> => {
     const server = new ApiServer(

@@ -3,6 +3,7 @@ import type { ByteStream } from '@commitlog/runtime';
 import { nodeDatagrams, nodeStreams } from '@commitlog/runtime/node';
 import { SimulatedDisk } from '@commitlog/simulation';
 import { expect, onTestFinished, test } from 'vitest';
+import { hasLoopbackRange } from '../../../../scripts/loopback.mjs';
 import { profiles } from '../../src/core/index.js';
 import { FileStore, Keyring, type Membership, type MembershipEvent } from '../../src/index.js';
 import { alive, key, loopback, member, startMember, until } from './world.js';
@@ -110,7 +111,7 @@ test('requires an advertised address when it binds to all addresses', () => {
   expect(() => member('a', { init: { bind, advertise: { host: '::1', port: 0 } } })).toThrow(/both be IPv4/);
 });
 
-test('a member that moves to another address is reached there', async () => {
+test.runIf(hasLoopbackRange)('a member that moves to another address is reached there', async () => {
   const bind = { host: '0.0.0.0', port: 0 };
   const a = await startMember('a', { init: { bind, advertise: { host: '127.0.0.1', port: 0 } } });
   const b = await startMember('b', { init: { bind, advertise: { host: '127.0.0.1', port: 0 } } });

@@ -65,7 +65,7 @@ test('closes a file only after the pending calls have returned', async () => {
   expect(into.every((byte) => byte === 7)).toBe(true);
 });
 
-test('syncs every name on the path of a directory, even if it exists', async () => {
+test.runIf(process.platform === 'linux')('syncs every name on the path of a directory, even if it exists', async () => {
   // A process that created it may have been killed before the sync.
   await nodeFiles.makeDirectory(join(directory, 'x/y'));
   const synced: string[] = [];
@@ -99,7 +99,7 @@ test('reads a pipe, which has no positions', async () => {
   await Promise.all([writing, file.close()]);
 });
 
-test('names the cause if a directory cannot be created', async () => {
+test.runIf(process.platform === 'linux')('names the cause if a directory cannot be created', async () => {
   await expect(nodeFiles.makeDirectory('/proc/missing/data')).rejects.toMatchObject({ code: 'ENOENT' });
   await writeFile(join(directory, 'file'), '');
   await expect(nodeFiles.makeDirectory(join(directory, 'file'))).rejects.toMatchObject({ code: 'EEXIST' });

@@ -113,7 +113,7 @@ describe('an owner in another process', () => {
     expect(await owner.tell('take')).toBe('taken');
   });
 
-  test('holds no lock as a zombie', async () => {
+  test.runIf(process.platform === 'linux')('holds no lock as a zombie', async () => {
     // `sh` starts the owner, kills it and never waits for it, so that it stays a zombie.
     const script = fileURLToPath(new URL('./lock-owner.ts', import.meta.url));
     const command = `echo take | (cat; sleep 600) | "$0" --conditions=@commitlog/source --import tsx "$1" "$2" & exec sleep 600`;
@@ -163,7 +163,7 @@ test('can be released twice at the same time, and again later', async () => {
 });
 
 describe('an owner that has ended', () => {
-  test('a new process with the same id does not hold the lock', async () => {
+  test.runIf(process.platform === 'linux')('a new process with the same id does not hold the lock', async () => {
     await nodeFiles.lock(directory);
     await editHolder((holder) => ({ ...holder, started: `${Number(holder.started) - 1}` }));
     await (await nodeFiles.lock(directory)).release();

@@ -3,6 +3,7 @@ import type { AddressInfo } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { type Browser, listen, openBrowser, whyNoBrowser } from '@commitlog/web-page/test/browser/chromium.js';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { hasLoopbackRange } from '../../../../scripts/loopback.mjs';
 import { livePage, type TraceEvent } from '../../src/index.js';
 import type { Inspection } from '../../src/viewer/inspection.js';
 
@@ -158,7 +159,7 @@ describe.skipIf(whyNoBrowser !== null)('the live page, in Chromium', () => {
     await page.close();
   });
 
-  test.runIf(hasIpv6)('shows nodes named by IP address, IPv6 included', async () => {
+  test.runIf(hasIpv6 && hasLoopbackRange)('shows nodes named by IP address, IPv6 included', async () => {
     for (const host of ['::1', '::1', '127.0.0.2', '127.0.0.1'])
       nodes.push(await FakeNode.start(`n${nodes.length + 1}`, { host }));
     for (const { url } of nodes) {
