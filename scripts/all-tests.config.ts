@@ -4,7 +4,7 @@
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
-import { join } from 'node:path';
+import { join, sep } from 'node:path';
 import { defineConfig, mergeConfig, type TestUserConfig, type ViteUserConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import shared from '../vitest.shared.js';
@@ -18,7 +18,7 @@ const isolated = testedFolders()
   .filter((folder) => !folder.startsWith('apps/'))
   .flatMap((folder) =>
     readdirSync(join(root, folder, 'test'), { recursive: true, encoding: 'utf8' }).map(
-      (path) => `${folder}/test/${path}`,
+      (path) => `${folder}/test/${path.replaceAll(sep, '/')}`,
     ),
   )
   .filter((path) => path.endsWith('.test.ts') && needsProcess.test(readFileSync(join(root, path), 'utf8')));

@@ -6,7 +6,7 @@
  */
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
-import { join, relative, sep } from 'node:path';
+import { isAbsolute, join, posix, relative, sep } from 'node:path';
 import { build } from 'esbuild';
 import { viewerModule } from './viewers.mjs';
 import { root, workspacePackages } from './workspace.mjs';
@@ -18,7 +18,7 @@ const sources = Object.fromEntries(
   workspacePackages().flatMap(({ folder, name, exports }) =>
     Object.entries(exports).flatMap(([subpath, conditions]) => {
       const source = /** @type {Record<string, string>} */ (conditions)['@commitlog/source'];
-      return source === undefined ? [] : [[name + subpath.slice(1), `./${join(folder, source)}`]];
+      return source === undefined ? [] : [[name + subpath.slice(1), `./${posix.join(folder, source)}`]];
     }),
   ),
 );
@@ -161,7 +161,7 @@ async function buildTypes() {
   const paths = Object.fromEntries(Object.entries(sources).map(([name, source]) => [name, [source]]));
   const bundle = await rollup({
     input: join(root, modules.index),
-    external: (name) => !/^[./]|^@commitlog\//.test(name),
+    external: (name) => !isAbsolute(name) && !/^\.|^@commitlog\//.test(name),
     plugins: [dts({ tsconfig: join(root, 'tsconfig.base.json'), compilerOptions: { paths } })],
   });
   const { output } = await bundle.generate({ format: 'es' });

@@ -7,7 +7,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, normalize } from 'node:path';
 import { commitSeed } from './seed.mjs';
 import { temporaryDirectory } from './temporary.mjs';
 import { root, testedFolders } from './workspace.mjs';
@@ -29,7 +29,7 @@ async function run(...projects) {
     ...projects.map((name) => `--project=${name}`),
   ];
   // With a terminal as their output, both runs would redraw it.
-  const child = spawn(join(root, 'node_modules/.bin/vitest'), args, {
+  const child = spawn(process.execPath, [join(root, 'node_modules/vitest/vitest.mjs'), ...args], {
     cwd: root,
     env,
     stdio: ['ignore', 'pipe', 'inherit'],
@@ -50,7 +50,7 @@ function countsOf(/** @type {TestFile[]} */ files) {
 const runs = await Promise.all([run('apps'), run('packages', 'isolated')]);
 const files = runs.flatMap((each) => each.files);
 for (const folder of testedFolders()) {
-  const testResults = files.filter(({ name }) => name.startsWith(join(root, folder, '/')));
+  const testResults = files.filter(({ name }) => normalize(name).startsWith(join(root, folder, '/')));
   if (testResults.length === 0) continue;
   mkdirSync(join(root, folder, '.results'), { recursive: true });
   writeFileSync(join(root, folder, '.results/vitest.json'), JSON.stringify({ ...countsOf(testResults), testResults }));

@@ -1,0 +1,6 @@
+/**
+ * Runs the built command in the folder where the user typed `npm run`. The shells of Windows and
+ * POSIX have no common syntax for that.
+ */
+process.chdir(process.env.INIT_CWD ?? '.');
+await import(new URL('../dist/lib/main.js', import.meta.url).href);
