@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { root, workspacePackages } from '../workspace.mjs';
 
 type Versions = Readonly<Record<string, string>>;
-type Manifest = Readonly<Record<'dependencies' | `${'dev' | 'optional' | 'peer'}Dependencies`, Versions>>;
+type Manifest = Readonly<Record<'engines' | 'dependencies' | `${'dev' | 'optional' | 'peer'}Dependencies`, Versions>>;
 const manifestOf = (folder: string): Manifest => JSON.parse(readFileSync(join(root, folder, 'package.json'), 'utf8'));
 const manifest = manifestOf('.');
 
@@ -38,4 +38,8 @@ it('the root package and the image have the optional dependency of the agent, in
   expect(manifest.optionalDependencies).toEqual(optionalDependencies);
   const [, version] = /^ARG CRC32_VERSION=(.*)$/m.exec(readFileSync(join(root, 'deploy/Dockerfile'), 'utf8')) ?? [];
   expect(optionalDependencies).toEqual({ '@node-rs/crc32': version });
+});
+
+it('all packages support the same versions of Node.js', () => {
+  for (const { folder } of packages) expect([folder, manifestOf(folder).engines]).toEqual([folder, manifest.engines]);
 });

@@ -1,5 +1,6 @@
 #!/usr/bin/env node
-import { restartWithEngineOptions, runProgram } from './node/program.js';
+import { checkNodeVersion, restartWithEngineOptions, runProgram } from './node/program.js';
 
 restartWithEngineOptions();
+checkNodeVersion();
 process.exitCode = await runProgram(process.argv.slice(2));

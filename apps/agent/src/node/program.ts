@@ -1,4 +1,5 @@
 export { engineOptions, restartWithEngineOptions } from './engine.js';
+export { checkNodeVersion } from './node-version.js';
 
 /**
  * Runs one agent in this process, like the command `commitlog-agent`, and reads settings from the
