@@ -1,4 +1,6 @@
 import type { Context } from './contexts/context.js';
+import { visibleJson, visibleLines } from './presentation/invisible.js';
+import { type Paint, painted } from './presentation/paint.js';
 import type { World } from './world.js';
 
 /**
@@ -24,6 +26,8 @@ export interface Result {
   readonly lines?: readonly object[];
   /** For people; ends with a line feed. */
   readonly text: string;
+  /** Colour of the first paragraph of `text`. */
+  readonly paint?: Paint;
 }
 
 /** What each command gets: the world, how to print, and where to put its exit status. */
@@ -47,14 +51,20 @@ export interface Invocation {
   errorDetails?: object;
 }
 
-export function printed({ json, lines, text }: Result, format: Format, toYaml: (value: unknown) => string): string {
+export function printed(
+  { json, lines, text, paint }: Result,
+  { format, world }: Invocation,
+  toYaml: (value: unknown) => string,
+): string {
   switch (format) {
     case 'table':
-      return text;
+      return paint === undefined
+        ? visibleLines(text)
+        : visibleLines(text).replace(/.+(\n.+)*/, (first) => painted(first, paint, world.out));
     case 'json':
-      return `${JSON.stringify(json)}\n`;
+      return `${visibleJson(json)}\n`;
     case 'ndjson':
-      return (lines ?? [json]).map((line) => `${JSON.stringify(line)}\n`).join('');
+      return (lines ?? [json]).map((line) => `${visibleJson(line)}\n`).join('');
     case 'yaml':
       return toYaml(json);
   }

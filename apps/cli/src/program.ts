@@ -44,7 +44,7 @@ export async function run(args: readonly string[], world: World): Promise<number
       return world.absolutePath(inHome(path, world), cwd && inHome(cwd, world));
     },
     format: 'table',
-    print: (result) => out.write(printed(result, invocation.format, toYaml)),
+    print: (result) => out.write(printed(result, invocation, toYaml)),
     status: exitStatus.done,
   };
   program.hook('preAction', async (_, command) => {

@@ -11,7 +11,7 @@ import { bytes, duration, nonEmpty } from '../kinds.js';
 import { warnOfMissingUnit } from '../missing-unit.js';
 import { awaitChange } from '../pause.js';
 import { facts } from '../presentation/facts.js';
-import { painted } from '../presentation/paint.js';
+import type { Paint } from '../presentation/paint.js';
 import { Progress } from '../presentation/progress.js';
 import { count, some } from '../presentation/quantity.js';
 import { table } from '../presentation/table.js';
@@ -177,9 +177,7 @@ async function status(options: StatusOptions, invocation: Invocation): Promise<v
   for (let leastMs = askAgainMs; ; leastMs = answerMsMin) {
     const leftMs = endMs - clock.monotonicMs();
     const deadline = waitMs === undefined ? {} : { deadline: Math.max(leftMs, leastMs) };
-    const { isWell, result } = await withAdmin({ ...options, ...deadline }, invocation, (admin) =>
-      statusOf(admin, invocation),
-    );
+    const { isWell, result } = await withAdmin({ ...options, ...deadline }, invocation, (admin) => statusOf(admin));
     if (isWell || endMs - clock.monotonicMs() <= askAgainMs) {
       progress.end();
       if (!isWell) invocation.status = exitStatus.negative;
@@ -230,7 +228,7 @@ async function drain(nodeId: string, { cancel = false, ...options }: DrainOption
   }
 }
 
-async function statusOf(admin: Admin, invocation: Invocation) {
+async function statusOf(admin: Admin) {
   const [cluster, { members: listed }, logs, asked] = await admin.informed(async (client, timeoutMs) => [
     await client.getClusterStatus({}, { timeoutMs }),
     await client.listMembers({}, { timeoutMs }),
@@ -263,8 +261,8 @@ async function statusOf(admin: Admin, invocation: Invocation) {
     ['protocol', `${protocol}${heldBack(upgradeHeldBackBy)}`],
     ['seen by', `${nodeId}, version ${version}`],
   ]);
-  const paint = standing.isWell ? 'green' : standing.mayBeLost < 0 ? 'red' : 'yellow';
-  const text = `${painted(sentence, paint, invocation.world.out)}\n\n${told}`;
+  const paint: Paint = standing.isWell ? 'green' : standing.mayBeLost < 0 ? 'red' : 'yellow';
+  const text = `${sentence}\n\n${told}`;
   const json = {
     clusterId,
     nodeId,
@@ -285,7 +283,7 @@ async function statusOf(admin: Admin, invocation: Invocation) {
     ...figures,
     sentence,
   };
-  return { isWell: standing.isWell, result: { json, text } };
+  return { isWell: standing.isWell, result: { json, text, paint } };
 }
 
 /** The logs that need attention. */

@@ -159,7 +159,7 @@ async function consume(
   const reading: NamedBatches = isPartitioned(target)
     ? readPartitions(target, { ...wanted, from } as PartitionedReadOptions)
     : target.read({ ...wanted, from });
-  const printed = await printerOf(format, options);
+  const printed = await printerOf(format, options, out);
   out.write(printed.head);
   try {
     for await (const batch of reading.batches()) {

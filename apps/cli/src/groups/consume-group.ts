@@ -28,7 +28,7 @@ export async function consumeGroup(
 ): Promise<void> {
   const { world, format } = invocation;
   const { out, clock } = world;
-  const printed = await printerOf(format, options);
+  const printed = await printerOf(format, options, out);
   // Ends the command if no server answers in time. The consumer itself has no deadline.
   await untilAborted(client.groups.list({ prefix: group })[Symbol.asyncIterator]().next(), interruption);
   // Only a hint: the consumer reports errors itself.

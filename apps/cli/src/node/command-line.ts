@@ -5,6 +5,7 @@ import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { freePorts, nodeClock, nodeFiles, nodeRandom } from '@commitlog/runtime/node';
 import { exitStatus } from '../errors.js';
+import { visibleOutput } from '../presentation/invisible.js';
 import { run } from '../program.js';
 import type { Output, World } from '../world.js';
 import { wrongArgument } from './arguments.js';
@@ -74,7 +75,7 @@ function worldOf(main: string): World {
     in: standardInput,
     openInput,
     out: output(process.stdout),
-    err: output(process.stderr),
+    err: visibleOutput(output(process.stderr)),
     get machine() {
       return machine();
     },

@@ -1,6 +1,5 @@
 import { partitionName } from '@commitlog/api';
 import type { LogDescription, LogDetails } from '@commitlog/client';
-import { visible } from '../records/record-line.js';
 import { facts } from './facts.js';
 import { age, count, moment, size, some } from './quantity.js';
 import { table } from './table.js';
@@ -26,7 +25,7 @@ export function described(log: LogDetails): string {
     ['state', state === 'created' ? 'created; nothing was appended yet' : state],
     ['replicas', `${servers.join(', ') || 'none until the first append'}; ${replicas} wanted`],
     ['records', kept(log)],
-    ['type', visible(Buffer.from(contentType))],
+    ['type', contentType],
     ['ttl', ttlMs === undefined ? 'none' : `${age(ttlMs)} without appends and HTTP reads`],
     ...(expireTimeMs === undefined ? [] : [['expires', moment(expireTimeMs)] as const]),
     ['created', moment(createTimeMs)],
@@ -53,7 +52,7 @@ function describedPartitioned(log: LogDetails, partitions: number): string {
     ['replicas', `${replicas} of each partition`],
     ['records', kept(log)],
     ...different.map((each) => ['except', `${each.name}: ${some(each.replicas, 'replica')}, ${kept(each)}`] as const),
-    ['type', visible(Buffer.from(contentType))],
+    ['type', contentType],
     ['created', moment(createTimeMs)],
     ['id', id],
   ]);

@@ -1,5 +1,6 @@
 import type { Clock } from '@commitlog/runtime';
 import type { Output } from '../world.js';
+import { visible } from './invisible.js';
 
 /** Minimum time between two updates of the line, in ms. */
 const redrawMs = 100;
@@ -22,12 +23,17 @@ export class Progress {
     const nowMs = this.#clock.monotonicMs();
     if (this.#drawnMs !== undefined && nowMs - this.#drawnMs < redrawMs) return;
     this.#drawnMs = nowMs;
-    this.#output.write(`${clearLine}${line()}`);
+    this.#draw(line());
   }
 
   /** Erases the line. */
   end(): void {
-    if (this.#drawnMs !== undefined) this.#output.write(clearLine);
+    if (this.#drawnMs !== undefined) this.#draw('');
     this.#drawnMs = undefined;
+  }
+
+  #draw(line: string): void {
+    // As bytes, because the output escapes control characters in text.
+    this.#output.write(Buffer.from(`${clearLine}${visible(line)}`));
   }
 }

@@ -1,3 +1,5 @@
+import { visible } from './invisible.js';
+
 /** A column. Numbers are aligned right. */
 export interface Column {
   readonly heading: string;
@@ -16,7 +18,10 @@ export function table(
   options: TableOptions = {},
 ): string {
   const headings = columns.map(({ heading }) => heading);
-  const shown = abridged(rows, options.rowsMax ?? Number.POSITIVE_INFINITY);
+  const shown = abridged(
+    rows.map((row) => row.map(visible)),
+    options.rowsMax ?? Number.POSITIVE_INFINITY,
+  );
   const cells = [headings, ...shown.filter((row) => typeof row !== 'string')];
   const widths = columns.map((_, at) => Math.max(...cells.map((row) => row[at]!.length)));
   const line = (row: readonly string[]): string =>
