@@ -122,7 +122,10 @@ function numbered({ channel, settings }: ForwardedCall): NodeStream {
   const stream = channel.client(manyLogsV1.ManyLogsDefinition).appendMany(settings);
   async function* responses(): AsyncGenerator<{ readonly number: bigint; readonly response: logV1.AppendResponse }> {
     for await (const { number, result } of stream) {
-      yield { number, response: { result: result?.$case === 'appended' || result?.$case === 'error' ? result : undefined } };
+      yield {
+        number,
+        response: { result: result?.$case === 'appended' || result?.$case === 'error' ? result : undefined },
+      };
     }
   }
   return {
