@@ -273,8 +273,8 @@ function revokeCommand(parent: Command, invocation: Invocation): void {
     .addHelpText(
       'after',
       `
-A renewed certificate does not replace the earlier one, which stays valid. If a holder has several valid certificates, the command
-shows them and asks for a serial number, or for --all.
+A renewed certificate does not replace the earlier one, which stays valid. A file or serial number revokes exactly that certificate,
+and a warning names the holder's other valid ones. If a name has several, the command asks for a serial number, or for --all.
 
 Examples:
   commitlog cert revoke old-laptop.crt
@@ -295,14 +295,37 @@ Examples:
       if (named.length === 0) await authority.refreshRevocations();
       const what = named.length === 0 ? 'renewed the list' : `revoked ${some(revoked.length, 'certificate')}`;
       const text = `${what}: ${list}. Copy it to the path in --tls-crl on every server, which reads it within 2 seconds\n`;
-      print({ json: { revoked, list }, text });
+      const stillValid = await warnOfOthers(revoked, authority, invocation);
+      print({ json: { revoked, list, stillValid }, text });
     });
+}
+
+/** Names the certificates with which the holders of revoked ones can still connect. */
+async function warnOfOthers(
+  revoked: readonly string[],
+  authority: Authority,
+  { world }: Invocation,
+): Promise<string[]> {
+  if (revoked.length === 0) return [];
+  const issued = await authority.list();
+  const holders = new Set(issued.filter(({ serialNumber }) => revoked.includes(serialNumber)).map(holderOf));
+  const others = issued.filter((each) => holders.has(holderOf(each)) && isValid(each, world.clock.wallMs()));
+  for (const other of others) {
+    world.err.write(
+      `commitlog: warning: ${holderOf(other)} can still connect with another certificate, valid until ${moment(other.expiresMs)}. To revoke it, too: commitlog cert revoke ${other.serialNumber}\n`,
+    );
+  }
+  return others.map(({ serialNumber }) => serialNumber);
+}
+
+function isValid({ isRevoked, expiresMs }: IssuedBefore, nowMs: number): boolean {
+  return !isRevoked && expiresMs > nowMs;
 }
 
 /**
  * The certificates that a user means by a serial number, a file or the name of a holder.
  *
- * @throws CommandError `usage` if the holder has several valid certificates, which are then printed
+ * @throws CommandError `usage` if a name has several valid certificates, which are then printed
  */
 async function serialNumbersOf(
   named: string,
@@ -321,17 +344,13 @@ async function serialNumbersOf(
   // A file is named by its path, or by a name that no holder has.
   const [certificate] = byName.length > 0 ? [] : await certificatesIn(pathOf(named), world).catch(unknownHolder);
   const own = issued.find(({ serialNumber }) => serialNumber === certificate?.serialNumber);
-  if (certificate !== undefined && own === undefined) return [certificate.serialNumber];
+  if (certificate !== undefined && (own === undefined || !isAll)) return [certificate.serialNumber];
   const ofHolder = own === undefined ? byName : issued.filter((each) => holderOf(each) === holderOf(own));
-  const valid = ofHolder.filter(({ isRevoked, expiresMs }) => !isRevoked && expiresMs > world.clock.wallMs());
+  const valid = ofHolder.filter((each) => isValid(each, world.clock.wallMs()));
   // The authority explains why a certificate cannot be revoked.
   if (valid.length === 0) return [(own ?? ofHolder[0]!).serialNumber];
   if (valid.length === 1 || isAll) return valid.map(({ serialNumber }) => serialNumber);
-  const rows = valid.map((each) => [
-    each.serialNumber,
-    moment(each.expiresMs),
-    each === own ? `${holderOf(each)}, in ${named}` : holderOf(each),
-  ]);
+  const rows = valid.map((each) => [each.serialNumber, moment(each.expiresMs), holderOf(each)]);
   world.err.write(table([{ heading: 'serial number' }, { heading: 'expires' }, { heading: 'holder' }], rows));
   invocation.errorDetails = { serialNumbers: valid.map(({ serialNumber }) => serialNumber) };
   throw new CommandError(

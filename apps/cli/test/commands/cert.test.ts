@@ -110,27 +110,33 @@ describe('revoke after renew', () => {
     return { run, earlier, later, revoked };
   }
 
-  it.each([['n1.crt'], ['n1'], ['spiffe://commitlog/node/n1']])(
-    'asks which certificate of %s is meant',
-    async (name) => {
-      const { run, earlier, later, revoked } = await renewed();
-      const { status, err } = await run('cert', 'revoke', name);
-      expect(status).toBe(2);
-      expect(err).toMatch(/ has 2 valid certificates: name the serial number .* or revoke all of them with --all\n$/);
-      for (const serialNumber of [earlier, later]) expect(err).toContain(serialNumber);
-      expect(await revoked()).toEqual([]);
-
-      expect(await run('cert', 'revoke', earlier)).toMatchObject({ status: 0 });
-      expect(await revoked()).toEqual([earlier]);
-      // One is left, so the name is enough.
-      expect(await run('cert', 'revoke', name)).toMatchObject({ status: 0 });
-      expect(await revoked()).toEqual([earlier, later].sort());
-    },
-  );
-
-  it('--all revokes both', async () => {
+  it.each([['n1'], ['spiffe://commitlog/node/n1']])('asks which certificate of %s is meant', async (name) => {
     const { run, earlier, later, revoked } = await renewed();
-    expect(await run('cert', 'revoke', 'n1', '--all')).toMatchObject({ status: 0 });
+    const { status, err } = await run('cert', 'revoke', name);
+    expect(status).toBe(2);
+    expect(err).toMatch(/ has 2 valid certificates: name the serial number .* or revoke all of them with --all\n$/);
+    for (const serialNumber of [earlier, later]) expect(err).toContain(serialNumber);
+    expect(await revoked()).toEqual([]);
+
+    expect(await run('cert', 'revoke', earlier)).toMatchObject({ status: 0 });
+    expect(await revoked()).toEqual([earlier]);
+    // One is left, so the name is enough.
+    expect(await run('cert', 'revoke', name)).toMatchObject({ status: 0 });
+    expect(await revoked()).toEqual([earlier, later].sort());
+  });
+
+  it('a file revokes only its own certificate, and warns of the other', async () => {
+    const { run, earlier, later, revoked } = await renewed();
+    const { status, out, err } = await run('cert', 'revoke', 'n1.crt', '--json');
+    expect({ status, ...lastLine(out) }).toMatchObject({ status: 0, revoked: [later], stillValid: [earlier] });
+    expect(err).toMatch(new RegExp(`n1 can still connect .* commitlog cert revoke ${earlier}\n$`));
+    expect((await run('cert', 'revoke', 'n1.crt')).err).toContain('revoked before');
+    expect(await revoked()).toEqual([later]);
+  });
+
+  it.each(['n1', 'n1.crt'])('%s --all revokes both', async (name) => {
+    const { run, earlier, later, revoked } = await renewed();
+    expect(await run('cert', 'revoke', name, '--all')).toMatchObject({ status: 0, err: '' });
     expect(await revoked()).toEqual([earlier, later].sort());
   });
 });
