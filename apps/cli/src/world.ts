@@ -109,6 +109,8 @@ export interface Output {
   readonly closed: AbortSignal;
   /** Whether the output is a terminal. */
   readonly isTerminal: boolean;
+  /** Whether another job has the terminal now, as after `&` or `bg`. */
+  isInBackground?(): boolean;
   /** Whether the user wants colours (https://no-color.org). */
   readonly hasColors: boolean;
 }

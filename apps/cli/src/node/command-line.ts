@@ -9,6 +9,7 @@ import { visibleOutput } from '../presentation/invisible.js';
 import { run } from '../program.js';
 import type { Output, World } from '../world.js';
 import { wrongArgument } from './arguments.js';
+import { isInBackground } from './background.js';
 import { httpGet } from './http-get.js';
 import { openInput, standardInput, statsOf } from './input.js';
 import { machine } from './machine.js';
@@ -174,6 +175,7 @@ function output(stream: NodeJS.WriteStream & { readonly fd: 1 | 2 }): Output {
       return closing.signal;
     },
     isTerminal,
+    isInBackground,
     hasColors: isTerminal && !process.env.NO_COLOR && process.env.TERM !== 'dumb',
   };
 }

@@ -6,7 +6,10 @@ import { visible } from './invisible.js';
 const redrawMs = 100;
 const clearLine = '\r\u001b[K';
 
-/** A line that shows the progress of a long operation. It is only written to a terminal. */
+/**
+ * A line that shows the progress of a long operation. It is only written to a terminal, and not by
+ * a background job, which would overwrite the prompt.
+ */
 export class Progress {
   readonly #output: Output;
   readonly #clock: Clock;
@@ -33,6 +36,7 @@ export class Progress {
   }
 
   #draw(line: string): void {
+    if (this.#output.isInBackground?.()) return;
     // As bytes, because the output escapes control characters in text.
     this.#output.write(Buffer.from(`${clearLine}${visible(line)}`));
   }

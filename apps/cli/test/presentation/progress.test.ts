@@ -36,3 +36,16 @@ it('writes nothing to a pipe', () => {
   progress.end();
   expect(shown).toEqual([]);
 });
+
+it('neither draws nor erases while the job is in the background', () => {
+  const shown: Buffer[] = [];
+  let nowMs = 0;
+  const output = { ...outputInto(shown, { isTerminal: true }), isInBackground: () => nowMs !== 100 };
+  const progress = new Progress(
+    output,
+    clockAt(() => nowMs),
+  );
+  for (nowMs of [0, 100, 200]) progress.show(() => `at ${nowMs}`);
+  progress.end();
+  expect(Buffer.concat(shown).toString()).toBe('\r\u001b[Kat 100');
+});
