@@ -1,5 +1,4 @@
-import { Buffer } from 'node:buffer';
-import { visible } from './record-line.js';
+import { visible } from '../presentation/invisible.js';
 
 const headerFields = ['key', 'value', 'valueBase64'];
 const recordFields = [...headerFields, 'keyBase64', 'headers', 'producerTimeMs'];
@@ -32,6 +31,6 @@ export class UnknownFields {
     this.#reported.add(field);
     const meant = known.find((each) => each.toLowerCase() === name.replaceAll(/[-_\s]/g, '').toLowerCase());
     const advice = meant === undefined ? `expected one of ${known.join(', ')}` : `did you mean "${meant}"?`;
-    this.#warn(`line ${line}: the unknown ${visible(Buffer.from(field))} is not stored: ${advice}`);
+    this.#warn(`line ${line}: the unknown ${visible(field)} is not stored: ${advice}`);
   }
 }
