@@ -53,12 +53,15 @@ export function createFastifyGateway(settings: GatewaySettings, components: Gate
     request.once('aborted', () => process.nextTick(() => request.destroy()));
     request.once('close', () => timer.cancel());
   });
-  server.addHook('onRequest', (_request, reply, done) => {
+  server.addHook('onRequest', (request, reply, done) => {
     const beganMs = clock.monotonicMs();
     if (onEnded !== undefined) onRequestEnd(reply, () => onEnded(endedRequest(reply, clock.monotonicMs() - beganMs)));
     reply.headers(commonHeaders);
     if (connections.size <= connectionsMax) return done();
     reply.header('connection', 'close');
+    // The hook for CORS does not run now. Without its header, an `EventSource` would give up.
+    const { origin } = request.headers;
+    if (origin !== undefined && isTrustedOrigin(origin)) reply.header('access-control-allow-origin', origin);
     done(new HttpError(503, 'the server has too many connections: try again later', retryAfter(5000)));
   });
   runPipelinedInOrder(server);

@@ -409,11 +409,13 @@ describe('limits', () => {
   });
 
   it('refuse requests of too many connections, and say when to try again', async () => {
-    const { send, put } = await open({ connectionsMax: 2 });
+    const trusted = 'https://app.example';
+    const { send, put } = await open({ connectionsMax: 2 }, { isTrustedOrigin: (origin) => origin === trusted });
     await put('a', 'text/plain');
     const events = [eventsOf(await send('a?offset=now&live=sse')), eventsOf(await send('a?offset=now&live=sse'))];
     await Promise.all(events.map((each) => next(each, 'control')));
-    const response = await send('a');
+    const response = await send('a', { headers: { origin: trusted } });
     expect([response.status, response.headers.get('retry-after')]).toEqual([503, '5']);
+    expect(response.headers.get('access-control-allow-origin')).toBe(trusted);
   });
 });
