@@ -19,7 +19,8 @@ async function nodeWith(...grants: string[]) {
     rules.map((rule) => `p, ${rule}${rule.endsWith('deny') ? '' : ', allow'}\n`).join(''),
   );
   await run('cert', 'client', 'team');
-  const { address, httpUrl } = await start({ 'http.addr': '127.0.0.1:0' });
+  await run('keyring', 'generate', 'tokens');
+  const { address, httpUrl } = await start({ 'http.addr': '127.0.0.1:0', 'http.token-keys': `${dir}/tokens` });
   const clientOf = async (subject: string): Promise<Commitlog<string>> => {
     const tls = { ca: `${dir}/ca/ca.crt`, cert: `${dir}/${subject}.crt`, key: `${dir}/${subject}.key` };
     const client = await connect({ servers: address, tls, lazy: true, codec: text() });
@@ -44,6 +45,13 @@ async function nodeWith(...grants: string[]) {
     const [response] = await once(sent, 'response');
     return `${response.resume().statusCode} ${response.headers['cache-control']}`;
   };
+  /** An action of the console, with a token that administers these names. */
+  const act = async (action: string, ...logs: string[]): Promise<number> => {
+    const { token } = await root.logs.createToken({ logs, allow: 'admin' });
+    const [ca, headers] = [await readFile(`${dir}/ca/ca.crt`), { authorization: `Bearer ${token}` }];
+    const sent = request(`${httpUrl}/console/${action}`, { method: 'POST', ca, headers, agent: false }).end();
+    return (await once(sent, 'response'))[0].resume().statusCode;
+  };
   const flags = ['--servers', address, '--tls-ca', 'ca/ca.crt', '--tls-cert', 'team.crt', '--tls-key', 'team.key'];
   return {
     root,
@@ -52,6 +60,7 @@ async function nodeWith(...grants: string[]) {
     create,
     fork,
     get,
+    act,
     runAsTeam: (...args: string[]) => run(...args, ...flags),
   };
 }
@@ -163,7 +172,7 @@ it('backup warns of a fork whose source the client may not read', async () => {
   await fork('team/part', 'secret');
   expect(await runAsTeam('backup', 'backup')).toMatchObject({
     status: 0,
-    err: 'commitlog: warning: the backup has only the own records of the fork "team/part": the others need the permission consume for its source\n',
+    err: 'commitlog: warning: the backup has only the own records of the fork "team/part": the others need the permission consume for its source, or were purged\n',
   });
 });
 
@@ -234,4 +243,59 @@ it('undelete --as needs consume for each log that gets a new name', async () => 
   }
   await root.logs.delete('open');
   expect(await runAsTeam('log', 'undelete', 'open', '--as', 'mine')).toMatchObject({ status: 0 });
+});
+
+it('a token changes the cursors of a group only in the logs that it covers', async () => {
+  const { root, create, act, audited } = await nodeWith();
+  await create('billing', 'orders');
+  await root.partitioned('visits', 2);
+  await root.groups.reset('billing', { to: 'start', logs: ['billing', 'orders'] });
+  const cursors = async () => (await root.groups.describe('billing')).logs.map(({ cursor }) => cursor);
+  const [reset, remove] = ['reset-group?group=billing&to=end', 'delete-group?group=billing'];
+  audited.length = 0;
+  for (const rest of ['', '&dry-run=true', '&log=orders', '&log=o*', '&log=visits', '&log=missing']) {
+    expect(await act(`${reset}${rest}`, 'billing', 'visits/0')).toBe(401);
+  }
+  expect(await act(remove, 'billing')).toBe(401);
+  expect(audited).not.toEqual([]);
+  expect(await cursors()).toEqual([0, 0]);
+
+  expect(await act(`${reset}&log=billing`, 'billing')).toBe(200);
+  expect(await act(`${reset}&log=visits`, 'billing', 'visits/*')).toBe(200);
+  expect(await cursors()).toEqual([1, 0, 0, 0]);
+  expect(await act(remove, 'billing', 'orders', 'visits/*')).toBe(200);
+});
+
+it('the administrator of a log sees the forks of others, and can erase the log', async () => {
+  const { root, team, create, fork, get, runAsTeam } = await nodeWith('orders, admin');
+  const valuesOf = async (log: string): Promise<string[]> => {
+    const values: string[] = [];
+    for await (const { value } of root.log(log).read({ from: 'start' })) values.push(value);
+    return values;
+  };
+  await create('orders');
+  await fork('copy', 'orders');
+  await root.log('copy').append('own');
+  await fork('empty', 'copy');
+  expect((await runAsTeam('log', 'describe', 'orders')).out).toMatch(/forks +copy, empty\n/);
+  expect((await runAsTeam('log', 'delete', 'orders', '--yes')).out).toContain('Its forks (copy, empty)');
+  await team.logs.undelete('orders');
+  await root.log('orders').append('milk');
+  await team.logs.delete('orders');
+  expect((await runAsTeam('log', 'list', '--deleted')).out).toContain('"orders" is kept for its forks: copy, empty');
+  expect(await valuesOf('copy')).toEqual(['tea', 'own']);
+
+  expect(await runAsTeam('log', 'purge', 'orders', '--yes')).toMatchObject({
+    status: 0,
+    err: 'These forks lose the records of "orders", and keep their own: copy, empty\n',
+  });
+  await create('orders');
+  for (const log of ['copy', 'empty']) {
+    expect(await valuesOf(log)).toEqual(['own']);
+    expect(await get(`/streams/${log}`)).toMatch(/^200/);
+  }
+  const { id } = await root.logs.delete('copy');
+  expect(await root.logs.purge('copy')).toEqual([id]);
+  expect(await valuesOf('empty')).toEqual([]);
+  expect(await team.logs.purge('orders')).toEqual([]);
 });

@@ -18,7 +18,9 @@ export async function secured(...hosts: string[]) {
   const info = (_: unknown, message?: string): void => {
     if (message?.startsWith('audit: ')) audited.push(message);
   };
-  const start = async (others: { readonly 'http.addr'?: string } = {}): Promise<Agent> => {
+  const start = async (
+    others: { readonly 'http.addr'?: string; readonly 'http.token-keys'?: string } = {},
+  ): Promise<Agent> => {
     const tls = { 'tls.ca': `${dir}/ca/ca.crt`, 'tls.cert': `${dir}/n1.crt`, 'tls.key': `${dir}/n1.key` };
     const places = { 'data-dir': `${dir}/n1`, listen: '127.0.0.1:0', 'admin-addr': '127.0.0.1:0' };
     const settings = { ...tls, ...places, ...others, 'acl.policy': `${dir}/policy.csv`, bootstrap: true };

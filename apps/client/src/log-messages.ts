@@ -86,6 +86,7 @@ export function described(log: logsV1.LogDescription | undefined): LogDescriptio
     ...(ttlMs !== undefined && { ttlMs: Number(ttlMs) }),
     ...(expireTimeMs !== undefined && { expireTimeMs: Number(expireTimeMs) }),
     ...(fork !== undefined && { fork: forkOf(fork) }),
+    ...(log.forks && { forks: log.forks }),
     ...(deleteTimeMs !== undefined && { deleteTimeMs: Number(deleteTimeMs) }),
     ...(deadLettersOf !== undefined && { deadLettersOf }),
     ...(partition !== undefined && { partition: { ...partition, hash: partition.hash as PartitionHash } }),
@@ -98,6 +99,7 @@ export function describedPartitioned(log: logsV1.PartitionedLogDescription | und
   return {
     ...{ name, id, replicas, contentType, partitions, hash: hash as PartitionHash },
     state: deleteTimeMs === undefined ? 'active' : 'deleted',
+    ...(log.forks && { forks: log.forks }),
     retention: retentionOf(retention),
     createTimeMs: Number(createTimeMs),
     ...(deleteTimeMs !== undefined && { deleteTimeMs: Number(deleteTimeMs) }),

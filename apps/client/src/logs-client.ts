@@ -42,6 +42,9 @@ interface Found {
 const requireNewLogSettings = optionsCheck<NewLogSettings>('contentType', 'ttl', 'partitions');
 const requireTokenSettings = optionsCheck<TokenSettings>('ttl');
 
+/** A deleted log that forks read keeps its name, so it is listed with the existing logs. */
+const withForkSources = { deleted: false, forkSources: true };
+
 /** Manages logs through any server of the cluster. */
 export class LogsClient implements Logs {
   readonly #session: Session;
@@ -142,9 +145,11 @@ export class LogsClient implements Logs {
     const request = { log: named(name) };
     const describe = this.#describer(name);
     let isPartitioned = false;
+    let forked: Pick<LogDescription, 'forks'> = {};
     const readCondition = async (how: CallTimeout): Promise<Condition> => {
       const { log, revision } = await describe(how);
       isPartitioned = log.partitions !== undefined;
+      forked = log.forks ? { forks: log.forks } : {};
       return { unchangedSince: revision };
     };
     const remove: Call<DeletedLog> = async (client, how, condition) => {
@@ -155,7 +160,7 @@ export class LogsClient implements Logs {
       const { log, isPending } = await client.deleteLog({ ...request, ...condition }, how);
       return { ...described(log), ...(isPending && { isPending }) };
     };
-    return await this.#call(remove, { isRepeatable: false, readCondition });
+    return { ...(await this.#call(remove, { isRepeatable: false, readCondition })), ...forked };
   }
 
   async undelete(name: string, options: NameOptions & { readonly as?: string } = {}): Promise<LogDescription> {
@@ -185,7 +190,13 @@ export class LogsClient implements Logs {
     }
     const purged: string[] = [];
     const partitionedIds = await this.#deletedIds(log, { partitioned: true });
-    for (const logId of id === undefined ? [...(await this.#deletedIds(log)), ...partitionedIds] : [id]) {
+    // A log that forks read comes first: it joins the others when its last fork is deleted.
+    const allIds = async () => [
+      ...(await this.#deletedIds(log, withForkSources)),
+      ...(await this.#deletedIds(log)),
+      ...partitionedIds,
+    ];
+    for (const logId of id === undefined ? await allIds() : [id]) {
       const purge: Call<unknown> = (client, how) =>
         partitionedIds.includes(logId)
           ? client.purgePartitionedLog({ name, id: logId }, how)
@@ -207,20 +218,27 @@ export class LogsClient implements Logs {
 
   /** Both a log and a partitioned log may have had the name. */
   async #isLastDeletedPartitioned(name: string, how: CallTimeout): Promise<boolean> {
-    const lastMsOf = async (page: typeof logsPage): Promise<number> => {
-      const { logs } = await page(this.#session.logs, { prefix: name, deleted: true, after: '', limit: 0 }, how);
+    const lastMsOf = async (page: typeof logsPage, kind = {}): Promise<number> => {
+      const { logs } = await page(
+        this.#session.logs,
+        { prefix: name, deleted: true, after: '', limit: 0, ...kind },
+        how,
+      );
       return Math.max(0, ...logs.filter((log) => log.name === name).map(({ deleteTimeMs = 0 }) => deleteTimeMs));
     };
     const partitionedMs = await lastMsOf(partitionedPage);
-    return partitionedMs > 0 && partitionedMs >= (await lastMsOf(logsPage));
+    return (
+      partitionedMs > 0 &&
+      partitionedMs >= Math.max(await lastMsOf(logsPage, withForkSources), await lastMsOf(logsPage))
+    );
   }
 
-  async #deletedIds(name: string, kind: Pick<ListOptions, 'partitioned'> = {}): Promise<readonly string[]> {
+  async #deletedIds(name: string, kind: ListOptions = {}): Promise<readonly string[]> {
     const ids: string[] = [];
     for await (const log of this.list({ prefix: name, deleted: true, ...kind })) {
       // Logs with exactly this name come first.
       if (log.name !== name) break;
-      ids.push(log.id);
+      if (log.state === 'deleted') ids.push(log.id);
     }
     return ids;
   }

@@ -103,6 +103,11 @@ export interface LogDescription {
   readonly expireTimeMs?: number;
   /** Only for a fork. */
   readonly fork?: LogFork;
+  /**
+   * The forks of the log, and their forks, if it has any. Only for an administrator: up to 100 from
+   * `describe` and `delete`, and up to 5 for a deleted log from `list` with `forkSources`.
+   */
+  readonly forks?: { readonly names: readonly string[]; readonly hasMore: boolean };
   /** Only for a deleted log. */
   readonly deleteTimeMs?: number;
   /** Only for a dead-letter log: the id of the log that its records come from. */
@@ -186,14 +191,18 @@ export interface Logs {
   trim(name: string, options: { readonly before: number }): Promise<number>;
   /**
    * Deletes a log. Its records are kept for 24 hours, during which `undelete` brings it back,
-   * unless it is a fork, still has forks, or its `expireTimeMs` has passed.
+   * unless it is a fork, or its `expireTimeMs` has passed.
    */
   delete(name: string): Promise<DeletedLog>;
-  /** @param options `as`: a new name, for example because the old one is taken */
+  /**
+   * @param options `as`: a new name, for example because the old one is taken. It needs `admin` for
+   * both names, and `consume` for the old names of the log and its dead-letter logs
+   */
   undelete(name: string, options?: NameOptions & { readonly as?: string }): Promise<LogDescription>;
   /**
    * Erases the deleted logs with a name now, instead of after 24 hours. They cannot be undeleted
-   * afterwards. A log that has the name at present is not affected.
+   * afterwards. A log that has the name at present is not affected. Forks of the erased logs keep
+   * only their own records.
    *
    * @param options `id`: erase only the deleted log with this id
    * @returns the ids of the erased logs. Empty if there was none, or it was erased already

@@ -1,4 +1,4 @@
-import { ApiError, defaultLog, offsetOutOfRange, requireLogName, type Security } from '@commitlog/api';
+import { ApiError, defaultLog, type logsV1, offsetOutOfRange, requireLogName, type Security } from '@commitlog/api';
 import type { Features } from '@commitlog/api/peer';
 import {
   type Catalog,
@@ -37,6 +37,8 @@ export interface ListOptions extends PageOptions {
 type Naming = Pick<NameOptions, 'isForced'>;
 type Condition = Pick<ChangeOptions, 'unchangedSince'>;
 
+/** Number of forks that a description names. */
+const forksMax = 100;
 const idPattern = /^[\w-]{1,64}$/;
 
 /**
@@ -110,6 +112,21 @@ export class LogAdministration {
       if (entry === undefined) throw await missingLog(name, this.#caller, catalog);
       return { ...entry, revision };
     });
+  }
+
+  /**
+   * The forks of those logs that the caller administers, in this node's copy of the catalog. They
+   * read its records, so it learns their names without a permission for them.
+   */
+  async forksOf(
+    logs: readonly (CatalogLog | undefined)[],
+    limit: number = forksMax,
+  ): Promise<logsV1.LogForks | undefined> {
+    const { mayUse } = this.#caller;
+    const ids = logs.flatMap((log) => (log && log.name !== defaultLog && mayUse(log.name, ['admin']) ? log.id : []));
+    const forks = ids.length === 0 ? [] : await withCatalog(() => this.#catalog.findForks(ids, limit + 1));
+    const names = forks.slice(0, limit).map(({ name }) => name);
+    return names.length === 0 ? undefined : { names: names.sort(), hasMore: forks.length > limit };
   }
 
   /** Offsets and size of a log, as one of its replicas has them. */

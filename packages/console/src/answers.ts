@@ -47,6 +47,8 @@ export interface LogAnswer extends ShownLog {
   readonly logId?: string;
   /** The partitioned log that this log is a partition of. */
   readonly partitionOf?: string;
+  /** The logs that read its records. Only for an administrator. */
+  readonly forks?: { readonly names: readonly string[]; readonly hasMore: boolean };
   readonly mayAppend?: boolean;
   readonly mayRead?: boolean;
 }

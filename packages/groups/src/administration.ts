@@ -5,7 +5,7 @@ import type { SystemStore } from '@commitlog/cluster';
 import { pagesOf, revisionOf } from '@commitlog/cluster/internal';
 import type { KeyValue } from '@commitlog/kv';
 import { type Clock, sleep, TaskLimit, untilAborted } from '@commitlog/runtime';
-import { isResetNeeded, requireUnchanged } from './conditions.js';
+import { isResetNeeded, requireUnchanged, within } from './conditions.js';
 import { reportedDeaths } from './crashes.js';
 import type { Group } from './group.js';
 import type { GroupAccess } from './group-access.js';
@@ -161,7 +161,7 @@ export class GroupAdministration {
     const isKnown = new Set(known.map(({ log }) => log.id));
     const added = named.filter(({ id }) => !isKnown.has(id)).map((log) => ({ log, stored: undefined }));
     const moves = await Promise.all(
-      sorted([...chosen, ...added]).map(async ({ log, stored }) => {
+      sorted(within(request.only, [...chosen, ...added])).map(async ({ log, stored }) => {
         const { offset } = await this.#asking.run(() => positions.find(log.name, to, log.id));
         return { log, stored, offset };
       }),
@@ -190,7 +190,7 @@ export class GroupAdministration {
   }
 
   async delete(
-    { group: name, unchangedSince }: groupsV1.DeleteGroupRequest,
+    { group: name, unchangedSince, only }: groupsV1.DeleteGroupRequest,
     principal: Principal,
     signal?: AbortSignal,
   ): Promise<groupsV1.DeleteGroupResponse> {
@@ -206,6 +206,10 @@ export class GroupAdministration {
         signal?.throwIfAborted();
         const found = requireUnused(find, group, nowMs);
         requireUnchanged(found, unchangedSince);
+        const cursors = this.#cursorsOf(found);
+        if (within(only, cursors).length < cursors.length) {
+          throw new ApiError('ABORTED', `group "${group}" has begun another log, so it was not deleted: try again`);
+        }
         found.delete();
         return () => ({});
       },

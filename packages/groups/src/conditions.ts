@@ -1,8 +1,11 @@
-import { ApiError } from '@commitlog/api';
+import { ApiError, type groupsV1 } from '@commitlog/api';
 import type { Group } from './group.js';
 import type { IndexedLog } from './log-index.js';
 
-/* The condition `unchanged_since`, which keeps a late request from undoing later ones. */
+/*
+ * The conditions of a change. `unchanged_since` keeps a late request from undoing later ones, and
+ * `only` keeps it to the logs that the caller has checked.
+ */
 
 export interface Reset {
   /** At least one. */
@@ -31,6 +34,15 @@ export function requireUnchanged(group: Group, since: bigint | undefined): void 
   if (since === undefined) return;
   const wasReset = [...group.cursors.keys()].some((log) => group.isResetSince(log, since));
   if (group.createRevision > since || wasReset) throw conflict(group, since);
+}
+
+/** The cursors that the condition `only` allows to change. */
+export function within<Cursor extends { readonly log: IndexedLog }>(
+  only: groupsV1.LogIds | undefined,
+  cursors: readonly Cursor[],
+): readonly Cursor[] {
+  const ids = new Set(only?.ids);
+  return only === undefined ? cursors : cursors.filter(({ log }) => ids.has(log.id));
 }
 
 function conflict({ name }: Group, since: bigint): ApiError {

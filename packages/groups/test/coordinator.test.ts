@@ -267,3 +267,17 @@ describe('the coordinator of consumer groups', () => {
     for (const each of denied) expect(await each.sync()).toMatchObject({ error: { code: 7 }, logs: [] });
   });
 });
+
+it('resets and deletes no cursor in a log that the caller has not checked', async () => {
+  const groups = await TestGroups.open(four);
+  const member = groups.member();
+  await member.sync();
+  const request = { group: 'billing', only: { ids: [member.held.get('orders/1')!.id] } };
+  await member.leave();
+  const { logs } = await groups.result((admin, principal) =>
+    admin.reset({ ...request, logs: [], to: { $case: 'start', value: true }, isDryRun: false }, principal),
+  );
+  expect(logs.map(({ log }) => log)).toEqual(['orders/1']);
+  const deleted = groups.result((admin, principal) => admin.delete(request, principal));
+  await expect(deleted).rejects.toMatchObject({ code: 'ABORTED' });
+});

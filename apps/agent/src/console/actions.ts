@@ -1,9 +1,10 @@
-import { ApiError, type groupsV1, partitionName, requireLogName } from '@commitlog/api';
+import { ApiError, partitionName, requireLogName } from '@commitlog/api';
 import type { LogAdministration } from '@commitlog/broker';
 import type { CatalogLog, LogSettings } from '@commitlog/catalog';
 import type { ActionResults } from '@commitlog/console';
 import { byteUnits, parseQuantity, timeUnits, type Units } from '@commitlog/runtime';
 import { appendRecord } from './append.js';
+import { deleteGroup, resetGroup } from './cursors.js';
 import { createdAgain, namedLog } from './named-log.js';
 import { invalid, type Parameters, wholeNumber } from './parameters.js';
 import { replayGroup } from './replay.js';
@@ -47,25 +48,8 @@ export const actions: Actions = {
     return isPending ? { isPending } : {};
   },
   'append-log': appendRecord,
-  'delete-group': async (request) => {
-    const { group = '' } = request.parameters;
-    requirePermission(request, 'admin', group);
-    await request.services.groupsService.deleteGroup({ group }, request.context);
-    return {};
-  },
-  'reset-group': async (request) => {
-    const { parameters, context, services } = request;
-    const { group = '', log } = parameters;
-    requirePermission(request, 'admin', group);
-    const isDryRun = parameters['dry-run'] === 'true';
-    const wanted = { group, logs: log === undefined ? [] : [log], to: placeOf(parameters), isDryRun };
-    const { logs } = await services.groupsService.resetGroup(wanted, context);
-    return {
-      logs: logs.map(({ log: name, oldCursor, newCursor }) => {
-        return { log: name, to: Number(newCursor), ...(oldCursor !== undefined && { from: Number(oldCursor) }) };
-      }),
-    };
-  },
+  'delete-group': deleteGroup,
+  'reset-group': resetGroup,
   'replay-group': replayGroup,
 };
 
@@ -144,13 +128,4 @@ function limitOf(parameters: Parameters, name: string, units: Units): number | u
   if (value !== undefined && Number.isSafeInteger(value) && value > 0) return value;
   const examples = units === timeUnits ? '30d or 12h' : '10GiB or 500MB';
   throw invalid(name, `expected ${examples}, or unlimited, got "${text.slice(0, 100)}"`);
-}
-
-function placeOf(parameters: Parameters): groupsV1.ResetGroupRequest['to'] {
-  const { to = '' } = parameters;
-  if (to === 'start' || to === 'end') return { $case: to, value: true };
-  if (/^\d+$/.test(to)) return { $case: 'offset', value: BigInt(wholeNumber(parameters, 'to')) };
-  const timeMs = Date.parse(to);
-  if (!Number.isNaN(timeMs)) return { $case: 'timeMs', value: BigInt(timeMs) };
-  throw invalid('to', `expected start, end, an offset or a time, got "${to.slice(0, 100)}"`);
 }

@@ -97,7 +97,8 @@ export async function logOf(request: ConsoleRequest): Promise<LogAnswer> {
   const may = (action: string): boolean => names.every((each) => context.mayUse(each, [action]));
   const answerOf = async (row: LogRow): Promise<LogAnswer> => {
     const { shown, groups } = (await figuresOf([row], request))[0]!;
-    return { ...shown, groups, mayAppend: may('produce'), mayRead: may('consume') };
+    const forks = await request.broker.session(context).logs.forksOf(row.logs.map(({ entry }) => entry?.log));
+    return { ...shown, groups, ...(forks && { forks }), mayAppend: may('produce'), mayRead: may('consume') };
   };
   if (partitioned !== undefined) {
     const row = await partitionsOf(partitioned, request);

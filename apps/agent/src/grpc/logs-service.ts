@@ -15,6 +15,9 @@ export interface LogsServiceComponents {
 
 const { LogState } = logsV1;
 
+/** Number of forks that a list names for each log, so that a page fits into a message. */
+const listedForksMax = 5;
+
 const stateOf = {
   created: LogState.CREATED,
   active: LogState.ACTIVE,
@@ -39,7 +42,13 @@ export class LogsService implements Handlers<typeof logsV1.LogsDefinition> {
   async listLogs(request: logsV1.ListLogsRequest, context: CallContext): Promise<logsV1.ListLogsResponse> {
     const { prefix, after, limit, deleted: isDeleted, forkSources: hasForksOnly = false } = request;
     const { logs, next } = await this.#logs(context).list({ prefix, after, limit, isDeleted, hasForksOnly });
-    return { logs: logs.map(described), next };
+    const page: logsV1.LogDescription[] = [];
+    for (const log of logs) {
+      // A deleted log has no other description.
+      const forks = isForksOnly(log) ? await this.#logs(context).forksOf([log], listedForksMax) : undefined;
+      page.push({ ...described(log), forks });
+    }
+    return { logs: page, next };
   }
 
   async describeLog(request: logsV1.DescribeLogRequest, context: CallContext): Promise<logsV1.DescribeLogResponse> {
@@ -47,7 +56,8 @@ export class LogsService implements Handlers<typeof logsV1.LogsDefinition> {
     const nodes = replicas
       .filter(({ state }) => state !== 'left')
       .map(({ node: nodeId, state }) => ({ nodeId, isLeaving: state !== 'wanted' }));
-    return { log: described(log), replicas: nodes, revision };
+    const forks = await this.#logs(context).forksOf([log]);
+    return { log: { ...described(log), forks }, replicas: nodes, revision };
   }
 
   async changeLog(request: logsV1.ChangeLogRequest, context: CallContext): Promise<logsV1.ChangeLogResponse> {
@@ -113,7 +123,7 @@ export class LogsService implements Handlers<typeof logsV1.LogsDefinition> {
   ): Promise<logsV1.DescribePartitionedLogResponse> {
     const { partitioned, logs, revision } = await this.#logs(context).partitioned.describe(request.name);
     return {
-      partitioned: describedPartitioned(partitioned),
+      partitioned: { ...describedPartitioned(partitioned), forks: await this.#logs(context).forksOf(logs) },
       logs: logs.flatMap((log) => (log === undefined ? [] : described(log))),
       missing: logs.flatMap((log, index) => (log === undefined ? index : [])),
       revision,

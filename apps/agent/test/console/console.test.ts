@@ -275,6 +275,7 @@ it('lets the broker check all partitions of a log, and audits its denial', async
 it('shows a log without a quorum, as the node knows it', async () => {
   const logs = {
     partitioned: noPartitions,
+    forksOf: async () => undefined,
     describe: () => Promise.reject(new ApiError('NO_LEADER', 'the catalog has no leader')),
     info: async () => ({ startOffset: 0, endOffset: 2, bytes: 10 }),
   };
@@ -298,7 +299,11 @@ it('answers after 2 s without a leader, with what the node knows', async () => {
   const never = () => new Promise<never>(() => {});
   const components = {
     access: { authorize: () => ({ subject: 'root', mayUse: () => true, done: () => {} }) },
-    broker: { session: () => ({ logs: { describe: never, info: never, partitioned: noPartitions } }) },
+    broker: {
+      session: () => ({
+        logs: { describe: never, info: never, forksOf: async () => undefined, partitioned: noPartitions },
+      }),
+    },
     ...{ findLog: async () => entry, searchNames: async () => ['chat'], cursorsIn: async () => [] },
     ...{ riskOf: () => 'stopped', findDeadLetters: async () => [], hasLeader: () => false, clock },
   };

@@ -181,7 +181,7 @@ function reportFailures({ logs, failures, groupFailures, partialForks }: Updated
     world.err.write(`commitlog: the group "${name}" was not backed up: ${error.message}\n`);
   }
   for (const name of partialForks) {
-    const reason = 'the others need the permission consume for its source';
+    const reason = 'the others need the permission consume for its source, or were purged';
     world.err.write(`commitlog: warning: the backup has only the own records of the fork "${name}": ${reason}\n`);
   }
   const [failure] = [...failures, ...groupFailures];

@@ -2,12 +2,14 @@ import type { LogDescription, Logs } from '@commitlog/client';
 import { type Command, Option } from 'commander';
 import { confirmName } from '../confirmation.js';
 import { type ConnectionOptions, withConnection } from '../connection.js';
+import { deletedSources } from '../deleted-logs.js';
 import { CommandError } from '../errors.js';
 import type { Invocation } from '../invocation.js';
 import { nonEmpty } from '../kinds.js';
 import { withClient } from '../log-client.js';
 import { folded } from '../partitioned-logs.js';
 import { awaitChange } from '../pause.js';
+import { forksText } from '../presentation/log-descriptions.js';
 import { some } from '../presentation/quantity.js';
 
 interface Selection {
@@ -36,8 +38,10 @@ export function logPurgeCommand(parent: Command, invocation: Invocation): void {
     .action((name: string, { yes = false, ...options }: PurgeOptions) =>
       withClient(options, invocation, async ({ logs }, signal) => {
         const choose = async (): Promise<readonly DeletedLog[]> => {
-          const found = await deletedLogs(logs, name, options);
+          const { found, forked } = await deletedLogs(logs, name, options);
           if (found.length === 0) throw nothingToPurge(name, options);
+          for (const log of forked)
+            world.err.write(`These forks lose the records of "${log.name}", and keep their own: ${forksText(log)}\n`);
           if (yes) return found;
           world.err.write(`This erases ${some(found.length, 'deleted log')} for good.\n`);
           await confirmName(name, options.prefix ? 'prefix' : 'log', world);
@@ -61,21 +65,36 @@ export function logPurgeCommand(parent: Command, invocation: Invocation): void {
     );
 }
 
-async function deletedLogs(logs: Logs, wanted: string, selection: Selection): Promise<readonly DeletedLog[]> {
+/** @returns in `forked`, the logs with forks among them, their partitions and their dead letters */
+async function deletedLogs(
+  logs: Logs,
+  wanted: string,
+  selection: Selection,
+): Promise<{ readonly found: readonly DeletedLog[]; readonly forked: readonly LogDescription[] }> {
+  const isWanted = ({ name, id }: DeletedLog): boolean =>
+    (selection.prefix || name === wanted) && id === (selection.id ?? id);
   const list = async (partitioned: boolean): Promise<readonly LogDescription[]> => {
     const found: LogDescription[] = [];
     for await (const log of logs.list({ prefix: wanted, deleted: true, partitioned })) {
       // Logs with exactly this name come first.
       if (log.name !== wanted && !selection.prefix) break;
-      if (log.id === (selection.id ?? log.id)) found.push(log);
+      if (isWanted(log)) found.push(log);
     }
     return found;
   };
-  return folded(await list(false), await list(true)).map(({ name, id }) => ({ name, id }));
+  const sources = await deletedSources(logs, wanted);
+  const found = folded([...sources.filter(isWanted), ...(await list(false))], await list(true));
+  const isPartOf = (log: LogDescription, { id, name, partitions }: LogDescription): boolean =>
+    [log.id, log.partition?.id, log.deadLettersOf].includes(id) ||
+    (partitions !== undefined && log.deadLettersOf !== undefined && log.name.startsWith(`${name}/`));
+  return {
+    found: found.map(({ name, id }) => ({ name, id })),
+    forked: sources.filter((log) => log.forks && found.some((whole) => isPartOf(log, whole))),
+  };
 }
 
 function nothingToPurge(name: string, { id, prefix }: Selection): CommandError {
   const which = `${prefix ? 'whose name begins with ' : ''}${JSON.stringify(name)}${id ? ' with this id' : ''}`;
-  const advice = 'delete the log and its forks first, or see `commitlog log list --deleted`';
+  const advice = 'delete the log first, or see `commitlog log list --deleted`';
   return new CommandError('usage', `there is no deleted log ${which}: ${advice}`);
 }

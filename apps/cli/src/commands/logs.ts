@@ -14,6 +14,7 @@ import { type Command, InvalidArgumentError, Option } from 'commander';
 import { confirmName } from '../confirmation.js';
 import type { ConnectionOptions } from '../connection.js';
 import { withConnection } from '../connection.js';
+import { deletedSources } from '../deleted-logs.js';
 import { CommandError } from '../errors.js';
 import type { Invocation } from '../invocation.js';
 import { bytes, duration, integer, nonEmpty } from '../kinds.js';
@@ -21,7 +22,7 @@ import { withChange, withClient, withRequests } from '../log-client.js';
 import { warnOfMissingUnit } from '../missing-unit.js';
 import { findPartitioned, folded, listPartitioned } from '../partitioned-logs.js';
 import { awaitChange } from '../pause.js';
-import { described, kept, logTable, shown } from '../presentation/log-descriptions.js';
+import { described, forksText, kept, logTable, shown } from '../presentation/log-descriptions.js';
 import { moment, some } from '../presentation/quantity.js';
 
 interface SettingsOptions extends ConnectionOptions {
@@ -163,12 +164,15 @@ Examples:
       await withClient(options, invocation, async ({ logs }, signal) => {
         const log = await awaitChange(logs.delete(name), signal);
         const advice = undeleteAdvice(log);
+        const forks = log.forks
+          ? `Its forks (${forksText(log)}) keep its records and block its name. To erase it: commitlog log purge ${name}\n`
+          : '';
         const pending = log.isPending
           ? 'A majority of its replicas has not confirmed this yet. Until then, they may accept appends, and the name is not free.\n'
           : '';
         print({
           json: { ...shown(log), ...(log.isPending && { isPending: true }) },
-          text: `deleted the log "${name}"${consequenceOf(log)}. ${advice}\n${pending}`,
+          text: `deleted the log "${name}"${consequenceOf(log)}. ${advice}\n${forks}${pending}`,
         });
       });
     });
@@ -270,12 +274,14 @@ function settingsOf({ replicas, retention, maxBytes }: SettingsOptions, before: 
 async function list(logs: Logs, options: { prefix?: string; deleted: boolean }, { print }: Invocation): Promise<void> {
   const found: LogDescription[] = [];
   for await (const log of logs.list(options)) found.push(log);
+  if (options.deleted) found.push(...(await deletedSources(logs, options.prefix)));
+  const notes = found.flatMap((log) => (log.forks ? `"${log.name}" is kept for its forks: ${forksText(log)}\n` : []));
   const partitioned = await listPartitioned(logs, options);
   // Programs get every log, also the partitions.
   const lines = found.map(shown);
   print({
     json: { logs: lines, ...(partitioned.length > 0 && { partitioned: partitioned.map(shown) }) },
     lines,
-    text: logTable(folded(found, partitioned), options.deleted ? 'deleted' : 'created'),
+    text: [logTable(folded(found, partitioned), options.deleted ? 'deleted' : 'created'), ...notes].join(''),
   });
 }

@@ -11,6 +11,7 @@ export function shown({ createTimeMs, expireTimeMs, deleteTimeMs, ...log }: LogD
     ...{ name, id, state, replicas, retention, contentType, created: moment(createTimeMs) },
     ...(partitions !== undefined && { partitions, hash }),
     ...(partition !== undefined && { partition }),
+    ...(log.forks && { forks: log.forks }),
     ...(ttlMs !== undefined && { ttlMs }),
     ...(expireTimeMs !== undefined && { expires: moment(expireTimeMs) }),
     ...(deleteTimeMs !== undefined && { deleted: moment(deleteTimeMs) }),
@@ -28,9 +29,18 @@ export function described(log: LogDetails): string {
     ['type', contentType],
     ['ttl', ttlMs === undefined ? 'none' : `${age(ttlMs)} without appends and HTTP reads`],
     ...(expireTimeMs === undefined ? [] : [['expires', moment(expireTimeMs)] as const]),
+    ...forksFact(log),
     ['created', moment(createTimeMs)],
     ['id', id],
   ]);
+}
+
+export function forksText({ forks }: LogDescription): string {
+  return forks === undefined ? '' : `${forks.names.join(', ')}${forks.hasMore ? ' and more' : ''}`;
+}
+
+function forksFact(log: LogDescription): readonly (readonly [string, string])[] {
+  return log.forks === undefined ? [] : [['forks', forksText(log)]];
 }
 
 export function kept({ retention: { maxAgeMs, maxBytes } }: Pick<LogDescription, 'retention'>): string {
@@ -53,6 +63,7 @@ function describedPartitioned(log: LogDetails, partitions: number): string {
     ['records', kept(log)],
     ...different.map((each) => ['except', `${each.name}: ${some(each.replicas, 'replica')}, ${kept(each)}`] as const),
     ['type', contentType],
+    ...forksFact(log),
     ['created', moment(createTimeMs)],
     ['id', id],
   ]);

@@ -108,11 +108,13 @@ function figuresOf({ name, start, end, bytes, lag }: LogAnswer): Cell[] {
 }
 
 function factsOf(log: LogAnswer): Cell[] {
-  const { settings, groups, partitionOf } = log;
+  const { settings, groups, partitionOf, forks } = log;
+  const forkLinks = forks?.names.flatMap((name, at) => [at === 0 ? '' : ', ', logLink(name)]) ?? [];
   const relations = [
     fact('Partition of', partitionOf === undefined ? '' : logLink(partitionOf)),
     fact('Read by', ...groups.flatMap(readerOf)),
     fact('Dead letters', deadLettersOf(log)),
+    fact('Forks', ...forkLinks, forks?.hasMore ? ' and more' : ''),
   ];
   if (settings === undefined) return relations;
   const { retention, maxBytes, ttl = '', hash = '', nodes, contentType } = settings;

@@ -447,7 +447,16 @@ export interface ResetGroupRequest {
    * reset one of these cursors, or that of a deleted log. Then get a new revision, and try again.
    * Succeeds if that call has made the same reset. Absent: no condition.
    */
-  unchangedSince?: bigint | undefined;
+  unchangedSince?:
+    | bigint
+    | undefined;
+  /** Moves no cursor in other logs, for example in those that a dry run has not shown. */
+  only?: LogIds | undefined;
+}
+
+/** Limits a call to some logs. Servers of earlier releases ignore it. */
+export interface LogIds {
+  ids: string[];
 }
 
 export interface ResetGroupResponse {
@@ -469,7 +478,11 @@ export interface DeleteGroupRequest {
    * A revision from ListGroups. Returns ABORTED if a later call may have created or reset the
    * group.
    */
-  unchangedSince?: bigint | undefined;
+  unchangedSince?:
+    | bigint
+    | undefined;
+  /** Returns ABORTED if the group has a cursor in another existing log. */
+  only?: LogIds | undefined;
 }
 
 export interface DeleteGroupResponse {
@@ -3400,7 +3413,7 @@ export const GroupLog: MessageFns<GroupLog> = {
 };
 
 function createBaseResetGroupRequest(): ResetGroupRequest {
-  return { group: "", logs: [], to: undefined, isDryRun: false, unchangedSince: undefined };
+  return { group: "", logs: [], to: undefined, isDryRun: false, unchangedSince: undefined, only: undefined };
 }
 
 export const ResetGroupRequest: MessageFns<ResetGroupRequest> = {
@@ -3439,6 +3452,9 @@ export const ResetGroupRequest: MessageFns<ResetGroupRequest> = {
         throw new globalThis.Error("value provided for field message.unchangedSince of type uint64 too large");
       }
       writer.uint32(144).uint64(message.unchangedSince);
+    }
+    if (message.only !== undefined) {
+      LogIds.encode(message.only, writer.uint32(154).fork()).join();
     }
     return writer;
   },
@@ -3520,6 +3536,14 @@ export const ResetGroupRequest: MessageFns<ResetGroupRequest> = {
             message.unchangedSince = reader.uint64() as bigint;
             continue;
           }
+          case 19: {
+            if (tag !== 154) {
+              break;
+            }
+
+            message.only = LogIds.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3569,6 +3593,62 @@ export const ResetGroupRequest: MessageFns<ResetGroupRequest> = {
     message.unchangedSince = (object.unchangedSince !== undefined && object.unchangedSince !== null)
       ? BigInt(object.unchangedSince)
       : undefined;
+    message.only = (object.only !== undefined && object.only !== null) ? LogIds.fromPartial(object.only) : undefined;
+    return message;
+  },
+};
+
+function createBaseLogIds(): LogIds {
+  return { ids: [] };
+}
+
+export const LogIds: MessageFns<LogIds> = {
+  encode(message: LogIds, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.ids) {
+      writer.uint32(82).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): LogIds {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseLogIds();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.ids.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<LogIds>, I>>(base?: I): LogIds {
+    return LogIds.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<LogIds>, I>>(object: I): LogIds {
+    const message = createBaseLogIds();
+    message.ids = object.ids?.map((e) => e) || [];
     return message;
   },
 };
@@ -3728,7 +3808,7 @@ export const ResetCursor: MessageFns<ResetCursor> = {
 };
 
 function createBaseDeleteGroupRequest(): DeleteGroupRequest {
-  return { group: "", unchangedSince: undefined };
+  return { group: "", unchangedSince: undefined, only: undefined };
 }
 
 export const DeleteGroupRequest: MessageFns<DeleteGroupRequest> = {
@@ -3741,6 +3821,9 @@ export const DeleteGroupRequest: MessageFns<DeleteGroupRequest> = {
         throw new globalThis.Error("value provided for field message.unchangedSince of type uint64 too large");
       }
       writer.uint32(88).uint64(message.unchangedSince);
+    }
+    if (message.only !== undefined) {
+      LogIds.encode(message.only, writer.uint32(98).fork()).join();
     }
     return writer;
   },
@@ -3774,6 +3857,14 @@ export const DeleteGroupRequest: MessageFns<DeleteGroupRequest> = {
             message.unchangedSince = reader.uint64() as bigint;
             continue;
           }
+          case 12: {
+            if (tag !== 98) {
+              break;
+            }
+
+            message.only = LogIds.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3795,6 +3886,7 @@ export const DeleteGroupRequest: MessageFns<DeleteGroupRequest> = {
     message.unchangedSince = (object.unchangedSince !== undefined && object.unchangedSince !== null)
       ? BigInt(object.unchangedSince)
       : undefined;
+    message.only = (object.only !== undefined && object.only !== null) ? LogIds.fromPartial(object.only) : undefined;
     return message;
   },
 };

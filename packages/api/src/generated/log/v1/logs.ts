@@ -68,7 +68,21 @@ export interface LogDescription {
     | LogFork
     | undefined;
   /** Only for a partition of a partitioned log. */
-  partition?: LogPartition | undefined;
+  partition?:
+    | LogPartition
+    | undefined;
+  /**
+   * Only for a log with forks, and a caller with `admin`: from DescribeLog, and from ListLogs if
+   * the log is deleted.
+   */
+  forks?: LogForks | undefined;
+}
+
+/** The logs that read records of another one: its forks, and their forks. */
+export interface LogForks {
+  /** At most 100, or 5 in a list. Also those that the caller may not use. */
+  names: string[];
+  hasMore: boolean;
 }
 
 /** The place of a log in a partitioned log. */
@@ -104,7 +118,11 @@ export interface PartitionedLogDescription {
   retention: Retention | undefined;
   contentType: string;
   createTimeMs: bigint;
-  deleteTimeMs?: bigint | undefined;
+  deleteTimeMs?:
+    | bigint
+    | undefined;
+  /** Only from DescribePartitionedLog: those of the partitions that the caller administers. */
+  forks?: LogForks | undefined;
 }
 
 /** A log whose first records are those of another one. */
@@ -243,8 +261,8 @@ export interface UndeleteLogRequest {
    */
   log: string;
   /**
-   * A new name, for example because the old one is taken. Needs the permission for this name, too.
-   * Empty: the old name.
+   * A new name, for example because the old one is taken. Needs `admin` for this name, too, and
+   * `consume` for the old names of the log and its dead-letter logs. Empty: the old name.
    */
   newName: string;
   /** As in CreateLogRequest. */
@@ -523,6 +541,7 @@ function createBaseLogDescription(): LogDescription {
     expireTimeMs: undefined,
     fork: undefined,
     partition: undefined,
+    forks: undefined,
   };
 }
 
@@ -578,6 +597,9 @@ export const LogDescription: MessageFns<LogDescription> = {
     }
     if (message.partition !== undefined) {
       LogPartition.encode(message.partition, writer.uint32(178).fork()).join();
+    }
+    if (message.forks !== undefined) {
+      LogForks.encode(message.forks, writer.uint32(186).fork()).join();
     }
     return writer;
   },
@@ -699,6 +721,14 @@ export const LogDescription: MessageFns<LogDescription> = {
             message.partition = LogPartition.decode(reader, reader.uint32());
             continue;
           }
+          case 23: {
+            if (tag !== 186) {
+              break;
+            }
+
+            message.forks = LogForks.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -739,6 +769,76 @@ export const LogDescription: MessageFns<LogDescription> = {
     message.partition = (object.partition !== undefined && object.partition !== null)
       ? LogPartition.fromPartial(object.partition)
       : undefined;
+    message.forks = (object.forks !== undefined && object.forks !== null)
+      ? LogForks.fromPartial(object.forks)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseLogForks(): LogForks {
+  return { names: [], hasMore: false };
+}
+
+export const LogForks: MessageFns<LogForks> = {
+  encode(message: LogForks, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.names) {
+      writer.uint32(82).string(v!);
+    }
+    if (message.hasMore !== false) {
+      writer.uint32(88).bool(message.hasMore);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): LogForks {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseLogForks();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.names.push(reader.string());
+            continue;
+          }
+          case 11: {
+            if (tag !== 88) {
+              break;
+            }
+
+            message.hasMore = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<LogForks>, I>>(base?: I): LogForks {
+    return LogForks.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<LogForks>, I>>(object: I): LogForks {
+    const message = createBaseLogForks();
+    message.names = object.names?.map((e) => e) || [];
+    message.hasMore = object.hasMore ?? false;
     return message;
   },
 };
@@ -857,6 +957,7 @@ function createBasePartitionedLogDescription(): PartitionedLogDescription {
     contentType: "",
     createTimeMs: 0n,
     deleteTimeMs: undefined,
+    forks: undefined,
   };
 }
 
@@ -894,6 +995,9 @@ export const PartitionedLogDescription: MessageFns<PartitionedLogDescription> = 
         throw new globalThis.Error("value provided for field message.deleteTimeMs of type int64 too large");
       }
       writer.uint32(144).int64(message.deleteTimeMs);
+    }
+    if (message.forks !== undefined) {
+      LogForks.encode(message.forks, writer.uint32(154).fork()).join();
     }
     return writer;
   },
@@ -983,6 +1087,14 @@ export const PartitionedLogDescription: MessageFns<PartitionedLogDescription> = 
             message.deleteTimeMs = reader.int64() as bigint;
             continue;
           }
+          case 19: {
+            if (tag !== 154) {
+              break;
+            }
+
+            message.forks = LogForks.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1014,6 +1126,9 @@ export const PartitionedLogDescription: MessageFns<PartitionedLogDescription> = 
       : 0n;
     message.deleteTimeMs = (object.deleteTimeMs !== undefined && object.deleteTimeMs !== null)
       ? BigInt(object.deleteTimeMs)
+      : undefined;
+    message.forks = (object.forks !== undefined && object.forks !== null)
+      ? LogForks.fromPartial(object.forks)
       : undefined;
     return message;
   },
@@ -4004,7 +4119,8 @@ export const LogsDefinition = {
     /**
      * Erases a deleted log now, instead of after 24 hours. Returns when it can no longer be
      * undeleted. The nodes then delete its data. Fails with LOG_NOT_FOUND if it is purged already,
-     * and with LOG_EXISTS if the id does not belong to a deleted log with this name.
+     * and with LOG_EXISTS if the id does not belong to a deleted log with this name. Forks of the log
+     * keep only their own records.
      */
     purgeLog: {
       name: "PurgeLog",

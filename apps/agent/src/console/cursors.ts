@@ -1,0 +1,71 @@
+import { ApiError, type groupsV1 } from '@commitlog/api';
+import { anyAction } from '@commitlog/broker/internal';
+import type { ActionResults } from '@commitlog/console';
+import { findPartitioned } from './named-log.js';
+import { invalid, type Parameters, wholeNumber } from './parameters.js';
+import { type ConsoleRequest, requirePermission } from './request.js';
+
+/*
+ * A token for the log `billing` also names the group `billing`, which may read unrelated logs. So
+ * the token must cover each log whose cursor changes. The coordinator may be another node, and
+ * knows only the subject. This node checks the logs, and limits the change to them.
+ */
+
+const pageLogs = 1000;
+
+export async function resetGroup(request: ConsoleRequest): Promise<ActionResults['reset-group']> {
+  const { parameters, context, services } = request;
+  const { group = '', log } = parameters;
+  requirePermission(request, 'admin', group);
+  // The dry run would tell whether the log exists.
+  if (log !== undefined && !log.endsWith('*') && !(await findPartitioned(log, request))) requireLog(log, request);
+  const wanted = { group, logs: log === undefined ? [] : [log], to: placeOf(parameters) };
+  const planned = await services.groupsService.resetGroup({ ...wanted, isDryRun: true }, context);
+  const only = { ids: checkedIds(planned.logs, request) };
+  const { logs } =
+    parameters['dry-run'] === 'true'
+      ? planned
+      : await services.groupsService.resetGroup({ ...wanted, only, isDryRun: false }, context);
+  return {
+    logs: logs.map(({ log: name, oldCursor, newCursor }) => {
+      return { log: name, to: Number(newCursor), ...(oldCursor !== undefined && { from: Number(oldCursor) }) };
+    }),
+  };
+}
+
+export async function deleteGroup(request: ConsoleRequest): Promise<ActionResults['delete-group']> {
+  const { parameters, context, services } = request;
+  const { group = '' } = parameters;
+  requirePermission(request, 'admin', group);
+  const ids: string[] = [];
+  let after = '';
+  do {
+    const page = await services.groupsService.describeGroup({ group, after, limit: pageLogs, omitsLag: true }, context);
+    ids.push(...checkedIds(page.logs, request));
+    after = page.next;
+  } while (after !== '');
+  await services.groupsService.deleteGroup({ group, only: { ids } }, context);
+  return {};
+}
+
+function checkedIds(logs: readonly Pick<groupsV1.GroupLog, 'log' | 'logId'>[], request: ConsoleRequest): string[] {
+  for (const { log } of logs) requireLog(log, request);
+  return logs.map(({ logId }) => logId);
+}
+
+/** @throws ApiError `PERMISSION_DENIED` */
+function requireLog(log: string, { visitor }: ConsoleRequest): void {
+  // Only `may` audits.
+  if (visitor.mayUse(log, anyAction) || visitor.may('admin', log)) return;
+  const message = `${visitor.subject} has no permission for the log "${log}": use a token for the group and for each log whose cursor changes`;
+  throw new ApiError('PERMISSION_DENIED', message);
+}
+
+function placeOf(parameters: Parameters): groupsV1.ResetGroupRequest['to'] {
+  const { to = '' } = parameters;
+  if (to === 'start' || to === 'end') return { $case: to, value: true };
+  if (/^\d+$/.test(to)) return { $case: 'offset', value: BigInt(wholeNumber(parameters, 'to')) };
+  const timeMs = Date.parse(to);
+  if (!Number.isNaN(timeMs)) return { $case: 'timeMs', value: BigInt(timeMs) };
+  throw invalid('to', `expected start, end, an offset or a time, got "${to.slice(0, 100)}"`);
+}
