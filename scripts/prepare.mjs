@@ -11,7 +11,7 @@ import { build } from 'esbuild';
 import { viewerModule } from './viewers.mjs';
 import { root, workspacePackages } from './workspace.mjs';
 
-const { version, peerDependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
+const { version, engines, peerDependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
 
 /** The source file of every export, such as `@commitlog/runtime/node`. */
 const sources = Object.fromEntries(
@@ -33,15 +33,27 @@ const files = {
   'policies/policy': 'packages/auth/policies/policy.csv',
 };
 
+/** Statements for the bundle. They explain why an unsupported Node.js cannot load it. */
+const refuseNode = `throw new Error('commitlog: expected Node.js ${engines.node}, found ' + process.versions.node + ': upgrade Node.js');`;
+const requireNode = `if (!process.getBuiltinModule) ${refuseNode}`;
+
+/** Node.js can require an ES module that has no top-level `await`. */
+const commonJsOf = (/** @type {string} */ name) => `try {
+  module.exports = require('./${name}.js');
+} catch (error) {
+  if (error.code !== 'ERR_REQUIRE_ESM' || process.features.require_module) throw error;
+  ${refuseNode}
+}
+`;
+
 /**
  * Node.js loads a few large files much faster than a thousand small ones. So everything that the
  * sources import is bundled, except for peer dependencies.
  */
 async function buildPrograms() {
   mkdirSync(join(root, 'dist/lib'), { recursive: true });
-  // For CommonJS. Node.js can require an ES module that has no top-level `await`.
   for (const name of Object.keys(modules)) {
-    writeFileSync(join(root, `dist/lib/${name}.cjs`), `module.exports = require('./${name}.js');\n`);
+    writeFileSync(join(root, `dist/lib/${name}.cjs`), commonJsOf(name));
   }
   const { metafile } = await build({
     absWorkingDir: root,
@@ -80,10 +92,20 @@ async function buildPrograms() {
             const name = JSON.stringify(path);
             return {
               contents: isBuiltin(path)
-                ? `module.exports = process.getBuiltinModule(${name});`
+                ? `${requireNode} module.exports = process.getBuiltinModule(${name});`
                 : `export * from ${name};`,
             };
           });
+        },
+      },
+      {
+        // Where `crc32` is missing, its import would fail before any statement can say why.
+        name: 'zlib',
+        setup(build) {
+          build.onResolve({ filter: /^node:zlib$/ }, ({ path }) => ({ path, namespace: 'zlib' }));
+          build.onLoad({ filter: /./, namespace: 'zlib' }, () => ({
+            contents: `${requireNode} export const { crc32, gunzipSync } = process.getBuiltinModule('node:zlib');`,
+          }));
         },
       },
       {
