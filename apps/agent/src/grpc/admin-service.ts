@@ -159,7 +159,17 @@ export class AdminService implements Handlers<Definition> {
         .logs()
         ?.onlyCopiesOn(nodeId)
         .catch(() => [])) ?? [];
-    return { onlyCopies: names.length, examples: names.slice(0, examplesMax) };
+    return { onlyCopies: names.length, examples: names.slice(0, examplesMax), logsLeft: await this.#logsLeft(nodeId) };
+  }
+
+  /** Number of logs that a removed node has not left, the catalog included. */
+  async #logsLeft(node: string): Promise<number | undefined> {
+    const [logs, system] = [this.#with.logs(), this.#with.system()];
+    const progress = await logs?.drainProgress(node).catch(() => undefined);
+    if (progress === undefined || system === undefined) return undefined;
+    const { voters } = system.member.status.configuration.configuration;
+    const mayVote = isChanging(system) || voters.some((voter) => nodeOf(voter) === node);
+    return progress.logsLeft + (mayVote ? 1 : 0);
   }
 
   async drainNode(

@@ -74,7 +74,7 @@ it('moves the logs of a drained node to the others', async () => {
 
   await vi.waitFor(async () => {
     const progress = await admin.drainNode({ nodeId, cancel: false }, { timeoutMs: 60_000 });
-    expect(progress).toEqual({ logsLeft: 0, logsStuck: 0, isDraining: true });
+    expect(progress).toEqual({ logsLeft: 0, logsStuck: 0, isDraining: true, onlyCopies: 0 });
   }, patience);
 
   const entry = await vi.waitFor(async () => {
@@ -92,6 +92,7 @@ it('moves the logs of a drained node to the others', async () => {
     expect(await admin.drainNode({ nodeId: other, cancel: false })).toEqual({
       logsLeft: 1,
       logsStuck: 1,
+      onlyCopies: 0,
       isDraining: true,
     });
   }, patience);

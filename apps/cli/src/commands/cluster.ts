@@ -76,11 +76,11 @@ export function clusterCommands(parent: Command, invocation: Invocation): Comman
     .addHelpText('after', '\nExample:\n  commitlog cluster remove n3')
     .action((nodeId: string, options: ConnectionOptions) =>
       withAdminChange(options, invocation, async (admin) => {
-        const { onlyCopies, examples } = await admin.leader((client, timeoutMs) =>
+        const { onlyCopies, examples, logsLeft } = await admin.leader((client, timeoutMs) =>
           client.removeMember({ nodeId }, { timeoutMs }),
         );
         const text = `${nodeId} was removed. To add it again: commitlog cluster add ${nodeId}\n`;
-        invocation.print({ json: { nodeId, isRemoved: true, onlyCopies }, text });
+        invocation.print({ json: { nodeId, isRemoved: true, onlyCopies, logsLeft }, text });
         if (onlyCopies === 0) return;
         const logs = `${some(onlyCopies, 'log')} (${examples.slice(0, namesMax).join(', ')}${onlyCopies > namesMax ? ', …' : ''})`;
         invocation.world.err.write(
@@ -202,7 +202,7 @@ async function drain(nodeId: string, { cancel = false, ...options }: DrainOption
     });
   // The first request makes the change. Later ones only ask for its progress.
   for (let isDryRun = false; ; isDryRun = true) {
-    const { logsLeft, logsStuck, isDraining } = await withAdmin(options, invocation, (admin) => {
+    const { logsLeft, logsStuck, isDraining, onlyCopies } = await withAdmin(options, invocation, (admin) => {
       const answer = admin.informed((client, timeoutMs) =>
         client.drainNode({ nodeId, cancel, isDryRun }, { timeoutMs }),
       );
@@ -220,7 +220,7 @@ async function drain(nodeId: string, { cancel = false, ...options }: DrainOption
       const done = `no log besides "default" needs ${nodeId}. To remove it: commitlog cluster remove ${nodeId}\n`;
       const stuck = `${nodeId} keeps ${some(logsLeft, 'log')}, because no other node is free and has disk space, or most of their nodes are down: start those, or another node with --join\n`;
       const text = cancel ? `${nodeId} can store new logs again\n` : isStuck ? stuck : done;
-      return invocation.print({ json: { nodeId, logsLeft, logsStuck }, text });
+      return invocation.print({ json: { nodeId, logsLeft, logsStuck, onlyCopies }, text });
     }
     const left = `${nodeId} still stores ${some(logsLeft, 'log')}`;
     progress.show(() => (logsLeft === 0 ? `waiting until all nodes know that ${nodeId} is drained` : left));

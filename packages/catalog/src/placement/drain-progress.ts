@@ -1,5 +1,5 @@
 import type { CatalogEntry } from '../records/catalog-types.js';
-import { spareVoters } from './logs-health.js';
+import { isOnlyOn, spareVoters } from './logs-health.js';
 import { isAtRest, isInService, type Nodes, nextChange } from './placement.js';
 
 /** How far the logs of a drained node have moved. */
@@ -10,6 +10,8 @@ export interface DrainProgress {
    * Number of these logs that cannot move: no other node is free, or most of their nodes are down.
    */
   readonly logsStuck: number;
+  /** Number of logs whose records only this node has, including deleted ones. */
+  readonly onlyCopies: number;
 }
 
 export async function drainProgress(
@@ -26,16 +28,18 @@ export async function drainProgress(
     if (!replicas.some((replica) => replica.node === node && replica.state !== 'left')) continue;
     const progress = log.isCarrier ? ofCarriers : ofLogs;
     progress.logsLeft += 1;
+    if (isOnlyOn(node, replicas)) progress.onlyCopies += 1;
     const group = { log: carrier ?? log, replicas };
     // Without a quorum, a log cannot change its replicas.
     if (spareVoters(group, known) < 0 || (isAtRest(replicas) && nextChange(group, known) === undefined)) {
       progress.logsStuck += 1;
     }
   }
-  // A carrier without logs needs the node, too.
-  return ofLogs.logsLeft > 0 ? ofLogs : ofCarriers;
+  // A carrier without logs needs the node, too. It may have deleted logs, which are not listed.
+  const onlyCopies = ofLogs.onlyCopies || ofCarriers.onlyCopies;
+  return { ...(ofLogs.logsLeft > 0 ? ofLogs : ofCarriers), onlyCopies };
 }
 
-function noProgress(): { logsLeft: number; logsStuck: number } {
-  return { logsLeft: 0, logsStuck: 0 };
+function noProgress(): { logsLeft: number; logsStuck: number; onlyCopies: number } {
+  return { logsLeft: 0, logsStuck: 0, onlyCopies: 0 };
 }

@@ -67,13 +67,17 @@ export function isVoting({ state, isJoining }: CatalogReplica): boolean {
   return (state === 'wanted' || state === 'leaving') && !isJoining;
 }
 
+/** Whether no other node has the records of a log. */
+export function isOnlyOn(node: string, replicas: readonly CatalogReplica[]): boolean {
+  const copies = replicas.filter(isVoting);
+  return copies.length > 0 && copies.every((replica) => replica.node === node);
+}
+
 /** The names of the logs whose records only one node has. */
 export async function onlyCopiesOn(node: string, entries: AsyncIterable<CatalogEntry>): Promise<readonly string[]> {
   const names: string[] = [];
   for await (const { log, replicas } of entries) {
-    const copies = replicas.filter(isVoting);
-    const isOnlyThere = copies.length > 0 && copies.every((replica) => replica.node === node);
-    if (log.state === 'active' && !log.isCarrier && isOnlyThere) names.push(log.name);
+    if (log.state === 'active' && !log.isCarrier && isOnlyOn(node, replicas)) names.push(log.name);
   }
   return names;
 }

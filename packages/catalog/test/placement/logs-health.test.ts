@@ -89,11 +89,13 @@ it('says which logs cannot leave a drained node: no other node is free, or they 
   expect(await drainProgress('a', entries(founded('abc'), founded('ade'), founded('bcd')), known)).toEqual({
     logsLeft: 2,
     logsStuck: 2,
+    onlyCopies: 0,
   });
   const free: Nodes = new Map(known).set('f', 'up');
   expect(await drainProgress('a', entries(founded('abc'), founded('ade')), free)).toEqual({
     logsLeft: 2,
     logsStuck: 1,
+    onlyCopies: 0,
   });
 });
 
@@ -104,3 +106,12 @@ it('names the logs whose records only one node has', async () => {
   const listed = entries(log('a'), log('b'), log('abc'), left as CatalogEntry, joining);
   expect(await onlyCopiesOn('a', listed)).toEqual(['a', 'ab', 'ab']);
 });
+
+it.each([{}, { state: 'deleted' }, { isCarrier: true }] as const)(
+  'counts the only copy in a drain: %j',
+  async (more) => {
+    const single = log('a');
+    const listed = entries({ ...single, log: { ...single.log, ...more } }, log('abc'), log('c'));
+    expect(await drainProgress('a', listed, nodes)).toMatchObject({ onlyCopies: 1 });
+  },
+);

@@ -186,6 +186,11 @@ export interface RemoveMemberResponse {
   onlyCopies: number;
   /** Names of these logs: at most 20. */
   examples: string[];
+  /**
+   * Number of logs that the node has not left yet, the catalog included. They may need its vote, so
+   * repeat the call until this is 0 before you stop the node. Absent if the server does not know.
+   */
+  logsLeft?: number | undefined;
 }
 
 export interface DrainNodeRequest {
@@ -205,7 +210,11 @@ export interface DrainNodeResponse {
    * Whether the node is drained: another call may have ended it. Absent in answers of earlier
    * releases, which also drain the node in a dry run.
    */
-  isDraining?: boolean | undefined;
+  isDraining?:
+    | boolean
+    | undefined;
+  /** Number of logs whose records only this node has. Absent in answers of earlier releases. */
+  onlyCopies?: number | undefined;
 }
 
 export interface GetLogsHealthRequest {
@@ -1379,7 +1388,7 @@ export const RemoveMemberRequest: MessageFns<RemoveMemberRequest> = {
 };
 
 function createBaseRemoveMemberResponse(): RemoveMemberResponse {
-  return { onlyCopies: 0, examples: [] };
+  return { onlyCopies: 0, examples: [], logsLeft: undefined };
 }
 
 export const RemoveMemberResponse: MessageFns<RemoveMemberResponse> = {
@@ -1389,6 +1398,9 @@ export const RemoveMemberResponse: MessageFns<RemoveMemberResponse> = {
     }
     for (const v of message.examples) {
       writer.uint32(18).string(v!);
+    }
+    if (message.logsLeft !== undefined) {
+      writer.uint32(24).uint32(message.logsLeft);
     }
     return writer;
   },
@@ -1422,6 +1434,14 @@ export const RemoveMemberResponse: MessageFns<RemoveMemberResponse> = {
             message.examples.push(reader.string());
             continue;
           }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.logsLeft = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1441,6 +1461,7 @@ export const RemoveMemberResponse: MessageFns<RemoveMemberResponse> = {
     const message = createBaseRemoveMemberResponse();
     message.onlyCopies = object.onlyCopies ?? 0;
     message.examples = object.examples?.map((e) => e) || [];
+    message.logsLeft = object.logsLeft ?? undefined;
     return message;
   },
 };
@@ -1525,7 +1546,7 @@ export const DrainNodeRequest: MessageFns<DrainNodeRequest> = {
 };
 
 function createBaseDrainNodeResponse(): DrainNodeResponse {
-  return { logsLeft: 0, logsStuck: 0, isDraining: undefined };
+  return { logsLeft: 0, logsStuck: 0, isDraining: undefined, onlyCopies: undefined };
 }
 
 export const DrainNodeResponse: MessageFns<DrainNodeResponse> = {
@@ -1538,6 +1559,9 @@ export const DrainNodeResponse: MessageFns<DrainNodeResponse> = {
     }
     if (message.isDraining !== undefined) {
       writer.uint32(24).bool(message.isDraining);
+    }
+    if (message.onlyCopies !== undefined) {
+      writer.uint32(32).uint32(message.onlyCopies);
     }
     return writer;
   },
@@ -1579,6 +1603,14 @@ export const DrainNodeResponse: MessageFns<DrainNodeResponse> = {
             message.isDraining = reader.bool();
             continue;
           }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.onlyCopies = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1599,6 +1631,7 @@ export const DrainNodeResponse: MessageFns<DrainNodeResponse> = {
     message.logsLeft = object.logsLeft ?? 0;
     message.logsStuck = object.logsStuck ?? 0;
     message.isDraining = object.isDraining ?? undefined;
+    message.onlyCopies = object.onlyCopies ?? undefined;
     return message;
   },
 };
