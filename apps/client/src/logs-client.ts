@@ -69,10 +69,9 @@ export class LogsClient implements Logs {
   }
 
   async #createPartitioned(name: string, partitions: number, settings: NewLogSettings): Promise<LogDescription> {
-    const { partitioned } = await new PartitionsClient(this.#session).create(name, partitions, settings);
-    if (partitioned !== undefined) return describedPartitioned(partitioned);
-    const message = `${name}/0 to ${name}/${partitions - 1} exist as ordinary logs: use \`partitioned('${name}', ${partitions})\`, or \`logs.adopt\` once all nodes are upgraded and no log has the name "${name}"`;
-    throw new CommitlogError('LOG_EXISTS', message);
+    const client = new PartitionsClient(this.#session);
+    const { partitioned } = await client.create(name, partitions, settings, { refusesOrdinaryLogs: true });
+    return describedPartitioned(partitioned);
   }
 
   async adopt(name: string, options: AdoptOptions): Promise<LogDescription> {
@@ -212,8 +211,8 @@ export class LogsClient implements Logs {
     this.#session.components.unknownOptions?.check('logs.createToken', settings);
     const { logs, allow, ttl = '1h' } = settings;
     const request = { logs: [logs].flat(), actions: [allow].flat(), ttlMs: BigInt(msOf('ttl', ttl)) };
-    const { token, expireTimeMs } = await this.#call((client, how) => client.createToken(request, how));
-    return { token, expireTimeMs: Number(expireTimeMs) };
+    const { token, expireTimeMs, logs: covered } = await this.#call((client, how) => client.createToken(request, how));
+    return { token, expireTimeMs: Number(expireTimeMs), logs: covered.length > 0 ? covered : request.logs };
   }
 
   /** Both a log and a partitioned log may have had the name. */

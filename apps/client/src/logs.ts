@@ -156,7 +156,7 @@ export interface ListOptions {
  * Each call settles within `deadlineMs` and fails only with a `CommitlogError`.
  *
  * With the name of a partitioned log, a call affects all partitions or none, and needs the
- * permission for each. `trim` and `createToken` take only the names of partitions.
+ * permission for each. `trim` takes only the names of partitions.
  */
 export interface Logs {
   /**

@@ -34,8 +34,16 @@ export class PartitionsClient {
     this.#session = session;
   }
 
-  /** Succeeds if the log exists with these settings. */
-  async create(name: string, partitions: number, settings: NewLogSettings): Promise<OpenPartitions> {
+  /**
+   * Succeeds if the log exists with these settings. Next to a plain log with this name, and during
+   * an upgrade, the partitions are ordinary logs. With `refusesOrdinaryLogs`, the call fails then.
+   */
+  async create(
+    name: string,
+    partitions: number,
+    settings: NewLogSettings,
+    { refusesOrdinaryLogs }: { readonly refusesOrdinaryLogs?: boolean } = {},
+  ): Promise<OpenPartitions> {
     requirePartitioning(partitions, settings);
     const { hash, contentType, ttl } = settings;
     if (ttl !== undefined)
@@ -44,11 +52,11 @@ export class PartitionsClient {
     const isBasic = hash !== 'murmur2' && contentType === undefined;
     const { logs } = this.#session;
     const call = (how: CallTimeout) =>
-      logs.createPartitionedLog({ ...request, hash, contentType }, how).catch((error: unknown) => {
-        if (isBasic && isOfEarlierRelease(error)) return logs.openPartitions(request, how);
+      logs.createPartitionedLog({ ...request, hash, contentType, refusesOrdinaryLogs }, how).catch((error: unknown) => {
+        if (isBasic && !refusesOrdinaryLogs && isOfEarlierRelease(error)) return logs.openPartitions(request, how);
         throw error;
       });
-    const feature = isBasic ? 'open partitioned logs' : 'store the hash or content type of a partitioned log';
+    const feature = isBasic ? 'create partitioned logs' : 'store the hash or content type of a partitioned log';
     return opened(await askAnyServer(this.#session, call, { feature }));
   }
 

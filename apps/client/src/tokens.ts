@@ -5,7 +5,10 @@ export type TokenAction = 'consume' | 'produce' | 'admin';
 
 /** Settings of a new token. */
 export interface TokenSettings {
-  /** Names of logs, and prefixes followed by `*`, such as `chat/*`. */
+  /**
+   * Names of logs, and prefixes followed by `*`, such as `chat/*`. The name of an existing
+   * partitioned log, such as `orders`, means `orders/*`.
+   */
   readonly logs: string | readonly string[];
   readonly allow: TokenAction | readonly TokenAction[];
   /** How long the token is valid, up to 90 days; default one hour. */
@@ -18,4 +21,6 @@ export interface Token {
   readonly token: string;
   /** In milliseconds since 1970-01-01T00:00:00Z. */
   readonly expireTimeMs: number;
+  /** The names and prefixes that the token is for, in the order of the settings. */
+  readonly logs: readonly string[];
 }

@@ -126,3 +126,17 @@ test('a group pauses, transforms and replays by names', async () => {
   await expect.poll(() => valuesOf(bills.read()), patience).toEqual(keys);
   for (const key of keys) expect(await valuesOf(bills.partitionOf(key).read())).toContain(key);
 });
+
+test('a token for its name is for its partitions', async () => {
+  const { logs } = await client.logs.createToken({ logs: ['sales', 'default'], allow: 'consume' });
+  expect(logs).toEqual(['sales/*', 'default']);
+});
+
+test('logs.create fails next to a plain log with the name, and creates nothing', async () => {
+  await client.logs.create('plain');
+  await expect(client.logs.create('plain', { partitions: 2 })).rejects.toMatchObject({ code: 'LOG_EXISTS' });
+  expect(await all(client.logs.list({ prefix: 'plain/' }))).toEqual([]);
+  // Programs of earlier releases rely on this.
+  expect((await client.partitioned('plain', 2)).partitions).toHaveLength(2);
+  await expect(client.logs.create('plain', { partitions: 2 })).rejects.toThrow('ordinary logs');
+});

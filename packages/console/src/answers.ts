@@ -212,10 +212,7 @@ export interface ShownCursor {
  * are those of the command that does the same.
  */
 export interface ActionResults {
-  readonly 'create-log': {
-    /** Whether the partitions are not stored as one log, as in earlier releases. */
-    readonly areOrdinaryLogs?: boolean;
-  };
+  readonly 'create-log': object;
   readonly 'change-log': object;
   readonly 'trim-log': {
     /** Offset of the oldest record that is left. */

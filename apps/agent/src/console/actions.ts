@@ -65,9 +65,10 @@ async function createPartitioned(request: ConsoleRequest): Promise<ActionResults
     hash: parameters.hash,
     contentType: parameters['content-type'],
     settings: settingsOf(parameters),
+    refusesOrdinaryLogs: true,
   };
-  const { partitioned } = await broker.session(context).logs.partitioned.open(name, wanted);
-  return partitioned === undefined ? { areOrdinaryLogs: true } : {};
+  await broker.session(context).logs.partitioned.open(name, wanted);
+  return {};
 }
 
 /** What single and partitioned logs have in common. */

@@ -1,16 +1,13 @@
 import { type CallContext, type Handlers, logsV1, requireInteger } from '@commitlog/api';
-import type { Tokens } from '@commitlog/auth/server';
-import { type Broker, type LogAdministration, withAddress } from '@commitlog/broker';
+import { type LogAdministration, withAddress } from '@commitlog/broker';
 import type { CatalogLog, LogPurpose, LogSettings, PartitionedLog } from '@commitlog/catalog';
 import { contentTypeOf, isForksOnly, partitionedNameOf } from '@commitlog/catalog/internal';
 import { defaultContentType } from '@commitlog/runtime';
-import { createToken } from './create-token.js';
+import { type CreateTokenComponents, createToken } from './create-token.js';
 import { type AddressOf, guarded } from './listener.js';
 
-export interface LogsServiceComponents {
-  readonly broker: Pick<Broker, 'session'>;
+export interface LogsServiceComponents extends CreateTokenComponents {
   readonly addressOf: AddressOf;
-  readonly tokens: Pick<Tokens, 'create'>;
 }
 
 const { LogState } = logsV1;
@@ -103,8 +100,8 @@ export class LogsService implements Handlers<typeof logsV1.LogsDefinition> {
     request: logsV1.CreatePartitionedLogRequest,
     context: CallContext,
   ): Promise<logsV1.CreatePartitionedLogResponse> {
-    const { name, partitions: count, hash, contentType, force: isForced } = request;
-    const wanted = { count, hash, contentType, settings: settingsOf(request) };
+    const { name, partitions: count, hash, contentType, refusesOrdinaryLogs, force: isForced } = request;
+    const wanted = { count, hash, contentType, refusesOrdinaryLogs, settings: settingsOf(request) };
     const { partitioned, logs } = await this.#logs(context).partitioned.open(name, wanted, { isForced });
     return { partitioned: partitioned && describedPartitioned(partitioned), logs: logs.map(described) };
   }
@@ -174,7 +171,7 @@ export class LogsService implements Handlers<typeof logsV1.LogsDefinition> {
   }
 
   createToken(request: logsV1.CreateTokenRequest, context: CallContext): Promise<logsV1.CreateTokenResponse> {
-    return createToken(request, context, this.#with.tokens);
+    return createToken(request, context, this.#with);
   }
 
   #logs(context: CallContext): LogAdministration {

@@ -23,7 +23,7 @@ function serviceWith(catalog: Catalog | undefined = new MemoryCatalog(['n1'])): 
     logs: () => catalog && { catalog },
     features: featuresOf(() => protocolNumbers.requests),
   });
-  return new LogsService({ broker, tokens, addressOf });
+  return new LogsService({ broker, tokens, addressOf, clock });
 }
 
 const listed = { prefix: '', after: '', limit: 0, deleted: false };
@@ -125,11 +125,44 @@ describe('the service that manages logs', () => {
   });
 
   it('explains why a cluster with older nodes has one log', async () => {
-    const service = new LogsService({ broker: brokerWith({ features: featuresOf(() => 1) }), tokens, addressOf });
+    const service = new LogsService({
+      broker: brokerWith({ features: featuresOf(() => 1) }),
+      tokens,
+      addressOf,
+      clock,
+    });
     await expect(service.createLog({ log: 'orders', retention: undefined }, contextOf())).rejects.toMatchObject({
       code: 'FAILED_PRECONDITION',
       message: expect.stringContaining('cluster status'),
     });
+  });
+
+  it('creates a token for the partitions of a log, also while the catalog has no leader', async () => {
+    const system = await TestSystem.open('token');
+    const { partitioned } = system.catalog;
+    await system.result(partitioned.open('orders', { count: 2 }));
+    const service = serviceWith(system.catalog);
+    const request = { logs: ['orders', 'chat'], actions: ['consume'], ttlMs: 60_000n };
+    const find = partitioned.find.bind(partitioned);
+    partitioned.find = (name, options) => (options?.isCurrent ? new Promise(() => {}) : find(name));
+    const { token, logs } = await service.createToken(
+      request,
+      contextOf((log) => log !== 'orders'),
+    );
+    expect(logs).toEqual(['orders/*', 'chat']);
+    expect(Buffer.from(token.split('.')[1]!, 'base64url').toString()).toContain('"orders/*"');
+    await expect(
+      service.createToken(
+        request,
+        contextOf((log) => log !== 'orders/*'),
+      ),
+    ).rejects.toThrow('on log "orders/*"');
+    await expect(
+      service.createToken(
+        request,
+        contextOf(() => false),
+      ),
+    ).rejects.toThrow('on log "orders"');
   });
 
   it('creates tokens with rights that the caller has', async () => {

@@ -1,11 +1,10 @@
-import type { Logs, TokenAction } from '@commitlog/client';
+import type { TokenAction } from '@commitlog/client';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { type ConnectionOptions, withConnection } from '../connection.js';
 import type { Invocation } from '../invocation.js';
 import { duration, listOf, nonEmpty } from '../kinds.js';
 import { withRequests } from '../log-client.js';
 import { warnOfMissingUnit } from '../missing-unit.js';
-import { findPartitioned } from '../partitioned-logs.js';
 
 interface CreateOptions extends ConnectionOptions {
   readonly log: string[];
@@ -40,19 +39,13 @@ Examples:
     )
     .action(({ log, allow, ttl, ...options }: CreateOptions) =>
       withRequests(options, invocation, async ({ logs }) => {
-        const patterns = await Promise.all(log.map((name) => patternOf(name, logs, invocation)));
-        const created = await logs.createToken({ logs: patterns, allow, ttl: `${ttl}ms` });
+        const created = await logs.createToken({ logs: log, allow, ttl: `${ttl}ms` });
+        for (const name of log.filter((each) => !created.logs.includes(each))) {
+          invocation.world.err.write(`commitlog: "${name}" is a partitioned log, so the token is for "${name}/*"\n`);
+        }
         invocation.print({ json: created, text: `${created.token}\n` });
       }),
     );
-}
-
-/** Permissions are those of the partitions. */
-async function patternOf(name: string, logs: Logs, { world }: Invocation): Promise<string> {
-  // A token needs no catalog, so a failed lookup does not prevent it.
-  if (name.endsWith('*') || !(await findPartitioned(logs, name).catch(() => undefined))) return name;
-  world.err.write(`commitlog: "${name}" is a partitioned log, so the token is for "${name}/*"\n`);
-  return `${name}/*`;
 }
 
 function actionsIn(text: string): TokenAction[] {

@@ -136,17 +136,19 @@ export class PartitionedCreation {
   /** Opens or creates partitions whose name has no record. */
   async #opening(name: string, wanted: WantedPartitions, options: OpenOptions): Promise<Progress<OpenedPartitions>> {
     const { names, creation, isPartitioning } = this.#with;
-    const { count, hash = 'crc32', settings = {}, contentType } = wanted;
+    const { count, hash = 'crc32', settings = {}, contentType, refusesOrdinaryLogs } = wanted;
     const logs = await findPartitions(names, { name, count });
     if (logs.length > 0) {
-      if (hash === 'crc32') return { result: { logs: logs.map((log) => asWanted(log, wanted)) } };
-      const message = `the partitions of "${name}" are ordinary logs, for which clients use the hash crc32. If their producers use ${hash}, run \`commitlog log adopt ${name} --partitions ${count} --hash ${hash}\``;
+      if (hash === 'crc32' && !refusesOrdinaryLogs)
+        return { result: { logs: logs.map((log) => asWanted(log, wanted)) } };
+      const message = `the partitions of "${name}" are ordinary logs, for which clients use the hash crc32. If their producers use ${hash}, make them one log: run \`commitlog log adopt ${name} --partitions ${count} --hash ${hash}\``;
       throw new CatalogError('exists', message);
     }
     options.onCreate?.();
     const isUpgraded = isPartitioning?.() !== false;
+    if (refusesOrdinaryLogs && !isUpgraded) throw needsUpgrade('to create a partitioned log');
     const isOfEarlierRelease = hash === 'crc32' && count <= ordinaryMax && contentType === undefined;
-    if (isOfEarlierRelease && (!isUpgraded || (await this.#isTaken(name)))) {
+    if (isOfEarlierRelease && !refusesOrdinaryLogs && (!isUpgraded || (await this.#isTaken(name)))) {
       const { transaction } = await creation.plan(
         partitionNames(name, count).map((each) => ({ name: each, settings })),
         options,

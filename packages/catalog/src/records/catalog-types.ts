@@ -218,6 +218,8 @@ export interface WantedPartitions {
   readonly hash?: string | undefined;
   readonly settings?: Partial<LogSettings>;
   readonly contentType?: string | undefined;
+  /** Fail, and create nothing, if the partitions would be ordinary logs. */
+  readonly refusesOrdinaryLogs?: boolean | undefined;
 }
 
 export interface OpenedPartitions {

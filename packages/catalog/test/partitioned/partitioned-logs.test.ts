@@ -283,3 +283,12 @@ test('on a full disk, deletes and purges 16 partitions, and leaves a larger log 
 
   expect(await system.result(stateOf(system))).toEqual(before);
 });
+
+test('creates nothing during an upgrade for a caller that refuses ordinary logs', () =>
+  run(async (_, { store, clock, random, nodes }) => {
+    const catalog = new SystemCatalog({ store, clock, random, nodes: () => nodes, isPartitioning: () => false });
+    const revision = await catalog.revision();
+    const opened = catalog.partitioned.open('orders', { count: 2, refusesOrdinaryLogs: true });
+    await expect(opened).rejects.toMatchObject({ code: 'needs-upgrade' });
+    expect(await catalog.revision()).toBe(revision);
+  }));

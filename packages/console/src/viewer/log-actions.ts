@@ -1,7 +1,6 @@
 import type { ShownSettings } from '../answers.js';
 import type { Action } from './action.js';
 import { addressOf } from './address.js';
-import { commandText } from './command.js';
 import { element } from './dom.js';
 import { choiceField, limitField, requiredField, textField } from './fields.js';
 import { type Parameters, withLogId } from './server.js';
@@ -33,12 +32,7 @@ export function createLog(prefix: string): Action {
     ],
     label: 'Create',
     run: async ({ parameters, server, signal }) => {
-      const { areOrdinaryLogs } = await server.act('create-log', parameters, signal);
-      if (areOrdinaryLogs) {
-        const { log = '', partitions = '' } = parameters;
-        const adopt = commandText('log', 'adopt', log, '--partitions', partitions);
-        throw new Error(`The partitions ${log}/* exist, but as ordinary logs. To make them one log, run: ${adopt}`);
-      }
+      await server.act('create-log', parameters, signal);
       return `Created the log ${parameters.log}.`;
     },
     goTo: ({ log = '' }) => addressOf(['log', log]),

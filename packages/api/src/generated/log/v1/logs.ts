@@ -329,7 +329,11 @@ export interface CreatePartitionedLogRequest {
   replicas?: number | undefined;
   retention: Retention | undefined;
   contentType?: string | undefined;
-  force?: boolean | undefined;
+  force?:
+    | boolean
+    | undefined;
+  /** Fail, and create nothing, if the partitions would be ordinary logs. See the response. */
+  refusesOrdinaryLogs?: boolean | undefined;
 }
 
 export interface CreatePartitionedLogResponse {
@@ -434,7 +438,10 @@ export interface PurgePartitionedLogResponse {
 }
 
 export interface CreateTokenRequest {
-  /** Names of logs, and prefixes followed by `*`: 1 to 32. */
+  /**
+   * Names of logs, and prefixes followed by `*`: 1 to 32. The name of a partitioned log, such as
+   * `orders`, means `orders/*`.
+   */
   logs: string[];
   /** `consume`, `produce` or `admin`; at least one. */
   actions: string[];
@@ -447,6 +454,8 @@ export interface CreateTokenResponse {
   token: string;
   /** In milliseconds since 1970-01-01T00:00:00Z. */
   expireTimeMs: bigint;
+  /** What the token is for, in the order of the request. Servers of earlier releases omit it. */
+  logs: string[];
 }
 
 function createBaseRetention(): Retention {
@@ -2669,6 +2678,7 @@ function createBaseCreatePartitionedLogRequest(): CreatePartitionedLogRequest {
     retention: undefined,
     contentType: undefined,
     force: undefined,
+    refusesOrdinaryLogs: undefined,
   };
 }
 
@@ -2694,6 +2704,9 @@ export const CreatePartitionedLogRequest: MessageFns<CreatePartitionedLogRequest
     }
     if (message.force !== undefined) {
       writer.uint32(128).bool(message.force);
+    }
+    if (message.refusesOrdinaryLogs !== undefined) {
+      writer.uint32(136).bool(message.refusesOrdinaryLogs);
     }
     return writer;
   },
@@ -2767,6 +2780,14 @@ export const CreatePartitionedLogRequest: MessageFns<CreatePartitionedLogRequest
             message.force = reader.bool();
             continue;
           }
+          case 17: {
+            if (tag !== 136) {
+              break;
+            }
+
+            message.refusesOrdinaryLogs = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2793,6 +2814,7 @@ export const CreatePartitionedLogRequest: MessageFns<CreatePartitionedLogRequest
       : undefined;
     message.contentType = object.contentType ?? undefined;
     message.force = object.force ?? undefined;
+    message.refusesOrdinaryLogs = object.refusesOrdinaryLogs ?? undefined;
     return message;
   },
 };
@@ -3972,7 +3994,7 @@ export const CreateTokenRequest: MessageFns<CreateTokenRequest> = {
 };
 
 function createBaseCreateTokenResponse(): CreateTokenResponse {
-  return { token: "", expireTimeMs: 0n };
+  return { token: "", expireTimeMs: 0n, logs: [] };
 }
 
 export const CreateTokenResponse: MessageFns<CreateTokenResponse> = {
@@ -3985,6 +4007,9 @@ export const CreateTokenResponse: MessageFns<CreateTokenResponse> = {
         throw new globalThis.Error("value provided for field message.expireTimeMs of type int64 too large");
       }
       writer.uint32(88).int64(message.expireTimeMs);
+    }
+    for (const v of message.logs) {
+      writer.uint32(98).string(v!);
     }
     return writer;
   },
@@ -4018,6 +4043,14 @@ export const CreateTokenResponse: MessageFns<CreateTokenResponse> = {
             message.expireTimeMs = reader.int64() as bigint;
             continue;
           }
+          case 12: {
+            if (tag !== 98) {
+              break;
+            }
+
+            message.logs.push(reader.string());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -4039,6 +4072,7 @@ export const CreateTokenResponse: MessageFns<CreateTokenResponse> = {
     message.expireTimeMs = (object.expireTimeMs !== undefined && object.expireTimeMs !== null)
       ? BigInt(object.expireTimeMs)
       : 0n;
+    message.logs = object.logs?.map((e) => e) || [];
     return message;
   },
 };
