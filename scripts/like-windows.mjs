@@ -3,6 +3,10 @@
  * backslashes, all users seem to have access, only writable files can be synced, an open file
  * cannot be replaced, and there is no /proc. It does not imitate drives, signals or sockets.
  */
+// These read the platform when they load, and must see the real one.
+import 'node:child_process';
+import 'node:dgram';
+import 'node:os';
 import fs from 'node:fs';
 import { register, syncBuiltinESMExports } from 'node:module';
 
