@@ -114,7 +114,7 @@ export class UnknownOptions {
   }
 
   #report(call: keyof OptionsOf, name: string): void {
-    const problem = `${call} ignores the unknown option ${inspect(name.slice(0, 64))}`;
+    const problem = `${call} has no option ${inspect(name.slice(0, 64))}`;
     if (this.#reported.has(problem) || this.#reported.size === warningsMax) return;
     this.#reported.add(problem);
     this.#warn(`${problem}: expected one of ${Object.keys(known[call]).join(', ')}`);

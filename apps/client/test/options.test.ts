@@ -99,13 +99,13 @@ test.each((Object.keys(calls) as Call[]).filter((name) => !name.endsWith('append
   '%s warns once of an unknown option',
   async (name) => {
     expect(await warningsOf(name, { colour: 'red', size: undefined })).toEqual([
-      expect.stringContaining(`${name} ignores the unknown option 'colour'`),
+      expect.stringContaining(`${name} has no option 'colour'`),
     ]);
   },
 );
 
 test('warns of an unknown limit of retention', async () => {
   expect(await warningsOf('logs.create', { retention: { maxAge: '1d', size: 1 } })).toEqual([
-    "retention ignores the unknown option 'size': expected one of maxAge, maxAgeMs, maxBytes",
+    "retention has no option 'size': expected one of maxAge, maxAgeMs, maxBytes",
   ]);
 });
