@@ -11,7 +11,6 @@ import type { LogReading } from './read/log-reading.js';
 import type { ReadComponents, ReadObserver } from './read/stream.js';
 import type { Compression } from './settings.js';
 import type { LogCalls } from './shared/shared-calls.js';
-import type { UnknownOptions } from './unknown-options.js';
 
 export interface SessionInit extends ConnectionsInit {
   /** The log's name. */
@@ -28,7 +27,7 @@ export interface SessionComponents extends ConnectionsComponents {
   readonly senderObserver?: (log: string) => SenderObserver;
   readonly consumerObserver?: (group: string) => ConsumerObserver;
   readonly readObserver?: ReadObserver;
-  readonly unknownOptions?: UnknownOptions;
+  readonly unknownOptions?: { check(call: string, options: unknown): void };
   /** Called when the servers or the leader of the client's first log have changed. */
   readonly onCluster?: (directory: Directory) => void;
   /** Releases the resources that the session was given. */

@@ -3,7 +3,7 @@
  *
  * @packageDocumentation
  */
-export { SystemCatalog } from './logs/catalog.js';
+export { SystemCatalog } from './catalog.js';
 export type { Nodes } from './placement/placement.js';
 export { Placer } from './placer.js';
 export { CatalogError, type CatalogErrorCode } from './records/catalog-error.js';

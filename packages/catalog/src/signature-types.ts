@@ -1,6 +1,6 @@
 /** The settings, components and results that the signatures in `index.ts` name. */
 
-export type { SystemCatalogComponents } from './logs/catalog.js';
+export type { SystemCatalogComponents } from './catalog.js';
 export type { NodeState, Zones } from './placement/placement.js';
 export type { PlacerComponents, PlacerInit } from './placer.js';
 export type {

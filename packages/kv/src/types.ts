@@ -135,7 +135,7 @@ export interface Store {
    * For caches: while this returns the same value, serializable reads return the same entries,
    * except under `unwatchedPrefixes`. `undefined` if the store cannot be read.
    */
-  version(): symbol | undefined;
+  version?(): symbol | undefined;
   /**
    * Yields every change from a revision on, in order, without gaps and repeats, on any member. Ends
    * by throwing the signal's reason, `compacted`, `closed` or `failed`.

@@ -85,10 +85,12 @@ export class Testbed {
     const others = [...Testbed.#all].filter((other) => other !== this);
     const othersMs = async (): Promise<number> => sum(await Promise.all(others.map((other) => other.#cpuMs())));
     await Promise.all(this.cluster.running.map(resetPeakRss));
-    const [beganMs, ownBeforeMs, othersBeforeMs] = await Promise.all([performance.now(), this.#cpuMs(), othersMs()]);
+    const beganMs = performance.now();
+    const [ownBeforeMs, othersBeforeMs] = await Promise.all([this.#cpuMs(), othersMs()]);
     return async () => {
       this.checkNodes();
-      const [endMs, ownAfterMs, othersAfterMs] = await Promise.all([performance.now(), this.#cpuMs(), othersMs()]);
+      const endMs = performance.now();
+      const [ownAfterMs, othersAfterMs] = await Promise.all([this.#cpuMs(), othersMs()]);
       const cores = (cpuMs: number): number => Math.round((100 * cpuMs) / (endMs - beganMs)) / 100;
       return {
         serverCores: cores(ownAfterMs - ownBeforeMs),

@@ -70,7 +70,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'two nodes make a log active at the same time, and found its group with different members',
     patches: [
       {
-        file: 'packages/catalog/src/logs/catalog.ts',
+        file: 'packages/catalog/src/catalog.ts',
         find: 'transaction: { if: [{ key: keys.log(id), modRevision: found.revision }], do: operations },',
         replace: 'transaction: { do: operations },',
       },
@@ -213,7 +213,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'a node that reads the catalog misses the changes that follow at once',
     patches: [
       {
-        file: 'packages/catalog/src/logs/catalog.ts',
+        file: 'packages/catalog/src/catalog.ts',
         find: 'from ??= page.revision + 1;',
         replace: 'from ??= page.revision + 5;',
       },
@@ -340,7 +340,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'a deletion is answered at once, and the leader of the catalog seals the log later',
     patches: [
       {
-        file: 'packages/catalog/src/logs/catalog.ts',
+        file: 'packages/catalog/src/catalog.ts',
         find: 'async (seal) => await this.#with.completeSeal?.(seal)',
         replace: 'async () => true',
       },

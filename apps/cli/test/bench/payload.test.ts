@@ -4,11 +4,11 @@ import { isAllThere } from '../../src/bench/consume.js';
 import { Payload } from '../../src/bench/payload.js';
 
 /** A log that contains these values. */
-function logOf(values: readonly Uint8Array[]): Parameters<typeof isAllThere>[0] {
+function logOf(values: readonly Uint8Array[]): Parameters<typeof isAllThere>[0][number]['log'] {
   const batches = async function* () {
     for (const value of values) yield { records: [{ value }] };
   };
-  return { read: () => ({ batches }) } as unknown as Parameters<typeof isAllThere>[0];
+  return { read: () => ({ batches }) } as unknown as Parameters<typeof isAllThere>[0][number]['log'];
 }
 
 const payload = new Payload(64, nodeRandom);

@@ -5,12 +5,12 @@ import { ModelWorld } from './model.js';
 
 /** A key for each of three partitions. */
 const keys = [0, 1, 2].map(
-  (at) => [...'abcdefghij'].find((key) => partitionOf(key, { count: 3, hash: 'crc32' }) === at)!,
+  (at) => Array.from('abcdefghij').find((key) => partitionOf(key, { count: 3, hash: 'crc32' }) === at)!,
 );
 
 /** The record `x01` has results for the partitions 0 and 1. */
 const byDigits = (value: string): Output<string> =>
-  [...value.slice(1)].map((at) => ({ value: value[0]!, key: keys[Number(at)] }));
+  Array.from(value.slice(1), (at) => ({ value: value[0]!, key: keys[Number(at)] }));
 
 const failing = (bad: string) => (value: string) => {
   if (value.startsWith(bad)) throw new Error('no tea');

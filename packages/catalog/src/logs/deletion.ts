@@ -135,7 +135,8 @@ export function deleted(log: CatalogLog, deletedMs: number): CatalogLog {
 }
 
 /** A log without the marks of its deletion. */
-export function undeleted({ deletedMs: _, ...log }: CatalogLog): CatalogLog {
+export function undeleted(deleted: CatalogLog): CatalogLog {
+  const { deletedMs: _, ...log } = deleted;
   const state = isPlaced(log) ? 'active' : 'created';
   if (log.stream === undefined) return { ...log, state };
   const { forksOnlyMs: _since, ...stream } = log.stream;

@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, it } from 'vitest';
-import { SystemCatalog } from '../../src/logs/catalog.js';
+import { SystemCatalog } from '../../src/catalog.js';
 import { putLog } from '../../src/records/catalog-records.js';
 import type { Cancellation, CatalogLog, LogStream } from '../../src/records/catalog-types.js';
 import { TestSystem } from './test-system.js';

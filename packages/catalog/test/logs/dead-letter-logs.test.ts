@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { SystemCatalog } from '../../src/logs/catalog.js';
+import type { SystemCatalog } from '../../src/catalog.js';
 import { TestSystem } from './test-system.js';
 
 async function inCatalog(test: (catalog: SystemCatalog) => Promise<void>): Promise<void> {

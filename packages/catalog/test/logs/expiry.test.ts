@@ -1,7 +1,7 @@
 import { diskA, diskB, diskC, SystemNodes } from '@commitlog/cluster/test/members/system-nodes.js';
 import { SeededRandom } from '@commitlog/simulation';
 import { expect, it } from 'vitest';
-import { SystemCatalog } from '../../src/logs/catalog.js';
+import { SystemCatalog } from '../../src/catalog.js';
 import { Expiry } from '../../src/logs/expiry.js';
 import { defaultEntry } from './test-system.js';
 

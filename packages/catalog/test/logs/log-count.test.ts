@@ -1,6 +1,6 @@
 import { budgets } from '@commitlog/cluster/internal';
 import { expect, test, vi } from 'vitest';
-import { SystemCatalog } from '../../src/logs/catalog.js';
+import { SystemCatalog } from '../../src/catalog.js';
 import { LogCount, type LogLimits, logsMax } from '../../src/logs/log-count.js';
 import { Purges } from '../../src/logs/purges.js';
 import { encodeLog, keys } from '../../src/records/catalog-records.js';

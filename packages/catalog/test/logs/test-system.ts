@@ -1,7 +1,7 @@
 import type { SystemStore } from '@commitlog/cluster';
 import { TestStore } from '@commitlog/cluster/test/system/test-store.js';
 import type { KvStoreSettings } from '@commitlog/kv';
-import { SystemCatalog } from '../../src/logs/catalog.js';
+import { SystemCatalog } from '../../src/catalog.js';
 import type { Nodes, Zones } from '../../src/placement/placement.js';
 import type { CatalogEntry } from '../../src/records/catalog-types.js';
 

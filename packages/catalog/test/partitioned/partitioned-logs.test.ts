@@ -1,6 +1,6 @@
 import { KvError } from '@commitlog/kv';
 import { describe, expect, test } from 'vitest';
-import { SystemCatalog } from '../../src/logs/catalog.js';
+import { SystemCatalog } from '../../src/catalog.js';
 import { LogCount } from '../../src/logs/log-count.js';
 import { partitionNames } from '../../src/logs/partitions.js';
 import { Purges } from '../../src/logs/purges.js';

@@ -62,7 +62,7 @@ export class SystemClient implements SystemStore {
   }
 
   version(): symbol | undefined {
-    return this.#with.store()?.version();
+    return this.#with.store()?.version?.();
   }
 
   /** Waits until this node's member is open, however long that takes. */

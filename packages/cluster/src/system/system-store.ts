@@ -20,7 +20,7 @@ export function localStore(store: Store): SystemStore {
   return {
     get: (key, options) => store.get(key, options),
     range: (options) => store.range(options),
-    version: () => store.version(),
+    version: () => store.version?.(),
     watch: (options) => store.watch(options),
     transact: (transaction) => store.transact(transaction),
   };

@@ -3,8 +3,18 @@ import type { SystemStore } from '@commitlog/cluster';
 import { pagesOf, revisionOf } from '@commitlog/cluster/internal';
 import { type Change, KvError } from '@commitlog/kv';
 import { defaultContentType, sleep } from '@commitlog/runtime';
-import { PartitionedLogs } from '../partitioned/partitioned-logs.js';
-import { CatalogError, conflict, notFound } from '../records/catalog-error.js';
+import { Activation, type ActivationComponents } from './logs/activation.js';
+import { Creation } from './logs/creation.js';
+import { DeadLetterLogs } from './logs/dead-letter-logs.js';
+import { deletion, isLive } from './logs/deletion.js';
+import { LogCount } from './logs/log-count.js';
+import { LogNames, type LogNamesComponents } from './logs/log-names.js';
+import { existing, hasSettings, requireName, requireSettings, requireTtl } from './logs/log-settings.js';
+import { Lookup, type LookupComponents } from './logs/lookup.js';
+import { urgentPurge } from './logs/purges.js';
+import { undeletion } from './logs/undeletion.js';
+import { PartitionedLogs } from './partitioned/partitioned-logs.js';
+import { CatalogError, conflict, notFound } from './records/catalog-error.js';
 import {
   decodeLog,
   entryOf,
@@ -21,7 +31,7 @@ import {
   type StoredEntry,
   servedEntry,
   textOf,
-} from '../records/catalog-records.js';
+} from './records/catalog-records.js';
 import type {
   Cancellation,
   Catalog,
@@ -37,18 +47,8 @@ import type {
   NameOptions,
   OpenedLog,
   OpenOptions,
-} from '../records/catalog-types.js';
-import { type Plan, transact, transactionOf } from '../records/transact.js';
-import { Activation, type ActivationComponents } from './activation.js';
-import { Creation } from './creation.js';
-import { DeadLetterLogs } from './dead-letter-logs.js';
-import { deletion, isLive } from './deletion.js';
-import { LogCount } from './log-count.js';
-import { LogNames, type LogNamesComponents } from './log-names.js';
-import { existing, hasSettings, requireName, requireSettings, requireTtl } from './log-settings.js';
-import { Lookup, type LookupComponents } from './lookup.js';
-import { urgentPurge } from './purges.js';
-import { undeletion } from './undeletion.js';
+} from './records/catalog-types.js';
+import { type Plan, transact, transactionOf } from './records/transact.js';
 
 export interface SystemCatalogComponents extends ActivationComponents, LogNamesComponents, LookupComponents {
   /** Limits the number of logs. Default: the usual limits. */
