@@ -41,7 +41,7 @@ export async function checkScale(): Promise<{ readonly nodes: number; readonly l
 
   await cluster.stopNode(holder);
   await assert.rejects(shrink(), new RegExp(`${holder} has the only copy of 1 log, which cannot move`));
-  assert.deepEqual(lines, [`draining ${leaving.join(', ')}`]);
+  assert.doesNotMatch(lines.join('\n'), /removed|added/);
   for (const node of leaving) {
     assert.equal(await survivor.logs.nodeRecords.isDraining(node, AbortSignal.timeout(60_000)), false);
   }
@@ -51,7 +51,7 @@ export async function checkScale(): Promise<{ readonly nodes: number; readonly l
   assert.deepEqual(await valuesOf(single), ['before']);
   // A node that is down can leave if its logs have other copies.
   const { servers } = await client.logs.describe('single');
-  await cluster.stopNode(leaving.find((node) => !servers.includes(node) && node !== leader)!);
+  await cluster.stopNode(leaving.find((node) => ![holder, leader, ...servers].includes(node))!);
   await shrink();
   await Promise.all(leaving.map((node) => cluster.stopNode(node)));
 

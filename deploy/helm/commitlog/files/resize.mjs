@@ -18,7 +18,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
  */
 
 const askAgainMs = 1000;
-/** How long the number of logs that need a removed node may stay the same. */
+/** How long to wait for logs that make no progress. */
 const stalledMs = 120_000;
 /** Exit status of a command that got no answer in time, for example during an election. */
 const unreached = 3;
@@ -62,9 +62,7 @@ async function admit(node, components) {
  * @param {Components} components
  */
 async function shrink(staying, leaving, components) {
-  /** @type {{ members: { nodeId: string, role: string, health: string }[] }} */
-  const { members } = await cluster(['members'], components);
-  const up = members.filter(({ role, health }) => role !== 'removed' && health === 'alive').map(({ nodeId }) => nodeId);
+  const up = await runningNodes(components);
   const down = staying.filter((node) => !up.includes(node));
   if (down.length > 0) throw new Error(`the nodes that stay must be up: start ${down.join(' and ')}`);
 
@@ -89,19 +87,30 @@ async function shrink(staying, leaving, components) {
  * @param {Components} components
  */
 async function drain(node, components) {
-  const progress = await cluster(['drain', node], components);
-  if (progress === undefined) return;
-  const { onlyCopies } = progress;
-  if (onlyCopies === undefined) {
-    throw new Error(
-      'this release cannot tell whether a removal is safe: upgrade the image first, then reduce replicas',
-    );
+  let firstAnswerMs;
+  for (;;) {
+    const progress = await cluster(['drain', node], components);
+    if (progress === undefined || progress.onlyCopies === 0) return;
+    if (progress.onlyCopies === undefined) {
+      throw new Error('this release cannot tell whether a removal is safe: upgrade the image, then reduce replicas');
+    }
+    const problem = `${node} has the only copy of ${logs(progress.onlyCopies)}, which cannot move`;
+    if (!(await runningNodes(components)).includes(node)) throw new Error(`${problem}: start ${node}`);
+    // A log also counts as stuck while a node is briefly silent, or deletes an earlier replica.
+    firstAnswerMs ??= performance.now();
+    if (performance.now() - firstAnswerMs > stalledMs) {
+      throw new Error(`${problem}: free disk space on the nodes that stay`);
+    }
+    components.report(`${problem} yet`);
+    await sleep(askAgainMs);
   }
-  if (onlyCopies > 0) {
-    throw new Error(
-      `${node} has the only copy of ${logs(onlyCopies)}, which cannot move: start ${node} if it is down, or free disk space on the nodes that stay`,
-    );
-  }
+}
+
+/** @param {Components} components */
+async function runningNodes(components) {
+  /** @type {{ members: { nodeId: string, role: string, health: string }[] }} */
+  const { members } = await cluster(['members'], components);
+  return members.filter(({ role, health }) => role !== 'removed' && health === 'alive').map(({ nodeId }) => nodeId);
 }
 
 /**
