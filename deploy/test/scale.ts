@@ -35,7 +35,10 @@ export async function checkScale(): Promise<{ readonly nodes: number; readonly l
       {
         program: [process.execPath, join(repository, 'dist/lib/main.js')],
         flags: ['--insecure', '--servers', address, '--deadline', '40s'],
-        report: (line) => lines.push(line),
+        report: (line) => {
+          lines.push(line);
+          console.error(`scale: ${line}`);
+        },
       },
     );
 
