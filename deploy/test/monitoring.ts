@@ -38,6 +38,13 @@ interface AlertTests {
  */
 export async function checkMonitoring(): Promise<Readonly<Record<string, number>>> {
   const read = (name: string): Promise<string> => readFile(join(folder, name), 'utf8');
+  // Helm reads only files inside the chart, and npm packs no symbolic links.
+  for (const name of ['alerts.yaml', 'dashboard.json']) {
+    const copy = `deploy/helm/commitlog/files/${name}`;
+    if ((await readFile(join(repository, copy), 'utf8')) !== (await read(name))) {
+      throw new Error(`the chart's copy differs: cp deploy/monitoring/${name} ${copy}`);
+    }
+  }
   const dashboard = JSON.parse(await read('dashboard.json')) as Dashboard;
   const alerts = (parse(await read('alerts.yaml')) as Alerts).groups.flatMap(({ rules }) => rules);
   await testAlerts(

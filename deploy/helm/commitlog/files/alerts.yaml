@@ -1,1 +1,181 @@
-../../../monitoring/alerts.yaml
+# Alerts for Prometheus. Each one has a test in alerts.test.yaml. The descriptions name sections of
+# docs/recover.md and docs/secure.md. Nodes with the same job, and in Kubernetes the same namespace,
+# are one cluster.
+groups:
+  - name: commitlog
+    rules:
+      - alert: CommitlogNoLeader
+        expr: max by (namespace, job) (commitlog_raft_has_leader) == 0
+        for: 30s
+        labels:
+          severity: critical
+        annotations:
+          summary: The cluster {{ $labels.job }} has no leader
+          description: Appends fail. See "No quorum".
+
+      # A node that knows no leader of `default` is cut off or removed, or the alert above fires.
+      - alert: CommitlogLogsStopped
+        expr: commitlog_raft_leaderless_groups > 0 and commitlog_raft_has_leader == 1
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $value }} Raft groups on {{ $labels.instance }} have no leader"
+          description: Appends to their logs fail. See "Logs at risk".
+
+      - alert: CommitlogLogsUnderReplicated
+        expr: max by (namespace, job) (commitlog_under_replicated_logs) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} logs of the cluster {{ $labels.job }} have too few replicas"
+          description: Stop no node until they are copied. See "Logs at risk".
+
+      - alert: CommitlogAlarm
+        expr: commitlog_alarms > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} needs an operator"
+          description: "`commitlog cluster status` names the cause and the remedy."
+
+      - alert: CommitlogAppendsStalled
+        expr: commitlog_raft_commit_delay_seconds > 120
+        labels:
+          severity: critical
+        annotations:
+          summary: The leader {{ $labels.instance }} cannot commit records
+          description: A quorum of nodes does not respond, or their disks are blocked. See "No quorum".
+
+      - alert: CommitlogNodeDown
+        expr: max by (namespace, job) (commitlog_gossip_members{status="failed"}) > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} nodes of the cluster {{ $labels.job }} are down"
+          description: "`commitlog cluster status` names them. Start them again, or replace them."
+
+      - alert: CommitlogMetricsMissing
+        expr: up == 0 and on (namespace, job, instance) last_over_time(commitlog_build_info[1d])
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: Prometheus cannot read the metrics of {{ $labels.instance }}
+          description: The node is down, or its admin address cannot be reached.
+
+      # The delay begins again at 0 whenever the node has stored the batch that was waiting.
+      - alert: CommitlogNodeBehind
+        expr: max by (namespace, job, follower) (max_over_time(commitlog_raft_follower_delay_seconds[8m])) > 300
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.follower }} is more than 5 minutes behind the other nodes"
+          description: Its disk, its processor or its network is too slow. A new node needs time to copy the logs.
+
+      - alert: CommitlogDiskFull
+        expr: commitlog_log_storage_refusing == 1
+        for: 30s
+        labels:
+          severity: critical
+        annotations:
+          summary: The disk of {{ $labels.instance }} is full
+          description: Appends fail when the disks of a majority are full. See "A disk is full".
+
+      - alert: CommitlogDiskDamaged
+        expr: commitlog_raft_unreadable_batches > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} cannot repair {{ $value }} damaged batches"
+          description: No other node has an intact copy, or none responds. See "A disk is damaged".
+
+      # An event that never occurred before has no earlier value that `increase` could compare with.
+      - alert: CommitlogReplicaFailed
+        expr: >
+          increase(commitlog_problems_total{kind="replica-failed"}[15m]) > 0
+          or (commitlog_problems_total{kind="replica-failed"} unless commitlog_problems_total offset 15m)
+        labels:
+          severity: warning
+        annotations:
+          summary: A replica on {{ $labels.instance }} has failed
+          description: The node's log names the log and the cause. See "A disk is damaged".
+
+      # The node tries again at least every 30 s.
+      - alert: CommitlogReplicaUnavailable
+        expr: increase(commitlog_problems_total{kind="replica-unavailable"}[2m]) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} cannot open or delete some of its replicas"
+          description: Their logs may have one copy less. See "Logs at risk".
+
+      - alert: CommitlogCertificateExpires
+        expr: commitlog_tls_certificate_remaining_seconds / 86400 < 14
+        labels:
+          severity: warning
+        annotations:
+          summary: The certificate of {{ $labels.instance }} expires in {{ $value | printf "%.0f" }} days
+          description: Run `commitlog cert renew`, and copy certificate and key to the node.
+
+      - alert: CommitlogAuthorityExpires
+        expr: commitlog_tls_authority_remaining_seconds / 86400 < 60
+        labels:
+          severity: warning
+        annotations:
+          summary: A CA certificate of {{ $labels.instance }} expires in {{ $value | printf "%.0f" }} days
+          description: Change to a new CA. See "Certificates".
+
+      - alert: CommitlogRevocationListExpires
+        expr: commitlog_tls_revocations_remaining_seconds / 86400 < 5
+        labels:
+          severity: warning
+        annotations:
+          summary: The revocation list of {{ $labels.instance }} expires in {{ $value | printf "%.0f" }} days
+          description: Run `commitlog cert revoke` without a name, and copy the list to all nodes.
+
+      # An event that never occurred before has no earlier value that `increase` could compare with.
+      - alert: CommitlogFileRefused
+        expr: >
+          increase(commitlog_audit_events_total{kind=~"certificates-refused|policy-refused"}[15m]) > 0
+          or (commitlog_audit_events_total{kind=~"certificates-refused|policy-refused"} unless commitlog_audit_events_total offset 15m)
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} refuses a changed file ({{ $labels.kind }})"
+          description: The previous file stays in use. The node's log names the mistake.
+
+      - alert: CommitlogProblems
+        expr: sum by (namespace, job, instance, kind) (rate(commitlog_problems_total[5m])) > 0
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} reports a problem again and again ({{ $labels.kind }})"
+          description: The node's log has the details.
+
+      - alert: CommitlogDeadLetters
+        expr: max by (namespace, job, group, log) (commitlog_group_pending_dead_letters) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Group {{ $labels.group }} could not process {{ $value }} records of {{ $labels.log }}"
+          description: The dead letters have the errors in their headers. Remove the cause, and run `commitlog group replay`.
+
+      - alert: CommitlogFileDescriptors
+        expr: >
+          process_open_fds / process_max_fds > 0.8
+          and on (namespace, job, instance) commitlog_build_info
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its file descriptors"
+          description: Raise the limit of open files (`ulimit -n`, or LimitNOFILE of the systemd unit).
