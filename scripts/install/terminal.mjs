@@ -10,7 +10,7 @@ const shell = `
   shopt -s expand_aliases
   trap 'for job in $(jobs -p); do kill -KILL -- "-$job"; done 2>/dev/null' EXIT
   alias commitlog='npx commitlog'
-  while IFS= read -r -d '' typed; do
+  while read -r -d '' typed; do
     eval "$typed" </dev/null
     echo "[exit status $?]"
   done
