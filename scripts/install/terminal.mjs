@@ -3,13 +3,12 @@ import { once } from 'node:events';
 
 const timeoutMs = 120_000;
 
-/** Bash with aliases and job control, as in a terminal. Its jobs end with it. */
+/** Bash with job control, as in a terminal. Its jobs end with it. */
 const shell = `
   exec 2>&1
   set -m -o pipefail
-  shopt -s expand_aliases
   trap 'for job in $(jobs -p); do kill -KILL -- "-$job"; done 2>/dev/null' EXIT
-  alias commitlog='npx commitlog'
+  PATH="$PWD/node_modules/.bin:$PATH"
   while read -r -d '' typed; do
     eval "$typed" </dev/null
     echo "[exit status $?]"
@@ -34,7 +33,8 @@ export class Terminal {
     this.#shell.stdout.setEncoding('utf8').on('data', (text) => {
       this.#output += text;
     });
-    process.once('exit', () => this.#shell.kill());
+    // Before the temporary directories are removed.
+    process.prependOnceListener('exit', () => this.#shell.kill());
   }
 
   /**
