@@ -30,8 +30,11 @@ export async function drainProgress(
     progress.logsLeft += 1;
     if (isOnlyOn(node, replicas)) progress.onlyCopies += 1;
     const group = { log: carrier ?? log, replicas };
+    // A replica cannot leave while most of those that would remain are down.
+    const remaining = replicas.filter(({ state }) => state === 'wanted').map(({ isJoining: _, ...voter }) => voter);
+    const isIdle = isAtRest(replicas) || spareVoters({ ...group, replicas: remaining }, known) < 0;
     // Without a quorum, a log cannot change its replicas.
-    if (spareVoters(group, known) < 0 || (isAtRest(replicas) && nextChange(group, known) === undefined)) {
+    if (spareVoters(group, known) < 0 || (isIdle && nextChange(group, known) === undefined)) {
       progress.logsStuck += 1;
     }
   }

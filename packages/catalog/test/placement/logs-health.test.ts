@@ -115,3 +115,12 @@ it.each([{}, { state: 'deleted' }, { isCarrier: true }] as const)(
     expect(await drainProgress('a', listed, nodes)).toMatchObject({ onlyCopies: 1 });
   },
 );
+
+it.each([
+  ['abe', 1],
+  ['abc', 0],
+])('counts a leaving replica as stuck if the others have no quorum: %s', async (name, logsStuck) => {
+  const entry = log(name);
+  const replicas = entry.replicas.map((one) => (one.node === 'b' ? { ...one, state: 'leaving' as const } : one));
+  expect(await drainProgress('b', entries({ ...entry, replicas }), nodes)).toMatchObject({ logsLeft: 1, logsStuck });
+});
