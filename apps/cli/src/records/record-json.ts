@@ -56,9 +56,9 @@ export function recordOfJson(
     const text = textOf(line);
     if (text.trim() === '') return undefined;
     const json = objectOf(text);
-    unknown?.check(json, number);
     const value = bytesOf(json, 'value');
     if (value === undefined) throw new WrongLine('expected "value" or "valueBase64", found neither');
+    unknown?.check(json, number);
     return {
       value,
       options: { key: bytesOf(json, 'key'), headers: headersOf(json), producerTimeMs: producerTimeOf(json) },
