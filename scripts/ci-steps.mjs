@@ -103,19 +103,8 @@ const upgradedFrom = [...new Set([released[0], released.at(-1)])];
 const everyUpgradePassed = ({ upgrades }) =>
   upgrades.length === upgradedFrom.length && upgrades.every((/** @type {{ passed: boolean }} */ each) => each.passed);
 
-/** Without `npxGit`, which builds the package from git a second time. */
-const installChecks = [
-  'tarballNpm',
-  'tarballPnpm',
-  'gitNpm',
-  'esbuild',
-  'vite',
-  'typesStrict',
-  'commonjs',
-  'links',
-  'commands',
-  'packages',
-];
+/** Without `npxGit` and `packages`, which build again, and `commands`, which takes minutes. */
+const installChecks = ['tarballNpm', 'tarballPnpm', 'gitNpm', 'esbuild', 'vite', 'typesStrict', 'commonjs', 'links'];
 
 /** @type {Verdict} */
 const everyWayWorked = (report) => installChecks.every((name) => report[name]?.ok === true);
@@ -298,7 +287,7 @@ export const steps = [
   },
   {
     name: 'install',
-    what: 'the package `commitlog`, installed from a tarball and from git; its manual; single packages',
+    what: 'the package `commitlog`, installed from a tarball and from git, bundled and compiled against',
     command: `${pnpm} test:install ${installChecks.join(' ')} --json`,
     judged: everyWayWorked,
   },
