@@ -30,13 +30,15 @@ test('stops searching for the leader of a closed log while the client stays open
     clock.advance(1000);
     await setImmediate();
   };
+  // Clients of other test files share this process, and the class.
+  const searches = () => locate.mock.calls.filter(([wanted]) => wanted().log === 'other');
   const other = first.of('other');
   void other.directory.seekLeader();
   await passSecond();
-  expect(locate).toHaveBeenCalledTimes(2);
+  expect(searches()).toHaveLength(2);
   await other.close();
   await passSecond();
-  expect(locate).toHaveBeenCalledTimes(2);
+  expect(searches()).toHaveLength(2);
 });
 
 test('forgets the senders of a closed handle of `default`, whose directory stays', async () => {
