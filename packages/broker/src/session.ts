@@ -68,7 +68,7 @@ export class Session {
    */
   async leaderOf(log?: string, termMin?: number): Promise<LogLocation> {
     if (log !== undefined && !this.#caller.mayUse(requireLogName(log))) {
-      await refusePartitioned(log, this.#caller, this.#with.logs()?.catalog);
+      await refusePartitioned(log, this.#caller, () => this.#with.logs()?.catalog);
     }
     const name = log === undefined ? defaultLog : this.#permissions.requireUser(log);
     return await this.#with.leaders.find(name, this.#caller, termMin);

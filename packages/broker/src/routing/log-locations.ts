@@ -87,7 +87,7 @@ class Search {
   /** @throws ApiError if the caller cannot use the log; errors of the catalog */
   async locate(given: string, isForAppend: boolean): Promise<LogLocation> {
     const { mayUse } = this.#caller;
-    if (!mayUse(requireLogName(given))) await refusePartitioned(given, this.#caller, this.#logs.catalog);
+    if (!mayUse(requireLogName(given))) await refusePartitioned(given, this.#caller, () => this.#logs.catalog);
     const name = new Permissions(this.#caller).requireUser(given, isForAppend ? 'produce' : 'consume');
     const entry = await this.#find(name);
     if (entry !== undefined && entry.log.state !== 'created') return this.#locationOf(entry);

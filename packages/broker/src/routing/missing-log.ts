@@ -99,10 +99,12 @@ export async function reservedName(
 export async function refusePartitioned(
   name: string,
   { mayUse }: Pick<Caller, 'mayUse'>,
-  catalog: Pick<Catalog, 'partitioned'> | undefined,
+  catalog: () => Pick<Catalog, 'partitioned'> | undefined,
 ): Promise<void> {
   if (!mayUse(partitionName(name, 0))) return;
-  const found = await catalog?.partitioned.find(name).catch(() => undefined);
+  const found = await catalog()
+    ?.partitioned.find(name)
+    .catch(() => undefined);
   if (found !== undefined) throw needsOneLog(found);
 }
 
