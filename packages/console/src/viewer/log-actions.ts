@@ -1,6 +1,7 @@
 import type { ShownSettings } from '../answers.js';
 import type { Action } from './action.js';
 import { addressOf } from './address.js';
+import { commandText } from './command.js';
 import { element } from './dom.js';
 import { choiceField, limitField, requiredField, textField } from './fields.js';
 import { type Parameters, withLogId } from './server.js';
