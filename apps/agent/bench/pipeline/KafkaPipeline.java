@@ -24,7 +24,7 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /**
- * The commands of driver-main.ts, with the default settings of Kafka's Java client.
+ * The commands of sdk-driver.ts, with the default settings of Kafka's Java client.
  *
  * <pre>java -cp 'JARS/*' KafkaPipeline.java CLIENT.properties</pre>
  */

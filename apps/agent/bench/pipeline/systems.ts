@@ -7,7 +7,7 @@ import type { System } from '../peers/system.js';
 import type { Testbed } from '../peers/testbed.js';
 import type { SystemName } from './flags.js';
 
-/** Servers, and a driver with the commands of driver-main.ts. */
+/** Servers, and a driver with the commands of sdk-driver.ts. */
 export interface PipelineSystem extends Pick<System, 'prepare'> {
   readonly nodes: ProcessSettings;
   /** Starts the servers, and returns the command line of the driver. */
@@ -51,7 +51,7 @@ function commitlogOf(checkout: string): PipelineSystem {
       await cluster.leader(3);
       const servers = cluster.nodes.map((node) => cluster.addressOf(node));
       const settings = { servers, tls: cluster.tlsFiles('writer'), deadlineMs: 180_000 };
-      return [process.execPath, ...process.execArgv, pathOf('driver-main.ts'), sdk, JSON.stringify(settings)];
+      return [process.execPath, ...process.execArgv, pathOf('sdk-driver.ts'), sdk, JSON.stringify(settings)];
     },
   };
 }
