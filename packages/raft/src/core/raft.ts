@@ -444,16 +444,7 @@ export class Raft {
   }
 
   traced(event: TraceKind, cause: string, fields: Readonly<Record<string, unknown>> | undefined): TraceEvent {
-    return {
-      v: 1,
-      atMs: this.nowMs,
-      node: this.self,
-      term: this.term,
-      index: this.lastIndex,
-      commit: this.commitIndex,
-      event,
-      cause,
-      ...fields,
-    };
+    const { nowMs: atMs, self: node, term, lastIndex: index, commitIndex: commit } = this;
+    return { v: 1, atMs, node, term, index, commit, event, cause, ...fields };
   }
 }
