@@ -12,7 +12,7 @@ inputs:
         proto/commitlog/peer,
       ]
 plugins:
-  - local: ./node_modules/.bin/protoc-gen-ts_proto
+  - local: [node, node_modules/ts-proto/protoc-gen-ts_proto]
     out: src/generated
     include_imports: true
     opt:

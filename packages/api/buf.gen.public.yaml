@@ -4,7 +4,7 @@ inputs:
   - directory: .
     paths: [proto/log, proto/commitlog/admin, proto/google, proto/grpc/health, proto/grpc/reflection/v1]
 plugins:
-  - local: ./node_modules/.bin/protoc-gen-ts_proto
+  - local: [node, node_modules/ts-proto/protoc-gen-ts_proto]
     out: src/generated
     include_imports: true
     opt:
