@@ -31,7 +31,9 @@ export async function drainProgress(
     if (isOnlyOn(node, replicas)) progress.onlyCopies += 1;
     const group = { log: carrier ?? log, replicas };
     // A replica cannot leave while most of those that would remain are down.
-    const remaining = replicas.filter(({ state }) => state === 'wanted').map(({ isJoining: _, ...voter }) => voter);
+    const remaining = replicas
+      .filter(({ state }) => state === 'wanted')
+      .map(({ isJoining: _isJoining, ...voter }) => voter);
     const isIdle = isAtRest(replicas) || spareVoters({ ...group, replicas: remaining }, known) < 0;
     // Without a quorum, a log cannot change its replicas.
     if (spareVoters(group, known) < 0 || (isIdle && nextChange(group, known) === undefined)) {
