@@ -197,6 +197,7 @@ const checks = {
   },
   typesStrict: () => compiles('typesStrict', 'module', { module: 'NodeNext' }),
   commonjs: async () => {
+    project();
     const folder = makeFolder('project/required', { 'program.cjs': required });
     checkProgram(folder, 'program.cjs');
     // How TypeScript compiled CommonJS before version 5.8, and before version 4.7.
