@@ -50,6 +50,8 @@ export const protocolNumbers = {
   packedFrames: 12,
   /** Partitioned logs that have a record in the catalog. */
   partitionedLogs: 12,
+  /** Topics, producers and groups of Kafka's clients. */
+  kafka: 13,
 } as const;
 
 /** The protocol numbers that this release knows, both included. */
