@@ -84,7 +84,7 @@ const mayUseNode = [
   '^packages/simulation/src/main\\.ts$',
   '^(packages|apps)/[^/]+/sim/main\\.ts$',
   '^(packages|apps)/[^/]+/sim/[^/]+/main\\.ts$',
-  '^(packages|apps)/[^/]+/(test|bench|examples|hostile|faults)/',
+  '^(packages|apps)/[^/]+/(test|bench|examples|hostile|faults|compatibility)/',
 ];
 
 const anyOf = (/** @type {string[]} */ names) => `^(packages|apps)/(${names.join('|')})/`;

@@ -25,6 +25,7 @@ const tools = {
   'docker-compose': { install: condaPackages('docker-compose'), path: 'bin/docker-compose' },
   etcd: { install: kubernetes, path: 'bin/etcd' },
   helm: { install: condaPackages('kubernetes-helm'), path: 'bin/helm' },
+  kcat: { install: debianPackage('kcat') },
   'kube-apiserver': { install: kubernetes, path: 'bin/kube-apiserver' },
   'kube-controller-manager': { install: kubernetes, path: 'bin/kube-controller-manager' },
   kubectl: { install: kubernetes, path: 'bin/kubectl' },

@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import type { NodeProcess, ProcessCluster } from '../../faults/cluster.js';
 import { Driver } from './driver.js';
-import { download, isCached } from './programs.js';
+import { canDownload, download } from './programs.js';
 import { whenServing } from './serving.js';
 import { limitMsOf, type Speeds, type System } from './system.js';
 
@@ -31,11 +31,9 @@ export const kafka: System = {
     const { stdout } = await run('javac', ['-version']).catch(() => ({ stdout: '' }));
     const [, javaVersion] = /^javac (\d+)/.exec(stdout) ?? [];
     if (!(Number(javaVersion) >= javaVersionMin)) return `it needs a JDK, version ${javaVersionMin} or newer`;
-    if (!isCached(jars) && !process.env.MAVEN_REPOSITORY) {
-      return 'set MAVEN_REPOSITORY to the address of a Maven repository with its jars';
-    }
-    const list = await readFile(new URL('kafka-jars.sha256', import.meta.url), 'utf8');
-    classPath = join(await download(jars, list, signal), '*');
+    if (!(await canDownload(jars)))
+      return 'install Maven, or set MAVEN_REPOSITORY to the address of a Maven repository';
+    classPath = await kafkaClassPath(signal);
     return undefined;
   },
   async start(cluster, signal) {
@@ -44,6 +42,12 @@ export const kafka: System = {
     return (durations) => driver.ask<Speeds>(`${durations.leadInMs} ${durations.measuredMs}`, limitMsOf(durations));
   },
 };
+
+/** The jars of Kafka's broker and client. The first call downloads them. */
+export async function kafkaClassPath(signal: AbortSignal): Promise<string> {
+  const list = await readFile(new URL('kafka-jars.sha256', import.meta.url), 'utf8');
+  return join(await download(jars, list, signal), '*');
+}
 
 /** Starts a broker on each node, and waits until they accept connections. */
 export async function startKafka(cluster: ProcessCluster, signal: AbortSignal): Promise<void> {

@@ -5,13 +5,13 @@
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { mkdir, rename, rm, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { basename, join } from 'node:path';
 import { promisify } from 'node:util';
 
 const run = promisify(execFile);
-const cacheDirectory = join(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'commitlog', 'peers');
+const cacheDirectory = join(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'commitlog', 'tools');
 const buildMsMax = 30 * 60_000;
 const downloadMsMax = 5 * 60_000;
 
@@ -65,36 +65,74 @@ export async function install(name: string, version: string, signal: AbortSignal
   });
 }
 
+/** Whether {@link download} can return that directory. */
+export async function canDownload(name: string): Promise<boolean> {
+  if (existsSync(join(cacheDirectory, name)) || process.env.MAVEN_REPOSITORY) return true;
+  return await run('mvn', ['--version']).then(
+    () => true,
+    () => false,
+  );
+}
+
 /**
- * Downloads files from the Maven repository at the address in MAVEN_REPOSITORY.
+ * Downloads jars from the Maven repository at the address in MAVEN_REPOSITORY, or else with `mvn`.
  *
  * @param list lines with a SHA-256 checksum and a path, as `sha256sum` prints them
  * @returns the directory with the files
  */
 export async function download(name: string, list: string, signal: AbortSignal): Promise<string> {
+  const jars = list
+    .trim()
+    .split('\n')
+    .map((line) => line.split(/\s+/) as [checksum: string, path: string]);
   return await once(name, `downloading ${name}`, async (directory) => {
-    for (const line of list.trim().split('\n')) {
-      const [checksum, path] = line.split(/\s+/) as [string, string];
-      const response = await fetch(`${process.env.MAVEN_REPOSITORY}/${path}`, {
-        signal: AbortSignal.any([signal, AbortSignal.timeout(downloadMsMax)]),
-      });
-      if (!response.ok) throw new Error(`${response.url}: expected a file, got the status ${response.status}`);
-      const bytes = Buffer.from(await response.arrayBuffer());
+    const paths = jars.map(([, path]) => path);
+    await (process.env.MAVEN_REPOSITORY ? fetchJars : copyJarsWithMaven)(paths, directory, signal);
+    for (const [checksum, path] of jars) {
+      const bytes = await readFile(join(directory, basename(path)));
       const got = createHash('sha256').update(bytes).digest('hex');
-      if (got !== checksum) throw new Error(`${response.url}: expected the SHA-256 checksum ${checksum}, got ${got}`);
-      await writeFile(join(directory, basename(path)), bytes);
+      if (got !== checksum) throw new Error(`${path}: expected the SHA-256 checksum ${checksum}, got ${got}`);
     }
   });
 }
 
-export function isCached(name: string): boolean {
-  return existsSync(join(cacheDirectory, name));
+async function fetchJars(paths: readonly string[], directory: string, signal: AbortSignal): Promise<void> {
+  for (const path of paths) {
+    const response = await fetch(`${process.env.MAVEN_REPOSITORY}/${path}`, {
+      signal: AbortSignal.any([signal, AbortSignal.timeout(downloadMsMax)]),
+    });
+    if (!response.ok) throw new Error(`${response.url}: expected a file, got the status ${response.status}`);
+    await writeFile(join(directory, basename(path)), Buffer.from(await response.arrayBuffer()));
+  }
 }
 
-/** Fills a directory of the cache, if it does not exist. */
-async function once(name: string, what: string, fill: (directory: string) => Promise<void>): Promise<string> {
+async function copyJarsWithMaven(paths: readonly string[], cwd: string, signal: AbortSignal): Promise<void> {
+  const dependencies = paths.map((path) => {
+    const [, group, artifact, version] = /^(.+)\/([^/]+)\/([^/]+)\/[^/]+$/.exec(path)!;
+    return `<dependency>
+      <groupId>${group!.replaceAll('/', '.')}</groupId><artifactId>${artifact}</artifactId><version>${version}</version>
+      <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>`;
+  });
+  const project = `<project>
+    <modelVersion>4.0.0</modelVersion><groupId>peer</groupId><artifactId>peer</artifactId><version>1</version>
+    <dependencies>${dependencies.join('')}</dependencies>
+  </project>`;
+  await writeFile(join(cwd, 'pom.xml'), project);
+  const args = ['--batch-mode', '--quiet', 'dependency:copy-dependencies', `-DoutputDirectory=${cwd}`];
+  await run('mvn', args, { cwd, signal, timeout: buildMsMax }).catch((error: Error & { stdout?: string }) => {
+    throw new Error(`expected MAVEN_REPOSITORY or a working \`mvn\`, got: ${error.stdout || error.message}`);
+  });
+}
+
+/**
+ * Fills a directory of the cache, if it does not exist.
+ *
+ * @returns its path
+ */
+export async function once(name: string, what: string, fill: (directory: string) => Promise<void>): Promise<string> {
   const directory = join(cacheDirectory, name);
-  if (isCached(name)) return directory;
+  if (existsSync(directory)) return directory;
   console.error(`${what}, once, into ${directory}`);
   const draft = `${directory}.${process.pid}`;
   try {
