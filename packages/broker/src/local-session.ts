@@ -30,8 +30,10 @@ export function localSession(caller: Caller, components: LocalSessionComponents)
     throw new ApiError('LOG_NOT_FOUND', `there is no log "${log}"`, { metadata: { log } });
   };
   return {
-    append: async (call, batch, { group, expectedOffset } = {}) =>
-      await appendToReplica(replicaOf(call), batch, { subject: ownerOf(principal, group), expectedOffset }, components),
+    append: async (call, batch, { group, expectedOffset, registersProducer } = {}) => {
+      const options = { subject: ownerOf(principal, group), expectedOffset, registersProducer };
+      return await appendToReplica(replicaOf(call), batch, options, components);
+    },
     appendValue: async (call, value) => {
       const options = { subject: ownerOf(principal), signal };
       return (await appendToReplica(replicaOf(call), batchOf(value), options, components)).baseOffset;

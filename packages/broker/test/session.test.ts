@@ -35,6 +35,16 @@ it('refuses compressed batches until all nodes know them', async () => {
   expect(await appendUnder(8, '')).toEqual({ baseOffset: 3 });
 });
 
+it("refuses Kafka's producers until all nodes know them", async () => {
+  const main = { append: async (_batch: Buffer, options: object) => options };
+  const appendUnder = (protocol: number) =>
+    brokerWith({ features: featuresOf(() => protocol), main })
+      .session(caller)
+      .append({ log: '' }, encodeBatch([{ value: Buffer.from('tea') }]), { registersProducer: true });
+  await expect(appendUnder(12)).rejects.toThrow('need all nodes');
+  expect(await appendUnder(13)).toMatchObject({ registersProducer: true });
+});
+
 it('checks the permission before the lookup, and audits each denial', async () => {
   const audited: string[] = [];
   const mayUse = (_log: string, actions: readonly string[] = [], isRequired = false) => {

@@ -76,5 +76,5 @@ export {
 export type { RecordHeader, RecordInput } from './record.js';
 export { encodeRequestBatch, hasRequest } from './request.js';
 export type { ProducerFields } from './seal.js';
-export { type Stamp, type StampOptions, stampBatch } from './stamp.js';
+export { type Stamp, type StampOptions, setBaseSequence, stampBatch } from './stamp.js';
 export { baseTimeOf } from './walk.js';

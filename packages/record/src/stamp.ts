@@ -50,6 +50,18 @@ export function stampBatch(batch: Buffer, stamp: Stamp, { isChecked = false }: S
   writeUint32(batch, fieldAt.headerCrc, headerCrcOf(batch) ^ change);
 }
 
+/**
+ * Replaces the producer's sequence in place, and updates headerCrc as {@link stampBatch} does.
+ *
+ * @param batch has passed `admitBatch`
+ * @throws BatchError `number` unless the sequence is from 0 to 2^32 − 1
+ */
+export function setBaseSequence(batch: Buffer, baseSequence: number): void {
+  requireInteger('baseSequence', baseSequence, 0, 2 ** 32 - 1);
+  const change = rewriteUint32(batch, fieldAt.baseSequence, baseSequence);
+  writeUint32(batch, fieldAt.headerCrc, headerCrcOf(batch) ^ change);
+}
+
 /** @returns the XOR difference of headerCrc */
 function rewriteInt64(batch: Buffer, at: number, value: number): number {
   return rewriteUint32(batch, at, value >>> 0) ^ rewriteUint32(batch, at + 4, upperHalfOf(value));

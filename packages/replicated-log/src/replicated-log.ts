@@ -20,7 +20,7 @@ import { LogAppender } from './append/log-appender.js';
 import { type SurvivingEnds, survivingEnds } from './copies/survivor.js';
 import { carriedOverheadBytes, requireCarriedId } from './entries/carried-batch.js';
 import { closed, failed, ReplicatedLogError } from './errors.js';
-import { randomProducerId } from './producers/producer-table.js';
+import { randomOpenedId } from './producers/producer-table.js';
 import { Reader } from './read/reader.js';
 import { Compaction } from './retention/compaction.js';
 import { Retention, type RetentionSettings } from './retention/retention.js';
@@ -169,7 +169,7 @@ export class ReplicatedLog extends ServedLog {
     };
     const committed = new Watermark(state.applied.index);
     const own = { state, bytesMax: () => appendBytesMax(state.metadata) };
-    const newProducerId = (): number => (settings.producerIds === 'random' ? randomProducerId(random) : 0);
+    const newProducerId = (): number => (settings.producerIds === 'random' ? randomOpenedId(random) : 0);
     const ofAll = new Appender({ group, format, pendingBytesMax, newProducerId, turns });
     const appender = new LogAppender(ofAll, own);
     const reader = new Reader({ log, state, group, committed, reportDamage });

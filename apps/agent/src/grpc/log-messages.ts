@@ -27,8 +27,12 @@ export async function answerAppend(
   }
 }
 
-export function appendOptionsOf({ group, expectedOffset }: logV1.AppendRequest): AppendOptions {
-  return { group, expectedOffset: expectedOffset === undefined ? undefined : requireOffset(expectedOffset) };
+export function appendOptionsOf({
+  group,
+  expectedOffset: offset,
+  registersProducer,
+}: logV1.AppendRequest): AppendOptions {
+  return { group, expectedOffset: offset === undefined ? undefined : requireOffset(offset), registersProducer };
 }
 
 export function appendedOf({ baseOffset, term, appendTime, isDuplicate }: Appended): logV1.Appended {

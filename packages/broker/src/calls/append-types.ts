@@ -12,6 +12,11 @@ export interface AppendOptions {
   readonly expectedOffset?: number | undefined;
   /** The consumer group that owns the batch's producer. Default: the caller owns it. */
   readonly group?: string | undefined;
+  /**
+   * The batch's producer was not opened: it has an id from `randomProducerId`, its own epoch, and
+   * sequences of 31 bits, as in Kafka. The log registers it with its batch that has sequence 0.
+   */
+  readonly registersProducer?: boolean | undefined;
 }
 
 /** Where a batch is, once a quorum has synced it. */

@@ -42,7 +42,7 @@ export class Appends {
 
   async append(call: AppendCall, batch: Buffer, options: AppendOptions = {}): Promise<Appended> {
     const log = this.#admit(call, options.group);
-    this.#requireReadable(batch);
+    this.#requireKnown(batch, options);
     return await this.#order.inTurn(log, call, (appender) => {
       if (appender.replica !== undefined) return this.#appendHere(appender, batch, options);
       this.#requireStaying(appender, log === defaultLog || hasProducer(batch));
@@ -95,12 +95,13 @@ export class Appends {
   }
 
   /**
-   * Refuses a compressed batch until all nodes can store it. The error is retryable, because the
+   * Refuses an append until all nodes know its kind. The error is retryable, because the
    * client may have learned of the upgrade from another node a moment earlier than this one.
    */
-  #requireReadable(batch: Buffer): void {
-    if (this.#with.features.has('compression') || !isCompressed(batch)) return;
-    throw new ApiError('UNAVAILABLE', needsUpgrade('compressed batches').message, { retryAfterMs: 100 });
+  #requireKnown(batch: Buffer, { registersProducer }: AppendOptions): void {
+    const { features } = this.#with;
+    if (!features.has('compression') && isCompressed(batch)) throw notYet('compressed batches');
+    if (registersProducer && !features.has('kafka')) throw notYet("Kafka's producers");
   }
 
   /**
@@ -117,14 +118,15 @@ export class Appends {
   #appendHere(
     { log, replica, expectedMetadata }: LocalAppender,
     batch: Buffer,
-    { group, expectedOffset }: AppendOptions,
+    { group, expectedOffset, registersProducer }: AppendOptions,
     signal?: AbortSignal,
   ): Promise<Appended> {
     const { uses, leaders } = this.#with;
     requireContentType(log, batch);
     uses.use(log);
     const subject = ownerOf(this.#caller.principal, group);
-    return appendToReplica(replica, batch, { subject, expectedOffset, expectedMetadata, signal }, leaders);
+    const options = { subject, expectedOffset, expectedMetadata, registersProducer, signal };
+    return appendToReplica(replica, batch, options, leaders);
   }
 
   /** Passes on a call that may create its log. The other node may know of a later deletion. */
@@ -136,4 +138,8 @@ export class Appends {
       throw router.appendError(error, log, this.#caller);
     }
   }
+}
+
+function notYet(feature: string): ApiError {
+  return new ApiError('UNAVAILABLE', needsUpgrade(feature).message, { retryAfterMs: 100 });
 }

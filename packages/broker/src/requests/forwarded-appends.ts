@@ -44,7 +44,8 @@ export class ForwardedAppends {
   }
 
   /** @throws ApiError of the other node; `OUTCOME_UNKNOWN` if the stream breaks; `OVERLOADED` */
-  append(log: string, batch: Buffer, { group, expectedOffset, logId }: ForwardedOptions = {}): Promise<Appended> {
+  append(log: string, batch: Buffer, options: ForwardedOptions = {}): Promise<Appended> {
+    const { group, expectedOffset, logId, registersProducer } = options;
     if (this.#failure !== undefined) return Promise.reject(this.#failure);
     if (this.#stream.unsentBytes > unsentBytesMax) {
       return Promise.reject(
@@ -56,6 +57,7 @@ export class ForwardedAppends {
       batch,
       group,
       logId,
+      registersProducer,
       ...(expectedOffset !== undefined && { expectedOffset: BigInt(expectedOffset) }),
     };
     return new Promise((resolve, reject) => {

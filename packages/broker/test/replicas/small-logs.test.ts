@@ -66,6 +66,19 @@ it('stores small logs in one directory on each node, and shows nothing but the l
   });
 });
 
+it('recognises the retry of a producer that registered itself before its log moved out', async () => {
+  nodes = await LogNodes.open('self', 'abc', smallBytesMax);
+  const log = await createSmall('tea');
+  const send = (to: CatalogLog, baseSequence: number) => {
+    const batch = () => encodeBatch([{ value: Buffer.alloc(smallBytesMax) }], { producerId: 2 ** 51, baseSequence });
+    return ask(to, (leader) => leader.append(batch(), { registersProducer: true }));
+  };
+  await send(log, 0);
+  const moved = await untilMoved(log);
+  expect(await send(moved, 0)).toMatchObject({ baseOffset: 0, isDuplicate: true });
+  expect(await send(moved, 1)).toMatchObject({ baseOffset: 1, isDuplicate: false });
+});
+
 it('gives a log with another number of replicas a group of its own', async () => {
   nodes = await LogNodes.open('own', 'abcde', smallBytesMax);
   const [single, growing] = [await nodes.create('single', { replicas: 1 }), await createSmall('growing')];

@@ -9,12 +9,10 @@ import type { LogState } from '../state/log-state.js';
 import type { AppendTurns } from './append-turns.js';
 import { type BatchPosition, InFlight } from './in-flight.js';
 import { type AppendedLog, Leadership } from './leadership.js';
-import type { Judgement, Opening, Reign } from './reign.js';
+import type { BatchTerms, Judgement, Opening, Reign } from './reign.js';
 
-export interface DataToAppend {
+export interface DataToAppend extends BatchTerms {
   readonly batch: Buffer;
-  readonly subject: string;
-  readonly expectedOffset: number | undefined;
   readonly expectedMetadata: string | undefined;
   /** The batch contains an HTTP request. */
   readonly isRequest?: boolean;
@@ -232,7 +230,7 @@ export class Appender {
   }
 
   /**
-   * Checks the waiting appends, up to the first registration of a producer: its id is its position,
+   * Checks the waiting appends, up to the first that opens a producer: its id may be its position,
    * which is not known yet.
    *
    * @returns the outcome of the last entry, if there is one
@@ -246,8 +244,8 @@ export class Appender {
     for (const each of waiting.slice(0, taken)) {
       this.#waitingBytes -= each.bytes;
       try {
-        const accepted = each.isOver ? this.#drop(each) : this.#judge(each, leadership);
-        if (accepted !== undefined) judged.push(accepted);
+        if (each.isOver) this.#drop(each);
+        else this.#judge(each, leadership, judged);
       } catch (error) {
         // One append must not stop those of all logs in the group.
         this.#drop(each);
@@ -269,8 +267,8 @@ export class Appender {
     return placed.at(-1)?.outcome;
   }
 
-  /** @returns the batch to propose; `undefined` if the append has its answer without one */
-  #judge(waiting: Waiting, leadership: Leadership): Accepted | undefined {
+  /** @param judged receives the batches to propose, unless the append has its answer without one */
+  #judge(waiting: Waiting, leadership: Leadership, judged: Accepted[]): void {
     const { log, wanted } = waiting;
     const reign = leadership.reignOf(log);
     waiting.isProposed = true;
@@ -279,15 +277,16 @@ export class Appender {
     if (judgement.kind === 'refuse') this.#settle(waiting, this.#refused(judgement, leadership.term));
     if (judgement.kind !== 'propose') {
       if (wanted.kind === 'data') this.#with.format.release(wanted.batch);
-      return undefined;
+      return;
     }
     const opening = wanted.kind === 'open' ? reign.opening(wanted.owner, this.#with.newProducerId) : undefined;
     const registration = opening?.registration;
-    const batch = batchOf(wanted, registration, log.state);
-    // This may throw, so it comes before the reign counts the batch.
-    const entry = log.entryOf?.(batch) ?? batch;
-    const item = new InFlight(batch, registration);
-    reign.add(item, batch);
+    // This may throw, so it comes before the reign counts any batch.
+    const accepted = acceptedOf(log, reign, batchOf(wanted, registration, log.state), registration);
+    const first = judgement.registration;
+    if (first !== undefined) accept(acceptedOf(log, reign, encodeRegistration(first), first), judged);
+    accept(accepted, judged);
+    const { item } = accepted;
     this.#settle(
       waiting,
       item.outcome.then(({ baseOffset, term, appendTime }) => {
@@ -297,7 +296,6 @@ export class Appender {
         return { ...appended, opening: { ...opening, registration: registered } };
       }),
     );
-    return { reign, item, batch, entry };
   }
 
   /**
@@ -341,10 +339,20 @@ export class Appender {
     }
   }
 
-  #drop({ wanted, bytes }: Waiting): undefined {
+  #drop({ wanted, bytes }: Waiting): void {
     this.#pendingBytes -= bytes;
     if (wanted.kind === 'data') this.#with.format.release(wanted.batch);
   }
+}
+
+/** @throws BatchError if the batch does not fit into an entry of the group */
+function acceptedOf(log: AppendedLog, reign: Reign, batch: Buffer, registration: Registration | undefined): Accepted {
+  return { reign, batch, entry: log.entryOf?.(batch) ?? batch, item: new InFlight(batch, registration) };
+}
+
+function accept(accepted: Accepted, judged: Accepted[]): void {
+  accepted.reign.add(accepted.item, accepted.batch);
+  judged.push(accepted);
 }
 
 function judgementOf({ log, wanted }: Waiting, reign: Reign): Judgement {
@@ -359,9 +367,9 @@ function judgementOf({ log, wanted }: Waiting, reign: Reign): Judgement {
 function judgementByContent(log: AppendedLog, wanted: Wanted, reign: Reign): Judgement {
   if (wanted.kind === 'open') return reign.judgeOpening(wanted.owner);
   if (wanted.kind !== 'data') return { kind: 'propose' };
-  const { batch, subject, expectedOffset, expectedMetadata = log.state.metadata, isRequest } = wanted;
+  const { batch, expectedMetadata = log.state.metadata, isRequest } = wanted;
   if (expectedMetadata !== log.state.metadata) return { kind: 'refuse', error: metadataMismatch() };
-  return bounded(log, batch, isRequest ? reign.judgeRequest(batch) : reign.judge(batch, subject, expectedOffset));
+  return bounded(log, batch, isRequest ? reign.judgeRequest(batch) : reign.judge(batch, wanted));
 }
 
 /**

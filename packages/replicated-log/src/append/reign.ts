@@ -6,6 +6,7 @@ import {
   countOf,
   producerEpochOf,
   producerIdOf,
+  setBaseSequence,
   stampBatch,
   termOf,
 } from '@commitlog/record';
@@ -15,12 +16,22 @@ import { changeOf } from '../producers/log-request.js';
 import type { ProducerOwner, ProducerTable, Registration, Verdict } from '../producers/producer-table.js';
 import { batchesMax } from '../producers/producer-window.js';
 import type { RequestTable, RequestVerdict } from '../producers/request-table.js';
+import { isSelfChosen, widenedSequence } from '../producers/self-registration.js';
 import type { LogState } from '../state/log-state.js';
 import { type BatchPosition, Flight, type InFlight } from './in-flight.js';
 
+/** What a caller says about a batch of records. */
+export interface BatchTerms {
+  readonly subject: string;
+  readonly expectedOffset: number | undefined;
+  /** Only for a producer that registers itself: the number of bits of its sequences. */
+  readonly sequenceBits?: number | undefined;
+}
+
 /** A leader's decision on a batch that is to be appended. */
 export type Judgement =
-  | { readonly kind: 'propose' }
+  /** @property registration must be proposed directly before the batch */
+  | { readonly kind: 'propose'; readonly registration?: Registration }
   /** The batch was appended before. The result is its position, or will be. */
   | { readonly kind: 'answer'; readonly result: BatchPosition | Promise<BatchPosition> }
   /**
@@ -90,11 +101,14 @@ export class Reign {
   }
 
   /** Decides on a batch that would follow all proposals. */
-  judge(batch: Buffer, subject: string, expectedOffset: number | undefined): Judgement {
+  judge(batch: Buffer, { subject, expectedOffset, sequenceBits }: BatchTerms): Judgement {
     if (changeOf(batch) !== undefined) {
       return { kind: 'refuse', error: misplaced('the batch contains an HTTP request, which only servers append') };
     }
-    const judgement = this.#judgeProducer(batch, subject);
+    const judgement =
+      sequenceBits === undefined
+        ? this.#judgeProducer(batch, subject)
+        : this.#judgeSelfRegistering(batch, subject, sequenceBits);
     if (judgement.kind !== 'propose') return judgement;
     const { isClosed } = this.#requests ?? this.#state.requests;
     if (isClosed) return { kind: 'refuse', error: logClosed(this.#nextOffset), after: this.#tail };
@@ -128,6 +142,8 @@ export class Reign {
       this.#requests ??= this.#futureRequests();
       this.#requests.apply(item.change);
     }
+    // Without an id, it gets its index as one: see `proposed`.
+    if (item.registration?.id) item.applyTo(this.#producers);
     this.#flight.add(item);
     const [id, count, baseOffset] = [producerIdOf(batch), countOf(batch), this.#nextOffset];
     this.#nextOffset += count;
@@ -156,7 +172,7 @@ export class Reign {
   /** Updates the state after these batches were proposed. Refused ones have no effect. */
   proposed(items: readonly InFlight[]): void {
     const refused = new Set(items.filter((item) => item.index === 0));
-    for (const item of items) if (item.registration !== undefined && item.index > 0) item.applyTo(this.#producers);
+    for (const item of items) if (item.registration?.id === 0 && item.index > 0) item.applyTo(this.#producers);
     for (const { appendTime } of items) this.#appendTime = Math.max(this.#appendTime, appendTime);
     if (refused.size === 0) return;
     this.#flight.remove(refused);
@@ -175,6 +191,23 @@ export class Reign {
   /** Handles newly applied entries. */
   applied(): void {
     this.#flight.applied(this.#state.applied);
+  }
+
+  /**
+   * Registers a new id or a higher epoch, but only with its first batch. If the first one was
+   * refused and the second one accepted, librdkafka would report both as delivered.
+   */
+  #judgeSelfRegistering(batch: Buffer, subject: string, sequenceBits: number): Judgement {
+    const [id, epoch, sequence] = [producerIdOf(batch), producerEpochOf(batch), baseSequenceOf(batch)];
+    if (id === 0) return { kind: 'propose' };
+    if (!isSelfChosen(id)) return { kind: 'refuse', error: foreignId(id) };
+    const known = this.#producers.get(id);
+    const isNew = known === undefined || (known.subject === subject && epoch > known.epoch);
+    if (isNew && sequence === 0) return { kind: 'propose', registration: { id, epoch, subject, name: '' } };
+    if (known?.epoch === epoch) {
+      setBaseSequence(batch, widenedSequence(sequence, sequenceBits, known.batches.nextSequence));
+    }
+    return this.#judgeProducer(batch, subject);
   }
 
   #judgeProducer(batch: Buffer, subject: string): Judgement {
@@ -229,6 +262,11 @@ export class Reign {
 }
 
 function misplaced(message: string): ReplicatedLogError {
+  return new ReplicatedLogError('invalid', message);
+}
+
+function foreignId(id: number): ReplicatedLogError {
+  const message = `expected a producer id from 2^51 to below 2^52, found ${id}; nothing was appended: start the producer again, so that it gets a new id`;
   return new ReplicatedLogError('invalid', message);
 }
 

@@ -7,7 +7,7 @@ import { CarriedLogs } from '../carried/carried-logs.js';
 import { encodeRegistration } from '../entries/control-batches.js';
 import { entryOf } from '../entries/entries.js';
 import { ReplicatedLogError } from '../errors.js';
-import { type ProducerOwner, randomProducerId } from '../producers/producer-table.js';
+import { type ProducerOwner, randomOpenedId } from '../producers/producer-table.js';
 import { decodeState } from '../state/derived-state.js';
 import { LogState } from '../state/log-state.js';
 import { laterTerms } from '../storage/beginning.js';
@@ -126,7 +126,7 @@ function endsOf(carried: CarriedLogs): ReadonlyMap<string, LogPosition> {
  */
 function renewedProducers({ producers }: LogState, random: Random): readonly Buffer[] {
   const shared = [...producers].filter(isShared);
-  return shared.map((producer) => encodeRegistration({ ...producer, id: randomProducerId(random), epoch: 0 }));
+  return shared.map((producer) => encodeRegistration({ ...producer, id: randomOpenedId(random), epoch: 0 }));
 }
 
 /**

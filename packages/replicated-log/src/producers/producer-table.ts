@@ -178,8 +178,8 @@ export class ProducerTable {
   }
 }
 
-/** One of 2^52 ids, all of which are above every index. */
-export function randomProducerId(random: Random): number {
+/** One of 2^52 ids for a producer that is opened. All are above every index. */
+export function randomOpenedId(random: Random): number {
   return 2 ** 52 + (random.uint32() % 2 ** 20) * 2 ** 32 + random.uint32();
 }
 

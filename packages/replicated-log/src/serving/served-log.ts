@@ -9,6 +9,7 @@ import { ReplicatedLogError } from '../errors.js';
 import { changeOf } from '../producers/log-request.js';
 import type { ProducerOwner } from '../producers/producer-table.js';
 import type { RequestVerdict } from '../producers/request-table.js';
+import { sequenceBitsDefault } from '../producers/self-registration.js';
 import type { DataSlice } from '../read/data-slices.js';
 import type { Reader, ReadOptions } from '../read/reader.js';
 import type { LogState } from '../state/log-state.js';
@@ -33,6 +34,15 @@ export interface AppendOptions {
   readonly expectedMetadata?: string | undefined;
   /** The subject that appends, for which the batch's producer was opened. Default: empty. */
   readonly subject?: string;
+  /**
+   * The batch's producer was not opened. It has an id from `randomProducerId`, and raises its epoch
+   * itself, as Kafka's idempotent producers do. The log registers the id or a higher epoch with the
+   * batch that has sequence 0, and refuses others with `unknown-producer`. After 2^31 − 1, the
+   * sequences begin again with 0. Default: false.
+   */
+  readonly registersProducer?: boolean | undefined;
+  /** @internal Replaces the 31 above, so that a simulation reaches the end of the sequences. */
+  readonly sequenceBits?: number;
   /** Stops waiting when it is aborted. A batch that was already proposed may still be appended. */
   readonly signal?: AbortSignal | undefined;
 }
@@ -217,7 +227,10 @@ export class ServedLog {
     if (!Buffer.isBuffer(batch))
       throw new ReplicatedLogError('invalid', 'expected a batch in a Buffer: make one with encodeBatch');
     if (expectedOffset !== undefined) requireWhole('expectedOffset', expectedOffset);
-    const appended = await this.#with.appender.append({ batch, subject, expectedOffset, expectedMetadata }, signal);
+    const sequenceBits = options.registersProducer ? (options.sequenceBits ?? sequenceBitsDefault) : undefined;
+    if (sequenceBits !== undefined) requireShort('subject', subject);
+    const data = { batch, subject, expectedOffset, expectedMetadata, sequenceBits };
+    const appended = await this.#with.appender.append(data, signal);
     const { baseOffset, term, appendTime, isDuplicate } = appended;
     return { baseOffset, term, appendTime, isDuplicate, offset: baseOffset, time: appendTime };
   }

@@ -117,7 +117,15 @@ export interface AppendRequest {
     | string
     | undefined;
   /** As in ReadRequest. Servers of earlier releases ignore this field. */
-  logId?: string | undefined;
+  logId?:
+    | string
+    | undefined;
+  /**
+   * The batch is from a Kafka producer, which has not called OpenProducer. Its id is from 2^51 to
+   * below 2^52, and its sequences have 31 bits. The log registers the id or a higher epoch with the
+   * batch that has sequence 0. Servers of earlier releases ignore this field.
+   */
+  registersProducer?: boolean | undefined;
 }
 
 export interface AppendResponse {
@@ -899,7 +907,14 @@ export const Server: MessageFns<Server> = {
 };
 
 function createBaseAppendRequest(): AppendRequest {
-  return { log: "", batch: new Uint8Array(0), expectedOffset: undefined, group: undefined, logId: undefined };
+  return {
+    log: "",
+    batch: new Uint8Array(0),
+    expectedOffset: undefined,
+    group: undefined,
+    logId: undefined,
+    registersProducer: undefined,
+  };
 }
 
 export const AppendRequest: MessageFns<AppendRequest> = {
@@ -921,6 +936,9 @@ export const AppendRequest: MessageFns<AppendRequest> = {
     }
     if (message.logId !== undefined) {
       writer.uint32(114).string(message.logId);
+    }
+    if (message.registersProducer !== undefined) {
+      writer.uint32(120).bool(message.registersProducer);
     }
     return writer;
   },
@@ -978,6 +996,14 @@ export const AppendRequest: MessageFns<AppendRequest> = {
             message.logId = reader.string();
             continue;
           }
+          case 15: {
+            if (tag !== 120) {
+              break;
+            }
+
+            message.registersProducer = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1002,6 +1028,7 @@ export const AppendRequest: MessageFns<AppendRequest> = {
       : undefined;
     message.group = object.group ?? undefined;
     message.logId = object.logId ?? undefined;
+    message.registersProducer = object.registersProducer ?? undefined;
     return message;
   },
 };
