@@ -121,6 +121,9 @@ importers:
       '@commitlog/http':
         specifier: workspace:^
         version: link:../../packages/http
+      '@commitlog/kafka':
+        specifier: workspace:^
+        version: link:../../packages/kafka
       '@commitlog/kv':
         specifier: workspace:^
         version: link:../../packages/kv
@@ -182,9 +185,15 @@ importers:
       '@opentelemetry/api':
         specifier: 1.9.1
         version: 1.9.1
+      '@platformatic/kafka':
+        specifier: 1.35.0
+        version: 1.35.0
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
+      kafkajs:
+        specifier: 2.2.4
+        version: 2.2.4
       playwright-core:
         specifier: 1.65.1
         version: 1.65.1

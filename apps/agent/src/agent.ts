@@ -32,12 +32,21 @@ import type { Address, Clock, Datagrams, Files, Logger, Random } from '@commitlo
 import { ClusterNode } from './assembly/cluster-node.js';
 import { grpcNetwork } from './assembly/network.js';
 import { Closing } from './closing.js';
+import { kafkaSides } from './configuration/kafka-sides.js';
 import type { Configuration } from './configuration/settings.js';
-import { connectionLimitsOf, httpConnectionsMaxOf, sharedLimitsOf, withoutHttp } from './connection-limits.js';
+import {
+  connectionLimitsOf,
+  httpConnectionsMaxOf,
+  kafkaConnectionsMaxOf,
+  sharedLimitsOf,
+  withoutHttp,
+} from './connection-limits.js';
 import { consoleRoutes } from './console/routes.js';
 import { notOpen, openedLater } from './grpc/opened-later.js';
 import { HttpAccess } from './http/access.js';
 import { HttpGateway } from './http/http-gateway.js';
+import type { KafkaListener } from './kafka/listener.js';
+import type { KafkaSockets } from './kafka/sockets.js';
 import type { EndpointAnswer, EndpointRequest } from './observability/endpoints.js';
 import { Endpoints } from './observability/endpoints.js';
 import { LogActivity } from './observability/log-activity.js';
@@ -64,6 +73,8 @@ export interface AgentComponents {
     at: Address,
     answer: (request: EndpointRequest) => Promise<EndpointAnswer>,
   ) => Promise<HttpListener>;
+  /** Loads the sockets for Kafka's clients. Needed only with the setting `kafka.listen`. */
+  readonly loadKafkaSockets?: () => Promise<KafkaSockets>;
   /**
    * Returns the HTML of `/timeline`, requested at `address`, which shows traces of its own server,
    * loopback and `origins`.
@@ -102,6 +113,7 @@ export class Agent {
   #quarantine: Quarantine | undefined;
   #admin: HttpListener | undefined;
   #http: HttpGateway | undefined;
+  #kafka: KafkaListener | undefined;
   #starting: Promise<void> | undefined;
   #stopping: Promise<void> | undefined;
 
@@ -171,6 +183,12 @@ export class Agent {
     return `${isSecure ? 'https' : 'http'}://${addressText(address)}`;
   }
 
+  /** Address for Kafka's clients, as `host:port`; `undefined` without the setting `kafka.listen`. */
+  get kafkaAddress(): string | undefined {
+    const address = this.#kafka?.addresses.get('inside');
+    return address && addressText(address);
+  }
+
   /** This node's part in the cluster. */
   get node(): ClusterNode {
     if (this.#node !== undefined) return this.#node;
@@ -195,8 +213,17 @@ export class Agent {
     return this.#node?.hasCaughtUp ? undefined : 'catching up';
   }
 
-  /** Maximum number of file descriptors for everything but HTTP clients. */
+  get #servesKafka(): boolean {
+    return Object.values(kafkaSides).some(({ listen }) => this.#configuration[listen] !== undefined);
+  }
+
+  /** Maximum number of file descriptors for everything but the clients of HTTP and Kafka. */
   get #descriptorsMax(): number {
+    const left = this.#descriptorsWithoutHttp;
+    return this.#servesKafka ? left - kafkaConnectionsMaxOf(left) : left;
+  }
+
+  get #descriptorsWithoutHttp(): number {
     const { descriptorsMax = Number.POSITIVE_INFINITY } = this.#with;
     return this.#configuration['http.addr'] === undefined ? descriptorsMax : withoutHttp(descriptorsMax);
   }
@@ -275,6 +302,7 @@ export class Agent {
     await this.#node.start({ port: this.#port, address: this.address, externalAddress: this.externalAddress });
     this.#requireGoingOn();
     await this.#serveStreams(this.#node, metrics);
+    if (this.#servesKafka) await this.#serveKafka(this.#node, metrics);
     const { clusterId, storageId } = this.#node.identity;
     this.#trace.start({ clusterId, nodeId, member: this.#node.log.member });
     this.#closing.add('the trace', () => this.#trace.close());
@@ -415,6 +443,20 @@ export class Agent {
       }),
     });
     this.#closing.add('the HTTP gateway', () => this.#http!.stop());
+  }
+
+  /** The code is loaded here, so that a node without this listener does not pay for it. */
+  async #serveKafka(node: ClusterNode, metrics: Metrics): Promise<void> {
+    const { loadKafkaSockets, clock, random, logger } = this.#with;
+    if (loadKafkaSockets === undefined) throw new AgentError('settings', 'kafka.listen needs loadKafkaSockets');
+    const [{ KafkaListener }, sockets] = await Promise.all([import('./kafka/listener.js'), loadKafkaSockets()]);
+    const { security, tokens, tls } = this.#security!;
+    const connectionsMax = kafkaConnectionsMaxOf(this.#descriptorsWithoutHttp);
+    const components = { node, sockets, security, tokens, tls, metrics, clock, random, logger, connectionsMax };
+    const listener = new KafkaListener(this.#configuration, components);
+    this.#closing.add("the listener for Kafka's clients", () => listener.stop());
+    await listener.start();
+    this.#kafka = listener;
   }
 
   #newServer(init: ServerInit, metrics: Metrics): ApiServer {

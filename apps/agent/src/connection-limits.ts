@@ -37,6 +37,11 @@ export function withoutHttp(descriptorsMax: number): number {
   return descriptorsMax - Math.ceil(httpConnectionsMaxOf(descriptorsMax) * 1.1);
 }
 
+/** Limits the connections of Kafka's clients to half of the descriptors after the reserve. */
+export function kafkaConnectionsMaxOf(descriptorsMax: number): number {
+  return Math.min(clientsMax, Math.max(Math.floor((descriptorsMax - reserved) / 2), 8));
+}
+
 /**
  * Divides what clients may use between a server for the cluster's network, and one for clients
  * outside. Nodes do not use the second one.

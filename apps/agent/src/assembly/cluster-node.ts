@@ -8,7 +8,15 @@ import {
   type manyLogsV1,
   type replicasV1,
 } from '@commitlog/api';
-import type { FramesHandler, inspectionV1, membershipV1, raftV1, requestsV1, systemV1 } from '@commitlog/api/peer';
+import type {
+  Features,
+  FramesHandler,
+  inspectionV1,
+  membershipV1,
+  raftV1,
+  requestsV1,
+  systemV1,
+} from '@commitlog/api/peer';
 import type { NodeLogs } from '@commitlog/broker';
 import { Broker, withAddress } from '@commitlog/broker';
 import { toApiError } from '@commitlog/broker/internal';
@@ -69,6 +77,8 @@ export class ClusterNode implements ClientServices {
   readonly inspectionService: Handlers<typeof inspectionV1.InspectionServiceDefinition>;
   /** The logs for HTTP clients. */
   readonly streams: ClusterStreams;
+  /** The size of the largest batch that the cluster accepts now. */
+  readonly batchBytesMax: () => number;
   readonly #parts: NodeParts;
   readonly #with: ClusterNodeComponents;
   readonly #removals: Removals;
@@ -141,9 +151,10 @@ export class ClusterNode implements ClientServices {
       ...{ coordinator: this.#groups, store: system.store, catalog: logs.catalog, broker, principal, clock, random },
       hasGroupReplays: () => features.has('groupReplays'),
     });
+    this.batchBytesMax = () => batchBytesMaxUnder(log.metadata, founding);
     const ofServices = {
       ...{ broker, clusterId, features, gossip, tokens, clock },
-      batchBytesMax: () => batchBytesMaxUnder(log.metadata, founding),
+      batchBytesMax: this.batchBytesMax,
       observeAppend: components.metrics.observeAppend,
       legacyClients: configuration['legacy-clients'],
       groups: {
@@ -273,6 +284,11 @@ export class ClusterNode implements ClientServices {
 
   get gossip(): Gossip {
     return this.#parts.gossip;
+  }
+
+  /** What all nodes of the cluster can do. */
+  get features(): Features {
+    return this.#parts.features;
   }
 
   get identity(): Identity {

@@ -1,5 +1,6 @@
 import { addressText, isIp, isLoopback, isWildcard } from '@commitlog/cluster/internal';
 import { type Address, quantityText, timeUnits } from '@commitlog/runtime';
+import { kafkaAddressOf, kafkaSides } from './kafka-sides.js';
 import type { Configuration, SettingPath } from './settings.js';
 
 /** A setting whose value is valid by itself, but not together with the others. */
@@ -13,7 +14,7 @@ const unlessRemote = 'because of insecure (or, to give every machine full access
 
 /** @param values the settings that are valid by themselves */
 export function contradictions(values: Partial<Configuration>): Contradiction[] {
-  return [timing, security, addresses, external, http, tokens].flatMap((check) => check(values));
+  return [timing, security, addresses, external, http, kafka, tokens].flatMap((check) => check(values));
 }
 
 function timing(values: Partial<Configuration>): Contradiction[] {
@@ -124,6 +125,33 @@ function http(values: Partial<Configuration>): Contradiction[] {
     found.push({ path: 'http.addr', expected: `another port than ${path}, which has ${addressText(used)}` });
   }
   return found;
+}
+
+function kafka(values: Partial<Configuration>): Contradiction[] {
+  return Object.values(kafkaSides).flatMap((side): Contradiction[] => {
+    const { listen: path, advertise } = side;
+    const at = values[path];
+    if (at === undefined) {
+      const expected = `an address, such as 0.0.0.0:9092, because ${advertise} is set`;
+      return values[advertise] === undefined ? [] : [{ path, expected }];
+    }
+    if (values.insecure && !values['insecure-remote'] && !isLoopback(at)) {
+      return [{ path, expected: `a loopback address, such as 127.0.0.1:9092, ${unlessRemote}` }];
+    }
+    const found: Contradiction[] = [];
+    if (isWildcard(kafkaAddressOf(side, values, at.port))) {
+      found.push({
+        path: advertise,
+        expected: "the address or name that Kafka's clients connect to, one for each node",
+      });
+    }
+    for (const other of ['listen', 'admin-addr', 'external.listen', 'http.addr', 'kafka.listen'] as const) {
+      const used = values[other];
+      if (other === path || used === undefined || !isSamePort(at, used)) continue;
+      found.push({ path, expected: `another port than ${other}, which has ${addressText(used)}` });
+    }
+    return found;
+  });
 }
 
 /** Without issuer and audience, tokens of other services would be accepted. */

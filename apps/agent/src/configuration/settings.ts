@@ -41,6 +41,10 @@ interface Settings {
   readonly 'http.addr': Setting<Address>;
   readonly 'http.tls-cert': Setting<string>;
   readonly 'http.tls-key': Setting<string>;
+  readonly 'kafka.listen': Setting<Address>;
+  readonly 'kafka.advertise': Setting<Address>;
+  readonly 'kafka.external-listen': Setting<Address>;
+  readonly 'kafka.external-advertise': Setting<Address>;
   readonly bootstrap: Defaulted<boolean>;
   readonly join: Defaulted<readonly Address[]>;
   readonly insecure: Defaulted<boolean>;
@@ -129,6 +133,19 @@ export const settings: Settings = {
     what: 'certificate for HTTP clients, followed by any intermediate ones, if not that of tls.cert (PEM)',
   },
   'http.tls-key': { kind: path('a PEM file'), what: 'private key of http.tls-cert (PEM)' },
+  'kafka.listen': { kind: listenAddress, what: "address for Kafka's clients; off by default; set it on all nodes" },
+  'kafka.advertise': {
+    kind: address,
+    what: "address or name that Kafka's clients connect to; by default that of kafka.listen, or the host of advertise",
+  },
+  'kafka.external-listen': {
+    kind: listenAddress,
+    what: "additional address for Kafka's clients outside the nodes' network",
+  },
+  'kafka.external-advertise': {
+    kind: address,
+    what: "address or name that Kafka's clients outside connect to; by default that of kafka.external-listen, or the host of external.advertise",
+  },
   bootstrap: {
     kind: boolean,
     what: 'create a new cluster on the first start; together with join: only if no other node belongs to one',

@@ -11,6 +11,7 @@ import { isIp, isLoopback } from '@commitlog/cluster/internal';
 import type { Refusal, Visit, Visitor } from '@commitlog/http';
 import type { Clock, Logger } from '@commitlog/runtime';
 import type { Configuration } from '../configuration/settings.js';
+import { grantsOf } from '../security/grants.js';
 import { RequestLimits } from './request-limits.js';
 
 export interface HttpAccessComponents {
@@ -80,7 +81,7 @@ export class HttpAccess {
 
   /** Whether everyone may read a log, so that shared caches may keep it. */
   isPublic(log: string): boolean {
-    return this.#isAnyAllowed(anyone, ['consume'], log);
+    return grantsOf({ principal: anyone, method: 'HTTP', peer: '' }, this.#with.security)(log, ['consume']);
   }
 
   /** Whether pages of an origin may read responses (CORS). */
@@ -92,17 +93,6 @@ export class HttpAccess {
   /** Whether only programs on this machine have access, and need no identity. */
   get #isLocal(): boolean {
     return this.#configuration.insecure && !this.#configuration['insecure-remote'];
-  }
-
-  /** Asks the policy. Denials are not audited. */
-  #isAnyAllowed(principal: Principal, actions: readonly string[], log: string): boolean {
-    const { security } = this.#with;
-    if (security === 'insecure') return true;
-    const { authorizer } = security;
-    return (
-      authorizer.isAnyAllowed?.(principal, actions, log) ??
-      actions.some((action) => authorizer.isAllowed(principal, action, log))
-    );
   }
 
   /** @throws AuthError `issuer` */
@@ -125,23 +115,13 @@ export class HttpAccess {
   }
 
   #visitor({ method, remoteAddress: peer }: Visit, token: VerifiedToken | undefined, done: () => void): HttpVisitor {
-    const { security } = this.#with;
     const subject = token?.subject ?? anonymous;
     const principal: Principal = { kind: 'client', subject };
+    const mayUse = grantsOf({ principal, token, method: `HTTP ${method}`, peer }, this.#with.security);
     return {
       subject,
-      may: (action, log) => {
-        const isIncluded = token?.includes(action, log) ?? true;
-        if (security === 'insecure') return isIncluded;
-        if (isIncluded) return security.authorizer.isAllowed(principal, action, log);
-        const why = `the token does not include ${action} on "${log}"`;
-        security.onRefused?.({ method: `HTTP ${method}`, peer, principal, why });
-        return false;
-      },
-      mayUse: (log, actions = ['produce', 'consume']) => {
-        const included = actions.filter((action) => token?.includes(action, log) ?? true);
-        return included.length > 0 && this.#isAnyAllowed(principal, included, log);
-      },
+      may: (action, log) => mayUse(log, [action], true),
+      mayUse: (log, actions) => mayUse(log, actions),
       ...(token !== undefined && { expiresAtMs: token.expiresAtMs }),
       done,
     };

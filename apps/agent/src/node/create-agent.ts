@@ -52,6 +52,7 @@ export function agentOf(configuration: Configuration, options: CreateAgentOption
     datagrams: nodeDatagrams,
     hosts: nodeHostNames,
     serveHttp,
+    loadKafkaSockets: async () => (await import('./kafka-sockets.js')).kafkaSockets(),
     timelinePage: livePage,
     version,
     descriptorsMax: descriptorsMax(),

@@ -2,7 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Group, oddUpTo } from '@commitlog/cluster/internal';
+import { type Group, oddUpTo, tagNames } from '@commitlog/cluster/internal';
 import type { Logger } from '@commitlog/runtime';
 import { freePorts } from '@commitlog/runtime/node';
 import type { Agent } from '../agent.js';
@@ -13,6 +13,8 @@ export interface TestClusterInit {
   readonly nodes?: number;
   /** Settings of all nodes, in addition to those that make them a cluster in this process. */
   readonly settings?: AgentSettings;
+  /** Whether the nodes also listen for Kafka's clients, at `kafkaBrokers`. Default false. */
+  readonly kafka?: boolean;
   /** Receives the logs of all nodes. By default they are discarded. */
   readonly logger?: Logger;
   /** How long the nodes may take to start, and to agree on a leader. Default 60,000. */
@@ -25,6 +27,8 @@ export interface TestCluster {
   readonly agents: ReadonlyMap<string, Agent>;
   /** The `host:port` of each running agent. */
   readonly addresses: readonly string[];
+  /** The `host:port` of each running agent for Kafka's clients. Empty without `kafka`. */
+  readonly kafkaBrokers: string[];
   /**
    * The leader, once all running members agree on it.
    *
@@ -60,20 +64,23 @@ const pollMs = 20;
 export async function createTestCluster({
   nodes = 3,
   settings = {},
+  kafka = false,
   logger = silent,
   timeoutMs = timeoutMsDefault,
 }: TestClusterInit = {}): Promise<TestCluster> {
   const directory = await mkdtemp(join(tmpdir(), 'commitlog-cluster-'));
   const agents = new Map<string, Agent>();
   const ports = new Map<string, number>();
+  const kafkaPorts = new Map<string, number>();
   const names = Array.from({ length: nodes }, (_, at) => `n${at + 1}`);
   /** The last warning or error that each node has logged. */
   const problems = new Map<string, string>();
 
   const startNode = async (node: string, own: AgentSettings = {}): Promise<Agent> => {
     if (!ports.has(node)) {
-      const [port] = await freePorts(1);
+      const [port, kafkaPort] = await freePorts(kafka ? 2 : 1);
       ports.set(node, port!);
+      if (kafkaPort !== undefined) kafkaPorts.set(node, kafkaPort);
     }
     const [first] = ports.keys();
     const how = node === first ? { bootstrap: true } : { join: [`127.0.0.1:${ports.get(first!)}`] };
@@ -87,6 +94,7 @@ export async function createTestCluster({
         insecure: true,
         'gossip.profile': 'local',
         'voter.stable-for': '100 ms',
+        ...(kafka && { 'kafka.listen': `127.0.0.1:${kafkaPorts.get(node)}` }),
         ...how,
         ...settings,
         ...own,
@@ -142,13 +150,17 @@ export async function createTestCluster({
     get addresses() {
       return [...agents.values()].map(({ address }) => address);
     },
+    get kafkaBrokers() {
+      return [...agents.values()].flatMap(({ kafkaAddress }) => kafkaAddress ?? []);
+    },
   };
   try {
     for (const name of names) await startNode(name);
     const voters = Math.min(oddUpTo(nodes), 3);
     const isBehind = ([, agent]: [string, Agent]): boolean =>
       [agent.node.log, agent.node.system.opened].some((group) => votersOf(group) < voters) ||
-      agent.node.view.servers().servers.length !== nodes;
+      agent.node.view.servers().servers.length !== nodes ||
+      (kafka && agent.node.gossip.members().filter(({ tags }) => tags[tagNames.kafka]).length !== nodes);
     const behind = (): string[] => [...agents].filter(isBehind).map(([node]) => node);
     await leader();
     await until(

@@ -13,6 +13,8 @@ export interface TestClusterInit {
   readonly nodes?: number;
   /** Settings of all servers, as in a configuration file: `{ 'retention.max-age': '7 d' }`. */
   readonly settings?: Readonly<Record<string, string | number | boolean | readonly string[]>>;
+  /** Whether the servers also listen for Kafka's clients, at `kafkaBrokers`. Default false. */
+  readonly kafka?: boolean;
   /** How long the servers may take to start, and to agree on a leader. Default 60,000. */
   readonly timeoutMs?: number;
 }
@@ -23,6 +25,8 @@ export interface TestCluster {
   readonly agents: ReadonlyMap<string, TestServer>;
   /** The `host:port` of each running server. */
   readonly addresses: readonly string[];
+  /** The `host:port` of each running server for Kafka's clients. Empty without `kafka`. */
+  readonly kafkaBrokers: string[];
   /**
    * The leader, once all running servers agree on it.
    *

@@ -6,7 +6,10 @@ import { Counter, Histogram, type Registry } from 'prom-client';
 /** Call this when a batch arrives on a stream, and the returned function with its result. */
 export type AppendObserver = (context: CallContext) => (result: manyLogsV1.AppendManyResponse['result']) => void;
 
-const buckets = [0.0001, 0.0005, 0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
+/** Bounds for histograms of durations, in seconds. */
+export const durationBuckets: number[] = [
+  0.0001, 0.0005, 0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10,
+];
 
 /** Adds the metrics of RPCs to a registry. */
 export function registerCallMetrics(registry: Registry): CallObserver {
@@ -20,7 +23,7 @@ export function registerCallMetrics(registry: Registry): CallObserver {
     name: 'commitlog_rpc_seconds',
     help: 'Duration of unary RPCs in seconds.',
     labelNames: ['method'],
-    buckets,
+    buckets: durationBuckets,
     registers: [registry],
   });
   return ({ method, isStream }) => ({
@@ -42,7 +45,7 @@ export function registerAppendMetrics(registry: Registry, clock: Clock): AppendO
   const seconds = new Histogram({
     name: 'commitlog_append_seconds',
     help: 'Time until a batch of a gRPC client is committed, in seconds.',
-    buckets,
+    buckets: durationBuckets,
     registers: [registry],
   });
   return ({ timesForwarded }) => {
@@ -68,7 +71,7 @@ export function registerHttpMetrics(registry: Registry): (request: EndedRequest)
     name: 'commitlog_http_seconds',
     help: 'Duration of HTTP requests in seconds, except for live reads.',
     labelNames: ['operation'],
-    buckets,
+    buckets: durationBuckets,
     registers: [registry],
   });
   return ({ operation, status, durationMs }) => {

@@ -84,7 +84,8 @@ export function tryOut(credentials: PemCredentials): void {
   createSecureContext(contextOf(credentials));
 }
 
-function contextOf({ certificatePem, keyPem, authoritiesPem }: PemCredentials): SecureContextOptions {
+/** The options of TLS for a server. */
+export function contextOf({ certificatePem, keyPem, authoritiesPem }: PemCredentials): SecureContextOptions {
   return {
     cert: certificatePem,
     key: keyPem,
@@ -144,7 +145,8 @@ function judge(socket: TLSSocket, onConnection: (connection: Connection) => void
   });
 }
 
-function connectionOf(socket: TLSSocket): Connection {
+/** @param socket after a handshake in which OpenSSL has accepted the peer's certificate */
+export function connectionOf(socket: TLSSocket): Connection {
   return {
     presented: presentedBy(socket),
     from: `${socket.remoteAddress}:${socket.remotePort}`,

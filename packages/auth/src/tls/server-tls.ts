@@ -5,7 +5,7 @@ import { listFileBytesMax } from '../crl/list-file.js';
 import { type Joined, Revocations } from '../crl/revocations.js';
 import { AuthError, wordsOf } from '../errors.js';
 import { type GiveWay, givingWay } from '../give-way.js';
-import { type Connection, LiveCredentials, tryOut } from '../grpc/live-credentials.js';
+import { type Connection, connectionOf, contextOf, LiveCredentials, tryOut } from '../grpc/live-credentials.js';
 import { certificatesOf } from '../pem.js';
 import { WatchedFiles } from '../watched-files.js';
 import { type CredentialPaths, type Credentials, readCredentials } from './credential-files.js';
@@ -148,6 +148,21 @@ export class ServerTls {
   get current(): KeyPair & { readonly authoritiesPem: string } {
     const { certificatePem, keyPem, authoritiesPem } = this.#credentials!;
     return { certificatePem, keyPem, authoritiesPem };
+  }
+
+  /** The options of `node:tls` for a server besides gRPC. Set them again after each change. */
+  get contextOptions(): ReturnType<typeof contextOf> {
+    return contextOf(this.#credentials!);
+  }
+
+  /**
+   * Treats a connection of such a server like those of gRPC: destroys it now or later, when its
+   * certificate is revoked or has expired.
+   *
+   * @param socket its `authorized` must be true
+   */
+  watch(socket: Parameters<typeof connectionOf>[0]): void {
+    this.#admit(connectionOf(socket));
   }
 
   /**

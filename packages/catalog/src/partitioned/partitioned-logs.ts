@@ -70,6 +70,14 @@ export class PartitionedLogs implements PartitionedCatalog {
     return last;
   }
 
+  async findById(
+    id: string,
+    { isCurrent = false }: { readonly isCurrent?: boolean } = {},
+  ): Promise<PartitionedLog | undefined> {
+    const stored = await readPartitioned(this.#with.store, id, { isCurrent });
+    return stored !== undefined && isUsable(stored) ? stored.log : undefined;
+  }
+
   /** Completes an open task first, so that the caller never sees half of a change. */
   async resolve(name: string, options: Cancellation = {}): Promise<Resolved | undefined> {
     const { store, clock } = this.#with;

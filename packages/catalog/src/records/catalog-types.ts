@@ -242,6 +242,8 @@ export interface PartitionedCatalog {
     name: string,
     options?: Pick<FindOptions, 'isCurrent'> & { readonly hasDeleted?: boolean },
   ): Promise<PartitionedLog | undefined>;
+  /** As {@link find}, by the id of a log that is not deleted. */
+  findById(id: string, options?: Pick<FindOptions, 'isCurrent'>): Promise<PartitionedLog | undefined>;
   /** A log with its partitions, and with every change that was answered before the call. */
   resolve(name: string, options?: Cancellation): Promise<PartitionedEntry | undefined>;
   /** Ordered by name. Deleted logs may share a name: for them, `after` has a space and the id. */

@@ -1,6 +1,6 @@
 import type { ChannelCredentials } from '@commitlog/api';
 import { peerProtocol, type peerV1 } from '@commitlog/api/peer';
-import { FileStore, Keyring, type Member, Membership, type MembershipEvent } from '@commitlog/membership';
+import { FileStore, Keyring, type Member, Membership, type MembershipEvent, type Tags } from '@commitlog/membership';
 import type { Address, Clock, Datagrams, Files, Logger, Random, Timer } from '@commitlog/runtime';
 import type { Identity } from '../identity/data-directory.js';
 import { GossipExchanges } from '../peers/gossip-exchanges.js';
@@ -147,9 +147,13 @@ export class Gossip {
 
   /** Tells the other nodes whether this node's disk is full, if that has changed. */
   announceDisk(isFull: boolean): void {
+    if (isDiskFull(this.membership?.self) !== isFull) this.announce({ [tagNames.full]: isFull });
+  }
+
+  /** Adds or replaces tags of this node. @throws MembershipError if all tags together are too long */
+  announce(tags: Tags): void {
     const { membership } = this;
-    if (membership === undefined || isDiskFull(membership.self) === isFull) return;
-    membership.setTags({ ...membership.self.tags, [tagNames.full]: isFull });
+    membership?.setTags({ ...membership.self.tags, ...tags });
   }
 
   /** Announces that this node leaves permanently. */

@@ -12,12 +12,14 @@ export const tagNames: {
   readonly storage: string;
   readonly protocol: string;
   readonly full: string;
+  readonly kafka: string;
 } = {
   address: 'rpc',
   external: 'ext',
   storage: 'disk',
   protocol: 'protocol',
   full: 'full',
+  kafka: 'kafka',
 };
 
 export interface RosterComponents {

@@ -96,13 +96,13 @@ export class KafkaConnection {
 
   /** Takes bytes from the client. They must not change afterwards. */
   receive(bytes: Uint8Array): void {
-    if (this.signal.aborted || this.#failure !== undefined) return;
+    if (this.signal.aborted || this.#failure !== undefined || this.#hasInputEnded) return;
     this.#input.push(bytes);
     this.#budget.add(bytes.length);
     this.#advance();
   }
 
-  /** The client sends no more. Finishes its requests, such as appends with acks=0, and closes. */
+  /** Takes no more input. Finishes the received requests, such as appends with acks=0, and closes. */
   end(): void {
     this.#hasInputEnded = true;
     this.#advance();

@@ -1,0 +1,48 @@
+import { ApiError, type ApiErrorCode } from '@commitlog/api';
+import { KafkaError, type KafkaErrorCode } from '@commitlog/kafka';
+
+const codes: Readonly<Partial<Record<ApiErrorCode, KafkaErrorCode>>> = {
+  INVALID_REQUEST: 'INVALID_REQUEST',
+  INVALID_LOG_NAME: 'INVALID_TOPIC_EXCEPTION',
+  INVALID_BATCH: 'INVALID_RECORD',
+  PERMISSION_DENIED: 'TOPIC_AUTHORIZATION_FAILED',
+  LOG_NOT_FOUND: 'UNKNOWN_TOPIC_OR_PARTITION',
+  LOG_EXISTS: 'TOPIC_ALREADY_EXISTS',
+  OFFSET_OUT_OF_RANGE: 'OFFSET_OUT_OF_RANGE',
+  NOT_LEADER: 'NOT_LEADER_OR_FOLLOWER',
+  NO_LEADER: 'NOT_LEADER_OR_FOLLOWER',
+  OVERLOADED: 'NOT_ENOUGH_REPLICAS',
+  NO_SPACE: 'KAFKA_STORAGE_ERROR',
+  MESSAGE_TOO_LARGE: 'MESSAGE_TOO_LARGE',
+  LOG_CLOSED: 'POLICY_VIOLATION',
+  RESOURCE_EXHAUSTED: 'POLICY_VIOLATION',
+  FAILED_PRECONDITION: 'POLICY_VIOLATION',
+  PRODUCER_FENCED: 'INVALID_PRODUCER_EPOCH',
+  SEQUENCE_GAP: 'OUT_OF_ORDER_SEQUENCE_NUMBER',
+  // OUT_OF_ORDER_SEQUENCE_NUMBER would end the producer of librdkafka.
+  UNKNOWN_PRODUCER: 'UNKNOWN_PRODUCER_ID',
+  // The batch may be in the log. After any other code, clients would send it under a new number.
+  SEQUENCE_FORGOTTEN: 'UNKNOWN_SERVER_ERROR',
+};
+
+/**
+ * Converts an error of the broker to the one that a Kafka client gets. Errors without a code of
+ * their own become `REQUEST_TIMED_OUT`: it tells clients that the request may have taken effect.
+ *
+ * @throws the error itself if it is a defect
+ */
+export function kafkaErrorOf(error: unknown): KafkaError {
+  if (error instanceof KafkaError) return error;
+  if (!(error instanceof ApiError)) throw error;
+  return new KafkaError(codes[error.code] ?? 'REQUEST_TIMED_OUT', error.message);
+}
+
+/**
+ * As {@link kafkaErrorOf}, for reads. Not all clients repeat a read after a timeout, but all look
+ * for another broker after `NOT_LEADER_OR_FOLLOWER`.
+ */
+export function readErrorOf(error: unknown): KafkaError {
+  const { code, message } = kafkaErrorOf(error);
+  const isPassing = code === 'REQUEST_TIMED_OUT' || code === 'NOT_ENOUGH_REPLICAS';
+  return new KafkaError(isPassing ? 'NOT_LEADER_OR_FOLLOWER' : code, message);
+}

@@ -1,0 +1,23 @@
+import type { Handlers } from '@commitlog/kafka';
+import type { Logger } from '@commitlog/runtime';
+import type { ClusterNode } from '../assembly/cluster-node.js';
+import type { KafkaClient } from './client.js';
+import { type FetchComponents, fetchHandlers } from './fetch.js';
+import { listOffsetsHandlers } from './list-offsets.js';
+import { type MetadataComponents, metadataHandlers } from './metadata.js';
+import { type ProduceComponents, produceHandlers } from './produce.js';
+
+export interface HandlersComponents extends MetadataComponents, ProduceComponents, FetchComponents {
+  readonly node: ClusterNode;
+  readonly logger: Logger;
+}
+
+/** The handlers of all requests, for one client. */
+export function handlersOf(client: KafkaClient, components: HandlersComponents): Handlers {
+  return {
+    ...metadataHandlers(client, components),
+    ...produceHandlers(client, components),
+    ...fetchHandlers(client, components),
+    ...listOffsetsHandlers(client, components),
+  };
+}

@@ -1,0 +1,73 @@
+import { ApiError } from '@commitlog/api';
+import type { Broker, Session } from '@commitlog/broker';
+import { errorCodes, type Handlers, KafkaError } from '@commitlog/kafka';
+import { appendTimeOf, baseOffsetOf } from '@commitlog/record';
+import { type Clock, TaskLimit } from '@commitlog/runtime';
+import type { KafkaClient } from './client.js';
+import { withDeadline } from './deadline.js';
+import { readErrorOf } from './errors.js';
+import { logOf, type Topic } from './topics.js';
+
+export interface ListOffsetsComponents {
+  readonly broker: Pick<Broker, 'session'>;
+  readonly clock: Clock;
+}
+
+/** Empty if no record is that new. */
+interface Position {
+  readonly offset?: number;
+  readonly timestamp?: number;
+}
+
+/** The values of `timestamp` that are no times. */
+const latest = -1;
+const earliest = -2;
+/** Clients wait for 30 s, and should learn before that of the partitions that have a leader. */
+const waitMsMax = 10_000;
+const searchesMax = 64;
+
+/**
+ * Finds offsets. Leaders confirm them: Kafka Connect reads its state up to the latest offset, and
+ * would miss a part with an outdated one.
+ */
+export function listOffsetsHandlers(client: KafkaClient, { broker, clock }: ListOffsetsComponents): Handlers {
+  return {
+    ListOffsets: ({ topics: wanted }) =>
+      withDeadline(client.caller, waitMsMax, clock, async (caller) => {
+        const session = broker.session(caller);
+        const topics = await client.topics.findEach(
+          wanted.map(({ name }) => name),
+          { isCurrent: true },
+        );
+        const limit = new TaskLimit(searchesMax);
+        const answers = wanted.map(async ({ name, partitions }) => {
+          const positions = partitions.map(async ({ partitionIndex, timestamp }) => {
+            try {
+              const search = () => positionOf(topics.get(name)!, partitionIndex, timestamp, session);
+              return { partitionIndex, ...(await limit.run(search)) };
+            } catch (error) {
+              return { partitionIndex, errorCode: errorCodes[readErrorOf(error).code] };
+            }
+          });
+          return { name, partitions: await Promise.all(positions) };
+        });
+        return { topics: await Promise.all(answers) };
+      }),
+  };
+}
+
+async function positionOf(topic: Topic | KafkaError, index: number, time: number, session: Session): Promise<Position> {
+  if (topic instanceof KafkaError) throw topic;
+  const log = logOf(topic, index);
+  if (time === latest || time === earliest) {
+    const { startOffset, endOffset } = await session.bounds({ log });
+    return { offset: time === latest ? endOffset : startOffset };
+  }
+  if (time < 0) throw new ApiError('INVALID_REQUEST', `expected a time, ${latest} or ${earliest}, found ${time}`);
+  // The only index of times is that of the appends.
+  const options = { from: { time }, linearizable: true, inherited: false, maxBytes: 1 };
+  for await (const { bytes } of session.read({ log }, options)) {
+    if (bytes.length > 0) return { offset: baseOffsetOf(bytes), timestamp: appendTimeOf(bytes) };
+  }
+  return {};
+}

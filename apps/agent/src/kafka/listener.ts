@@ -1,0 +1,222 @@
+import { setMaxListeners } from 'node:events';
+import { ApiError } from '@commitlog/api';
+import type { ServerTls } from '@commitlog/auth/server';
+import { AgentError } from '@commitlog/cluster';
+import { addressText } from '@commitlog/cluster/internal';
+import { type Handlers, type KafkaConnection, KafkaError, MemoryBudget, serveStream } from '@commitlog/kafka';
+import { type Address, type Logger, type Random, type Timer, Wakeup } from '@commitlog/runtime';
+import type { ClusterNode } from '../assembly/cluster-node.js';
+import { kafkaAddressOf, kafkaSides, type Side } from '../configuration/kafka-sides.js';
+import type { Configuration } from '../configuration/settings.js';
+import type { Metrics } from '../observability/metrics.js';
+import { grantsOf, type Identity } from '../security/grants.js';
+import { type AuthenticationComponents, auditedMethod, authenticationOf } from './authentication.js';
+import { Brokers, brokerIdOf, brokerTags } from './brokers.js';
+import { type HandlersComponents, handlersOf } from './handlers.js';
+import { registerKafkaMetrics } from './metrics.js';
+import type { KafkaServer, KafkaSocket, KafkaSockets } from './sockets.js';
+import { Topics } from './topics.js';
+
+export interface KafkaListenerComponents extends AuthenticationComponents {
+  readonly node: ClusterNode;
+  readonly sockets: KafkaSockets;
+  /** Absent for a node without TLS. */
+  readonly tls: ServerTls | undefined;
+  /** Maximum number of connections, on both sides together. */
+  readonly connectionsMax: number;
+  readonly metrics: Pick<Metrics, 'registry' | 'problem'>;
+  readonly random: Random;
+  readonly logger: Logger;
+}
+
+/** The memory of all connections for requests, answers and records that are read ahead. */
+const memoryBytes = 64 * 2 ** 20;
+/** A client that takes this long to authenticate, send a request or read an answer is closed. */
+const stallMs = 15_000;
+/** How long a client waits for a node that knows too little about the cluster. */
+const informedMsMax = 3000;
+/** How long the running requests may take when the node stops. */
+const stopMsMax = 2000;
+const retryMs = 50;
+/** Minimum time between two warnings about closed connections. */
+const warnEveryMs = 1000;
+const connectionClosed = new ApiError('CANCELLED', 'the connection is closed');
+
+/** Serves Kafka's clients: accepts their connections, and announces this node as a broker. */
+export class KafkaListener {
+  /** What clients are told, for each side that has a listener. Complete after `start`. */
+  readonly addresses: Map<Side, Address> = new Map();
+  readonly #configuration: Configuration;
+  readonly #with: KafkaListenerComponents;
+  readonly #shared: Omit<HandlersComponents, 'onDefect'>;
+  readonly #servers: KafkaServer[] = [];
+  readonly #connections = new Set<KafkaConnection>();
+  readonly #stopping = new AbortController();
+  /** Rung when this node has its broker id, and when a connection closes during a stop. */
+  readonly #wakeup: Wakeup;
+  #hasId = false;
+  #stallCheck: Timer | undefined;
+  #warnedMs = Number.NEGATIVE_INFINITY;
+
+  constructor(configuration: Configuration, components: KafkaListenerComponents) {
+    const { node, clock, random, logger, metrics } = components;
+    const { nodeId: self, clusterId } = node.identity;
+    this.#configuration = configuration;
+    this.#with = components;
+    this.#wakeup = new Wakeup({ clock });
+    this.#shared = {
+      ...{ node, self, clusterId, clock, random, logger, broker: node.broker, batchBytesMax: node.batchBytesMax },
+      budget: new MemoryBudget(memoryBytes),
+      createsLogs: configuration['auto-create'],
+      untilInformed: (signal) => this.#untilInformed(signal),
+      observeAppend: registerKafkaMetrics(metrics.registry, { clock, connections: () => this.#connections.size }),
+    };
+  }
+
+  /** Call this after gossip has started. @throws errors of listening; AgentError `settings` */
+  async start(): Promise<void> {
+    const { node, sockets, tls, security, connectionsMax } = this.#with;
+    const sides = (['inside', 'outside'] as const).filter((side) => this.#configuration[kafkaSides[side].listen]);
+    for (const side of sides) {
+      const brokers = new Brokers(side, node);
+      const server = await sockets.listen({
+        ...{ tls, at: this.#configuration[kafkaSides[side].listen]! },
+        connectionsMax: Math.floor(connectionsMax / sides.length),
+        onSocket: (socket) => this.#serve(socket, brokers),
+        onRefused: (from, why) => {
+          if (security !== 'insecure') security.onRefused?.({ method: auditedMethod, peer: addressText(from), why });
+        },
+      });
+      this.#servers.push(server);
+      this.addresses.set(side, kafkaAddressOf(kafkaSides[side], this.#configuration, server.port));
+    }
+    try {
+      this.#announce(0);
+    } catch (cause) {
+      const message = `the advertised addresses are too long for gossip: use shorter names, or the hosts of advertise and external.advertise for Kafka's clients, too`;
+      throw new AgentError('settings', message, { cause });
+    }
+    this.#checkStallsLater();
+    void this.#register();
+  }
+
+  /** Answers the running requests first, so that producers need not guess their outcome. */
+  async stop(): Promise<void> {
+    const { clock } = this.#with;
+    this.#stopping.abort();
+    this.#stallCheck?.cancel();
+    for (const server of this.#servers.splice(0)) server.close();
+    for (const connection of [...this.#connections]) connection.end();
+    const endMs = clock.monotonicMs() + stopMsMax;
+    while (this.#connections.size > 0 && clock.monotonicMs() < endMs) await this.#wakeup.next(retryMs);
+    for (const connection of [...this.#connections]) connection.close();
+  }
+
+  /** Gets this node's broker id, once the cluster can store it. Never throws. */
+  async #register(): Promise<void> {
+    const { node, logger } = this.#with;
+    const { signal } = this.#stopping;
+    for (let attempt = 1; !signal.aborted; attempt += 1) {
+      try {
+        if (node.features.has('kafka')) {
+          this.#announce(await brokerIdOf(node.identity.nodeId, node.system.store, signal));
+          this.#hasId = true;
+          this.#wakeup.ring();
+          return;
+        }
+      } catch (error) {
+        logger.debug({ error }, 'this node has no broker id yet');
+      }
+      await this.#wakeup.next(Math.min(attempt * retryMs, 1000), signal);
+    }
+  }
+
+  #announce(id: number): void {
+    const { gossip, identity } = this.#with.node;
+    gossip.announce(brokerTags(id, this.addresses, gossip.member(identity.nodeId)?.tags ?? {}));
+  }
+
+  /** The closed connection makes a client ask another node. */
+  async #untilInformed(signal: AbortSignal): Promise<void> {
+    const { clock } = this.#with;
+    const endMs = clock.monotonicMs() + informedMsMax;
+    for (let problem = this.#problem; problem !== undefined; problem = this.#problem) {
+      if (signal.aborted || clock.monotonicMs() >= endMs) throw new KafkaError('BROKER_NOT_AVAILABLE', problem);
+      await this.#wakeup.next(retryMs, signal);
+    }
+  }
+
+  /** Why this node should not tell clients about the cluster. */
+  get #problem(): string | undefined {
+    const { features, log, system } = this.#with.node;
+    if (!features.has('kafka')) {
+      return "Kafka's clients need all nodes to run this release: `commitlog cluster status` names the older ones";
+    }
+    // A node that is cut off would name itself as the only broker, and keep its clients.
+    const hasLeader = log.member.leader !== null || (system.opened?.member.leader ?? null) !== null;
+    return this.#hasId && hasLeader ? undefined : 'this node does not reach a quorum of the cluster';
+  }
+
+  #serve(socket: KafkaSocket, brokers: Brokers): void {
+    const { node, security } = this.#with;
+    const ended = new AbortController();
+    setMaxListeners(0, ended.signal);
+    const close = (reason: unknown): void => connection.close(reason);
+    const handlersFor = (identity: Identity | undefined): Handlers => {
+      const caller = {
+        principal: identity?.principal ?? { kind: 'client' as const, subject: '' },
+        mayUse: identity === undefined ? () => false : grantsOf(identity, security),
+        ...{ signal: ended.signal, deadlineMs: Number.POSITIVE_INFINITY, timesForwarded: 0 },
+      };
+      const session = node.broker.session(caller);
+      ended.signal.addEventListener('abort', () => session.close());
+      const topics = new Topics(caller, { catalog: node.logs.catalog, clusterId: node.identity.clusterId });
+      return handlersOf(
+        { caller, session, topics, brokers, host: socket.from.host },
+        { ...this.#shared, onDefect: close },
+      );
+    };
+    // No handler runs before SASL has succeeded, so the table can still be replaced then.
+    const onToken = (identity: Identity): void => void Object.assign(handlers, handlersFor(identity));
+    const authentication = authenticationOf(socket, { onToken, onEnded: close }, this.#with);
+    const handlers = handlersFor(authentication?.identity);
+    const onClose = (reason: unknown): void => {
+      ended.abort(connectionClosed);
+      this.#connections.delete(connection);
+      if (this.#stopping.signal.aborted) this.#wakeup.ring();
+      this.#report(reason, socket.from);
+    };
+    const { budget } = this.#shared;
+    const connection = serveStream(socket.stream, {}, { handlers, sasl: authentication?.sasl, budget, onClose });
+    this.#connections.add(connection);
+    if (authentication === undefined || this.#stopping.signal.aborted) connection.close();
+  }
+
+  /** Kafka's protocol cannot tell a client why its connection closes, so the log must. */
+  #report(reason: unknown, from: Address): void {
+    const { logger, metrics, clock } = this.#with;
+    const client = addressText(from);
+    if (reason === undefined || reason === connectionClosed) return;
+    if (reason instanceof KafkaError || reason instanceof ApiError) {
+      if (clock.monotonicMs() - this.#warnedMs < warnEveryMs) return;
+      this.#warnedMs = clock.monotonicMs();
+      logger.warn({ client }, `closed the connection of a Kafka client: ${reason.message}`);
+    } else if (isSocketError(reason)) logger.debug({ client, error: reason }, 'the connection of a Kafka client broke');
+    else {
+      metrics.problem('defect');
+      logger.error({ client, error: reason }, 'a request of a Kafka client failed');
+    }
+  }
+
+  #checkStallsLater(): void {
+    this.#stallCheck = this.#with.clock.after(stallMs, () => {
+      this.#checkStallsLater();
+      for (const connection of [...this.#connections]) connection.closeIfStalled();
+    });
+  }
+}
+
+function isSocketError(error: unknown): boolean {
+  const { code } = error as { readonly code?: unknown };
+  return typeof code === 'string' && /^(E[A-Z]+$|ERR_SSL_|ERR_STREAM_)/.test(code);
+}

@@ -1,0 +1,109 @@
+import { ApiError } from '@commitlog/api';
+import type { Broker, LogLocation } from '@commitlog/broker';
+import { errorCodes, type Handlers, KafkaError, type RequestOf, type ResponseOf } from '@commitlog/kafka';
+import type { KafkaBroker } from './brokers.js';
+import type { KafkaClient } from './client.js';
+import { kafkaErrorOf } from './errors.js';
+import type { Topic } from './topics.js';
+
+export interface MetadataComponents {
+  /** The id of this node. */
+  readonly self: string;
+  readonly clusterId: string;
+  readonly broker: Pick<Broker, 'session'>;
+  /** Whether the first use of a name creates its log. */
+  readonly createsLogs: boolean;
+  /** Waits briefly. @throws KafkaError if this node should not tell clients about the cluster */
+  readonly untilInformed: (signal: AbortSignal) => Promise<void>;
+}
+
+type WantedTopic = NonNullable<RequestOf<'Metadata'>['topics']>[number];
+type TopicAnswer = NonNullable<ResponseOf<'Metadata'>['topics']>[number];
+type PartitionAnswer = NonNullable<TopicAnswer['partitions']>[number];
+
+/** A topic, or the answer that refuses it. */
+type Found = { readonly topic: Topic } | { readonly topic?: undefined; readonly refusal: TopicAnswer };
+
+/**
+ * Tells clients the brokers, the topics and their leaders. Every leader epoch is −1: clients use
+ * epochs to detect truncation, and committed records are never truncated.
+ */
+export function metadataHandlers(client: KafkaClient, components: MetadataComponents): Handlers {
+  const { self, clusterId, broker, createsLogs, untilInformed } = components;
+  const { caller, session, topics } = client;
+  // `topics` has checked the permissions, and an administrator needs no others to see leaders.
+  const locator = broker.session({ ...caller, mayUse: () => true });
+
+  const find = async ({ name, topicId }: WantedTopic, mayCreate: boolean): Promise<Topic> => {
+    if (!name) return await topics.findById(topicId);
+    try {
+      return await topics.find(name);
+    } catch (error) {
+      const isMissing = error instanceof KafkaError && error.code === 'UNKNOWN_TOPIC_OR_PARTITION';
+      if (!isMissing || !mayCreate || !caller.mayUse(name, ['produce'])) throw error;
+      await session.locate([name], { isForAppend: true });
+      return await topics.find(name);
+    }
+  };
+
+  const findAll = async ({ topics: wanted, allowAutoTopicCreation }: RequestOf<'Metadata'>): Promise<Found[]> => {
+    if (wanted === null) return (await topics.all()).map((topic) => ({ topic }));
+    const found: Found[] = [];
+    // Each topic counts once, so that a small request cannot cause a huge answer.
+    for (const each of new Map(wanted.map((topic) => [topic.name || `/${topic.topicId}`, topic])).values()) {
+      try {
+        found.push({ topic: await find(each, createsLogs && allowAutoTopicCreation) });
+      } catch (error) {
+        // The catalog has no leader. Each further topic would wait for one, too.
+        if (error instanceof ApiError) throw error;
+        found.push({ refusal: { ...each, errorCode: errorCodes[kafkaErrorOf(error).code] } });
+      }
+    }
+    return found;
+  };
+
+  /** @param isNamed an empty log then gets its nodes, so that producers start at its leader */
+  const describe = async (topic: Topic, isNamed: boolean): Promise<TopicAnswer> => {
+    const isForAppend = isNamed && caller.mayUse(topic.logs[0]!, ['produce']);
+    const locations = await locator.locate(topic.logs, { isForAppend });
+    const brokers = client.brokers.all();
+    const partitions = locations.map((location, index) =>
+      partitionOf(index, location instanceof ApiError ? undefined : location, brokers, client),
+    );
+    return { name: topic.name, topicId: topic.id, partitions };
+  };
+
+  return {
+    async Metadata(request, { signal }) {
+      await untilInformed(signal);
+      const answers: TopicAnswer[] = [];
+      for (const found of await findAll(request)) {
+        answers.push(found.topic === undefined ? found.refusal : await describe(found.topic, request.topics !== null));
+      }
+      const brokers = client.brokers.all();
+      // Every node can change topics.
+      return { clusterId, controllerId: brokers.get(self)?.nodeId, brokers: [...brokers.values()], topics: answers };
+    },
+  };
+}
+
+/**
+ * Names the known leader, otherwise a replica that is up, otherwise any broker. That broker passes
+ * requests on, so a client never waits for a leader in vain.
+ */
+function partitionOf(
+  partitionIndex: number,
+  location: LogLocation | undefined,
+  up: ReadonlyMap<string, KafkaBroker>,
+  { brokers }: KafkaClient,
+): PartitionAnswer {
+  const { leader = '', nodes = [] } = location ?? {};
+  const idsOf = (some: readonly string[]): number[] => some.flatMap((node) => brokers.idOf(node) || []);
+  const isrNodes = idsOf(nodes.filter((node) => up.has(node)));
+  const others = isrNodes.length > 0 ? isrNodes : idsOf([...up.keys()]);
+  const leaderId = up.get(leader)?.nodeId ?? others[partitionIndex % others.length];
+  if (leaderId === undefined) return { partitionIndex, leaderId: -1, errorCode: errorCodes.LEADER_NOT_AVAILABLE };
+  if (nodes.length === 0) return { partitionIndex, leaderId, replicaNodes: [leaderId], isrNodes: [leaderId] };
+  const offlineReplicas = idsOf(nodes.filter((node) => !up.has(node)));
+  return { partitionIndex, leaderId, replicaNodes: idsOf(nodes), isrNodes, offlineReplicas };
+}

@@ -1,0 +1,160 @@
+import { ApiError } from '@commitlog/api';
+import type { Appended } from '@commitlog/broker';
+import {
+  fromKafkaBatch,
+  type Handlers,
+  KafkaError,
+  type RequestContext,
+  type RequestOf,
+  type ResponseOf,
+} from '@commitlog/kafka';
+import { baseSequenceOf, producerIdOf } from '@commitlog/record';
+import { randomProducerId } from '@commitlog/replicated-log';
+import type { Clock, Random } from '@commitlog/runtime';
+import type { KafkaClient } from './client.js';
+import { kafkaErrorOf } from './errors.js';
+import { Redirects } from './redirects.js';
+import { logOf, type Topic } from './topics.js';
+
+export interface ProduceComponents {
+  readonly clock: Clock;
+  readonly random: Random;
+  /** The size of the largest batch that the cluster accepts now. */
+  readonly batchBytesMax: () => number;
+  /** Call this when a batch arrives, and the returned function with its error, if it has one. */
+  readonly observeAppend: () => (error?: KafkaError) => void;
+}
+
+type PartitionRequest = RequestOf<'Produce'>['topicData'][number]['partitionData'][number];
+type TopicAnswer = NonNullable<ResponseOf<'Produce'>['responses']>[number];
+type Outcome = Omit<NonNullable<TopicAnswer['partitionResponses']>[number], 'index'>;
+
+/** The appends of a request for one topic, which have their place in the order of the session. */
+interface Queued {
+  readonly name: string;
+  readonly partitions: readonly { readonly index: number; readonly outcome: Promise<Outcome> }[];
+}
+
+/** Bounds for the timeout of a request. Some clients send 0 or −1. */
+const timeoutMs = { min: 1000, max: 120_000 };
+const timedOut = new KafkaError('REQUEST_TIMED_OUT', 'no quorum has answered in time: the batch may be in the log');
+
+/** Appends the batches of one connection. Every value of `acks` waits for the sync of a quorum. */
+export function produceHandlers(client: KafkaClient, components: ProduceComponents): Handlers {
+  const appends = new Appends(client, components);
+  return {
+    Produce: (request, context) => appends.produce(request, context),
+    // Nothing is stored: the leader of each log registers the id at its first batch.
+    InitProducerId: () => ({ producerId: randomProducerId(components.random), producerEpoch: 0 }),
+  };
+}
+
+class Appends {
+  readonly #client: KafkaClient;
+  readonly #with: ProduceComponents;
+  readonly #redirects: Redirects;
+  /** Resolves when the earlier requests have passed their batches to the session. */
+  #turn: Promise<unknown> = Promise.resolve();
+  /** The last unanswered batch of an idempotent producer, by log. */
+  readonly #last = new Map<string, Promise<Appended>>();
+
+  constructor(client: KafkaClient, components: ProduceComponents) {
+    this.#client = client;
+    this.#with = components;
+    this.#redirects = new Redirects(components);
+  }
+
+  async produce(request: RequestOf<'Produce'>, context: RequestContext): Promise<ResponseOf<'Produce'>> {
+    // The lookup of a topic may wait, and later requests must not overtake this one.
+    const queued = this.#turn.then(() => this.#queue(request, context));
+    this.#turn = queued;
+    const topics = await queued;
+    const responses = topics.map(({ name, partitions }) => ({
+      name,
+      partitionResponses: partitions.map(({ index }): Outcome & { index: number } => ({ index, ...timedOut.fields })),
+    }));
+    const settled = topics.flatMap(({ partitions }, topicAt) =>
+      partitions.map(async ({ index, outcome }, at) => {
+        responses[topicAt]!.partitionResponses[at] = { index, ...(await outcome) };
+      }),
+    );
+    await new Promise<unknown>((resolve, reject) => {
+      const waitMs = Math.min(Math.max(request.timeoutMs, timeoutMs.min), timeoutMs.max);
+      const timer = this.#with.clock.after(waitMs, () => resolve(undefined));
+      Promise.all(settled)
+        .finally(() => timer.cancel())
+        .then(resolve, reject);
+    });
+    return { responses };
+  }
+
+  async #queue({ topicData }: RequestOf<'Produce'>, context: RequestContext): Promise<readonly Queued[]> {
+    const topics = await this.#client.topics.findEach(topicData.map(({ name }) => name));
+    return topicData.map(({ name, partitionData }) => ({
+      name,
+      partitions: partitionData.map((each) => ({
+        index: each.index,
+        outcome: this.#outcomeOf(topics.get(name)!, each, context),
+      })),
+    }));
+  }
+
+  /** Passes the batch to the session before it returns. */
+  async #outcomeOf(
+    topic: Topic | KafkaError,
+    { index, records }: PartitionRequest,
+    { quota }: RequestContext,
+  ): Promise<Outcome> {
+    const { session } = this.#client;
+    const observe = this.#with.observeAppend();
+    let log = '';
+    try {
+      if (topic instanceof KafkaError) throw topic;
+      log = logOf(topic, index);
+      // Before the conversion, which may decompress.
+      session.require('produce', log);
+      const batch = fromKafkaBatch(records, { batchBytesMax: this.#with.batchBytesMax(), quota });
+      const { baseOffset } = await (producerIdOf(batch) === 0
+        ? session.append({ log }, batch)
+        : this.#appendNumbered(log, batch));
+      observe();
+      return { baseOffset };
+    } catch (cause) {
+      const error = kafkaErrorOf(cause);
+      observe(error);
+      if (error.code !== 'UNKNOWN_PRODUCER_ID') return error.fields;
+      // Java's producer starts again only if it learns the start of the log.
+      const info = await session.logs.info({ log }).catch(() => undefined);
+      return { ...error.fields, logStartOffset: info?.startOffset };
+    }
+  }
+
+  /** Appends the batch of an idempotent producer. */
+  #appendNumbered(log: string, batch: Buffer): Promise<Appended> {
+    const sequence = baseSequenceOf(batch);
+    const call = { log, elsewhere: this.#redirects.choose(log, sequence) };
+    const before = this.#last.get(log);
+    const appended = this.#client.session
+      .append(call, batch, { registersProducer: true })
+      .catch(async (error: unknown) => {
+        if (isCoded(error, 'NOT_LEADER')) this.#redirects.refused(log, sequence);
+        if (!isCoded(error, 'SEQUENCE_GAP', 'UNKNOWN_PRODUCER')) throw error;
+        // The producer will send the batch before this one again. If it learned of a gap, it could
+        // renumber both, although the earlier one may be in the log.
+        const earlier = await before?.then(
+          () => undefined,
+          (failure: unknown) => failure,
+        );
+        if (!(earlier instanceof ApiError) || earlier.retry === 'no') throw error;
+        throw new ApiError('NO_LEADER', `an earlier batch has failed: ${earlier.message}`);
+      });
+    const forget = (): void => void (this.#last.get(log) === appended && this.#last.delete(log));
+    this.#last.set(log, appended);
+    appended.then(forget, forget);
+    return appended;
+  }
+}
+
+function isCoded(error: unknown, ...codes: readonly ApiError['code'][]): boolean {
+  return error instanceof ApiError && codes.includes(error.code);
+}

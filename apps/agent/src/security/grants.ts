@@ -1,0 +1,31 @@
+import type { Principal, Security } from '@commitlog/api';
+import type { VerifiedToken } from '@commitlog/auth/server';
+import type { Caller } from '@commitlog/broker';
+
+/** An authenticated client of HTTP or Kafka's protocol. */
+export interface Identity {
+  readonly principal: Principal;
+  /** Absent if the client has a certificate, or no identity. */
+  readonly token?: VerifiedToken | undefined;
+  /** The protocol or request, for the audit log. */
+  readonly method: string;
+  /** The client's address, for the audit log. */
+  readonly peer: string;
+}
+
+/** The permissions of a client: what both its token and the policy allow. */
+export function grantsOf({ principal, token, method, peer }: Identity, security: Security): Caller['mayUse'] {
+  return (log, actions = ['produce', 'consume'], isRequired = false) => {
+    const included = token === undefined ? actions : actions.filter((action) => token.includes(action, log));
+    if (security === 'insecure') return included.length > 0;
+    if (included.length === 0) {
+      const why = `the token does not include ${actions.join(' or ')} on "${log}"`;
+      if (isRequired) security.onRefused?.({ method, peer, principal, why });
+      return false;
+    }
+    const { authorizer } = security;
+    // Only `isAllowed` audits a denial.
+    if (!isRequired && authorizer.isAnyAllowed !== undefined) return authorizer.isAnyAllowed(principal, included, log);
+    return included.some((action) => authorizer.isAllowed(principal, action, log));
+  };
+}
