@@ -13,6 +13,7 @@ export * as groupsV1 from './generated/log/v1/groups.js';
 export * as logV1 from './generated/log/v1/log.js';
 export * as logsV1 from './generated/log/v1/logs.js';
 export * as manyLogsV1 from './generated/log/v1/many_logs.js';
+export { anyGroupNameProblem, isAnyGroupName } from './group-name.js';
 export { ApiChannel } from './grpc/channel.js';
 export type { ServiceClient } from './grpc/client.js';
 export { ClientTls } from './grpc/client-tls.js';

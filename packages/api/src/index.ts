@@ -33,6 +33,7 @@ export * as groupsV1 from './generated/log/v1/groups.js';
 export * as logV1 from './generated/log/v1/log.js';
 export * as logsV1 from './generated/log/v1/logs.js';
 export * as manyLogsV1 from './generated/log/v1/many_logs.js';
+export { anyGroupNameProblem, isAnyGroupName } from './group-name.js';
 export type { CallContext } from './grpc/call-context.js';
 export { ApiChannel, type ChannelComponents, type ChannelInit } from './grpc/channel.js';
 export type { CallSettings, Duplex, Method, Responses, ServiceClient } from './grpc/client.js';

@@ -9,11 +9,21 @@ import { isResetNeeded, requireUnchanged, within } from './conditions.js';
 import { reportedDeaths } from './crashes.js';
 import type { Group } from './group.js';
 import type { GroupAccess } from './group-access.js';
-import { decodeGroup, firstCursor, groupKeys, parseGroupKey, type StoredCursor } from './group-records.js';
+import {
+  decodeGroup,
+  decodeRoster,
+  firstCursor,
+  groupKeys,
+  parseGroupKey,
+  type StoredCursor,
+} from './group-records.js';
+import { emptyRoster } from './kafka-members.js';
+import type { Roster } from './kafka-protocol.js';
+import { describedKafkaMembers, kafkaOwnersOf } from './kafka-shares.js';
 import { leaseMs } from './lease.js';
 import type { IndexedLog, LogIndex } from './log-index.js';
 import type { LogPositions } from './log-positions.js';
-import { requireFrom, requireGroupName, requireWish } from './requests.js';
+import { requireAnyGroupName, requireFrom, requireWish } from './requests.js';
 import { reportedResults } from './restored-cursors.js';
 import type { FindGroup, Rounds } from './rounds.js';
 import { isPrefix, matcherOf } from './selections.js';
@@ -44,6 +54,8 @@ interface CursorOf {
   readonly stored: StoredCursor | undefined;
 }
 
+type RosterSummary = Pick<Roster, 'phase' | 'protocolType'>;
+
 type Lag = Pick<groupsV1.GroupLog, 'endOffset' | 'lag' | 'lagMs'>;
 
 /** What administrators do with consumer groups. Errors are those of the service `log.v1.Groups`. */
@@ -71,40 +83,58 @@ export class GroupAdministration {
     return { groups, next: '', revision };
   }
 
+  /** The groups whose names are accepted, for Kafka's clients. */
+  async rosters(isWanted: (group: string) => boolean): Promise<ReadonlyMap<string, RosterSummary>> {
+    // This node's copy must have the groups that were created before the call.
+    await revisionOf(this.#with.store);
+    const found = new Map<string, RosterSummary>();
+    for await (const entry of this.#records('', '')) {
+      const { group } = parseGroupKey(entry.key);
+      if (!isWanted(group)) continue;
+      const { phase, protocolType } = await this.#rosterOf(group);
+      found.set(group, { phase: this.#nativeCountOf(group) > 0 ? 'stable' : phase, protocolType });
+    }
+    return found;
+  }
+
   /** @param deadlineMs when the caller gives up, in ms since 1970 */
   async describe(
     { group: name, after, limit, omitsLag = false }: groupsV1.DescribeGroupRequest,
     principal: Principal,
     deadlineMs: number = Number.POSITIVE_INFINITY,
   ): Promise<groupsV1.DescribeGroupResponse> {
-    const group = requireGroupName(name);
+    const group = requireAnyGroupName(name);
     const { access, index, rounds } = this.#with;
     access.requireOnGroup(principal, ['join', 'admin'], group);
     await index.loaded();
     // An administrator of the group also sees these names in the answer to a reset.
     const mayKnow = (log: IndexedLog): boolean =>
       access.has(principal, anyAction, log.name) || access.has(principal, ['admin'], group);
-    const { createdMs, subscriptions, members, owners, slowHandlers, cursors } = await rounds.run({
+    const { record, members, owners, slowHandlers, cursors } = await rounds.run({
       ...{ groups: [group], isCreating: false },
       change: (find, nowMs) => {
         const found = requireGroup(find, group);
         return () => {
           const alive = found.members(nowMs);
+          const { roster } = found.kafka;
           const waiting = this.#withoutCursor(found).filter(({ log, isWaiting }) => isWaiting && mayKnow(log));
           return {
-            createdMs: found.createdMs,
-            members: alive.map((member) => describedMember(member, nowMs)),
+            record: found.record,
+            members: [...alive.map((member) => describedMember(member, nowMs)), ...describedKafkaMembers(roster)],
             slowHandlers: slowHandlersOf(found, nowMs),
-            owners: new Map(alive.flatMap(({ id, logs }) => [...logs].map((log) => [log, id]))),
-            subscriptions: found.record.subscriptions ?? [],
+            owners: new Map([
+              ...alive.flatMap(({ id, logs }) => [...logs].map((log) => [log, id] as const)),
+              ...kafkaOwnersOf(roster, index),
+            ]),
             cursors: sorted([
               ...this.#cursorsOf(found),
-              ...waiting.map(({ log }) => ({ log, stored: firstCursor(found) })),
+              ...waiting.map(({ log }) => ({ log, stored: firstCursor(found.record) })),
             ]),
           };
         };
       },
     });
+    const { createdMs, subscriptions = [], kafkaUsedMs } = record;
     const wanted = pageOf(limit);
     const rest = cursors.filter(({ log }) => log.name > after);
     const shown = rest.slice(0, wanted);
@@ -113,6 +143,7 @@ export class GroupAdministration {
       group: { group, members: members.length, logs: cursors.length, createTimeMs: BigInt(createdMs) },
       members,
       subscriptions: subscriptions.map((each) => ({ ...each, patterns: [...each.patterns] })),
+      ...(kafkaUsedMs !== undefined && { expires: true }),
       logs: shown.map(({ log, stored }) => ({
         ...{ log: log.name, logId: log.id, memberId: owners.get(log.id) ?? '' },
         cursor: BigInt(stored!.cursor),
@@ -123,6 +154,7 @@ export class GroupAdministration {
         takesReplays: stored!.takesReplays === true,
         slowHandler: slowHandlers.get(log.id),
         deaths: stored && reportedDeaths(stored),
+        metadata: stored!.metadata,
         ...lags.get(log.id),
       })),
       next: rest.length > shown.length ? shown.at(-1)!.log.name : '',
@@ -135,7 +167,7 @@ export class GroupAdministration {
     signal?: AbortSignal,
   ): Promise<groupsV1.ResetGroupResponse> {
     const { access, index, rounds, positions, store } = this.#with;
-    const name = requireGroupName(request.group);
+    const name = requireAnyGroupName(request.group);
     const wish = requireWish(request.logs, false);
     if (request.to === undefined) {
       const message = 'expected where to move the cursors: start, end, time_ms or offset';
@@ -176,6 +208,8 @@ export class GroupAdministration {
         change: (find) => {
           const group = requireGroup(find, name);
           if (!isResetNeeded(group, request.unchangedSince, { moves, deleted, isNew })) return () => undefined;
+          // Kafka's clients read their cursors only when they get a partition.
+          requireNoKafkaMembers(group, 'stop them first');
           for (const { log, offset } of moves) group.reset(log.id, offset, nextRevision);
           return () => undefined;
         },
@@ -194,7 +228,7 @@ export class GroupAdministration {
     principal: Principal,
     signal?: AbortSignal,
   ): Promise<groupsV1.DeleteGroupResponse> {
-    const group = requireGroupName(name);
+    const group = requireAnyGroupName(name);
     const { access, index, rounds } = this.#with;
     access.requireOnGroup(principal, ['admin'], group);
     await index.loaded();
@@ -259,12 +293,22 @@ export class GroupAdministration {
   }
 
   async #summaryOf(group: string, createdMs: number): Promise<groupsV1.GroupSummary> {
-    const { store, rounds, clock } = this.#with;
+    const { store, clock } = this.#with;
     let logs = 0;
     const range = { prefix: groupKeys.cursors(group), ...ownCopy };
     for await (const { entries } of pagesOf(range, { store, clock })) logs += entries.length;
-    const members = rounds.current(group)?.members(clock.monotonicMs()).length ?? 0;
+    const members = this.#nativeCountOf(group) + (await this.#rosterOf(group)).members.length;
     return { group, members, logs, createTimeMs: BigInt(createdMs) };
+  }
+
+  #nativeCountOf(group: string): number {
+    const { rounds, clock } = this.#with;
+    return rounds.current(group)?.members(clock.monotonicMs()).length ?? 0;
+  }
+
+  async #rosterOf(group: string): Promise<Roster> {
+    const found = await this.#with.store.get(groupKeys.roster(group), ownCopy);
+    return found === undefined ? emptyRoster : decodeRoster(found);
   }
 
   /** Without deleted logs, whose cursors are kept until their data is deleted. */
@@ -349,9 +393,16 @@ export function requireGroup(find: FindGroup, name: string): Group {
 /** @throws ApiError `GROUP_NOT_FOUND`, `GROUP_IN_USE` */
 function requireUnused(find: FindGroup, name: string, nowMs: number): Group {
   const group = requireGroup(find, name);
-  const { length } = group.members(nowMs);
-  if (length === 0) return group;
-  const message = `group "${name}" has ${length} ${length === 1 ? 'member' : 'members'}: stop them first`;
+  const count = group.memberCount(nowMs);
+  if (count === 0) return group;
+  const message = `group "${name}" has ${count} ${count === 1 ? 'member' : 'members'}: stop them first`;
+  throw new ApiError('GROUP_IN_USE', message, { metadata: { group: name } });
+}
+
+/** @throws ApiError `GROUP_IN_USE` */
+export function requireNoKafkaMembers({ name, kafka }: Group, advice: string): void {
+  if (kafka.size === 0) return;
+  const message = `group "${name}" has Kafka clients as members: ${advice}`;
   throw new ApiError('GROUP_IN_USE', message, { metadata: { group: name } });
 }
 

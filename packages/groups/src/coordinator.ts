@@ -3,12 +3,14 @@ import { subjectOf } from '@commitlog/auth/server';
 import type { SystemStore } from '@commitlog/cluster';
 import { replayGroupOf } from '@commitlog/record';
 import type { Clock, Logger } from '@commitlog/runtime';
-import { GroupAdministration } from './administration.js';
+import { GroupAdministration, requireNoKafkaMembers } from './administration.js';
 import { reportedDeaths } from './crashes.js';
 import { DueTimes } from './due-times.js';
 import type { Group, MemberReport, WantedStart } from './group.js';
 import { GroupAccess } from './group-access.js';
 import type { StoredCursor } from './group-records.js';
+import { KafkaExpiry } from './kafka-expiry.js';
+import { KafkaGroups } from './kafka-groups.js';
 import { leaseMs, type MemberConnection } from './lease.js';
 import { type IndexedLog, LogIndex } from './log-index.js';
 import type { LogPositions } from './log-positions.js';
@@ -37,6 +39,10 @@ export interface GroupCoordinatorComponents {
   readonly logger: Logger;
   /** Whether all nodes can read cursors that are stored together. Default: true. */
   readonly isUpgraded?: () => boolean;
+  /** Whether all nodes can read the names of Kafka's groups. Default: true. */
+  readonly hasKafka?: () => boolean;
+  /** Whether calls go to this coordinator. Only then it acts without a call. Default: true. */
+  readonly isLeading?: () => boolean;
   /** How long a silent member with an open connection keeps its logs, in ms. Default: 15,000. */
   readonly memberTimeoutMs?: number;
 }
@@ -59,6 +65,9 @@ const askAgainMs = 500;
 export class GroupCoordinator {
   /** Lists, describes, resets and deletes groups. */
   readonly administration: GroupAdministration;
+  /** Serves the members that are Kafka clients. */
+  readonly kafka: KafkaGroups;
+  readonly #expiry: KafkaExpiry;
   readonly #with: GroupCoordinatorComponents;
   readonly #access: GroupAccess;
   readonly #index: LogIndex;
@@ -88,7 +97,9 @@ export class GroupCoordinator {
       ...{ ...components, index },
       onSettled: (groups) => {
         for (const group of groups) for (const wanted of group.wantedStarts()) void this.#findStart(group, wanted);
+        this.kafka.settled(groups);
       },
+      onLeft: () => this.kafka.abandon(),
       onSweep: () => {
         this.#selections.sweep();
         this.#checked = new WeakMap();
@@ -96,6 +107,9 @@ export class GroupCoordinator {
     });
     this.#replays = new ReplayMembers({ index, rounds: this.#rounds });
     this.administration = new GroupAdministration({ ...components, access, index, rounds: this.#rounds });
+    const ofKafka = { isLeading: () => true, ...components, index, rounds: this.#rounds };
+    this.kafka = new KafkaGroups(ofKafka);
+    this.#expiry = new KafkaExpiry(ofKafka);
     this.#unwatchPolicy = access.onChange(() => {
       this.#selections.clear();
       this.#checked = new WeakMap();
@@ -110,6 +124,8 @@ export class GroupCoordinator {
   close(): void {
     this.#unwatchPolicy();
     this.#index.close();
+    this.#expiry.close();
+    this.kafka.close();
   }
 
   /**
@@ -258,7 +274,8 @@ export class GroupCoordinator {
   }
 
   /** Finds out where the next owner of a log begins. If that fails, a later round tries again. */
-  async #findStart(group: Group, { log: id, cursor, from }: WantedStart): Promise<void> {
+  async #findStart(group: Group, wanted: WantedStart): Promise<void> {
+    const { log: id, cursor, from } = wanted;
     const key = `${group.name} ${id}`;
     const log = this.#index.get(id);
     if (log === undefined || this.#asked.has(key)) return;
@@ -270,7 +287,7 @@ export class GroupCoordinator {
       const isNew = isNewer(log, group);
       const start = cursor === undefined ? (isNew ? 'start' : from) : { offset: cursor };
       const { offset } = await positions.find(log.name, start, log.id);
-      if (this.#index.get(id)?.name === log.name) group.startAt(id, offset);
+      if (this.#index.get(id)?.name === log.name) group.startAt(wanted, offset);
       this.#asked.delete(key);
     } catch (error) {
       logger.warn({ error, group: group.name, log: log.name }, 'a consumer group cannot begin to read a log yet');
@@ -316,6 +333,7 @@ function heardBy(
   replays: ReplayMembers | undefined,
 ): Heard {
   const group = find(name);
+  if (group !== undefined && !report.isLeaving) requireNoKafkaMembers(group, 'stop them, or use another group');
   if (replays === undefined) group?.hear(report, nowMs);
   const replay = group && replays?.hear(group, report, find, nowMs);
   return {

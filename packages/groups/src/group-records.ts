@@ -1,5 +1,6 @@
 import type { KeyValue } from '@commitlog/kv';
 import * as z from 'zod';
+import type { Roster } from './kafka-protocol.js';
 
 /** Keys in the store of the system group. */
 export const groupKeys = {
@@ -7,15 +8,22 @@ export const groupKeys = {
   coordinator: 'coordinator',
   /** Begins the keys of all groups. */
   prefix: 'groups/',
-  group: (group: string): string => `groups/${group}`,
+  group: (group: string): string => `groups/${escaped(group)}`,
   /** Begins all further keys of a group. */
-  parts: (group: string): string => `groups/${group}/`,
+  parts: (group: string): string => `groups/${escaped(group)}/`,
   /** The latest cursors of many logs. In order, it is before the cursors of single logs. */
-  latest: (group: string): string => `groups/${group}/latest`,
+  latest: (group: string): string => `groups/${escaped(group)}/latest`,
   /** Begins the keys of a group's cursors. */
-  cursors: (group: string): string => `groups/${group}/logs/`,
-  cursor: (group: string, log: string): string => `groups/${group}/logs/${log}`,
+  cursors: (group: string): string => `groups/${escaped(group)}/logs/`,
+  cursor: (group: string, log: string): string => `groups/${escaped(group)}/logs/${log}`,
+  /** The Kafka clients in a group. */
+  roster: (group: string): string => `groups/${escaped(group)}/roster`,
 } as const;
+
+/** Percent-encodes the characters that only the names of Kafka's groups have, such as `/`. */
+function escaped(group: string): string {
+  return group.replace(/[^\w.-]+/g, (text) => Buffer.from(text).toString('hex').replace(/../g, '%$&'));
+}
 
 /** A consumer group. It exists as long as it has this record. */
 export interface StoredGroup {
@@ -24,6 +32,10 @@ export interface StoredGroup {
   readonly subscriptions?: readonly Subscription[] | undefined;
   /** A restore has written this record. */
   readonly isRestored?: boolean | undefined;
+  /** When a group that only Kafka clients have used was last in use: see `kafka-expiry.ts`. */
+  readonly kafkaUsedMs?: number | undefined;
+  /** Above the epochs of all cursors that were deleted while their logs existed. */
+  readonly firstEpoch?: number | undefined;
 }
 
 /** What members of a group ask for. */
@@ -61,6 +73,8 @@ export interface StoredCursor {
   readonly replayEnds?: Readonly<Record<string, number>> | undefined;
   /** Present from the loss of an owner until a later one has recovered: see `crashes.ts`. */
   readonly crashes?: StoredCrashes | undefined;
+  /** What a Kafka client has committed together with this offset. */
+  readonly metadata?: string | undefined;
 }
 
 /** What is known about owners of a log that were lost without releasing it. */
@@ -104,8 +118,8 @@ export function latestOf(stored: StoredCursor, latest: LatestCursor | undefined)
  * seconds since 1970. So a group that is deleted and created again has higher epochs than before:
  * output logs remember the epochs of a group's producers.
  */
-export function firstCursor({ createdMs }: StoredGroup): StoredCursor {
-  const epoch = Math.floor(createdMs / 1000);
+export function firstCursor({ createdMs, firstEpoch = 0 }: StoredGroup): StoredCursor {
+  const epoch = Math.max(Math.floor(createdMs / 1000), firstEpoch);
   return { owner: '', epoch, cursor: 0, skipped: 0, skippedBefore: 0, resetEpoch: epoch };
 }
 
@@ -122,6 +136,7 @@ export function resetCursor(stored: StoredCursor, cursor: number): StoredCursor 
     skippedBefore,
     crashes: undefined,
     restoredResults: undefined,
+    metadata: undefined,
   };
 }
 
@@ -143,6 +158,8 @@ const groupRecord = z.looseObject({
   createdMs: z.number(),
   subscriptions: z.array(subscriptionRecord).optional(),
   isRestored: z.boolean().optional(),
+  kafkaUsedMs: z.number().optional(),
+  firstEpoch: z.number().optional(),
 });
 const crashesRecord = z.looseObject({
   losses: z.number(),
@@ -161,6 +178,30 @@ const cursorRecord = z.looseObject({
   takesReplays: z.boolean().optional(),
   replayEnds: z.record(z.string(), z.number()).optional(),
   crashes: crashesRecord.optional(),
+  metadata: z.string().optional(),
+});
+const profileRecord = z.looseObject({
+  instanceId: z.string().optional(),
+  sessionTimeoutMs: z.number(),
+  rebalanceTimeoutMs: z.number(),
+  protocolType: z.string(),
+  protocols: z.array(z.object({ name: z.string(), metadata: z.string() })),
+  topics: z.array(z.string()),
+  clientId: z.string(),
+  host: z.string(),
+  subject: z.string(),
+});
+const shareRecord = z.looseObject({
+  assignment: z.string(),
+  partitions: z.array(z.object({ topic: z.string(), partitions: z.array(z.number()) })),
+});
+const rosterRecord = z.object({
+  phase: z.enum(['empty', 'joining', 'assigning', 'stable']),
+  generation: z.number(),
+  protocolType: z.string(),
+  protocol: z.string(),
+  leader: z.string(),
+  members: z.array(z.object({ id: z.string(), profile: profileRecord, share: shareRecord.optional() })),
 });
 /** For each log its epoch, its cursor, and the number of skipped records. */
 const latestRecord = z.record(z.string(), z.tuple([z.number(), z.number(), z.number()]));
@@ -171,6 +212,14 @@ export function encodeGroup(group: StoredGroup): Uint8Array {
 
 export function encodeCursor(cursor: StoredCursor): Uint8Array {
   return Buffer.from(JSON.stringify(cursor));
+}
+
+export function encodeRoster(roster: Roster): Uint8Array {
+  return Buffer.from(JSON.stringify(roster));
+}
+
+export function decodeRoster({ value }: Pick<KeyValue, 'value'>): Roster {
+  return rosterRecord.parse(JSON.parse(Buffer.from(value).toString()));
 }
 
 export function encodeLatest(latest: Iterable<readonly [log: string, cursor: LatestCursor]>): Uint8Array {
@@ -192,13 +241,15 @@ export function decodeCursor({ value }: Pick<KeyValue, 'value'>): StoredCursor {
   return cursorRecord.parse(JSON.parse(Buffer.from(value).toString()));
 }
 
-/** What a key of a group contains: its record, its latest cursors, or the cursor of one log. */
+/** What a key of a group contains: its record, latest cursors, roster, or cursor in one log. */
 export type GroupKey =
-  | { readonly kind: 'group' | 'latest'; readonly group: string }
+  | { readonly kind: 'group' | 'latest' | 'roster'; readonly group: string }
   | { readonly kind: 'cursor'; readonly group: string; readonly log: string };
 
 export function parseGroupKey(key: string): GroupKey {
-  const [, group = '', part, log] = key.split('/');
+  const [, name = '', part, log] = key.split('/');
+  const group = name.includes('%') ? decodeURIComponent(name) : name;
+  if (part === 'roster') return { kind: part, group };
   if (log !== undefined) return { kind: 'cursor', group, log };
   return { kind: part === undefined ? 'group' : 'latest', group };
 }

@@ -11,6 +11,8 @@ import {
   type StoredGroup,
   type Subscription,
 } from './group-records.js';
+import { KafkaMembers } from './kafka-members.js';
+import type { Commit, Roster } from './kafka-protocol.js';
 import { type Contact, expiryOf, leaseMs, type MemberConnection } from './lease.js';
 
 /** After this time without a request, in ms, a member may be dead. */
@@ -66,8 +68,9 @@ export interface HeldReport {
   readonly slowHandler?: groupsV1.SlowHandler | undefined;
 }
 
-/** What the store has for the cursors of a group. */
-export interface StoredCursors {
+/** What the store has for a group, apart from its record. */
+export interface StoredParts {
+  readonly roster: Roster;
   readonly cursors: ReadonlyMap<string, StoredCursor>;
   readonly latest: LatestCursors;
   /** The last revision that wrote one of `cursors`; 0 if there are none. */
@@ -120,6 +123,8 @@ export class Group {
   readonly createdMs: number;
   /** As in the store, or as the running round writes it. */
   record: StoredGroup;
+  /** The members that are Kafka clients. A group has these or the SDK's, never both at once. */
+  readonly kafka: KafkaMembers;
   /** The revision of the store that created the group. */
   readonly createRevision: number;
   readonly #memberTimeoutMs: number;
@@ -151,7 +156,7 @@ export class Group {
   /** @param nowMs the owners in the store have their logs for one lease from now on */
   constructor(
     { name, record, createRevision }: Pick<Group, 'name' | 'record' | 'createRevision'>,
-    { cursors, latest, revision }: StoredCursors,
+    { cursors, latest, revision, roster }: StoredParts,
     nowMs: number,
     memberTimeoutMs: number,
   ) {
@@ -159,6 +164,7 @@ export class Group {
     this.name = name;
     this.createdMs = record.createdMs;
     this.record = record;
+    this.kafka = new KafkaMembers(roster, nowMs);
     this.createRevision = createRevision;
     this.#otherResetsRevision = revision;
     this.#cursors = new Map(cursors);
@@ -188,7 +194,12 @@ export class Group {
     return this.#endingMs;
   }
 
-  /** The members that have not expired, with their logs. */
+  /** Number of members of either kind that have not expired. */
+  memberCount(nowMs: number): number {
+    return this.kafka.size + this.members(nowMs).length;
+  }
+
+  /** The SDK's members that have not expired, with their logs. */
   members(nowMs: number): readonly Readonly<Omit<Member, 'version'>>[] {
     return [...this.#members.values()].filter(({ contact }) => expiryOf(contact, this.#memberTimeoutMs) > nowMs);
   }
@@ -200,6 +211,7 @@ export class Group {
 
   /** Takes note of a request. @param nowMs when it arrived */
   hear(report: MemberReport, nowMs: number): void {
+    this.#keep();
     const member = this.#member(report.id, nowMs);
     const { report: last, version } = member;
     const isChanged = last?.selection !== report.selection || last.isLeaving !== report.isLeaving;
@@ -217,11 +229,12 @@ export class Group {
 
   /** Ends leases, and gives free logs to members. Call this after {@link hear}. */
   settle(nowMs: number): void {
+    this.kafka.settle(nowMs);
     this.#endingMs = Number.POSITIVE_INFINITY;
     for (const member of this.#members.values()) this.#checkLease(member, nowMs);
     if (this.#isPlanStale) this.#makePlan(nowMs);
     for (const [log, to] of this.#free) {
-      const stored = this.#cursors.get(log) ?? firstCursor(this);
+      const stored = this.#cursors.get(log) ?? firstCursor(this.record);
       const cursor = this.#checked.has(log) ? stored.cursor : this.#starts.get(log);
       if (cursor === undefined) continue;
       this.#change(log, {
@@ -229,6 +242,7 @@ export class Group {
         owner: to,
         outputLog: this.#members.get(to)!.report?.outputLog,
         restoredResults: resultsAhead(stored),
+        metadata: undefined,
         takesReplays: this.reportOf(to)?.takesReplays,
         epoch: stored.epoch + 1,
         cursor,
@@ -286,8 +300,9 @@ export class Group {
   }
 
   /** Answers {@link wantedStarts}: the next owner of a log begins at this offset. */
-  startAt(log: string, cursor: number): void {
-    this.#starts.set(log, cursor);
+  startAt({ log, cursor }: WantedStart, offset: number): void {
+    // A Kafka client may have committed since the question.
+    if (this.#cursors.get(log)?.cursor === cursor) this.#starts.set(log, offset);
   }
 
   /** Whether the cursor in a log may have been reset after a revision. */
@@ -308,8 +323,34 @@ export class Group {
    */
   reset(log: string, cursor: number, revision: number): void {
     this.#resets.set(log, { revision: Math.max(this.#resets.get(log)?.revision ?? 0, revision), cursor });
-    this.#change(log, resetCursor(this.#cursors.get(log) ?? firstCursor(this), cursor));
+    this.#change(log, resetCursor(this.#cursors.get(log) ?? firstCursor(this.record), cursor));
     this.#checked.add(log);
+    this.#keep();
+  }
+
+  /** Stores the offset of a Kafka client. Call this only without members of the SDK. */
+  commit({ log, offset: cursor, metadata: text }: Commit): void {
+    const stored = this.#cursors.get(log);
+    const metadata = text === '' ? undefined : text;
+    this.#checked.delete(log);
+    this.#starts.delete(log);
+    if (stored === undefined) {
+      if (cursor >= 0) this.#change(log, { ...firstCursor(this.record), cursor, metadata });
+    } else if (cursor < 0) {
+      // The latest cursors and output logs still know this epoch.
+      this.record = { ...this.record, firstEpoch: Math.max(stored.epoch + 1, this.record.firstEpoch ?? 0) };
+      this.forget(log);
+    } else if (cursor < stored.cursor) {
+      // Within an epoch, the highest cursor counts.
+      this.#change(log, { ...resetCursor(stored, cursor), owner: '', metadata });
+    } else if (stored.owner !== '') {
+      this.#change(log, { ...stored, owner: '', epoch: stored.epoch + 1, cursor, metadata });
+    } else if (metadata !== stored.metadata) {
+      this.#change(log, { ...stored, cursor, metadata });
+    } else if (cursor > stored.cursor) {
+      this.#cursors.set(log, { ...stored, cursor });
+      this.#moved.add(log);
+    }
   }
 
   /** Begins or extends the replay of a log's dead letters. `undefined` ends it. */
@@ -321,7 +362,7 @@ export class Group {
     this.#change(log, { ...stored, replayEnds: Object.keys(ends).length > 0 ? ends : undefined });
   }
 
-  /** Forgets a log whose data was deleted. */
+  /** Deletes the cursor in a log. */
   forget(log: string): void {
     if (!this.#cursors.delete(log)) return;
     this.#otherResetsRevision = Math.max(this.#otherResetsRevision, this.#resets.get(log)?.revision ?? 0);
@@ -367,6 +408,11 @@ export class Group {
     changed.clear();
     moved.clear();
     return { cursors };
+  }
+
+  /** A group that is used by more than Kafka clients never expires. */
+  #keep(): void {
+    if (this.record.kafkaUsedMs !== undefined) this.record = { ...this.record, kafkaUsedMs: undefined };
   }
 
   #member(id: string, nowMs: number): Member {

@@ -24,5 +24,16 @@ export {
   type StoredCursor,
   type StoredGroup,
 } from './group-records.js';
+export type { Committed } from './kafka-groups.js';
+export {
+  type Commit,
+  GroupRefusal,
+  kafkaLimits,
+  metadataOf,
+  type Phase,
+  type Profile,
+  type Roster,
+  type Share,
+} from './kafka-protocol.js';
 export { RoutedPositions } from './log-positions.js';
 export { type GroupToRestore, type Input, RestoredCursors } from './restored-cursors.js';

@@ -34,12 +34,12 @@ export class KeyCount {
   }
 
   /**
-   * Counts one more key.
+   * Counts further keys.
    *
-   * @param bytes the size of its value
-   * @returns whether it is within the limit
+   * @param sizes of their values, in bytes. Default: one small value
+   * @returns whether they are within the limit
    */
-  async hasRoom(bytes = 1): Promise<boolean> {
+  async hasRoom(sizes: readonly number[] = [1]): Promise<boolean> {
     const nowMs = this.#clock.monotonicMs();
     if (nowMs - this.#countedAtMs >= this.#init.everyMs) {
       this.#countedAtMs = nowMs;
@@ -47,7 +47,7 @@ export class KeyCount {
       this.#count = this.#counted();
     }
     const counted = await this.#count;
-    const created = this.#created + this.#weightOf(bytes);
+    const created = sizes.reduce((sum, bytes) => sum + this.#weightOf(bytes), this.#created);
     if (counted + created > this.#init.max) return false;
     this.#created = created;
     return true;

@@ -1,4 +1,12 @@
-import { ApiError, type groupsV1, isLogName, requireInteger, requireOffset } from '@commitlog/api';
+import {
+  ApiError,
+  anyGroupNameProblem,
+  type groupsV1,
+  isAnyGroupName,
+  isLogName,
+  requireInteger,
+  requireOffset,
+} from '@commitlog/api';
 import { logsMax } from '@commitlog/catalog/internal';
 import type { From, HeldReport } from './group.js';
 import { isPrefix, type Wish } from './selections.js';
@@ -10,9 +18,20 @@ const memberIdPattern = /^[A-Za-z0-9_-]{16,64}$/;
 /** Maximum length of a text in an error. */
 const shownCharactersMax = 64;
 
+/** For administration, which includes Kafka's groups. @throws ApiError `INVALID_REQUEST` */
+export function requireAnyGroupName(group: string): string {
+  if (isAnyGroupName(group)) return group;
+  throw invalid('group', anyGroupNameProblem(group));
+}
+
+/** Whether the SDK's members can join a group with this name. */
+export function isNativeGroupName(group: string): boolean {
+  return isLogName(group) && !group.includes('/');
+}
+
 /** @throws ApiError `INVALID_REQUEST` */
 export function requireGroupName(group: string): string {
-  if (isLogName(group) && !group.includes('/')) return group;
+  if (isNativeGroupName(group)) return group;
   throw invalid(
     'group',
     `expected the name of a group, such as "billing", got ${shown(group)}: it has 1 to 128 letters, digits, "-", "_" and ".", begins with a letter or a digit, and has no ".."`,

@@ -4,23 +4,28 @@ import type { SystemStore } from '@commitlog/cluster';
 import { pagesOf } from '@commitlog/cluster/internal';
 import type { Operation } from '@commitlog/kv';
 import { type Clock, type Logger, sleep } from '@commitlog/runtime';
-import { Group, type StoredCursors } from './group.js';
+import { Group, type StoredParts } from './group.js';
 import {
   decodeCursor,
   decodeGroup,
   decodeLatest,
+  decodeRoster,
   encodeCursor,
   encodeGroup,
   encodeLatest,
+  encodeRoster,
   groupKeys,
   type LatestCursors,
   parseGroupKey,
   type StoredCursor,
+  type StoredGroup,
 } from './group-records.js';
+import { emptyRoster } from './kafka-members.js';
 import { KeyCount } from './key-count.js';
 import { memberTimeoutMsDefault } from './lease.js';
 import type { LogIndex } from './log-index.js';
 import { Office } from './office.js';
+import { isNativeGroupName } from './requests.js';
 import { remember, subscriptionLimits } from './subscriptions.js';
 
 /** Maximum number of groups and cursors. They fit their share of the store (`budgets.ts`). */
@@ -43,10 +48,14 @@ export interface RoundsComponents {
   readonly index: Pick<LogIndex, 'get'>;
   /** Whether all nodes can read cursors that are stored together. Default: true. */
   readonly isUpgraded?: () => boolean;
+  /** Whether all nodes can read the names of Kafka's groups. Default: true. */
+  readonly hasKafka?: () => boolean;
   /** How long a silent member with an open connection keeps its logs, in ms. Default: 15,000. */
   readonly memberTimeoutMs?: number;
   /** Called after each round with the groups that took part. */
   readonly onSettled: (groups: readonly Group[]) => void;
+  /** Called when the groups in memory no longer count. Later rounds read them again. */
+  readonly onLeft: () => void;
   /** Called from time to time. */
   readonly onSweep: () => void;
 }
@@ -59,6 +68,10 @@ export interface Step<Answer> {
   readonly groups: readonly string[];
   /** Create groups that do not exist. */
   readonly isCreating: boolean;
+  /** Whether it comes from a Kafka client, whose groups expire. Default: false. */
+  readonly isKafka?: boolean;
+  /** The sizes in bytes of the values that it adds. Without room for them, the step fails. */
+  readonly growth?: (find: FindGroup) => readonly number[];
   /**
    * Changes the groups at once. Returns a function that makes the answer when the changes are
    * stored.
@@ -87,6 +100,7 @@ export class Rounds {
   readonly #overLimit: WeakSet<Group> = new WeakSet();
   #waiting: Waiting[] = [];
   #isRunning = false;
+  #isResigning = false;
   #sweptMs = Number.NEGATIVE_INFINITY;
 
   constructor(node: string, components: RoundsComponents) {
@@ -114,6 +128,12 @@ export class Rounds {
     return this.#groups.get(name);
   }
 
+  /** Another node leads the store. If this one coordinates again, members get full sessions. */
+  resign(): void {
+    if (this.#isRunning) this.#isResigning = true;
+    else this.#leave();
+  }
+
   /** The data of a log was deleted. Its cursors are deleted with the next change of their group. */
   purged(log: string): void {
     for (const group of this.#groups.values()) group.forget(log);
@@ -133,11 +153,18 @@ export class Rounds {
         await this.#round(steps);
       } catch (error) {
         // The memory may differ from the store now.
-        this.#office.leave();
+        this.#leave();
         for (const { reject } of steps) reject(error);
       }
+      if (this.#isResigning) this.#leave();
     }
     this.#isRunning = false;
+  }
+
+  #leave(): void {
+    this.#isResigning = false;
+    this.#office.leave();
+    this.#with.onLeft();
   }
 
   async #round(steps: readonly Waiting[]): Promise<void> {
@@ -146,28 +173,33 @@ export class Rounds {
       this.#groups.clear();
       await this.#office.take();
     }
-    const isCreated = new Map<string, boolean>();
-    for (const { groups, isCreating } of steps) {
-      for (const name of groups) isCreated.set(name, isCreating || isCreated.get(name) === true);
+    const creators = new Map<string, Waiting | undefined>();
+    for (const step of steps) {
+      for (const name of step.groups) creators.set(name, step.isCreating ? step : creators.get(name));
     }
     const problems = new Map<string, ApiError>();
     await Promise.all(
-      [...isCreated].map(async ([name, isCreating]) => {
-        const problem = await this.#load(name, isCreating);
+      [...creators].map(async ([name, creator]) => {
+        const problem = await this.#load(name, creator);
         if (problem !== undefined) problems.set(name, problem);
       }),
     );
-    const nowMs = clock.monotonicMs();
     const find: FindGroup = (name) => {
       const problem = problems.get(name);
       if (problem !== undefined) throw problem;
       const group = this.#groups.get(name);
       return group?.isDeleted === true ? undefined : group;
     };
-    const outcomes = steps.map((step) => attempt(() => step.change(find, nowMs)));
-    const groups = [...isCreated.keys()].flatMap((name) => this.#groups.get(name) ?? []);
+    const tooLarge = await this.#withoutRoom(steps, find);
+    const nowMs = clock.monotonicMs();
+    const groups = [...creators.keys()].flatMap((name) => this.#groups.get(name) ?? []);
+    const records = new Map(groups.map((group) => [group, group.record]));
+    const outcomes = steps.map((step) =>
+      tooLarge.has(step) ? { error: storeFull() } : attempt(() => step.change(find, nowMs)),
+    );
     for (const group of groups) group.settle(nowMs);
     const unused = this.#sweep(nowMs);
+    await this.#storeRecords(records);
     await this.#store([...new Set([...groups, ...unused])]);
     for (const [at, { resolve, reject }] of steps.entries()) {
       const outcome = outcomes[at]!;
@@ -177,6 +209,21 @@ export class Rounds {
     }
     onSettled(groups.filter(({ isDeleted }) => !isDeleted));
     for (const { name } of unused) this.#groups.delete(name);
+  }
+
+  async #withoutRoom(steps: readonly Waiting[], find: FindGroup): Promise<ReadonlySet<Waiting>> {
+    const refused = new Set<Waiting>();
+    for (const step of steps) {
+      const sizes = attempt(() => step.growth?.(find) ?? []);
+      if ('value' in sizes && sizes.value.length > 0 && !(await this.#count.hasRoom(sizes.value))) refused.add(step);
+    }
+    return refused;
+  }
+
+  /** Stores the records that have changed. Cursors may rely on them, so they go first. */
+  async #storeRecords(before: ReadonlyMap<Group, StoredGroup>): Promise<void> {
+    const changed = [...before.keys()].filter((group) => group.record !== before.get(group) && !group.isDeleted);
+    if (changed.length > 0) await this.#office.write(changed.map(({ name, record }) => putRecord(name, record)));
   }
 
   async #store(groups: readonly Group[]): Promise<void> {
@@ -197,7 +244,7 @@ export class Rounds {
     if (kept === subscriptions && isComplete) return [];
     const record = { ...group.record, subscriptions: kept };
     const value = encodeGroup(record);
-    if (kept !== subscriptions && (value.length <= valueBytes || (await this.#count.hasRoom(value.length)))) {
+    if (kept !== subscriptions && (value.length <= valueBytes || (await this.#count.hasRoom([value.length])))) {
       group.record = record;
       return [{ kind: 'put', key: groupKeys.group(group.name), value }];
     }
@@ -211,39 +258,43 @@ export class Rounds {
   }
 
   /** Reads a group into memory. @returns why it cannot be created */
-  async #load(name: string, isCreating: boolean): Promise<ApiError | undefined> {
+  async #load(name: string, creator: Waiting | undefined): Promise<ApiError | undefined> {
     if (this.#groups.has(name)) return undefined;
     const { store, clock, memberTimeoutMs = memberTimeoutMsDefault } = this.#with;
     const found = await store.get(groupKeys.group(name));
-    if (found === undefined && !isCreating) return undefined;
+    if (found === undefined && creator === undefined) return undefined;
+    if (found === undefined && !isNativeGroupName(name) && this.#with.hasKafka?.() === false) return notUpgraded(name);
     if (found === undefined && !(await this.#count.hasRoom())) return storeFull();
     const stored =
-      found === undefined ? { cursors: new Map(), latest: new Map(), revision: 0 } : await this.#cursorsOf(name);
-    const record = found === undefined ? { createdMs: clock.wallMs() } : decodeGroup(found);
-    const createRevision =
-      found?.createRevision ??
-      (await this.#office.write([{ kind: 'put', key: groupKeys.group(name), value: encodeGroup(record) }]));
+      found === undefined
+        ? { cursors: new Map(), latest: new Map(), revision: 0, roster: emptyRoster }
+        : await this.#partsOf(name);
+    const createdMs = clock.wallMs();
+    const record = found ? decodeGroup(found) : { createdMs, ...(creator?.isKafka && { kafkaUsedMs: createdMs }) };
+    const createRevision = found?.createRevision ?? (await this.#office.write([putRecord(name, record)]));
     const group = new Group({ name, record, createRevision }, stored, clock.monotonicMs(), memberTimeoutMs);
     for (const log of stored.cursors.keys()) if (await this.#isPurged(log)) group.forget(log);
     this.#groups.set(name, group);
     return undefined;
   }
 
-  async #cursorsOf(name: string): Promise<StoredCursors> {
+  async #partsOf(name: string): Promise<StoredParts> {
     const prefix = groupKeys.parts(name);
     const cursors = new Map<string, StoredCursor>();
     let latest: LatestCursors = new Map();
+    let roster = emptyRoster;
     let revision = 0;
     for await (const { entries } of pagesOf({ prefix }, this.#with)) {
       for (const entry of entries) {
         const key = parseGroupKey(entry.key);
         if (key.kind === 'latest') latest = decodeLatest(entry);
+        if (key.kind === 'roster') roster = decodeRoster(entry);
         if (key.kind !== 'cursor') continue;
         cursors.set(key.log, decodeCursor(entry));
         revision = Math.max(revision, entry.modRevision);
       }
     }
-    return { cursors, latest, revision };
+    return { cursors, latest, revision, roster };
   }
 
   /** Ids are never used again, so a log that is missing in the current catalog never comes back. */
@@ -255,7 +306,9 @@ export class Rounds {
   #sweep(nowMs: number): readonly Group[] {
     if (nowMs - this.#sweptMs < sweepMs) return [];
     this.#sweptMs = nowMs;
-    const unused = [...this.#groups.values()].filter((group) => group.members(nowMs - sweepMs).length === 0);
+    const unused = [...this.#groups.values()].filter(
+      (group) => group.members(nowMs - sweepMs).length === 0 && group.kafka.isIdle,
+    );
     for (const group of unused) group.releaseAll();
     this.#with.onSweep();
     return unused;
@@ -267,6 +320,15 @@ function storeFull(): ApiError {
   return new ApiError('RESOURCE_EXHAUSTED', message);
 }
 
+function notUpgraded(name: string): ApiError {
+  const message = `a group cannot have the name ${JSON.stringify(name)} until all nodes are upgraded: use only letters, digits, "-", "_" and "."`;
+  return new ApiError('FAILED_PRECONDITION', message);
+}
+
+function putRecord(name: string, record: StoredGroup): Operation {
+  return { kind: 'put', key: groupKeys.group(name), value: encodeGroup(record) };
+}
+
 function operationsOf(group: Group, isUpgraded: boolean): readonly Operation[] {
   const { name } = group;
   if (group.isDeleted) {
@@ -275,6 +337,14 @@ function operationsOf(group: Group, isUpgraded: boolean): readonly Operation[] {
       { kind: 'delete-prefix', prefix: groupKeys.parts(name) },
     ];
   }
+  const roster = group.kafka.takeChange();
+  const cursors = cursorOperationsOf(group, isUpgraded);
+  if (roster === undefined) return cursors;
+  return [...cursors, { kind: 'put', key: groupKeys.roster(name), value: encodeRoster(roster) }];
+}
+
+function cursorOperationsOf(group: Group, isUpgraded: boolean): readonly Operation[] {
+  const { name } = group;
   const { cursors, latest } = group.takeChanges(isUpgraded);
   if (latest !== undefined) return [{ kind: 'put', key: groupKeys.latest(name), value: encodeLatest(latest) }];
   return cursors.map(([log, cursor]) => {

@@ -144,6 +144,8 @@ export class ClusterNode implements ClientServices {
     this.#groups = new GroupCoordinator(nodeId, {
       ...{ store: system.store, security, clock, logger },
       isUpgraded: () => features.has('latestCursors'),
+      hasKafka: () => features.has('kafka'),
+      isLeading: () => system.opened?.member.isLeader === true,
       memberTimeoutMs: configuration['group-member-timeout'],
       positions: new RoutedPositions({ broker, principal, clock }),
     });

@@ -344,6 +344,8 @@ export interface DescribeGroupResponse {
   next: string;
   /** Oldest first. */
   subscriptions: GroupSubscription[];
+  /** Only Kafka clients have used the group. It is deleted after 7 days without members or commits. */
+  expires?: boolean | undefined;
 }
 
 /** What members have asked for. The group remembers it after they have stopped. */
@@ -423,7 +425,11 @@ export interface GroupLog {
     | bigint
     | undefined;
   /** As in AssignedLog. */
-  restoredResults?: RestoredResults | undefined;
+  restoredResults?:
+    | RestoredResults
+    | undefined;
+  /** What a Kafka client has committed together with the cursor. */
+  metadata?: string | undefined;
 }
 
 export interface ResetGroupRequest {
@@ -2822,7 +2828,7 @@ export const DescribeGroupRequest: MessageFns<DescribeGroupRequest> = {
 };
 
 function createBaseDescribeGroupResponse(): DescribeGroupResponse {
-  return { group: undefined, members: [], logs: [], next: "", subscriptions: [] };
+  return { group: undefined, members: [], logs: [], next: "", subscriptions: [], expires: undefined };
 }
 
 export const DescribeGroupResponse: MessageFns<DescribeGroupResponse> = {
@@ -2841,6 +2847,9 @@ export const DescribeGroupResponse: MessageFns<DescribeGroupResponse> = {
     }
     for (const v of message.subscriptions) {
       GroupSubscription.encode(v!, writer.uint32(402).fork()).join();
+    }
+    if (message.expires !== undefined) {
+      writer.uint32(480).bool(message.expires);
     }
     return writer;
   },
@@ -2898,6 +2907,14 @@ export const DescribeGroupResponse: MessageFns<DescribeGroupResponse> = {
             message.subscriptions.push(GroupSubscription.decode(reader, reader.uint32()));
             continue;
           }
+          case 60: {
+            if (tag !== 480) {
+              break;
+            }
+
+            message.expires = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2922,6 +2939,7 @@ export const DescribeGroupResponse: MessageFns<DescribeGroupResponse> = {
     message.logs = object.logs?.map((e) => GroupLog.fromPartial(e)) || [];
     message.next = object.next ?? "";
     message.subscriptions = object.subscriptions?.map((e) => GroupSubscription.fromPartial(e)) || [];
+    message.expires = object.expires ?? undefined;
     return message;
   },
 };
@@ -3150,6 +3168,7 @@ function createBaseGroupLog(): GroupLog {
     deadLetterLog: undefined,
     deadLetters: undefined,
     restoredResults: undefined,
+    metadata: undefined,
   };
 }
 
@@ -3220,6 +3239,9 @@ export const GroupLog: MessageFns<GroupLog> = {
     }
     if (message.restoredResults !== undefined) {
       RestoredResults.encode(message.restoredResults, writer.uint32(402).fork()).join();
+    }
+    if (message.metadata !== undefined) {
+      writer.uint32(482).string(message.metadata);
     }
     return writer;
   },
@@ -3365,6 +3387,14 @@ export const GroupLog: MessageFns<GroupLog> = {
             message.restoredResults = RestoredResults.decode(reader, reader.uint32());
             continue;
           }
+          case 60: {
+            if (tag !== 482) {
+              break;
+            }
+
+            message.metadata = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3408,6 +3438,7 @@ export const GroupLog: MessageFns<GroupLog> = {
     message.restoredResults = (object.restoredResults !== undefined && object.restoredResults !== null)
       ? RestoredResults.fromPartial(object.restoredResults)
       : undefined;
+    message.metadata = object.metadata ?? undefined;
     return message;
   },
 };
@@ -4054,7 +4085,10 @@ export const GroupsDefinition = {
         },
       },
     },
-    /** Moves cursors, also backwards. Members continue from there. Needs `admin`. */
+    /**
+     * Moves cursors, also backwards. Members continue from there. Returns FAILED_PRECONDITION if they
+     * are Kafka clients. Needs `admin`.
+     */
     resetGroup: {
       name: "ResetGroup",
       requestType: ResetGroupRequest as typeof ResetGroupRequest,

@@ -1,0 +1,148 @@
+/*
+ * The messages of Kafka's classic group protocol, as the coordinator sees them. The front end
+ * translates them from and to the wire.
+ */
+
+/** Named as in Kafka. */
+export type RefusalCode =
+  | 'COORDINATOR_LOAD_IN_PROGRESS'
+  | 'FENCED_INSTANCE_ID'
+  | 'GROUP_ID_NOT_FOUND'
+  | 'GROUP_MAX_SIZE_REACHED'
+  | 'ILLEGAL_GENERATION'
+  | 'INCONSISTENT_GROUP_PROTOCOL'
+  | 'INVALID_SESSION_TIMEOUT'
+  | 'MEMBER_ID_REQUIRED'
+  | 'NON_EMPTY_GROUP'
+  | 'NOT_COORDINATOR'
+  | 'REBALANCE_IN_PROGRESS'
+  | 'UNKNOWN_MEMBER_ID'
+  | 'UNKNOWN_SERVER_ERROR';
+
+/** The coordinator refuses a request of a Kafka client. */
+export class GroupRefusal extends Error {
+  override readonly name = 'GroupRefusal';
+  readonly code: RefusalCode;
+
+  constructor(code: RefusalCode, message: string) {
+    super(message);
+    this.code = code;
+  }
+}
+
+/** The limits of one group. Its members are stored in one value, which must fit into 1 MiB. */
+export const kafkaLimits = {
+  members: 1000,
+  /** Of all {@link Profile}s together, as JSON. */
+  profilesBytes: 600_000,
+  /** Of all {@link Share}s together, as JSON. */
+  sharesBytes: 300_000,
+  sessionTimeoutMs: { min: 1000, max: 1_800_000 },
+  /** Of the metadata of one commit, in UTF-8. */
+  metadataBytes: 4096,
+} as const;
+
+/** `joining` and `assigning` are Kafka's PreparingRebalance and CompletingRebalance. */
+export type Phase = 'empty' | 'joining' | 'assigning' | 'stable';
+
+/** What a member says about itself when it joins. */
+export interface Profile {
+  /** Present for a static member, which keeps its share through a restart (KIP-345). */
+  readonly instanceId?: string | undefined;
+  readonly sessionTimeoutMs: number;
+  readonly rebalanceTimeoutMs: number;
+  /** For example `consumer` or `connect`. */
+  readonly protocolType: string;
+  /** The preferred one first. `metadata` is in Base64, and only the group's leader reads it. */
+  readonly protocols: readonly { readonly name: string; readonly metadata: string }[];
+  /** The subscribed topics, if the member is a consumer. */
+  readonly topics: readonly string[];
+  /** This field and the next two are only for display. */
+  readonly clientId: string;
+  readonly host: string;
+  readonly subject: string;
+}
+
+/** What the group's leader gives to a member. */
+export interface Share {
+  /** In Base64. Only the member reads it. */
+  readonly assignment: string;
+  /** The same for display, if the member is a consumer. */
+  readonly partitions: readonly { readonly topic: string; readonly partitions: readonly number[] }[];
+}
+
+export interface KafkaMember {
+  readonly id: string;
+  readonly profile: Profile;
+  /** Absent until the leader has assigned this generation. */
+  readonly share?: Share | undefined;
+}
+
+/** All that a successor needs to continue a group. */
+export interface Roster {
+  readonly phase: Phase;
+  /** Rises whenever the joins of a rebalance are complete. */
+  readonly generation: number;
+  /** That of the last members; empty if there were none. */
+  readonly protocolType: string;
+  /** This field and the next one are empty before the first generation of the present members. */
+  readonly protocol: string;
+  readonly leader: string;
+  readonly members: readonly KafkaMember[];
+}
+
+/** The sender of a request. */
+export interface MemberName {
+  readonly memberId: string;
+  readonly instanceId?: string | undefined;
+}
+
+export interface MemberClaim extends MemberName {
+  /** Negative for a client that commits without being a member. */
+  readonly generation: number;
+}
+
+export interface JoinRequest {
+  /** Empty if the client has no id yet. */
+  readonly memberId: string;
+  /** The random id that it gets in that case. */
+  readonly newMemberId: string;
+  /** The client repeats its request with the new id, so a lost answer leaves no member behind. */
+  readonly confirmsId: boolean;
+  readonly profile: Profile;
+}
+
+export interface Joined extends Pick<Roster, 'generation' | 'protocolType' | 'protocol' | 'leader'> {
+  readonly memberId: string;
+  /** Empty unless this member must assign the partitions. */
+  readonly members: readonly KafkaMember[];
+}
+
+export interface SyncRequest extends MemberClaim {
+  readonly protocolType?: string | undefined;
+  readonly protocol?: string | undefined;
+  /** By member id. Only those of the leader count. */
+  readonly shares: ReadonlyMap<string, Share>;
+}
+
+export interface Synced extends Pick<Roster, 'protocolType' | 'protocol'> {
+  readonly assignment: string;
+}
+
+/** A committed offset. */
+export interface Commit {
+  /** The id of the log. */
+  readonly log: string;
+  /** The next offset to process. A negative one deletes the cursor. */
+  readonly offset: number;
+  readonly metadata: string;
+}
+
+/** A member's metadata for a protocol, in Base64; `undefined` if it does not support that one. */
+export function metadataOf({ protocols }: Profile, protocol: string): string | undefined {
+  return protocols.find(({ name }) => name === protocol)?.metadata;
+}
+
+export function jsonBytesOf(value: unknown): number {
+  return Buffer.byteLength(JSON.stringify(value));
+}
