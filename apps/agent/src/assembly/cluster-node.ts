@@ -79,6 +79,8 @@ export class ClusterNode implements ClientServices {
   readonly streams: ClusterStreams;
   /** The size of the largest batch that the cluster accepts now. */
   readonly batchBytesMax: () => number;
+  /** Only that of the system group's leader is used. */
+  readonly groups: GroupCoordinator;
   readonly #parts: NodeParts;
   readonly #with: ClusterNodeComponents;
   readonly #removals: Removals;
@@ -86,7 +88,6 @@ export class ClusterNode implements ClientServices {
   readonly #departure: Departure;
   readonly #connections: PeerConnections;
   readonly #upgrade: ProtocolUpgrade;
-  readonly #groups: GroupCoordinator;
   readonly #deadLetters: DeadLetters;
 
   private constructor(configuration: Configuration, parts: NodeParts, components: ClusterNodeComponents) {
@@ -141,7 +142,7 @@ export class ClusterNode implements ClientServices {
     });
     this.broker = broker;
     const principal = { kind: 'node', cluster: clusterName, nodeId } as const;
-    this.#groups = new GroupCoordinator(nodeId, {
+    this.groups = new GroupCoordinator(nodeId, {
       ...{ store: system.store, security, clock, logger },
       isUpgraded: () => features.has('latestCursors'),
       hasKafka: () => features.has('kafka'),
@@ -150,7 +151,7 @@ export class ClusterNode implements ClientServices {
       positions: new RoutedPositions({ broker, principal, clock }),
     });
     this.#deadLetters = new DeadLetters({
-      ...{ coordinator: this.#groups, store: system.store, catalog: logs.catalog, broker, principal, clock, random },
+      ...{ coordinator: this.groups, store: system.store, catalog: logs.catalog, broker, principal, clock, random },
       hasGroupReplays: () => features.has('groupReplays'),
     });
     this.batchBytesMax = () => batchBytesMaxUnder(log.metadata, founding);
@@ -160,7 +161,7 @@ export class ClusterNode implements ClientServices {
       observeAppend: components.metrics.observeAppend,
       legacyClients: configuration['legacy-clients'],
       groups: {
-        ...{ self: nodeId, coordinator: this.#groups, deadLetters: this.#deadLetters, forwarding },
+        ...{ self: nodeId, coordinator: this.groups, deadLetters: this.#deadLetters, forwarding },
         system: () => system.opened,
         logs: () => (features.has('requests') ? logs : undefined),
       },
@@ -352,7 +353,7 @@ export class ClusterNode implements ClientServices {
     this.#connections.stop();
     this.#parts.clocks.stop();
     this.#upgrade.stop();
-    this.#groups.close();
+    this.groups.close();
     this.broker.stop();
     this.#parts.forwarding.close();
     await this.#parts.check.close();

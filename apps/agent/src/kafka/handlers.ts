@@ -3,6 +3,9 @@ import type { Logger } from '@commitlog/runtime';
 import type { ClusterNode } from '../assembly/cluster-node.js';
 import type { KafkaClient } from './client.js';
 import { type FetchComponents, fetchHandlers } from './fetch.js';
+import { groupAdministrationHandlers } from './group-administration.js';
+import { groupMemberHandlers } from './group-members.js';
+import { groupOffsetHandlers } from './group-offsets.js';
 import { listOffsetsHandlers } from './list-offsets.js';
 import { type MetadataComponents, metadataHandlers } from './metadata.js';
 import { type ProduceComponents, produceHandlers } from './produce.js';
@@ -19,5 +22,8 @@ export function handlersOf(client: KafkaClient, components: HandlersComponents):
     ...produceHandlers(client, components),
     ...fetchHandlers(client, components),
     ...listOffsetsHandlers(client, components),
+    ...groupMemberHandlers(client, components),
+    ...groupOffsetHandlers(client, components),
+    ...groupAdministrationHandlers(client, components),
   };
 }

@@ -1,0 +1,83 @@
+import { metadataOf, type Phase, type Roster } from '@commitlog/groups/internal';
+import { errorCodes, type Handlers, type ResponseOf } from '@commitlog/kafka';
+import type { KafkaClient } from './client.js';
+import { GroupCalls, type GroupComponents, viewActions } from './group-calls.js';
+
+const states: Readonly<Record<Phase, string>> = {
+  empty: 'Empty',
+  joining: 'PreparingRebalance',
+  assigning: 'CompletingRebalance',
+  stable: 'Stable',
+};
+
+/** The bits of Kafka's operations READ, DELETE and DESCRIBE. */
+const operations = { read: 1 << 3, delete: 1 << 6, describe: 1 << 8 } as const;
+
+type Description = NonNullable<ResponseOf<'DescribeGroups'>['groups']>[number];
+
+/** Lists, describes and deletes groups, also those of the SDK. */
+export function groupAdministrationHandlers(client: KafkaClient, components: GroupComponents): Handlers {
+  const calls = new GroupCalls(client, components);
+  const { caller } = client;
+  return {
+    // Clients ask every broker, and join the lists. So only the coordinator names groups.
+    async ListGroups({ statesFilter }) {
+      try {
+        if (!calls.isCoordinator) {
+          // Without a coordinator that clients reach, an empty list would be wrong.
+          calls.findCoordinator();
+          return { groups: [] };
+        }
+        const rosters = await components.node.groups.administration.rosters((name) => caller.mayUse(name, viewActions));
+        const wanted = new Set(statesFilter.map((state) => state.toLowerCase()));
+        const groups = Array.from(rosters, ([groupId, { phase, protocolType }]) => {
+          return { groupId, protocolType, groupState: states[phase] };
+        });
+        return { groups: groups.filter(({ groupState }) => wanted.size === 0 || wanted.has(groupState.toLowerCase())) };
+      } catch (error) {
+        calls.errorOf(error);
+        return { errorCode: errorCodes.COORDINATOR_NOT_AVAILABLE };
+      }
+    },
+
+    async DescribeGroups({ groups, includeAuthorizedOperations }) {
+      const described = Array.from(new Set(groups), async (groupId) => ({
+        groupId,
+        ...(await calls.run(groupId, viewActions, async ({ kafka }) => ({
+          ...descriptionOf(await kafka.describe(groupId)),
+          ...(includeAuthorizedOperations && {
+            authorizedOperations:
+              operations.read | operations.describe | (caller.mayUse(groupId, ['admin']) ? operations.delete : 0),
+          }),
+        }))),
+      }));
+      return { groups: await Promise.all(described) };
+    },
+
+    async DeleteGroups({ groupsNames }) {
+      const results = Array.from(new Set(groupsNames), async (groupId) => ({
+        groupId,
+        ...(await calls.run(groupId, ['admin'], ({ administration }) =>
+          administration.delete({ group: groupId }, caller.principal, caller.signal),
+        )),
+      }));
+      return { results: await Promise.all(results) };
+    },
+  };
+}
+
+function descriptionOf(roster: Roster | undefined): Description {
+  if (roster === undefined) return { groupState: 'Dead' };
+  const { phase, protocolType, protocol, members } = roster;
+  // As in Kafka, a rebalancing group has no protocol yet.
+  const bytesOf = (base64: string | undefined): Buffer => Buffer.from((phase === 'stable' && base64) || '', 'base64');
+  return {
+    ...{ groupState: states[phase], protocolType, protocolData: phase === 'stable' ? protocol : '' },
+    members: members.map(({ id, profile, share }) => ({
+      ...{ memberId: id, groupInstanceId: profile.instanceId ?? null },
+      ...{ clientId: profile.clientId, clientHost: `/${profile.host}` },
+      memberMetadata: bytesOf(metadataOf(profile, protocol)),
+      memberAssignment: bytesOf(share?.assignment),
+    })),
+  };
+}

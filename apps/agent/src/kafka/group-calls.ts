@@ -1,0 +1,126 @@
+import { ApiError, anyGroupNameProblem, isAnyGroupName } from '@commitlog/api';
+import type { GroupCoordinator } from '@commitlog/groups';
+import { GroupRefusal } from '@commitlog/groups/internal';
+import { errorCodes, KafkaError, type KafkaErrorCode } from '@commitlog/kafka';
+import { KvError } from '@commitlog/kv';
+import { nodeOf } from '@commitlog/raft';
+import type { Clock, Logger } from '@commitlog/runtime';
+import type { ClusterNode } from '../assembly/cluster-node.js';
+import type { KafkaBroker } from './brokers.js';
+import type { KafkaClient } from './client.js';
+import { kafkaErrorOf } from './errors.js';
+
+export interface GroupComponents {
+  readonly node: ClusterNode;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/** One of these permissions lets a caller see a group. */
+export const viewActions: readonly string[] = ['join', 'admin'];
+
+/** Responses about groups have no message, and the code alone does not explain these errors. */
+const loggedCodes: ReadonlySet<KafkaErrorCode> = new Set([
+  'GROUP_MAX_SIZE_REACHED',
+  'INCONSISTENT_GROUP_PROTOCOL',
+  'INVALID_GROUP_ID',
+  'INVALID_SESSION_TIMEOUT',
+  'POLICY_VIOLATION',
+  'UNKNOWN_SERVER_ERROR',
+]);
+const warnEveryMs = 5000;
+/** When each node has last logged an error of each kind. Clients repeat requests quickly. */
+const warnedMs = new WeakMap<ClusterNode, Map<KafkaErrorCode, number>>();
+
+/** What all requests of one client about groups share: permissions, the coordinator, and errors. */
+export class GroupCalls {
+  readonly #client: KafkaClient;
+  readonly #with: GroupComponents;
+
+  constructor(client: KafkaClient, components: GroupComponents) {
+    this.#client = client;
+    this.#with = components;
+  }
+
+  /** Whether this node coordinates the groups. */
+  get isCoordinator(): boolean {
+    return this.#with.node.system.opened?.member.isLeader === true;
+  }
+
+  /**
+   * Runs a request on a group, if the client has one of the permissions and has asked the
+   * coordinator.
+   *
+   * @returns the fields of the response: those of `call`, or the error
+   */
+  async run<Fields>(
+    group: string,
+    actions: readonly string[],
+    call: (coordinator: GroupCoordinator) => Promise<Fields>,
+  ): Promise<Partial<Fields> & { readonly errorCode?: number }> {
+    try {
+      this.requireAccess(group, actions);
+      if (!this.isCoordinator) throw new KafkaError('NOT_COORDINATOR', 'another node coordinates the groups');
+      return (await call(this.#with.node.groups)) as Partial<Fields> & object;
+    } catch (error) {
+      return { errorCode: errorCodes[this.errorOf(error, group).code] } as Partial<Fields> & { errorCode: number };
+    }
+  }
+
+  /** Audits a denial. @throws KafkaError */
+  requireAccess(group: string, actions: readonly string[]): void {
+    if (!isAnyGroupName(group)) throw new KafkaError('INVALID_GROUP_ID', anyGroupNameProblem(group));
+    const { mayUse } = this.#client.caller;
+    if (mayUse(group, actions) || mayUse(group, actions.slice(0, 1), true)) return;
+    const message = `expected the permission ${actions.join(' or ')} for the group "${group}": add it to the policy, and to the token`;
+    throw new KafkaError('GROUP_AUTHORIZATION_FAILED', message);
+  }
+
+  /** The leader of the system group. @throws KafkaError `COORDINATOR_NOT_AVAILABLE` */
+  findCoordinator(): KafkaBroker {
+    const { system, gossip } = this.#with.node;
+    const { brokers } = this.#client;
+    const member = system.opened?.member.leader ?? null;
+    const leader = member === null ? undefined : nodeOf(member);
+    const broker = leader === undefined ? undefined : brokers.of(leader);
+    if (broker !== undefined) return broker;
+    // The id 0 is that of a listener which is starting.
+    if (leader === undefined || gossip.member(leader)?.status !== 'alive' || brokers.idOf(leader) === 0) {
+      throw new KafkaError('COORDINATOR_NOT_AVAILABLE', 'the cluster is choosing a coordinator: try again');
+    }
+    // Not a fatal code, which would end all consumers while nodes get their listeners in turn.
+    const message = `node "${leader}" coordinates the consumer groups, but has no listener for this Kafka client: set kafka.listen on every node, and kafka.external-listen if any node has it`;
+    const error = new KafkaError('COORDINATOR_NOT_AVAILABLE', message);
+    this.#warn(error);
+    throw error;
+  }
+
+  /** @throws the error itself if it is a defect */
+  errorOf(error: unknown, group?: string): KafkaError {
+    const converted = groupErrorOf(error);
+    if (loggedCodes.has(converted.code)) this.#warn(converted, group);
+    return converted;
+  }
+
+  #warn({ code, message }: KafkaError, group?: string): void {
+    const { node, clock, logger } = this.#with;
+    const times = warnedMs.get(node) ?? new Map<KafkaErrorCode, number>();
+    if (clock.monotonicMs() - (times.get(code) ?? Number.NEGATIVE_INFINITY) < warnEveryMs) return;
+    warnedMs.set(node, times.set(code, clock.monotonicMs()));
+    logger.warn({ client: this.#client.host, group: group?.slice(0, 255) }, `refused a Kafka client: ${message}`);
+  }
+}
+
+function groupErrorOf(error: unknown): KafkaError {
+  if (error instanceof KafkaError) return error;
+  if (error instanceof GroupRefusal) return new KafkaError(error.code, error.message);
+  // Every client looks for the coordinator again after this code, and all requests can be repeated.
+  if (error instanceof KvError) return new KafkaError('NOT_COORDINATOR', error.message);
+  if (error instanceof ApiError && error.code === 'GROUP_NOT_FOUND') {
+    return new KafkaError('GROUP_ID_NOT_FOUND', error.message);
+  }
+  if (error instanceof ApiError && error.code === 'GROUP_IN_USE')
+    return new KafkaError('NON_EMPTY_GROUP', error.message);
+  const { code, message } = kafkaErrorOf(error);
+  return new KafkaError(code === 'POLICY_VIOLATION' ? code : 'NOT_COORDINATOR', message);
+}

@@ -1,0 +1,103 @@
+import { subjectOf } from '@commitlog/auth/server';
+import { metadataOf, type Profile, type Share } from '@commitlog/groups/internal';
+import { decodeAssignment, decodeSubscription, errorCodes, type Handlers, type RequestOf } from '@commitlog/kafka';
+import type { Random } from '@commitlog/runtime';
+import type { KafkaClient } from './client.js';
+import { GroupCalls, type GroupComponents, viewActions } from './group-calls.js';
+
+/** From this version on, clients understand MEMBER_ID_REQUIRED (KIP-394). */
+const confirmingVersion = 4;
+const clientIdCharactersMax = 128;
+
+/** The requests with which members find their coordinator, and share partitions. */
+export function groupMemberHandlers(
+  client: KafkaClient,
+  components: GroupComponents & { readonly random: Random },
+): Handlers {
+  const calls = new GroupCalls(client, components);
+  return {
+    FindCoordinator: ({ coordinatorKeys }) => ({
+      coordinators: [...new Set(coordinatorKeys)].map((key) => {
+        try {
+          calls.requireAccess(key, viewActions);
+          return { key, ...calls.findCoordinator() };
+        } catch (error) {
+          return { key, nodeId: -1, port: -1, ...calls.errorOf(error, key).fields };
+        }
+      }),
+    }),
+
+    async JoinGroup(request, { version, clientId }) {
+      const { groupId, memberId } = request;
+      const newMemberId = Buffer.from(components.random.bytes(16)).toString('hex');
+      const response = await calls.run(groupId, ['join'], async ({ kafka }) => {
+        const profile = profileOf(request, clientId, client);
+        const confirmsId = version >= confirmingVersion;
+        const { generation, protocol, members, ...joined } = await kafka.join(groupId, {
+          ...{ memberId, newMemberId, confirmsId, profile },
+        });
+        return {
+          ...{ ...joined, generationId: generation, protocolName: protocol },
+          members: members.map((member) => ({
+            memberId: member.id,
+            groupInstanceId: member.profile.instanceId ?? null,
+            metadata: Buffer.from(metadataOf(member.profile, protocol) ?? '', 'base64'),
+          })),
+        };
+      });
+      return { memberId: response.errorCode === errorCodes.MEMBER_ID_REQUIRED ? newMemberId : memberId, ...response };
+    },
+
+    SyncGroup: ({ groupId, generationId, memberId, groupInstanceId, protocolType, protocolName, assignments }) =>
+      calls.run(groupId, ['join'], async ({ kafka }) => {
+        const synced = await kafka.sync(groupId, {
+          ...{ memberId, instanceId: groupInstanceId || undefined, generation: generationId },
+          ...{ protocolType: protocolType ?? undefined, protocol: protocolName ?? undefined },
+          shares: new Map(assignments.map((each) => [each.memberId, shareOf(each.assignment)])),
+        });
+        const assignment = Buffer.from(synced.assignment, 'base64');
+        return { protocolType: synced.protocolType, protocolName: synced.protocol, assignment };
+      }),
+
+    Heartbeat: ({ groupId, generationId, memberId, groupInstanceId }) =>
+      calls.run(groupId, ['join'], async ({ kafka }) => {
+        await kafka.heartbeat(groupId, {
+          memberId,
+          instanceId: groupInstanceId || undefined,
+          generation: generationId,
+        });
+        return {};
+      }),
+
+    // Administrators remove static members with this request.
+    LeaveGroup: ({ groupId, members }) =>
+      calls.run(groupId, viewActions, async ({ kafka }) => {
+        const names = members.map(({ memberId, groupInstanceId }) => ({
+          memberId,
+          instanceId: groupInstanceId || undefined,
+        }));
+        const refusals = await kafka.leave(groupId, names);
+        return {
+          members: members.map((member, at) => ({ ...member, errorCode: errorCodes[refusals[at]?.code ?? 'NONE'] })),
+        };
+      }),
+  };
+}
+
+function profileOf(request: RequestOf<'JoinGroup'>, clientId: string, { caller, host }: KafkaClient): Profile {
+  const { sessionTimeoutMs, rebalanceTimeoutMs, protocolType, protocols } = request;
+  const [first] = protocols;
+  return {
+    ...{ instanceId: request.groupInstanceId || undefined, sessionTimeoutMs, rebalanceTimeoutMs, protocolType },
+    protocols: protocols.map(({ name, metadata }) => ({ name, metadata: metadata.toString('base64') })),
+    topics: (protocolType === 'consumer' && first && decodeSubscription(first.metadata)?.topics) || [],
+    ...{ clientId: clientId.slice(0, clientIdCharactersMax), host, subject: subjectOf(caller.principal) },
+  };
+}
+
+function shareOf(assignment: Buffer): Share {
+  return {
+    assignment: assignment.toString('base64'),
+    partitions: decodeAssignment(assignment)?.assignedPartitions ?? [],
+  };
+}

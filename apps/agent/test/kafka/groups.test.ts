@@ -1,0 +1,154 @@
+import { ApiChannel, ChannelCredentials, groupsV1 } from '@commitlog/api';
+import { errorCodes } from '@commitlog/kafka';
+import { Admin, Consumer, stringDeserializers } from '@platformatic/kafka';
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
+import { type Agent, createTestCluster, type TestCluster } from '../../src/index.js';
+import { connected, kafkajs, sessionOn } from './clients.js';
+
+const patience = { timeout: 120_000, interval: 50 };
+const partitions = [0, 1, 2, 3];
+let cluster: TestCluster;
+
+beforeAll(async () => {
+  cluster = await createTestCluster({ kafka: true, settings: { 'raft.election-timeout': '10 s' } });
+}, 120_000);
+afterAll(() => cluster.stop());
+
+const agents = (): Agent[] => [...cluster.agents.values()];
+const admin = () => connected(kafkajs(cluster.kafkaBrokers).admin());
+
+/** The service that the SDK and the command line use. */
+function native() {
+  const target = agents()[0]!.address;
+  const channel = new ApiChannel({ target, deadlineMs: 60_000 }, { credentials: ChannelCredentials.createInsecure() });
+  onTestFinished(() => channel.close());
+  return channel.client(groupsV1.GroupsDefinition);
+}
+
+/** Creates a topic. The result appends a value to each of its partitions. */
+async function topicNamed(topic: string) {
+  await sessionOn(agents()[0]!).logs.partitioned.open(topic, { count: partitions.length });
+  const producer = await connected(kafkajs(cluster.kafkaBrokers).producer());
+  return (value: string) => producer.send({ topic, messages: partitions.map((partition) => ({ partition, value })) });
+}
+
+async function member(groupId: string, topic: string) {
+  const settings = { groupId, heartbeatInterval: 100, maxWaitTimeInMs: 100, sessionTimeout: 60_000 };
+  const consumer = await connected(kafkajs(cluster.kafkaBrokers).consumer(settings));
+  const seen = { consumer, values: [] as string[], partitions: [] as number[] };
+  consumer.on(consumer.events.GROUP_JOIN, ({ payload }) => {
+    seen.partitions = payload.memberAssignment[topic] ?? [];
+  });
+  await consumer.subscribe({ topic, fromBeginning: true });
+  await consumer.run({ eachMessage: async ({ message }) => void seen.values.push(String(message.value)) });
+  return seen;
+}
+
+const cursorsOf = async (group: string) =>
+  (await native().describeGroup({ group, after: '', limit: 0 })).logs.map(({ cursor }) => Number(cursor));
+const untilCursors = (group: string, cursor: number) =>
+  vi.waitFor(async () => expect(await cursorsOf(group)).toEqual(partitions.map(() => cursor)), patience);
+
+it('shares partitions among members, and continues at their commits', async () => {
+  const group = 'connect-my sink/1';
+  const send = await topicNamed('orders');
+  await send('a');
+  const first = await member(group, 'orders');
+  await untilCursors(group, 1);
+  const second = await member(group, 'orders');
+  await vi.waitFor(() => expect([first.partitions.length, second.partitions.length]).toEqual([2, 2]), patience);
+  await send('b');
+  await untilCursors(group, 2);
+  expect([first.values.join(''), second.values.join('')]).toEqual(['aaaabb', 'bb']);
+
+  const { members, logs } = await native().describeGroup({ group, after: '', limit: 0 });
+  expect(members).toMatchObject(Array(2).fill({ host: 'kafkajs@127.0.0.1', logs: ['orders'], assigned: 2 }));
+  expect(new Set(logs.map(({ memberId }) => memberId))).toEqual(new Set(members.map(({ memberId }) => memberId)));
+  const { groups } = await (await admin()).describeGroups([group, 'absent']);
+  expect(groups).toMatchObject([{ state: 'Stable', protocolType: 'consumer', members: [{}, {}] }, { state: 'Dead' }]);
+
+  await first.consumer.disconnect();
+  await vi.waitFor(() => expect(second.partitions).toHaveLength(4), patience);
+  await send('c');
+  await vi.waitFor(() => expect(second.values.join('')).toBe('bbcccc'), patience);
+});
+
+it('lists each group once, and deletes only empty ones', async () => {
+  await topicNamed('listed');
+  const { consumer } = await member('listed', 'listed');
+  const client = await admin();
+  const listed = async () => (await client.listGroups()).groups.filter(({ groupId }) => groupId === 'listed');
+  expect(await listed()).toEqual([{ groupId: 'listed', protocolType: 'consumer' }]);
+  const refusal = (errorCode: number) => ({ groups: [{ errorCode }] });
+  const once = await connected(kafkajs(cluster.kafkaBrokers, { retry: { retries: 0 } }).admin());
+  await expect(once.deleteGroups(['listed'])).rejects.toMatchObject(refusal(errorCodes.NON_EMPTY_GROUP));
+  await consumer.disconnect();
+  await client.deleteGroups(['listed']);
+  expect(await listed()).toEqual([]);
+  await expect(once.deleteGroups(['listed'])).rejects.toMatchObject(refusal(errorCodes.GROUP_ID_NOT_FOUND));
+});
+
+it('stores metadata and lower offsets, and refuses too much metadata', async () => {
+  await topicNamed('rewound');
+  const { consumer } = await member('rewound', 'rewound');
+  const commit = (offset: string, metadata?: string) =>
+    consumer.commitOffsets([{ topic: 'rewound', partition: 1, offset, metadata }]);
+  const client = await admin();
+  const fetched = async () => {
+    const [topic] = await client.fetchOffsets({ groupId: 'rewound', topics: ['rewound'] });
+    return topic!.partitions.toSorted((one, other) => one.partition - other.partition).slice(0, 2);
+  };
+  for (const offset of ['7', '9']) await commit(offset);
+  await commit('3', 'stream time');
+  await expect(commit('4', 'x'.repeat(4097))).rejects.toMatchObject({ cause: { type: 'OFFSET_METADATA_TOO_LARGE' } });
+  expect(await fetched()).toMatchObject([{ offset: '-1' }, { offset: '3', metadata: 'stream time' }]);
+});
+
+it('hands a group from Kafka clients to a member of the SDK, and back', async () => {
+  const send = await topicNamed('mixed');
+  await send('a');
+  await send('b');
+  const first = await member('mixed', 'mixed');
+  await untilCursors('mixed', 2);
+  const own = groupsV1.GroupMember.fromPartial({ group: 'mixed', memberId: 'm'.repeat(16), logs: ['mixed'] });
+  const sync = async (report = {}) => (await native().sync({ members: [{ ...own, ...report }] })).members[0]!;
+  expect((await sync()).error?.message).toContain('has Kafka clients as members');
+  const reset = { group: 'mixed', logs: [], to: { $case: 'start', value: true } as const, isDryRun: false };
+  await expect(native().resetGroup(reset)).rejects.toMatchObject({ code: 'GROUP_IN_USE' });
+  await first.consumer.disconnect();
+
+  await send('c');
+  await send('d');
+  const logs = await vi.waitFor(async () => {
+    const state = await sync();
+    expect(state.logs.map(({ cursor }) => cursor)).toEqual([2n, 2n, 2n, 2n]);
+    return state.logs;
+  }, patience);
+  const held = logs.map(({ logId, epoch }) => ({ logId, epoch, cursor: 3n, skipped: 0n, isReleased: true }));
+  await sync({ held, isLeaving: true });
+
+  const second = await member('mixed', 'mixed');
+  await untilCursors('mixed', 4);
+  expect(second.values.join('')).toBe('dddd');
+});
+
+it("serves Platformatic's consumer and admin", async () => {
+  await (await topicNamed('events'))('a');
+  const common = { clientId: 'test', bootstrapBrokers: cluster.kafkaBrokers, timeout: 60_000 };
+  const consumer = new Consumer({ ...common, groupId: 'events', deserializers: stringDeserializers });
+  const client = new Admin(common);
+  onTestFinished(async () => void (await Promise.all([consumer.close(true), client.close()])));
+  const stream = await consumer.consume({ topics: ['events'], mode: 'earliest', autocommit: false, maxWaitTime: 100 });
+  const read: number[] = [];
+  for await (const message of stream) {
+    await message.commit();
+    if (read.push(message.partition) === partitions.length) break;
+  }
+  expect(await cursorsOf('events')).toEqual([1, 1, 1, 1]);
+  expect((await client.listGroups()).get('events')).toMatchObject({ protocolType: 'consumer' });
+  const request = { groupId: 'events', topics: [{ name: 'events', partitionIndexes: [0, 1, 2] }] };
+  await expect(client.deleteConsumerGroupOffsets(request)).rejects.toThrow();
+  await consumer.close(true);
+  await client.deleteConsumerGroupOffsets(request);
+  expect(await cursorsOf('events')).toEqual([1]);
+});
