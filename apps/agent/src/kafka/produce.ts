@@ -14,6 +14,7 @@ import type { Clock, Random } from '@commitlog/runtime';
 import type { KafkaClient } from './client.js';
 import { kafkaErrorOf } from './errors.js';
 import { Redirects } from './redirects.js';
+import { SequenceErrors } from './sequence-errors.js';
 import { logOf, type Topic } from './topics.js';
 
 export interface ProduceComponents {
@@ -53,10 +54,9 @@ class Appends {
   readonly #client: KafkaClient;
   readonly #with: ProduceComponents;
   readonly #redirects: Redirects;
+  readonly #sequenceErrors = new SequenceErrors();
   /** Resolves when the earlier requests have passed their batches to the session. */
   #turn: Promise<unknown> = Promise.resolve();
-  /** The last unanswered batch of an idempotent producer, by log. */
-  readonly #last = new Map<string, Promise<Appended>>();
 
   constructor(client: KafkaClient, components: ProduceComponents) {
     this.#client = client;
@@ -94,13 +94,14 @@ class Appends {
       name,
       partitions: partitionData.map((each) => ({
         index: each.index,
-        outcome: this.#outcomeOf(topics.get(name)!, each, context),
+        outcome: this.#outcomeOf(`${name}/${each.index}`, topics.get(name)!, each, context),
       })),
     }));
   }
 
   /** Passes the batch to the session before it returns. */
   async #outcomeOf(
+    partition: string,
     topic: Topic | KafkaError,
     { index, records }: PartitionRequest,
     { quota }: RequestContext,
@@ -109,14 +110,17 @@ class Appends {
     const observe = this.#with.observeAppend();
     let log = '';
     try {
-      if (topic instanceof KafkaError) throw topic;
+      if (topic instanceof KafkaError) {
+        this.#sequenceErrors.refused(partition, topic);
+        throw topic;
+      }
       log = logOf(topic, index);
       // Before the conversion, which may decompress.
       session.require('produce', log);
       const batch = fromKafkaBatch(records, { batchBytesMax: this.#with.batchBytesMax(), quota });
       const { baseOffset } = await (producerIdOf(batch) === 0
         ? session.append({ log }, batch)
-        : this.#appendNumbered(log, batch));
+        : this.#appendNumbered(partition, log, batch));
       observe();
       return { baseOffset };
     } catch (cause) {
@@ -130,31 +134,13 @@ class Appends {
   }
 
   /** Appends the batch of an idempotent producer. */
-  #appendNumbered(log: string, batch: Buffer): Promise<Appended> {
+  #appendNumbered(partition: string, log: string, batch: Buffer): Promise<Appended> {
     const sequence = baseSequenceOf(batch);
     const call = { log, elsewhere: this.#redirects.choose(log, sequence) };
-    const before = this.#last.get(log);
-    const appended = this.#client.session
-      .append(call, batch, { registersProducer: true })
-      .catch(async (error: unknown) => {
-        if (isCoded(error, 'NOT_LEADER')) this.#redirects.refused(log, sequence);
-        if (!isCoded(error, 'SEQUENCE_GAP', 'UNKNOWN_PRODUCER')) throw error;
-        // The producer will send the batch before this one again. If it learned of a gap, it could
-        // renumber both, although the earlier one may be in the log.
-        const earlier = await before?.then(
-          () => undefined,
-          (failure: unknown) => failure,
-        );
-        if (!(earlier instanceof ApiError) || earlier.retry === 'no') throw error;
-        throw new ApiError('NO_LEADER', `an earlier batch has failed: ${earlier.message}`);
-      });
-    const forget = (): void => void (this.#last.get(log) === appended && this.#last.delete(log));
-    this.#last.set(log, appended);
-    appended.then(forget, forget);
-    return appended;
+    const appended = this.#client.session.append(call, batch, { registersProducer: true }).catch((error: unknown) => {
+      if (error instanceof ApiError && error.code === 'NOT_LEADER') this.#redirects.refused(log, sequence);
+      throw error;
+    });
+    return this.#sequenceErrors.follow(partition, sequence, appended);
   }
-}
-
-function isCoded(error: unknown, ...codes: readonly ApiError['code'][]): boolean {
-  return error instanceof ApiError && codes.includes(error.code);
 }
