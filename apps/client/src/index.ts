@@ -46,6 +46,7 @@ export type {
 export type { HandlerContext, Output, OutputRecord } from './handler.js';
 export type {
   AdoptOptions,
+  Compaction,
   DeletedLog,
   ListOptions,
   LogDescription,

@@ -81,6 +81,7 @@ export function described(log: logsV1.LogDescription | undefined): LogDescriptio
     ...{ name, id, replicas },
     state: states[state] ?? 'active',
     retention: retentionOf(retention),
+    ...topicSettingsOf(log),
     createTimeMs: Number(createTimeMs),
     contentType,
     ...(ttlMs !== undefined && { ttlMs: Number(ttlMs) }),
@@ -101,6 +102,7 @@ export function describedPartitioned(log: logsV1.PartitionedLogDescription | und
     state: deleteTimeMs === undefined ? 'active' : 'deleted',
     ...(log.forks && { forks: log.forks }),
     retention: retentionOf(retention),
+    ...topicSettingsOf(log),
     createTimeMs: Number(createTimeMs),
     ...(deleteTimeMs !== undefined && { deleteTimeMs: Number(deleteTimeMs) }),
   };
@@ -116,6 +118,18 @@ function retentionOf({ maxAgeMs, maxBytes }: logsV1.Retention = {}): Retention {
     ...(maxAgeMs !== undefined && { maxAgeMs: Number(maxAgeMs) }),
     ...(maxBytes !== undefined && { maxBytes: Number(maxBytes) }),
   };
+}
+
+function topicSettingsOf({
+  compaction,
+  kafka,
+}: Pick<logsV1.LogDescription, 'compaction' | 'kafka'>): Pick<LogDescription, 'compaction' | 'kafka'> {
+  const { minAgeMs, tombstoneMs } = compaction ?? {};
+  const times = {
+    ...(minAgeMs !== undefined && { minAgeMs: Number(minAgeMs) }),
+    ...(tombstoneMs !== undefined && { tombstoneMs: Number(tombstoneMs) }),
+  };
+  return { ...(compaction && { compaction: times }), ...(kafka && { kafka: kafka.values }) };
 }
 
 export function invalid(message: string): CommitlogError {

@@ -12,6 +12,14 @@ export interface Retention {
   readonly maxBytes?: number;
 }
 
+/** A compacted log keeps at least the newest record of each key. It refuses records without one. */
+export interface Compaction {
+  /** Minimum age of a record before a newer one replaces it, in milliseconds. Default: 0. */
+  readonly minAgeMs?: number;
+  /** How long a record that deletes its key is kept at least, in milliseconds. Default: a day. */
+  readonly tombstoneMs?: number;
+}
+
 /** A log whose first records are those of another one. HTTP clients create such logs. */
 export interface LogFork {
   /** Id of the other log. */
@@ -93,6 +101,10 @@ export interface LogDescription {
   readonly state: LogState;
   readonly replicas: number;
   readonly retention: Retention;
+  /** Only for a compacted log. */
+  readonly compaction?: Compaction;
+  /** Further settings that Kafka clients have given, by Kafka's names. */
+  readonly kafka?: Readonly<Record<string, string>>;
   /** In milliseconds since 1970-01-01T00:00:00Z. */
   readonly createTimeMs: number;
   /** MIME type of the values, for HTTP clients. */

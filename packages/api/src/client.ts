@@ -22,7 +22,7 @@ export { TlsHandshakeError } from './grpc/tls-handshake-error.js';
 export { pemFiles, type TlsMaterial } from './grpc/tls-material.js';
 export { tracing } from './grpc/tracing.js';
 export { requireOffset } from './integers.js';
-export { isLogName, logNameProblem } from './log-name.js';
+export { isGroupName, isLogName, logNameProblem } from './log-name.js';
 export {
   isPartitionHash,
   type PartitionHash,

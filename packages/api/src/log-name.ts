@@ -5,8 +5,10 @@ export const defaultLog = 'default';
 
 /** Maximum length of a name. */
 const charactersMax = 512;
-/** One part of a name. Parts are separated by `/`. */
-const partPattern = /^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$/;
+/** One part of a name, as long as the name of a Kafka topic. Parts are separated by `/`. */
+const partPattern = /^\w[\w.-]{0,248}$/;
+/** The same before the feature `kafka`. */
+const classicPartPattern = /^[A-Za-z0-9][\w.-]{0,127}$/;
 
 /**
  * Whether a log can have this name, such as `orders` or `shops/eu/orders`. Names contain no
@@ -15,6 +17,16 @@ const partPattern = /^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$/;
 export function isLogName(name: string): boolean {
   if (name.length > charactersMax || name.includes('..')) return false;
   return name.split('/').every((part) => partPattern.test(part));
+}
+
+/** Whether nodes and clients from before the feature `kafka` accept this name of a log, too. */
+export function isClassicLogName(name: string): boolean {
+  return isLogName(name) && name.split('/').every((part) => classicPartPattern.test(part));
+}
+
+/** Whether a consumer group can have this name, such as `billing`. */
+export function isGroupName(name: string): boolean {
+  return isClassicLogName(name) && !name.includes('/');
 }
 
 /**
@@ -33,5 +45,5 @@ export function requireLogName(name: string): string {
 /** Says why a log cannot have this name. */
 export function logNameProblem(name: string): string {
   const shown = JSON.stringify(name.length <= 64 ? name : `${name.slice(0, 63)}…`);
-  return `expected a log name such as "orders" or "shops/orders", got ${shown}: each part has 1 to 128 letters, digits, "-", "_" and ".", begins with a letter or a digit, and has no ".."; the name has at most ${charactersMax} characters`;
+  return `expected a log name such as "orders" or "shops/orders", got ${shown}: each part has 1 to 249 letters, digits, "-", "_" and ".", begins with a letter, a digit or "_", and has no ".."; the name has at most ${charactersMax} characters`;
 }

@@ -17,7 +17,8 @@ describe('requireLogName', () => {
     '0',
     'orders',
     'Orders_2026-11.eu',
-    'x'.repeat(128),
+    '_schemas',
+    'x'.repeat(249),
     'shops/eu/orders',
     `${'x'.repeat(127)}/`.repeat(4).slice(0, -1),
   ])('accepts %s', (name) => {
@@ -28,7 +29,7 @@ describe('requireLogName', () => {
     expect(requireLogName('')).toBe(defaultLog);
   });
 
-  it.each(['/orders', 'orders/', 'a//b', 'a/../b', 'a/.b', `a/${'x'.repeat(129)}`, `${'x/'.repeat(256)}x`])(
+  it.each(['/orders', 'orders/', 'a//b', 'a/../b', 'a/.b', `a/${'x'.repeat(250)}`, `${'x/'.repeat(256)}x`])(
     'refuses %s',
     (name) => {
       expect(outcomeOf(() => requireLogName(name))).toBe('INVALID_LOG_NAME');
@@ -38,7 +39,7 @@ describe('requireLogName', () => {
   it('accepts only parts that are valid file names on every system', () => {
     fc.assert(
       fc.property(fc.string({ unit: 'binary', maxLength: 200 }), (name) => {
-        const isPlain = /^(?!.*\.\.)[A-Za-z0-9][\w.-]{0,127}(\/[A-Za-z0-9][\w.-]{0,127})*$/.test(name);
+        const isPlain = /^(?!.*\.\.)\w[\w.-]{0,248}(\/\w[\w.-]{0,248})*$/.test(name);
         expect(isLogName(name)).toBe(isPlain);
         expect(outcomeOf(() => requireLogName(name))).toBe(
           name === '' ? defaultLog : isPlain ? name : 'INVALID_LOG_NAME',

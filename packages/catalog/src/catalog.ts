@@ -9,7 +9,15 @@ import { DeadLetterLogs } from './logs/dead-letter-logs.js';
 import { deletion, isLive } from './logs/deletion.js';
 import { LogCount } from './logs/log-count.js';
 import { LogNames, type LogNamesComponents } from './logs/log-names.js';
-import { existing, hasSettings, requireName, requireSettings, requireTtl } from './logs/log-settings.js';
+import {
+  changedSettings,
+  existing,
+  hasSettings,
+  requireName,
+  requireSettings,
+  requireTtl,
+  type SettingsComponents,
+} from './logs/log-settings.js';
 import { Lookup, type LookupComponents } from './logs/lookup.js';
 import { urgentPurge } from './logs/purges.js';
 import { undeletion } from './logs/undeletion.js';
@@ -50,7 +58,11 @@ import type {
 } from './records/catalog-types.js';
 import { type Plan, transact, transactionOf } from './records/transact.js';
 
-export interface SystemCatalogComponents extends ActivationComponents, LogNamesComponents, LookupComponents {
+export interface SystemCatalogComponents
+  extends ActivationComponents,
+    LogNamesComponents,
+    LookupComponents,
+    SettingsComponents {
   /** Limits the number of logs. Default: the usual limits. */
   readonly count?: LogCount;
   /** Whether all nodes know the records of partitioned logs. Default: true. */
@@ -196,7 +208,7 @@ export class SystemCatalog implements Catalog {
   }
 
   async change(name: string, settings: Partial<LogSettings>, options: ChangeOptions = {}): Promise<CatalogLog> {
-    requireSettings(settings);
+    requireSettings(settings, this.#with);
     refuseDefault(name, 'change it with the settings of the nodes');
     return await this.#transact(options, async () => {
       const stored = await this.#require(name);
@@ -207,7 +219,7 @@ export class SystemCatalog implements Catalog {
         throw conflict(name, options);
       }
       // Write even if the settings are equal, so that late copies of this request find a conflict.
-      const changed = { ...log, settings: { ...log.settings, ...settings } };
+      const changed = { ...log, settings: changedSettings(log, settings) };
       return {
         result: changed,
         transaction: {
@@ -231,7 +243,7 @@ export class SystemCatalog implements Catalog {
   }
 
   async undelete(id: string, as?: string, options: NameOptions = {}): Promise<CatalogLog> {
-    if (as !== undefined) requireName(as);
+    if (as !== undefined) requireName(as, this.#with);
     return await this.#transact(options, async () => {
       const found = await this.#read(id);
       if (found === undefined || found.log.isCarrier || found.log.state === 'purged') {

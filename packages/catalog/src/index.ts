@@ -12,6 +12,7 @@ export type {
   CatalogEntry,
   CatalogLog,
   CatalogReplica,
+  LogCompaction,
   LogFork,
   LogPartition,
   LogPurpose,

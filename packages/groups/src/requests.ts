@@ -3,6 +3,7 @@ import {
   anyGroupNameProblem,
   type groupsV1,
   isAnyGroupName,
+  isGroupName,
   isLogName,
   requireInteger,
   requireOffset,
@@ -26,7 +27,7 @@ export function requireAnyGroupName(group: string): string {
 
 /** Whether the SDK's members can join a group with this name. */
 export function isNativeGroupName(group: string): boolean {
-  return isLogName(group) && !group.includes('/');
+  return isGroupName(group);
 }
 
 /** @throws ApiError `INVALID_REQUEST` */

@@ -222,14 +222,22 @@ function describedPartitioned(log: PartitionedLog): logsV1.PartitionedLogDescrip
 function describedSettings({
   replicas,
   retention,
-}: LogSettings): Pick<logsV1.LogDescription, 'replicas' | 'retention'> {
+  compaction,
+  kafka = {},
+}: LogSettings): Pick<logsV1.LogDescription, 'replicas' | 'retention' | 'compaction' | 'kafka'> {
   const { maxAgeMs, maxBytes } = retention;
+  const { minAgeMs, tombstoneMs } = compaction ?? {};
   return {
     replicas,
     retention: {
       ...(maxAgeMs !== undefined && { maxAgeMs: BigInt(maxAgeMs) }),
       ...(maxBytes !== undefined && { maxBytes: BigInt(maxBytes) }),
     },
+    compaction: compaction && {
+      ...(minAgeMs !== undefined && { minAgeMs: BigInt(minAgeMs) }),
+      ...(tombstoneMs !== undefined && { tombstoneMs: BigInt(tombstoneMs) }),
+    },
+    kafka: Object.keys(kafka).length === 0 ? undefined : { values: kafka },
   };
 }
 

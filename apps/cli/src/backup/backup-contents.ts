@@ -1,5 +1,6 @@
 import { basename, join } from 'node:path';
 import { crc32 } from 'node:zlib';
+import { isClassicLogName } from '@commitlog/api';
 import type { GroupSubscription, LogDescription } from '@commitlog/client';
 import { hasErrorCode, replaceFile } from '@commitlog/runtime';
 import { CommandError } from '../errors.js';
@@ -14,7 +15,7 @@ type LaterSettings = Pick<
 
 /** A log in the backup of a cluster. */
 export interface BackedUpLog
-  extends Pick<LogDescription, 'name' | 'id' | 'retention' | 'createTimeMs'>,
+  extends Pick<LogDescription, 'name' | 'id' | 'retention' | 'compaction' | 'kafka' | 'createTimeMs'>,
     Partial<LaterSettings> {
   readonly replicas: 1 | 3 | 5;
   /** Whether nothing can be appended to the log. */
@@ -204,8 +205,7 @@ async function writeList(
   { files }: Pick<World, 'files'>,
 ): Promise<void> {
   const stored: StoredContents = {
-    // Earlier releases refuse version 2. They would drop the hash, which moves the keys.
-    version: logs.some(({ partition }) => partition !== undefined && partition.hash !== 'crc32') ? 2 : 1,
+    version: logs.every(fitsFirstVersion) ? 1 : 2,
     clusterId,
     logs: logs.filter(({ deleteTimeMs }) => deleteTimeMs === undefined),
     deletedLogs: logs.filter(({ deleteTimeMs }) => deleteTimeMs !== undefined),
@@ -217,6 +217,11 @@ async function writeList(
   await replaceFile(files, { path, text, permissions: 0o666 }).catch((error: unknown) => {
     throw unwritable(error, path);
   });
+}
+
+/** Earlier releases refuse version 2. They would drop these settings, and not find these names. */
+function fitsFirstVersion({ name, partition, compaction, kafka }: BackedUpLog): boolean {
+  return isClassicLogName(name) && (partition?.hash ?? 'crc32') === 'crc32' && (compaction ?? kafka) === undefined;
 }
 
 function checksumOf(stored: StoredContents): number {

@@ -121,9 +121,14 @@ async function recordsOf(log: BackedUpLog, backup: string, components: Component
 }
 
 function listedOf(log: BackedUpLog): ListedLog {
-  const { id, name, replicas, retention, createTimeMs: createdMs, deadLettersOf } = log;
+  const { id, name, createTimeMs: createdMs, deadLettersOf } = log;
   const purpose = deadLettersOf === undefined ? {} : { deadLettersOf };
-  return { id, name, settings: { replicas, retention }, createdMs, ...streamOf(log), ...purpose };
+  return { id, name, settings: settingsOf(log), createdMs, ...streamOf(log), ...purpose };
+}
+
+function settingsOf({ replicas, retention, compaction, kafka }: BackedUpLog | LogDescription): ListedLog['settings'] {
+  const optional = { ...(compaction && { compaction }), ...(kafka && { kafka }) };
+  return { replicas: replicas as BackedUpLog['replicas'], retention, ...optional };
 }
 
 function partitionOf(
@@ -133,8 +138,9 @@ function partitionOf(
   if (log.partition === undefined || log.deleteTimeMs !== undefined) return {};
   const { id, name, partitions: count, hash } = log.partition;
   // The last run may not have been allowed to list the partitioned log.
-  const { replicas, retention, contentType, createTimeMs: createdMs } = partitioned.get(name) ?? log;
-  const settings = { replicas: replicas as BackedUpLog['replicas'], retention };
+  const whole = partitioned.get(name) ?? log;
+  const { contentType, createTimeMs: createdMs } = whole;
+  const settings = settingsOf(whole);
   return { partitionOf: { id, name, count, hash, settings, createdMs, ...(contentType && { contentType }) } };
 }
 

@@ -41,7 +41,8 @@ function lossOfLog({ old, now }: EntryPair): string | undefined {
   if (now.nextOffset < old.nextOffset) return `${log} ends at offset ${now.nextOffset} instead of ${old.nextOffset}`;
   if (old.directory !== undefined && now.directory !== old.directory) return `${log} starts again in another directory`;
   if (old.isClosed && !now.isClosed) return `${log} is no longer closed`;
-  const hasSameSettings = now.replicas === old.replicas && isDeepStrictEqual(now.retention, old.retention);
+  const settings = ['replicas', 'retention', 'compaction', 'kafka'] as const;
+  const hasSameSettings = settings.every((name) => isDeepStrictEqual(now[name], old[name]));
   // The settings of `default` are not restored.
   return hasSameSettings || old.name === 'default' ? undefined : `${log} has other settings`;
 }

@@ -9,6 +9,8 @@ export function shown({ createTimeMs, expireTimeMs, deleteTimeMs, ...log }: LogD
   const { name, id, state, replicas, retention, contentType, ttlMs, partitions, hash, partition } = log;
   return {
     ...{ name, id, state, replicas, retention, contentType, created: moment(createTimeMs) },
+    ...(log.compaction && { compaction: log.compaction }),
+    ...(log.kafka && { kafka: log.kafka }),
     ...(partitions !== undefined && { partitions, hash }),
     ...(partition !== undefined && { partition }),
     ...(log.forks && { forks: log.forks }),
@@ -26,6 +28,7 @@ export function described(log: LogDetails): string {
     ['state', state === 'created' ? 'created; nothing was appended yet' : state],
     ['replicas', `${servers.join(', ') || 'none until the first append'}; ${replicas} wanted`],
     ['records', kept(log)],
+    ...topicFacts(log),
     ['type', contentType],
     ['ttl', ttlMs === undefined ? 'none' : `${age(ttlMs)} without appends and HTTP reads`],
     ...(expireTimeMs === undefined ? [] : [['expires', moment(expireTimeMs)] as const]),
@@ -41,6 +44,18 @@ export function forksText({ forks }: LogDescription): string {
 
 function forksFact(log: LogDescription): readonly (readonly [string, string])[] {
   return log.forks === undefined ? [] : [['forks', forksText(log)]];
+}
+
+function topicFacts({ compaction, kafka = {} }: LogDescription): readonly (readonly [string, string])[] {
+  const settings = Object.entries(kafka).map(([name, value]) => ['kafka', `${name}=${value}`] as const);
+  if (compaction === undefined) return settings;
+  const { minAgeMs, tombstoneMs } = compaction;
+  const rules = [
+    'by key',
+    ...(minAgeMs === undefined ? [] : [`after ${age(minAgeMs)}`]),
+    ...(tombstoneMs === undefined ? [] : [`tombstones are kept for ${age(tombstoneMs)}`]),
+  ];
+  return [['compaction', rules.join(', ')], ...settings];
 }
 
 export function kept({ retention: { maxAgeMs, maxBytes } }: Pick<LogDescription, 'retention'>): string {
@@ -62,6 +77,7 @@ function describedPartitioned(log: LogDetails, partitions: number): string {
     ['replicas', `${replicas} of each partition`],
     ['records', kept(log)],
     ...different.map((each) => ['except', `${each.name}: ${some(each.replicas, 'replica')}, ${kept(each)}`] as const),
+    ...topicFacts(log),
     ['type', contentType],
     ...forksFact(log),
     ['created', moment(createTimeMs)],

@@ -2,8 +2,8 @@ import type { ApiError } from '@commitlog/api/client';
 import type { CommitlogError } from '../errors.js';
 import { isWorthWaiting, refused } from '../failures.js';
 import type { Callers } from './callers.js';
-import { invalidJsonOf } from './json-refusal.js';
 import type { PendingAppend, PendingBatch } from './pending.js';
+import { invalidAppendsOf } from './record-refusal.js';
 import type { SenderComponents, SenderSettings } from './sender-components.js';
 import type { Unsent } from './unsent.js';
 
@@ -76,7 +76,7 @@ export class Refusals {
     for (const batch of batches) {
       // After a batch that is not in the log, no later one can be.
       mayBeIn &&= batch.isMaybe;
-      if (!mayBeIn && (batch.refusal === undefined || this.#rejectInvalidJson(batch))) {
+      if (!mayBeIn && (batch.refusal === undefined || this.#rejectInvalid(batch))) {
         again.push(batch);
         continue;
       }
@@ -132,9 +132,9 @@ export class Refusals {
    * @param batch not in the log
    * @returns whether the batch has other appends, which must be sent again
    */
-  #rejectInvalidJson(batch: PendingBatch): boolean {
+  #rejectInvalid(batch: PendingBatch): boolean {
     if (this.#settings.mode === 'stream') return false;
-    const invalid = invalidJsonOf(batch);
+    const invalid = invalidAppendsOf(batch);
     for (const [entry, error] of invalid) this.#with.callers.reject(entry, refused(error, 'not-applied'));
     return invalid.size > 0 && batch.hasWaiting;
   }

@@ -183,7 +183,7 @@ describe('permissions', () => {
     expect(await failureOf(responses.next())).toMatchObject({ code: 'PERMISSION_DENIED' });
   });
 
-  it.each(['../etc/passwd', 'a//b', 'a\0b', '..', '.', 'a..b', 'x'.repeat(129), 'ünïcode', ' '])(
+  it.each(['../etc/passwd', 'a//b', 'a\0b', '..', '.', 'a..b', 'x'.repeat(250), 'ünïcode', ' '])(
     'refuse the log name %j without asking the authorizer',
     async (log) => {
       const alice = await clientAs('alice');

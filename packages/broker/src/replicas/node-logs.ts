@@ -157,6 +157,7 @@ export class NodeLogs {
       ...{ store, random, nodes, zones, defaultEntry, isSharing, isSealing, completeSeal },
       ...{ clock: catalogClock, latestMs, isClockTrusted },
       isPartitioning: () => features.has('partitionedLogs'),
+      hasTopics: () => features.has('kafka'),
     });
     this.catalog = catalog;
     this.#sweeper = new TaskSweeper({

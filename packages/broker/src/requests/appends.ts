@@ -9,8 +9,8 @@ import type { LogLeaders } from '../routing/log-leaders.js';
 import type { LogPeer } from '../routing/log-peer.js';
 import type { LocalAppender, Target } from '../routing/routes.js';
 import { AppendOrder, type AppendOrderComponents } from './append-order.js';
-import { requireContentType } from './json-records.js';
 import type { OpenAttempts } from './open-attempts.js';
+import { requireContentType, requireKeys } from './record-rules.js';
 import { appendToReplica, batchOf, hasProducer, openOnReplica, ownerOf } from './replica-appends.js';
 import type { StreamUses } from './stream-uses.js';
 
@@ -25,7 +25,7 @@ export interface AppendsComponents extends AppendOrderComponents {
 
 /**
  * The appends of one session. Each passes the same checks, in this order: permission, protocol
- * number, lookup (deleted, expired, sealed), route, content type, time to live.
+ * number, lookup (deleted, expired, sealed), route, content type, keys, time to live.
  */
 export class Appends {
   readonly #with: AppendsComponents;
@@ -123,6 +123,7 @@ export class Appends {
   ): Promise<Appended> {
     const { uses, leaders } = this.#with;
     requireContentType(log, batch);
+    requireKeys(log, batch);
     uses.use(log);
     const subject = ownerOf(this.#caller.principal, group);
     const options = { subject, expectedOffset, expectedMetadata, registersProducer, signal };

@@ -14,6 +14,7 @@ import { needsUpgrade, toApiError, withApiErrors } from '../routing/errors.js';
 import type { LogRouter } from '../routing/log-router.js';
 import type { LocalAppender, WantedLog } from '../routing/routes.js';
 import { GatewayProducers, isGatewayProducer } from './gateway-producers.js';
+import { requireKeys } from './record-rules.js';
 import { RequestStream } from './request-stream.js';
 
 export interface LogRequestsComponents {
@@ -34,7 +35,7 @@ export interface NamedLog {
 }
 
 /** The replica that leads a log, on this node. */
-export interface LocalLeader extends Omit<LocalAppender, 'log'> {
+export interface LocalLeader extends LocalAppender {
   /** Whether the log still has its name. */
   readonly isNamed: Promise<boolean>;
 }
@@ -168,10 +169,11 @@ export class LogRequests {
   }
 
   async #appendHere(
-    { replica, expectedMetadata }: Omit<LocalAppender, 'log'>,
+    { log, replica, expectedMetadata }: LocalAppender,
     batch: Buffer,
     { signal }: Caller,
   ): Promise<RequestResult> {
+    requireKeys(log, batch);
     return await withApiErrors(replica.appendRequest(batch, { expectedMetadata, signal }));
   }
 

@@ -196,7 +196,7 @@ export class Streams {
       // The leader of the catalog confirms the name while the record is written. A deleted log
       // without a seal may get one more record, but its clients get an error, as on all nodes.
       const isNamed = withCatalog(() => catalog.isNamed(recent)).catch(throwInDoubt);
-      const leader = { replica, expectedMetadata: replica.metadata, isNamed: isNamed.catch(() => false) };
+      const leader = { log: recent, replica, expectedMetadata: replica.metadata, isNamed: isNamed.catch(() => false) };
       appended = this.#append(recent, request, leader);
       appended.catch(() => {});
       if (await isNamed) return await appended;

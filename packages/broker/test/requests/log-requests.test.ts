@@ -1,5 +1,6 @@
 import type { CallContext } from '@commitlog/api';
 import { featuresOf } from '@commitlog/api/peer';
+import type { CatalogLog } from '@commitlog/catalog';
 import { type ReplicatedLog, ReplicatedLogError, type RequestResult } from '@commitlog/replicated-log';
 import { Wakeup } from '@commitlog/runtime';
 import { nodeClock as clock, nodeRandom as random } from '@commitlog/runtime/node';
@@ -14,13 +15,14 @@ const appended = { outcome: 'appended', end: 1, isClosed: false } as const;
 const unknown = new ReplicatedLogError('unknown', 'the leader is gone');
 
 const chat = { name: 'chat', id: 'id0' };
+const log = { ...chat, settings: { replicas: 3, retention: {} } } as CatalogLog;
 const request = { records: [{ value: Buffer.from('hi') }] };
 
 /** @param replica leads the log */
 function requestsTo(replica: ReplicatedLog): LogRequests {
   return new LogRequests({
     ...{
-      router: { appenderOf: async () => ({ replica }) } as never,
+      router: { appenderOf: async () => ({ log, replica }) } as never,
       forwarding: {} as never,
       features: featuresOf(() => 4),
     },
@@ -98,6 +100,7 @@ it('repeats a request that a leader on this node did not answer only if the log 
   const next = { appendRequest: async () => appended } as unknown as ReplicatedLog;
   const appendWhile = (isNamed: boolean): Promise<RequestResult> =>
     requestsTo(next).append(chat, request, context, {
+      log,
       replica: gone,
       expectedMetadata: '',
       isNamed: Promise.resolve(isNamed),

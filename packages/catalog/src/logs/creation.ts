@@ -18,16 +18,18 @@ import type { Activation } from './activation.js';
 import type { LogCount } from './log-count.js';
 import type { LogNames } from './log-names.js';
 import {
+  changedSettings,
   defaultSettings,
   hasPurpose,
   requireName,
   requireSettings,
   requireStream,
   requireType,
+  type SettingsComponents,
 } from './log-settings.js';
 import type { LookupComponents } from './lookup.js';
 
-interface CreationComponents extends LookupComponents {
+interface CreationComponents extends LookupComponents, SettingsComponents {
   readonly random: Random;
   readonly count: LogCount;
   readonly names: LogNames;
@@ -60,13 +62,13 @@ export class Creation {
   async open(wanted: WantedLog, options: CreationOptions): Promise<OpenedLog> {
     const { store, names, defaultEntry } = this.#with;
     const { name, settings, stream } = wanted;
-    requireSettings(settings);
+    requireSettings(settings, this.#with);
     if (stream !== undefined) requireStream(stream);
     if (name === defaultLog) {
       if (defaultEntry !== undefined) return { entry: defaultEntry(), isNew: false };
       throw new CatalogError('default-log', `the name "${name}" is reserved: use another name`);
     }
-    requireName(name);
+    requireName(name, this.#with);
     // The transaction checks that the name is free, so this node's copy is enough at first.
     let seemsFree = options.isLikelyNew === true && !(await findStored(store, name, { isCurrent: false }));
     const attempt = async (): Promise<Plan<OpenedLog>> => {
@@ -119,7 +121,7 @@ export class Creation {
     if (place === undefined || all === undefined || place.index >= all.count) return wanted;
     const partition = wantedPartition(all, place.index);
     if (hasPurpose(partition, wanted.stream ?? {}))
-      return { ...partition, settings: { ...all.settings, ...wanted.settings } };
+      return { ...partition, settings: changedSettings(all, wanted.settings) };
     throw new CatalogError(
       'exists',
       `${partitionsText(all)}: create "${wanted.name}" without a type or a time to live`,

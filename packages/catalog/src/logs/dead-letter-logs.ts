@@ -1,4 +1,4 @@
-import { isLogName } from '@commitlog/api';
+import { isClassicLogName, isLogName } from '@commitlog/api';
 import type { Condition, Operation } from '@commitlog/kv';
 import { CatalogError, notFound } from '../records/catalog-error.js';
 import {
@@ -126,7 +126,9 @@ export class DeadLetterLogs {
       const owner = (await names.ownerOf(name, { isCurrent: true }))?.log;
       if (owner !== undefined)
         return owner.deadLettersOf === source.id && isLive(owner) ? { result: owner } : undefined;
-      const wanted = { name, settings: source.settings, deadLettersOf: source.id, ...typeOf(source) };
+      // Compaction would remove dead letters that were not replayed yet.
+      const { replicas, retention } = source.settings;
+      const wanted = { name, settings: { replicas, retention }, deadLettersOf: source.id, ...typeOf(source) };
       const { result, transaction } = await creation.plan([wanted], {});
       return { result: result[0]!.log, transaction };
     });
@@ -146,13 +148,15 @@ function withType({ log, revision }: StoredEntry, source: CatalogLog): Plan<Cata
 
 /** `orders.dead`, and then names with a part of the source's id: `orders.1a2b3c4d.dead`. */
 function namesFor({ id, name }: CatalogLog): string[] {
+  // Older nodes and clients that can name the source must be able to name its dead letters.
+  const fits = isClassicLogName(name) ? isClassicLogName : isLogName;
   const others = Array.from({ length: namesMax - 1 }, (_, at) => {
     const end = `.${id.slice(0, 8)}${at === 0 ? '' : `-${at + 1}`}.dead`;
     let start = name;
-    while (start.length > 1 && !isLogName(`${start}${end}`)) start = start.slice(0, -1);
+    while (start.length > 1 && !fits(`${start}${end}`)) start = start.slice(0, -1);
     return `${start}${end}`;
   });
-  return [`${name}.dead`, ...others].filter(isLogName);
+  return [`${name}.dead`, ...others].filter(fits);
 }
 
 /** Takes names from the list until `use` returns a result. */

@@ -1,20 +1,38 @@
-import { isLogName, logNameProblem } from '@commitlog/api';
+import { isClassicLogName, isLogName, logNameProblem } from '@commitlog/api';
 import { byteUnits, mediaTypeOf, quantityText, timeUnits } from '@commitlog/runtime';
-import { CatalogError } from '../records/catalog-error.js';
+import { CatalogError, needsUpgrade } from '../records/catalog-error.js';
 import { isForksOnly } from '../records/catalog-records.js';
 import type { CatalogLog, LogPurpose, LogSettings, LogStream } from '../records/catalog-types.js';
 import { contentTypeOf } from './deletion.js';
 
 export const defaultSettings: LogSettings = { replicas: 3, retention: {} };
 
-/** @throws CatalogError `invalid` */
-export function requireName(name: string): void {
-  if (isLogName(name)) return;
-  throw new CatalogError('invalid', logNameProblem(name), { field: 'name' });
+/** Maximum length of `kafka` as JSON. Each partition has a copy. */
+const kafkaCharactersMax = 2048;
+/** The Durable Streams protocol has its subscriptions at these paths. */
+const reservedPrefix = '__ds/';
+
+export interface SettingsComponents {
+  /** Whether all nodes know the names and the settings of Kafka's topics. Default: true. */
+  readonly hasTopics?: () => boolean;
 }
 
-/** @throws CatalogError `invalid` for the first setting that is out of range */
-export function requireSettings({ replicas, retention }: Partial<LogSettings>): void {
+/** Checks a name that a log is about to get. @throws CatalogError `invalid`, `needs-upgrade` */
+export function requireName(name: string, { hasTopics }: SettingsComponents): void {
+  if (!isLogName(name)) throw new CatalogError('invalid', logNameProblem(name), { field: 'name' });
+  if (name.startsWith(reservedPrefix)) {
+    const message = `HTTP reserves the names that begin with "${reservedPrefix}": use another name than "${name}"`;
+    throw new CatalogError('invalid', message, { field: 'name' });
+  }
+  if (isClassicLogName(name) || hasTopics?.() !== false) return;
+  throw needsUpgrade('for a name with a part that begins with "_" or has more than 128 characters');
+}
+
+/** @throws CatalogError `invalid` for the first setting that is out of range; `needs-upgrade` */
+export function requireSettings(
+  { replicas, retention, compaction, kafka }: Partial<LogSettings>,
+  { hasTopics }: SettingsComponents,
+): void {
   if (replicas !== undefined && ![1, 3, 5].includes(replicas)) throw invalid('replicas', '1, 3 or 5', replicas);
   for (const field of ['maxAgeMs', 'maxBytes'] as const) {
     const value = retention?.[field];
@@ -22,23 +40,47 @@ export function requireSettings({ replicas, retention }: Partial<LogSettings>): 
       throw invalid(`retention.${field}`, 'a whole number from 1 up', value);
     }
   }
+  for (const field of ['minAgeMs', 'tombstoneMs'] as const) {
+    const value = compaction?.[field];
+    if (value !== undefined && !(Number.isSafeInteger(value) && value >= 0)) {
+      throw invalid(`compaction.${field}`, 'a whole number from 0 up', value);
+    }
+  }
+  const { length } = JSON.stringify(kafka ?? {});
+  if (length > kafkaCharactersMax) throw invalid('kafka', `at most ${kafkaCharactersMax} characters`, length);
+  if ((compaction ?? kafka) !== undefined && hasTopics?.() === false) {
+    throw needsUpgrade('for compaction and the settings of Kafka topics');
+  }
+}
+
+/** The settings of a log after a change. @throws CatalogError `invalid` */
+export function changedSettings(log: Pick<CatalogLog, 'name' | 'settings'>, change: Partial<LogSettings>): LogSettings {
+  if (change.compaction === undefined || log.settings.compaction !== undefined) return { ...log.settings, ...change };
+  const message = `"${log.name}" was created without compaction, and may have records without a key: create another log`;
+  throw new CatalogError('invalid', message, { field: 'compaction' });
 }
 
 /** Whether a log has all settings that are given. */
-export function hasSettings(log: LogSettings, { replicas, retention }: Partial<LogSettings>): boolean {
-  if (replicas !== undefined && replicas !== log.replicas) return false;
-  if (retention === undefined) return true;
+export function hasSettings(log: LogSettings, given: Partial<LogSettings>): boolean {
+  const { replicas = log.replicas, retention = log.retention, compaction, kafka } = given;
+  if (replicas !== log.replicas) return false;
+  if (compaction !== undefined && !(log.compaction && hasSameFields(compaction, log.compaction))) return false;
+  if (kafka !== undefined && !hasSameFields(kafka, log.kafka ?? {})) return false;
   return retention.maxAgeMs === log.retention.maxAgeMs && retention.maxBytes === log.retention.maxBytes;
 }
 
+function hasSameFields<Fields extends object>(one: Fields, other: Fields): boolean {
+  return (Object.keys({ ...one, ...other }) as (keyof Fields)[]).every((field) => one[field] === other[field]);
+}
+
 /** Settings as a person reads them in an error message. */
-function settingsText({ replicas, retention }: LogSettings): string {
+function settingsText({ replicas, retention, compaction }: LogSettings): string {
   const { maxAgeMs, maxBytes } = retention;
   const limits = [
     maxAgeMs && `records of the last ${quantityText(maxAgeMs, timeUnits)}`,
     maxBytes && `at most ${quantityText(maxBytes, byteUnits)}`,
   ];
-  return `${replicas} replicas, retention: ${limits.filter(Boolean).join(', ') || 'all records'}`;
+  return `${replicas} replicas, retention: ${limits.filter(Boolean).join(', ') || 'all records'}${compaction ? ', compacted' : ''}`;
 }
 
 /** A media type by RFC 9110, section 8.3.1. It becomes a header: one byte for each character. */

@@ -166,6 +166,9 @@ function requireAdoptable(log: CatalogLog | undefined, name: string, all: Partit
   if (fork !== undefined) throw refusal('it is a fork');
   if (ttlSeconds !== undefined || expiresAtMs !== undefined) throw refusal('it expires');
   if (log.deadLettersOf !== undefined) throw refusal('it has the dead letters of another log');
+  if ((log.settings.compaction === undefined) !== (all.settings.compaction === undefined)) {
+    throw refusal('only some of the partitions are compacted');
+  }
   const [type, wanted] = [contentTypeOf(log), contentTypeOf(wantedPartition(all, 0))].map((each) => mediaTypeOf(each));
   if (type !== wanted) throw refusal(`it has the type ${type}, and the first partition has ${wanted}`);
 }

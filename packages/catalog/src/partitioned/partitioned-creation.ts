@@ -2,10 +2,17 @@ import { defaultLog, isPartitionHash, type PartitionHash, partitionHashes, parti
 import { newId } from '@commitlog/cluster/internal';
 import type { Random } from '@commitlog/runtime';
 import type { LogCount } from '../logs/log-count.js';
-import { defaultSettings, existing, requireName, requireSettings, requireType } from '../logs/log-settings.js';
+import {
+  defaultSettings,
+  existing,
+  requireName,
+  requireSettings,
+  requireType,
+  type SettingsComponents,
+} from '../logs/log-settings.js';
 import { findPartitions, otherCount, partitionNames } from '../logs/partitions.js';
 import { unreserved } from '../logs/reserved-names.js';
-import { CatalogError } from '../records/catalog-error.js';
+import { CatalogError, needsUpgrade } from '../records/catalog-error.js';
 import type {
   Cancellation,
   CatalogLog,
@@ -16,12 +23,18 @@ import type {
   PartitionedLog,
   WantedPartitions,
 } from '../records/catalog-types.js';
-import { findPartitioned, recordChange, type StoredPartitioned, type Task } from '../records/partitioned-records.js';
+import {
+  findPartitioned,
+  partitionsText,
+  recordChange,
+  type StoredPartitioned,
+  type Task,
+} from '../records/partitioned-records.js';
 import { attemptsMax, contended, joined, type Part, transactionOf } from '../records/transact.js';
 import type { PartitionChangesComponents } from './partition-changes.js';
 import { afterDecision, type Tasks } from './tasks.js';
 
-export interface PartitionedComponents extends PartitionChangesComponents {
+export interface PartitionedComponents extends PartitionChangesComponents, SettingsComponents {
   readonly random: Random;
   readonly count: LogCount;
   /** Whether all nodes know the records of partitioned logs. Default: true. */
@@ -54,10 +67,18 @@ export class PartitionedCreation {
   }
 
   async open(name: string, wanted: WantedPartitions, options: OpenOptions): Promise<OpenedPartitions> {
-    requireWanted(name, wanted);
+    requireWanted(name, wanted, this.#with);
+    let planned: PartitionedLog | undefined;
+    const newLog = (): PartitionedLog => {
+      planned = this.#newLog(name, wanted);
+      return planned;
+    };
     return await this.#pursue<OpenedPartitions>(name, options, async (found) => {
-      if (found === undefined) return await this.#opening(name, wanted, options);
+      if (found === undefined) return await this.#opening(name, wanted, { ...options, newLog });
       const { partitioned, logs, stored } = found;
+      if (wanted.isExclusive && partitioned.id !== planned?.id) {
+        throw new CatalogError('exists', `${partitionsText(partitioned)}: use another name`);
+      }
       requireHash(partitioned, wanted);
       if (logs.every((log) => log === undefined)) {
         // Programs of earlier releases delete one partition after the other, and begin again.
@@ -71,7 +92,7 @@ export class PartitionedCreation {
   }
 
   async adopt(name: string, wanted: WantedPartitions, options: Cancellation): Promise<PartitionedLog> {
-    requireWanted(name, wanted);
+    requireWanted(name, wanted, this.#with);
     if (this.#with.isPartitioning?.() === false) throw needsUpgrade('to adopt partitions');
     return await this.#pursue(name, options, async (found) => {
       if (found !== undefined) {
@@ -104,7 +125,7 @@ export class PartitionedCreation {
         if (log.name === name) return { result: log };
         throw new CatalogError('exists', `the log is not deleted: its name is "${log.name}"`);
       }
-      requireWanted(name, { count: log.count });
+      requireWanted(name, { count: log.count }, this.#with);
       const task = { kind: 'undelete', formerName: log.name, isForced: options.isForced === true } as const;
       const naming = await this.#naming(stored, { ...log, name }, task);
       await count.requireRoomAgain(...partitionNames(name, log.count));
@@ -134,9 +155,14 @@ export class PartitionedCreation {
   }
 
   /** Opens or creates partitions whose name has no record. */
-  async #opening(name: string, wanted: WantedPartitions, options: OpenOptions): Promise<Progress<OpenedPartitions>> {
+  async #opening(
+    name: string,
+    wanted: WantedPartitions,
+    options: OpenOptions & { readonly newLog: () => PartitionedLog },
+  ): Promise<Progress<OpenedPartitions>> {
     const { names, creation, isPartitioning } = this.#with;
-    const { count, hash = 'crc32', settings = {}, contentType, refusesOrdinaryLogs } = wanted;
+    const { count, hash = 'crc32', settings = {}, contentType } = wanted;
+    const refusesOrdinaryLogs = wanted.refusesOrdinaryLogs || wanted.isExclusive;
     const logs = await findPartitions(names, { name, count });
     if (logs.length > 0) {
       if (hash === 'crc32' && !refusesOrdinaryLogs)
@@ -159,7 +185,7 @@ export class PartitionedCreation {
       throw needsUpgrade(
         `for partitions with a content type, another hash than crc32, or more than ${ordinaryMax} of them`,
       );
-    const naming = await this.#naming(undefined, this.#newLog(name, wanted), {
+    const naming = await this.#naming(undefined, options.newLog(), {
       kind: 'create',
       isForced: options.isForced === true,
     });
@@ -198,9 +224,10 @@ export class PartitionedCreation {
   }
 }
 
-function requireWanted(name: string, { count, hash, settings = {}, contentType }: WantedPartitions): void {
-  requireSettings(settings);
-  requireName(partitionNames(name, count).at(-1)!);
+function requireWanted(name: string, wanted: WantedPartitions, components: SettingsComponents): void {
+  const { count, hash, settings = {}, contentType } = wanted;
+  requireSettings(settings, components);
+  requireName(partitionNames(name, count).at(-1)!, components);
   if (contentType !== undefined) requireType(contentType);
   if (hash === undefined || isPartitionHash(hash)) return;
   const message = `hash: expected ${partitionHashes.join(' or ')}, got ${JSON.stringify(hash.slice(0, 64))}`;
@@ -224,11 +251,4 @@ function asWanted(log: CatalogLog, { settings = {}, contentType }: WantedPartiti
 function missing(name: string, index: number): CatalogError {
   const message = `"${partitionName(name, index)}" is missing among the partitions of "${name}": undelete it, or create it again without its records`;
   return new CatalogError('exists', message);
-}
-
-function needsUpgrade(what: string): CatalogError {
-  return new CatalogError(
-    'needs-upgrade',
-    `all nodes must run a newer release ${what}: \`commitlog cluster status\` names the older ones`,
-  );
 }

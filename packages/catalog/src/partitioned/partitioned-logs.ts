@@ -1,6 +1,6 @@
 import { pagesOf } from '@commitlog/cluster/internal';
 import type { LogNamesComponents } from '../logs/log-names.js';
-import { hasSettings, requireSettings } from '../logs/log-settings.js';
+import { changedSettings, hasSettings, requireSettings } from '../logs/log-settings.js';
 import { CatalogError, conflict, notFound } from '../records/catalog-error.js';
 import { isChanged, logsPerTurn, ownCopy, readEntry, textOf } from '../records/catalog-records.js';
 import type {
@@ -127,7 +127,7 @@ export class PartitionedLogs implements PartitionedCatalog {
   }
 
   async change(id: string, settings: Partial<LogSettings>, options: ChangeOptions = {}): Promise<PartitionedLog> {
-    requireSettings(settings);
+    requireSettings(settings, this.#with);
     return await this.#run(id, options, (stored) => {
       const log = requireLive(stored);
       if (isChanged(stored, options)) {
@@ -135,7 +135,7 @@ export class PartitionedLogs implements PartitionedCatalog {
         throw conflict(log.name, options);
       }
       const changed = Object.keys(settings) as (keyof LogSettings)[];
-      return { log: { ...log, settings: { ...log.settings, ...settings } }, task: { kind: 'change', changed } };
+      return { log: { ...log, settings: changedSettings(log, settings) }, task: { kind: 'change', changed } };
     });
   }
 

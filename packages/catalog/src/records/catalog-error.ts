@@ -36,6 +36,14 @@ export class CatalogError extends Error {
   }
 }
 
+/** @param what continues the sentence after "a newer release" */
+export function needsUpgrade(what: string): CatalogError {
+  return new CatalogError(
+    'needs-upgrade',
+    `all nodes must run a newer release ${what}: \`commitlog cluster status\` names the older ones`,
+  );
+}
+
 export function notFound(which: string): CatalogError {
   return new CatalogError('not-found', `there is no log ${which}: list the logs, or create it`);
 }

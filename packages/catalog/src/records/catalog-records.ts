@@ -44,6 +44,10 @@ export interface StoredReplica {
 export const settingsRecord: z.ZodType<LogSettings> = z.looseObject({
   replicas: z.union([z.literal(1), z.literal(3), z.literal(5)]),
   retention: z.looseObject({ maxAgeMs: z.number().exactOptional(), maxBytes: z.number().exactOptional() }),
+  compaction: z
+    .looseObject({ minAgeMs: z.number().exactOptional(), tombstoneMs: z.number().exactOptional() })
+    .exactOptional(),
+  kafka: z.record(z.string(), z.string()).exactOptional(),
 });
 
 /*

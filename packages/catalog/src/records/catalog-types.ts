@@ -6,6 +6,18 @@ export interface LogSettings {
   /** Number of nodes that store the log: 1, 3 or 5. */
   readonly replicas: 1 | 3 | 5;
   readonly retention: { readonly maxAgeMs?: number; readonly maxBytes?: number };
+  /** Present if the log is compacted by key. Only the creator chooses whether it is. */
+  readonly compaction?: LogCompaction;
+  /** The settings of a Kafka topic that have no field here, by Kafka's names. */
+  readonly kafka?: Readonly<Record<string, string>>;
+}
+
+/** A compacted log keeps at least the newest record of each key. All its records have keys. */
+export interface LogCompaction {
+  /** Minimum age of a record before a newer one replaces it. Default: 0. */
+  readonly minAgeMs?: number;
+  /** How long a record that deletes its key is kept at least. Default: 24 hours. */
+  readonly tombstoneMs?: number;
 }
 
 /** The records that a log has in common with another one. */
@@ -220,6 +232,8 @@ export interface WantedPartitions {
   readonly contentType?: string | undefined;
   /** Fail, and create nothing, if the partitions would be ordinary logs. */
   readonly refusesOrdinaryLogs?: boolean | undefined;
+  /** Fail with `exists` unless this call creates the log. It also refuses ordinary logs. */
+  readonly isExclusive?: boolean | undefined;
 }
 
 export interface OpenedPartitions {
@@ -325,8 +339,8 @@ export interface Catalog {
   openStream(name: string, stream: LogStream, options?: OpenOptions): Promise<OpenedLog>;
   /**
    * Returns the dead-letter log of a log, and creates it if needed: as `<name>.dead`, or under
-   * another name if that one is taken or too long. It has the source's settings and content type,
-   * and is deleted, undeleted and purged together with it.
+   * another name if that one is taken or too long. It has the source's replicas, retention and
+   * content type, and is deleted, undeleted and purged together with it.
    */
   openDeadLetters(sourceId: string): Promise<CatalogLog>;
   /** The dead-letter logs of a log in this node's copy, without deleted ones. */
@@ -335,7 +349,7 @@ export interface Catalog {
   showStream(id: string): Promise<void>;
   /** The current revision, for {@link ChangeOptions}. */
   revision(): Promise<number>;
-  /** Replaces the given settings, `retention` as a whole. */
+  /** Replaces the given settings, each as a whole. */
   change(name: string, settings: Partial<LogSettings>, options?: ChangeOptions): Promise<CatalogLog>;
   /** Records the deletion, and then waits a few seconds for the seal. */
   delete(name: string, options?: ChangeOptions): Promise<DeletedLog>;

@@ -55,7 +55,7 @@ const parse = parserOf(
         next: z.number(),
         isTentative: z.boolean().exactOptional(),
         isForced: z.boolean().exactOptional(),
-        changed: z.array(z.enum(['replicas', 'retention'])).exactOptional(),
+        changed: z.array(z.enum(['replicas', 'retention', 'compaction', 'kafka'])).exactOptional(),
         formerName: z.string().exactOptional(),
       })
       .exactOptional(),

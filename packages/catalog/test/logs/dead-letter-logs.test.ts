@@ -20,7 +20,7 @@ it('creates one log with the settings and type of its source, but no time to liv
     expect(await catalog.openDeadLetters('default')).toEqual(await catalog.openDeadLetters('default'));
   }));
 
-it.each(['o'.repeat(128), `${`${'o'.repeat(127)}/`.repeat(3)}${'o'.repeat(126)}/o`, 'o.'])(
+it.each(['o'.repeat(128), 'o'.repeat(249), `${`${'o'.repeat(127)}/`.repeat(3)}${'o'.repeat(126)}/o`, 'o.'])(
   'finds a name if ".dead" cannot follow that of the source (%#)',
   (name) =>
     inCatalog(async (catalog) => {

@@ -26,6 +26,7 @@ export class TestSystem extends TestStore {
   smallBytesMax = 0;
   /** Whether all nodes know the records of partitioned logs. */
   isPartitioning = true;
+  hasTopics = true;
   readonly catalog: SystemCatalog = this.catalogOn(this.store);
 
   catalogOn(store: SystemStore): SystemCatalog {
@@ -35,6 +36,7 @@ export class TestSystem extends TestStore {
       ...{ defaultEntry: () => defaultEntry, nodes: () => this.nodes, zones: () => this.zones },
       isSharing: () => this.smallBytesMax > 0,
       isPartitioning: () => this.isPartitioning,
+      hasTopics: () => this.hasTopics,
     });
   }
 

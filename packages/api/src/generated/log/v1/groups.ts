@@ -12,8 +12,8 @@ export interface SyncRequest {
 
 export interface GroupMember {
   /**
-   * One part of a log's name: 1 to 128 letters, digits, `-`, `_` and `.`, beginning with a letter
-   * or a digit. The first member creates the group.
+   * 1 to 128 letters, digits, `-`, `_` and `.`, beginning with a letter or a digit. `..` is not
+   * allowed. The first member creates the group.
    */
   group: string;
   /** Random, and new for each member: 16 to 64 letters, digits, `-` and `_`. */

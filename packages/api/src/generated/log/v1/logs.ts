@@ -24,6 +24,27 @@ export interface Retention {
   maxBytes?: bigint | undefined;
 }
 
+/** A compacted log keeps at least the newest record of each key, and refuses records without a key. */
+export interface Compaction {
+  /** Minimum age of a record before a newer one replaces it, in milliseconds. Absent: 0. */
+  minAgeMs?:
+    | bigint
+    | undefined;
+  /** How long a record that deletes its key is kept at least, in milliseconds. Absent: 24 hours. */
+  tombstoneMs?: bigint | undefined;
+}
+
+/** The settings of a Kafka topic that have no field of their own. */
+export interface KafkaSettings {
+  /** By Kafka's names, such as `max.message.bytes`. */
+  values: { [key: string]: string };
+}
+
+export interface KafkaSettings_ValuesEntry {
+  key: string;
+  value: string;
+}
+
 export interface LogDescription {
   /** Name of the log. For a deleted log, the name that it had. */
   log: string;
@@ -75,7 +96,15 @@ export interface LogDescription {
    * Only for a log with forks, and a caller with `admin`: from DescribeLog, and from ListLogs if
    * the log is deleted.
    */
-  forks?: LogForks | undefined;
+  forks?:
+    | LogForks
+    | undefined;
+  /** Only for a compacted log. */
+  compaction?:
+    | Compaction
+    | undefined;
+  /** Only if a Kafka client has given such settings. */
+  kafka?: KafkaSettings | undefined;
 }
 
 /** The logs that read records of another one: its forks, and their forks. */
@@ -122,7 +151,12 @@ export interface PartitionedLogDescription {
     | bigint
     | undefined;
   /** Only from DescribePartitionedLog: those of the partitions that the caller administers. */
-  forks?: LogForks | undefined;
+  forks?:
+    | LogForks
+    | undefined;
+  /** As in LogDescription. */
+  compaction?: Compaction | undefined;
+  kafka?: KafkaSettings | undefined;
 }
 
 /** A log whose first records are those of another one. */
@@ -535,6 +569,216 @@ export const Retention: MessageFns<Retention> = {
   },
 };
 
+function createBaseCompaction(): Compaction {
+  return { minAgeMs: undefined, tombstoneMs: undefined };
+}
+
+export const Compaction: MessageFns<Compaction> = {
+  encode(message: Compaction, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.minAgeMs !== undefined) {
+      if (BigInt.asUintN(64, message.minAgeMs) !== message.minAgeMs) {
+        throw new globalThis.Error("value provided for field message.minAgeMs of type uint64 too large");
+      }
+      writer.uint32(80).uint64(message.minAgeMs);
+    }
+    if (message.tombstoneMs !== undefined) {
+      if (BigInt.asUintN(64, message.tombstoneMs) !== message.tombstoneMs) {
+        throw new globalThis.Error("value provided for field message.tombstoneMs of type uint64 too large");
+      }
+      writer.uint32(88).uint64(message.tombstoneMs);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Compaction {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCompaction();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 80) {
+              break;
+            }
+
+            message.minAgeMs = reader.uint64() as bigint;
+            continue;
+          }
+          case 11: {
+            if (tag !== 88) {
+              break;
+            }
+
+            message.tombstoneMs = reader.uint64() as bigint;
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<Compaction>, I>>(base?: I): Compaction {
+    return Compaction.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<Compaction>, I>>(object: I): Compaction {
+    const message = createBaseCompaction();
+    message.minAgeMs = (object.minAgeMs !== undefined && object.minAgeMs !== null)
+      ? BigInt(object.minAgeMs)
+      : undefined;
+    message.tombstoneMs = (object.tombstoneMs !== undefined && object.tombstoneMs !== null)
+      ? BigInt(object.tombstoneMs)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseKafkaSettings(): KafkaSettings {
+  return { values: {} };
+}
+
+export const KafkaSettings: MessageFns<KafkaSettings> = {
+  encode(message: KafkaSettings, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    globalThis.Object.entries(message.values).forEach(([key, value]: [string, string]) => {
+      KafkaSettings_ValuesEntry.encode({ key: key as any, value }, writer.uint32(82).fork()).join();
+    });
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): KafkaSettings {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseKafkaSettings();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            const entry10 = KafkaSettings_ValuesEntry.decode(reader, reader.uint32());
+            if (entry10.value !== undefined) {
+              message.values[entry10.key] = entry10.value;
+            }
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<KafkaSettings>, I>>(base?: I): KafkaSettings {
+    return KafkaSettings.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<KafkaSettings>, I>>(object: I): KafkaSettings {
+    const message = createBaseKafkaSettings();
+    message.values = (globalThis.Object.entries(object.values ?? {}) as [string, string][]).reduce(
+      (acc: { [key: string]: string }, [key, value]: [string, string]) => {
+        if (value !== undefined) {
+          acc[key] = globalThis.String(value);
+        }
+        return acc;
+      },
+      {},
+    );
+    return message;
+  },
+};
+
+function createBaseKafkaSettings_ValuesEntry(): KafkaSettings_ValuesEntry {
+  return { key: "", value: "" };
+}
+
+export const KafkaSettings_ValuesEntry: MessageFns<KafkaSettings_ValuesEntry> = {
+  encode(message: KafkaSettings_ValuesEntry, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.key !== "") {
+      writer.uint32(10).string(message.key);
+    }
+    if (message.value !== "") {
+      writer.uint32(18).string(message.value);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): KafkaSettings_ValuesEntry {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseKafkaSettings_ValuesEntry();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.key = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.value = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<KafkaSettings_ValuesEntry>, I>>(base?: I): KafkaSettings_ValuesEntry {
+    return KafkaSettings_ValuesEntry.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<KafkaSettings_ValuesEntry>, I>>(object: I): KafkaSettings_ValuesEntry {
+    const message = createBaseKafkaSettings_ValuesEntry();
+    message.key = object.key ?? "";
+    message.value = object.value ?? "";
+    return message;
+  },
+};
+
 function createBaseLogDescription(): LogDescription {
   return {
     log: "",
@@ -551,6 +795,8 @@ function createBaseLogDescription(): LogDescription {
     fork: undefined,
     partition: undefined,
     forks: undefined,
+    compaction: undefined,
+    kafka: undefined,
   };
 }
 
@@ -609,6 +855,12 @@ export const LogDescription: MessageFns<LogDescription> = {
     }
     if (message.forks !== undefined) {
       LogForks.encode(message.forks, writer.uint32(186).fork()).join();
+    }
+    if (message.compaction !== undefined) {
+      Compaction.encode(message.compaction, writer.uint32(194).fork()).join();
+    }
+    if (message.kafka !== undefined) {
+      KafkaSettings.encode(message.kafka, writer.uint32(202).fork()).join();
     }
     return writer;
   },
@@ -738,6 +990,22 @@ export const LogDescription: MessageFns<LogDescription> = {
             message.forks = LogForks.decode(reader, reader.uint32());
             continue;
           }
+          case 24: {
+            if (tag !== 194) {
+              break;
+            }
+
+            message.compaction = Compaction.decode(reader, reader.uint32());
+            continue;
+          }
+          case 25: {
+            if (tag !== 202) {
+              break;
+            }
+
+            message.kafka = KafkaSettings.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -780,6 +1048,12 @@ export const LogDescription: MessageFns<LogDescription> = {
       : undefined;
     message.forks = (object.forks !== undefined && object.forks !== null)
       ? LogForks.fromPartial(object.forks)
+      : undefined;
+    message.compaction = (object.compaction !== undefined && object.compaction !== null)
+      ? Compaction.fromPartial(object.compaction)
+      : undefined;
+    message.kafka = (object.kafka !== undefined && object.kafka !== null)
+      ? KafkaSettings.fromPartial(object.kafka)
       : undefined;
     return message;
   },
@@ -967,6 +1241,8 @@ function createBasePartitionedLogDescription(): PartitionedLogDescription {
     createTimeMs: 0n,
     deleteTimeMs: undefined,
     forks: undefined,
+    compaction: undefined,
+    kafka: undefined,
   };
 }
 
@@ -1007,6 +1283,12 @@ export const PartitionedLogDescription: MessageFns<PartitionedLogDescription> = 
     }
     if (message.forks !== undefined) {
       LogForks.encode(message.forks, writer.uint32(154).fork()).join();
+    }
+    if (message.compaction !== undefined) {
+      Compaction.encode(message.compaction, writer.uint32(162).fork()).join();
+    }
+    if (message.kafka !== undefined) {
+      KafkaSettings.encode(message.kafka, writer.uint32(170).fork()).join();
     }
     return writer;
   },
@@ -1104,6 +1386,22 @@ export const PartitionedLogDescription: MessageFns<PartitionedLogDescription> = 
             message.forks = LogForks.decode(reader, reader.uint32());
             continue;
           }
+          case 20: {
+            if (tag !== 162) {
+              break;
+            }
+
+            message.compaction = Compaction.decode(reader, reader.uint32());
+            continue;
+          }
+          case 21: {
+            if (tag !== 170) {
+              break;
+            }
+
+            message.kafka = KafkaSettings.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1138,6 +1436,12 @@ export const PartitionedLogDescription: MessageFns<PartitionedLogDescription> = 
       : undefined;
     message.forks = (object.forks !== undefined && object.forks !== null)
       ? LogForks.fromPartial(object.forks)
+      : undefined;
+    message.compaction = (object.compaction !== undefined && object.compaction !== null)
+      ? Compaction.fromPartial(object.compaction)
+      : undefined;
+    message.kafka = (object.kafka !== undefined && object.kafka !== null)
+      ? KafkaSettings.fromPartial(object.kafka)
       : undefined;
     return message;
   },

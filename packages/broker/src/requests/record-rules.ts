@@ -1,7 +1,21 @@
 import { ApiError } from '@commitlog/api';
 import type { CatalogLog } from '@commitlog/catalog';
-import { BatchError, records } from '@commitlog/record';
+import { BatchError, type RecordView, records } from '@commitlog/record';
 import { isJson } from '@commitlog/runtime';
+
+/**
+ * A compacted log keeps the newest record of each key, and could never remove one without a key.
+ *
+ * @throws ApiError `INVALID_REQUEST` if the log is compacted, and a record has no key
+ */
+export function requireKeys({ name, settings }: CatalogLog, batch: Buffer): void {
+  if (settings.compaction === undefined) return;
+  for (const { key } of recordsOf(batch)) {
+    if (key !== undefined) continue;
+    const message = `log "${name}" takes only records with a key, because it is compacted: found one without. No record of this batch was appended`;
+    throw new ApiError('INVALID_REQUEST', message, { metadata: { field: 'batch', problem: 'no-key' } });
+  }
+}
 
 /**
  * HTTP clients get the records of such a log as one JSON array, which a single other record would
@@ -11,7 +25,7 @@ import { isJson } from '@commitlog/runtime';
  */
 export function requireContentType({ name, stream }: CatalogLog, batch: Buffer): void {
   if (stream === undefined || !isJson(stream.contentType)) return;
-  for (const value of valuesOf(batch)) {
+  for (const { value } of recordsOf(batch)) {
     try {
       JSON.parse(decoder.decode(value));
     } catch (cause) {
@@ -25,10 +39,10 @@ export function requireContentType({ name, stream }: CatalogLog, batch: Buffer):
 /** A byte-order mark may stand before JSON, but not within the array. */
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
-/** The values in a batch. A batch that cannot be read has none: the log refuses it. */
-function* valuesOf(batch: Buffer): Generator<Uint8Array> {
+/** The records in a batch. A batch that cannot be read has none: the log refuses it. */
+function* recordsOf(batch: Buffer): Generator<RecordView> {
   try {
-    for (const { value } of records(batch)) yield value;
+    yield* records(batch);
   } catch (error) {
     if (!(error instanceof BatchError)) throw error;
   }

@@ -21,3 +21,16 @@ test.each([
   expect(outcomes).toEqual([refused, isJson ? {} : refused]);
   expect(wire.sent.slice(1).flatMap(({ values }) => values)).toEqual(isJson ? ['{}'] : []);
 });
+
+test('a refusal by a compacted log spares the records of its batch that have a key', async () => {
+  const { sender, wire, clock, opened } = openSender();
+  const inputs = [{ value: Buffer.from('a') }, { value: Buffer.from('b'), key: Buffer.alloc(0) }];
+  const outcomes = inputs.map((input) => outcomeOf(sender.append(input)));
+  await clock.pass(0);
+  opened();
+  sender.answered(new ApiError('INVALID_REQUEST', 'any text', { metadata: { field: 'batch', problem: 'no-key' } }));
+  await clock.pass(500);
+  opened();
+  expect(outcomes).toEqual([{ code: 'INVALID_ARGUMENT', outcome: 'not-applied' }, {}]);
+  expect(wire.sent.slice(1).flatMap(({ values }) => values)).toEqual(['b']);
+});

@@ -1,0 +1,105 @@
+import { expect, it } from 'vitest';
+import type { SystemCatalog } from '../../src/catalog.js';
+import { TestSystem } from './test-system.js';
+
+async function inCatalog(test: (catalog: SystemCatalog, system: TestSystem) => Promise<void>): Promise<void> {
+  const system = await TestSystem.open('log settings');
+  await system.result(test(system.catalog, system));
+}
+
+const topic = { compaction: { minAgeMs: 5 }, kafka: { 'segment.ms': '1000' } };
+const needsUpgrade = { code: 'needs-upgrade' };
+
+it.each(['_schemas', 'shops/_eu', 'x'.repeat(129)])('gives a name of a topic only after the upgrade (%#)', (name) =>
+  inCatalog(async (catalog, system) => {
+    const plain = await catalog.create('plain', {}).then(() => catalog.delete('plain'));
+    const { partitioned } = await catalog.partitioned.open('orders', { count: 1 });
+    await catalog.partitioned.delete(partitioned!.id);
+    system.hasTopics = false;
+    await expect(catalog.create(name, {})).rejects.toMatchObject(needsUpgrade);
+    await expect(catalog.openStream(name, { contentType: 'text/plain' })).rejects.toMatchObject(needsUpgrade);
+    await expect(catalog.undelete(plain.id, name)).rejects.toMatchObject(needsUpgrade);
+    await expect(catalog.partitioned.open(name, { count: 1 })).rejects.toMatchObject(needsUpgrade);
+    await expect(catalog.partitioned.undelete(partitioned!.id, name)).rejects.toMatchObject(needsUpgrade);
+    system.hasTopics = true;
+    await catalog.create(name, {});
+    expect((await catalog.find(name))?.log.name).toBe(name);
+  }),
+);
+
+it('refuses the names that HTTP reserves', () =>
+  inCatalog(async (catalog) => {
+    await expect(catalog.create('__ds/orders', {})).rejects.toThrow('HTTP reserves');
+    await expect(catalog.partitioned.open('__ds', { count: 1 })).rejects.toThrow('HTTP reserves');
+  }));
+
+it('gives dead letters a name that older nodes know, if their source has one', () =>
+  inCatalog(async (catalog) => {
+    const { id } = await catalog.create('o'.repeat(128), {});
+    expect((await catalog.openDeadLetters(id)).name).toHaveLength(128);
+  }));
+
+it.each([{ compaction: {} }, { kafka: {} }])('stores %j only after the upgrade', (settings) =>
+  inCatalog(async (catalog, system) => {
+    system.hasTopics = false;
+    await catalog.create('plain', {});
+    const { partitioned } = await catalog.partitioned.open('orders', { count: 1 });
+    await expect(catalog.create('new', settings)).rejects.toMatchObject(needsUpgrade);
+    await expect(catalog.change('plain', settings)).rejects.toMatchObject(needsUpgrade);
+    await expect(catalog.partitioned.open('new', { count: 1, settings })).rejects.toMatchObject(needsUpgrade);
+    await expect(catalog.partitioned.change(partitioned!.id, settings)).rejects.toMatchObject(needsUpgrade);
+  }),
+);
+
+it('keeps the settings of a topic through changes, an undeletion and a replaced partition', () =>
+  inCatalog(async (catalog) => {
+    const { id } = (await catalog.partitioned.open('orders', { count: 20, settings: topic })).partitioned!;
+    await catalog.partitioned.change(id, { kafka: { 'segment.ms': '2000' }, compaction: { tombstoneMs: 0 } });
+    await catalog.partitioned.change(id, { replicas: 1, retention: { maxBytes: 9 } });
+    await catalog.change('orders/1', { retention: { maxBytes: 9 } });
+    await catalog.delete('orders/2');
+    await catalog.create('orders/2', {}, {}, { mayReplacePartition: true });
+    await catalog.partitioned.delete(id);
+    await catalog.partitioned.undelete(id);
+    const { partitioned, logs } = (await catalog.partitioned.resolve('orders'))!;
+    const expected = { kafka: { 'segment.ms': '2000' }, compaction: { tombstoneMs: 0 } };
+    for (const log of [partitioned, ...logs]) {
+      expect(log?.settings).toEqual({ replicas: 1, retention: { maxBytes: 9 }, ...expected });
+    }
+  }));
+
+it('lets only the creator choose compaction', () =>
+  inCatalog(async (catalog) => {
+    const change = { compaction: {} };
+    await catalog.create('plain', {});
+    await expect(catalog.change('plain', change)).rejects.toThrow('created without compaction');
+    await expect(catalog.create('plain', change)).rejects.toMatchObject({ code: 'exists' });
+    const { id } = (await catalog.partitioned.open('orders', { count: 2 })).partitioned!;
+    await expect(catalog.partitioned.change(id, change)).rejects.toThrow('created without compaction');
+    await catalog.delete('orders/1');
+    const replaced = catalog.create('orders/1', change, {}, { mayReplacePartition: true });
+    await expect(replaced).rejects.toThrow('created without compaction');
+    await Promise.all([catalog.create('mixed/0', change), catalog.create('mixed/1', {})]);
+    await expect(catalog.partitioned.adopt('mixed', { count: 2 })).rejects.toThrow('only some of the partitions');
+  }));
+
+it('does not compact dead letters', () =>
+  inCatalog(async (catalog) => {
+    const { id } = await catalog.create('orders', { replicas: 1, ...topic });
+    expect((await catalog.openDeadLetters(id)).settings).toEqual({ replicas: 1, retention: {} });
+  }));
+
+it.each([{ compaction: { minAgeMs: -1 } }, { compaction: { tombstoneMs: 0.5 } }, { kafka: { a: 'x'.repeat(2048) } }])(
+  'refuses a setting that is out of range (%#)',
+  (settings) =>
+    inCatalog((catalog) => expect(catalog.create('orders', settings)).rejects.toMatchObject({ code: 'invalid' })),
+);
+
+it.each([1, 40])('lets one of two exclusive creators of %i partitions succeed', (count) =>
+  inCatalog(async ({ partitioned }) => {
+    const create = () => partitioned.open('orders', { count, isExclusive: true });
+    const results = await Promise.allSettled([create(), create()]);
+    const outcomes = results.map((result) => (result.status === 'rejected' ? result.reason.code : 'created'));
+    expect(outcomes.sort()).toEqual(['created', 'exists']);
+  }),
+);
