@@ -34,6 +34,10 @@ const codes: Readonly<Partial<Record<ApiErrorCode, KafkaErrorCode>>> = {
 export function kafkaErrorOf(error: unknown): KafkaError {
   if (error instanceof KafkaError) return error;
   if (!(error instanceof ApiError)) throw error;
+  // A log refuses some records: without a key, or of another content type.
+  if (error.code === 'INVALID_REQUEST' && error.metadata.field === 'batch') {
+    return new KafkaError('INVALID_RECORD', error.message);
+  }
   return new KafkaError(codes[error.code] ?? 'REQUEST_TIMED_OUT', error.message);
 }
 

@@ -12,6 +12,7 @@ import type { Clock, Timer } from '@commitlog/runtime';
 import type { KafkaClient } from './client.js';
 import { readErrorOf } from './errors.js';
 import { PartitionReader, type ReadAhead } from './partition-reader.js';
+import { recordRulesOf } from './topic-settings.js';
 import { logOf, type Topic } from './topics.js';
 
 export interface FetchComponents {
@@ -132,14 +133,15 @@ class Fetcher implements ReadAhead {
       if (!Number.isSafeInteger(offset) || offset < 0) {
         throw new KafkaError('OFFSET_OUT_OF_RANGE', `expected an offset from 0 to 2^53 − 1, found ${offset}`);
       }
-      const key = `${topic.id}/${partition}`;
+      const { usesLogAppendTime } = recordRulesOf(topic.settings);
+      const key = `${topic.id}/${partition}/${usesLogAppendTime}`;
       let known = this.#readers.get(key);
       if (known?.lastRequest === this.#requests) throw new KafkaError('INVALID_REQUEST', `"${log}" is named twice`);
       if (known?.reader.offset !== offset) {
         known?.reader.close();
         const bytesMax = Math.min(Math.max(partitionMaxBytes, 1), partitionBytes.max);
         const sliceBytes = Math.min(bytesMax, Math.max(Math.floor(heldBytesMax / count), partitionBytes.min));
-        const settings = { log, offset, heldBytesMax: bytesMax, sliceBytes, usesLogAppendTime: false };
+        const settings = { log, offset, heldBytesMax: bytesMax, sliceBytes, usesLogAppendTime };
         const { broker } = this.#with;
         const reader = new PartitionReader(settings, { broker, caller: this.#client.caller, readAhead: this });
         known = { reader, lastRequest: 0 };

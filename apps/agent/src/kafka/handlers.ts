@@ -9,6 +9,8 @@ import { groupOffsetHandlers } from './group-offsets.js';
 import { listOffsetsHandlers } from './list-offsets.js';
 import { type MetadataComponents, metadataHandlers } from './metadata.js';
 import { type ProduceComponents, produceHandlers } from './produce.js';
+import { topicAdministrationHandlers } from './topic-administration.js';
+import { topicConfigsHandlers } from './topic-configs.js';
 
 export interface HandlersComponents extends MetadataComponents, ProduceComponents, FetchComponents {
   readonly node: ClusterNode;
@@ -25,5 +27,7 @@ export function handlersOf(client: KafkaClient, components: HandlersComponents):
     ...groupMemberHandlers(client, components),
     ...groupOffsetHandlers(client, components),
     ...groupAdministrationHandlers(client, components),
+    ...topicAdministrationHandlers(client, components),
+    ...topicConfigsHandlers(client, components),
   };
 }

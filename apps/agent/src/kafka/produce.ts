@@ -15,6 +15,7 @@ import type { KafkaClient } from './client.js';
 import { kafkaErrorOf } from './errors.js';
 import { Redirects } from './redirects.js';
 import { SequenceErrors } from './sequence-errors.js';
+import { recordRulesOf } from './topic-settings.js';
 import { logOf, type Topic } from './topics.js';
 
 export interface ProduceComponents {
@@ -117,12 +118,17 @@ class Appends {
       log = logOf(topic, index);
       // Before the conversion, which may decompress.
       session.require('produce', log);
+      const { batchBytesMax = Number.POSITIVE_INFINITY, usesLogAppendTime } = recordRulesOf(topic.settings);
+      if (records !== null && records.length > batchBytesMax) {
+        const message = `expected a batch of at most ${batchBytesMax} bytes, found ${records.length}: raise max.message.bytes of "${topic.name}"`;
+        throw new KafkaError('MESSAGE_TOO_LARGE', message);
+      }
       const batch = fromKafkaBatch(records, { batchBytesMax: this.#with.batchBytesMax(), quota });
-      const { baseOffset } = await (producerIdOf(batch) === 0
+      const { baseOffset, appendTime } = await (producerIdOf(batch) === 0
         ? session.append({ log }, batch)
         : this.#appendNumbered(partition, log, batch));
       observe();
-      return { baseOffset };
+      return { baseOffset, ...(usesLogAppendTime && { logAppendTimeMs: appendTime }) };
     } catch (cause) {
       const error = kafkaErrorOf(cause);
       observe(error);

@@ -50,11 +50,7 @@ export class Topics {
    *   happens before a topic is called unknown
    */
   async find(name: string, { isCurrent = false }: { readonly isCurrent?: boolean } = {}): Promise<Topic> {
-    if (!isTopicName(name)) {
-      const shown = JSON.stringify(name.slice(0, 64));
-      const message = `expected a topic name of letters, digits, "-", "_" and ".", such as "orders", found ${shown}`;
-      throw new KafkaError('INVALID_TOPIC_EXCEPTION', message);
-    }
+    requireTopicName(name);
     const mayAsk = this.#mayKnow([name, partitionName(name, 0)]);
     const topic = await this.#lookUp((options) => this.#named(name, options), isCurrent);
     if (topic === undefined && mayAsk)
@@ -143,6 +139,14 @@ export class Topics {
   #mayKnow(logs: readonly string[]): boolean {
     return logs.some((log) => this.#caller.mayUse(log, anyAction));
   }
+}
+
+/** @throws KafkaError `INVALID_TOPIC_EXCEPTION` */
+export function requireTopicName(name: string): void {
+  if (isTopicName(name)) return;
+  const shown = JSON.stringify(name.slice(0, 64));
+  const message = `expected a topic name such as "orders", found ${shown}: it has 1 to 249 letters, digits, "-", "_" and ".", begins with a letter, a digit or "_", and has no ".."`;
+  throw new KafkaError('INVALID_TOPIC_EXCEPTION', message);
 }
 
 function isTopicName(name: string): boolean {

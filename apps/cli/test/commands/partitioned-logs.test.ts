@@ -124,3 +124,30 @@ it('keeps a partitioned log through backup and restore, and selects it by name',
     await expect(client.logs.describe('other')).rejects.toThrow('no log');
   }
 });
+
+it('keeps the name and the settings of a Kafka topic through backup and restore', async () => {
+  const { dir } = await scratch();
+  const first = await startedAt(join(dir, 'data'), { bootstrap: true });
+  const name = `_${'x'.repeat(248)}`;
+  const settings = { compaction: { tombstoneMs: 3_600_000 }, kafka: { 'max.message.bytes': '200' } };
+  await first.client.logs.create('other');
+  await first.agent.node.logs.catalog.partitioned.open(name, { count: 2, settings });
+  await first.client.log(`${name}/1`).append('tea', { key: 'a' });
+  await first.client.logs.change(name, { retention: { maxAge: '1d' } });
+  const { environment } = first;
+  expect((await typed(['log', 'describe', name], { environment })).out).toMatch(
+    /compaction +by key, tombstones are kept for 1 h\n +kafka +max\.message\.bytes=200\n/,
+  );
+  expect(await typed(['backup', join(dir, 'backup')], { environment })).toMatchObject({ status: 0 });
+  await first.stop();
+  expect(JSON.parse(await readFile(join(dir, 'backup/BACKUP.json'), 'utf8'))).toMatchObject({ version: 2 });
+
+  for (const source of ['backup', 'data']) {
+    const path = join(dir, `from-${source}`);
+    expect(await typed(['restore', join(dir, source), path, '--node-id', 'n1'])).toMatchObject({ status: 0, err: '' });
+    const restored = await startedAt(path);
+    expect(await restored.client.logs.describe(name)).toMatchObject({ ...settings, logs: [settings, settings] });
+    expect(await valuesOf(restored, `${name}/1`)).toEqual(['tea']);
+    await expect(restored.client.log(`${name}/0`).append('tea')).rejects.toThrow('only records with a key');
+  }
+});

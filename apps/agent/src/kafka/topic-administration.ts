@@ -1,0 +1,152 @@
+import { partitionsMax } from '@commitlog/api';
+import type { Session } from '@commitlog/broker';
+import type { LogSettings } from '@commitlog/catalog';
+import { defaultSettings } from '@commitlog/catalog/internal';
+import { errorCodes, type Handlers, KafkaError, type RequestOf, type ResponseOf } from '@commitlog/kafka';
+import { TaskLimit } from '@commitlog/runtime';
+import type { KafkaClient } from './client.js';
+import { withDeadline } from './deadline.js';
+import { kafkaErrorOf } from './errors.js';
+import { type TopicConfigsComponents, topicEntries } from './topic-configs.js';
+import { changeTopic, outcomesOf, waitMsOf } from './topic-requests.js';
+import { checkedConfigs, configsOf, policiesIn, settingsOf } from './topic-settings.js';
+import { logOf, requireTopicName, type Topic } from './topics.js';
+
+type NewTopic = RequestOf<'CreateTopics'>['topics'][number];
+type CreatedTopic = NonNullable<ResponseOf<'CreateTopics'>['topics']>[number];
+type TopicToDelete = RequestOf<'DeleteTopics'>['topics'][number];
+
+/** Stands for the default of a number, and as an offset for the end of a log. */
+const unset = -1;
+const trimsMax = 64;
+
+/** Creates and deletes topics, and removes their oldest records. All of this needs `admin`. */
+export function topicAdministrationHandlers(client: KafkaClient, components: TopicConfigsComponents): Handlers {
+  const administration = new TopicAdministration(client, components);
+  return {
+    async CreateTopics({ topics: items, timeoutMs, validateOnly }) {
+      const handle = (topic: NewTopic, session: Session) => administration.create(topic, validateOnly, session);
+      const outcomes = await outcomesOf({ items, keyOf: ({ name }) => name, timeoutMs, handle }, client, components);
+      return { topics: outcomes.map(([{ name }, outcome]) => ({ name, ...outcome })) };
+    },
+
+    async DeleteTopics({ topics: items, timeoutMs }) {
+      const keyOf = ({ name, topicId }: TopicToDelete): string => name ?? `/${topicId}`;
+      const handle = (topic: TopicToDelete, session: Session) => administration.delete(topic, session);
+      const outcomes = await outcomesOf({ items, keyOf, timeoutMs, handle }, client, components);
+      return { responses: outcomes.map(([topic, outcome]) => ({ ...topic, ...outcome })) };
+    },
+
+    DeleteRecords: (request) => administration.deleteRecords(request),
+  };
+}
+
+class TopicAdministration {
+  readonly #client: KafkaClient;
+  readonly #with: TopicConfigsComponents;
+
+  constructor(client: KafkaClient, components: TopicConfigsComponents) {
+    this.#client = client;
+    this.#with = components;
+  }
+
+  /** Creates a partitioned log, with the hash of Kafka's Java client. */
+  async create(wanted: NewTopic, isDryRun: boolean, { logs }: Session): Promise<CreatedTopic> {
+    const { name } = wanted;
+    requireTopicName(name);
+    const count = partitionsOf(wanted);
+    logs.partitioned.require('admin', { name, count });
+    const settings = { replicas: replicasOf(wanted), ...settingsOf(checkedConfigs(wanted.configs)) };
+    if (await this.#exists(name)) throw new KafkaError('TOPIC_ALREADY_EXISTS', `the topic "${name}" already exists`);
+    const answer = {
+      numPartitions: count,
+      replicationFactor: settings.replicas,
+      configs: topicEntries(settings, this.#with),
+    };
+    if (isDryRun) return answer;
+    const { partitioned } = await logs.partitioned.open(name, { count, hash: 'murmur2', settings, isExclusive: true });
+    return { ...answer, topicId: partitioned!.id };
+  }
+
+  async delete({ name, topicId }: TopicToDelete, session: Session): Promise<TopicToDelete> {
+    const { topics } = this.#client;
+    const topic = await (name === null ? topics.findById(topicId) : topics.find(name, { isCurrent: true }));
+    await changeTopic(topic, session, ({ logs, condition }) => logs.delete(topic.name, condition));
+    return { name: topic.name, topicId: topic.id };
+  }
+
+  /** A log keeps batches whole, so its start may stay below the requested offset. */
+  deleteRecords({ topics: wanted, timeoutMs }: RequestOf<'DeleteRecords'>): Promise<ResponseOf<'DeleteRecords'>> {
+    const { broker, clock } = this.#with;
+    return withDeadline(this.#client.caller, waitMsOf(timeoutMs), clock, async (caller) => {
+      const session = broker.session(caller);
+      // An administrator needs no other permission to learn where a log ends.
+      const reader = broker.session({ ...caller, mayUse: () => true });
+      const names = wanted.map(({ name }) => name);
+      const topics = await this.#client.topics.findEach(names, { isCurrent: true });
+      const trim = async (topic: Topic | KafkaError, index: number, offset: number): Promise<number> => {
+        if (topic instanceof KafkaError) throw topic;
+        const log = logOf(topic, index);
+        session.require('admin', log);
+        requireTrimmable(topic, offset);
+        return await session.logs.trim({ log }, offset === unset ? (await reader.bounds({ log })).endOffset : offset);
+      };
+      const limit = new TaskLimit(trimsMax);
+      const answers = wanted.map(async ({ name, partitions }) => {
+        const starts = partitions.map(async ({ partitionIndex, offset }) => {
+          try {
+            return {
+              partitionIndex,
+              lowWatermark: await limit.run(() => trim(topics.get(name)!, partitionIndex, offset)),
+            };
+          } catch (error) {
+            return { partitionIndex, errorCode: errorCodes[kafkaErrorOf(error).code] };
+          }
+        });
+        return { name, partitions: await Promise.all(starts) };
+      });
+      return { topics: await Promise.all(answers) };
+    });
+  }
+
+  /** For a caller that may create the topic. The creation decides between racing callers. */
+  async #exists(name: string): Promise<boolean> {
+    try {
+      await this.#client.topics.find(name, { isCurrent: true });
+      return true;
+    } catch (error) {
+      if (error instanceof KafkaError && error.code === 'UNKNOWN_TOPIC_OR_PARTITION') return false;
+      throw error;
+    }
+  }
+}
+
+function partitionsOf({ numPartitions, assignments }: NewTopic): number {
+  if (assignments.length > 0) {
+    const message =
+      'the cluster chooses the nodes of each partition: give a number of partitions instead of assignments';
+    throw new KafkaError('INVALID_REPLICA_ASSIGNMENT', message);
+  }
+  if (numPartitions === unset) return 1;
+  if (numPartitions >= 1 && numPartitions <= partitionsMax) return numPartitions;
+  throw new KafkaError('INVALID_PARTITIONS', `expected 1 to ${partitionsMax} partitions, found ${numPartitions}`);
+}
+
+/** A quorum needs an odd number, so 2 and 4 are rounded up. */
+function replicasOf({ replicationFactor: factor }: NewTopic): LogSettings['replicas'] {
+  if (factor === unset) return defaultSettings.replicas;
+  const replicas = ([1, 3, 5] as const).find((each) => each >= factor);
+  if (replicas !== undefined && factor >= 1) return replicas;
+  throw new KafkaError('INVALID_REPLICATION_FACTOR', `expected a replication factor from 1 to 5, found ${factor}`);
+}
+
+function requireTrimmable({ name, settings }: Topic, offset: number): void {
+  if (!policiesIn(configsOf(settings)).includes('delete')) {
+    throw new KafkaError('POLICY_VIOLATION', `"${name}" keeps its keys: add "delete" to its cleanup.policy`);
+  }
+  if (offset >= unset && Number.isSafeInteger(offset)) return;
+  throw new KafkaError(
+    'OFFSET_OUT_OF_RANGE',
+    `expected an offset in the log, or ${unset} for its end, found ${offset}`,
+  );
+}

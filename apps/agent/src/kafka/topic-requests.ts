@@ -1,0 +1,102 @@
+import { ApiError, defaultLog } from '@commitlog/api';
+import type { Broker, LogAdministration, Session } from '@commitlog/broker';
+import type { LogSettings } from '@commitlog/catalog';
+import { KafkaError } from '@commitlog/kafka';
+import type { Clock } from '@commitlog/runtime';
+import type { KafkaClient } from './client.js';
+import { withDeadline } from './deadline.js';
+import { kafkaErrorOf } from './errors.js';
+import type { Topic } from './topics.js';
+
+export interface TopicRequestComponents {
+  readonly broker: Pick<Broker, 'session'>;
+  readonly clock: Clock;
+}
+
+/** A request that administers several topics, each of which succeeds or fails by itself. */
+export interface TopicRequest<Item, Result> {
+  readonly items: readonly Item[];
+  /** Items with the same key are for the same topic. They get one answer: an error. */
+  readonly keyOf: (item: Item) => string;
+  /** As the client has sent it, if the request has one. */
+  readonly timeoutMs?: number;
+  readonly handle: (item: Item, session: Session) => Promise<Result>;
+}
+
+/** A topic as the current catalog has it, and the calls that change it. */
+export interface CurrentTopic {
+  readonly settings: LogSettings;
+  readonly logs: LogAdministration | LogAdministration['partitioned'];
+  /** Pass this to a change. */
+  readonly condition: { readonly unchangedSince: bigint | undefined };
+}
+
+/** Bounds for the timeout of a request. Some clients send 0, and most wait for 30 s. */
+const waitMs = { min: 5000, default: 20_000, max: 120_000 };
+/** Attempts at a change that other changes of the log disturb. */
+const attemptsMax = 10;
+
+/** How long a request with this timeout may take. */
+export function waitMsOf(timeoutMs: number = waitMs.default): number {
+  return Math.min(Math.max(timeoutMs, waitMs.min), waitMs.max);
+}
+
+/** Handles one topic after the other, so that a request cannot flood the catalog. */
+export function outcomesOf<Item, Result>(
+  { items, keyOf, timeoutMs, handle }: TopicRequest<Item, Result>,
+  client: KafkaClient,
+  { broker, clock }: TopicRequestComponents,
+): Promise<readonly (readonly [Item, Result | KafkaError['fields']])[]> {
+  const distinct = new Map<string, { readonly item: Item; readonly isRepeated: boolean }>();
+  for (const item of items) distinct.set(keyOf(item), { item, isRepeated: distinct.has(keyOf(item)) });
+  return withDeadline(client.caller, waitMsOf(timeoutMs), clock, async (caller) => {
+    const session = broker.session(caller);
+    const outcomes: (readonly [Item, Result | KafkaError['fields']])[] = [];
+    for (const { item, isRepeated } of distinct.values()) {
+      try {
+        caller.signal.throwIfAborted();
+        if (isRepeated)
+          throw new KafkaError('INVALID_REQUEST', 'expected each name once in a request, found this one twice');
+        outcomes.push([item, await handle(item, session)]);
+      } catch (error) {
+        outcomes.push([item, catalogErrorOf(error).fields]);
+      }
+    }
+    return outcomes;
+  });
+}
+
+/**
+ * Changes or deletes a topic, which needs `admin`. After a concurrent change, `work` runs again. It
+ * never gets a later topic with the same name.
+ */
+export async function changeTopic(
+  topic: Topic,
+  session: Session,
+  work: (current: CurrentTopic) => Promise<unknown>,
+): Promise<void> {
+  const { name, isPartitioned } = topic;
+  if (isPartitioned) session.logs.partitioned.require('admin', { name, count: topic.logs.length });
+  else session.require('admin', name);
+  const logs = isPartitioned ? session.logs.partitioned : session.logs;
+  for (let attempt = 1; ; attempt += 1) {
+    const found = await logs.describe(name);
+    const { id, settings } = 'partitioned' in found ? found.partitioned : found.log;
+    if (id !== topic.id && name !== defaultLog) {
+      throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `the topic "${name}" was deleted, and another has its name`);
+    }
+    try {
+      await work({ settings, logs, condition: { unchangedSince: found.revision } });
+      return;
+    } catch (error) {
+      if (!(error instanceof ApiError && error.code === 'ABORTED') || attempt === attemptsMax) throw error;
+    }
+  }
+}
+
+/** Clients expect the errors of partitions only for records. After a timeout, tools try again. */
+function catalogErrorOf(cause: unknown): KafkaError {
+  const error = kafkaErrorOf(cause);
+  const isPassing = error.code === 'NOT_LEADER_OR_FOLLOWER' || error.code === 'NOT_ENOUGH_REPLICAS';
+  return isPassing ? new KafkaError('REQUEST_TIMED_OUT', error.message) : error;
+}
