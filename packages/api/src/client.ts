@@ -13,7 +13,7 @@ export * as groupsV1 from './generated/log/v1/groups.js';
 export * as logV1 from './generated/log/v1/log.js';
 export * as logsV1 from './generated/log/v1/logs.js';
 export * as manyLogsV1 from './generated/log/v1/many_logs.js';
-export { anyGroupNameProblem, isAnyGroupName } from './group-name.js';
+export { anyGroupNameProblem, isAnyGroupName, isNativeGroupName } from './group-name.js';
 export { ApiChannel } from './grpc/channel.js';
 export type { ServiceClient } from './grpc/client.js';
 export { ClientTls } from './grpc/client-tls.js';
@@ -22,7 +22,7 @@ export { TlsHandshakeError } from './grpc/tls-handshake-error.js';
 export { pemFiles, type TlsMaterial } from './grpc/tls-material.js';
 export { tracing } from './grpc/tracing.js';
 export { requireOffset } from './integers.js';
-export { isGroupName, isLogName, logNameProblem } from './log-name.js';
+export { isLogName, logNameProblem } from './log-name.js';
 export {
   isPartitionHash,
   type PartitionHash,

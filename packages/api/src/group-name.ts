@@ -1,12 +1,19 @@
+import { isClassicLogName } from './log-name.js';
+
 /** Maximum size of a name in UTF-8. */
 const bytesMax = 255;
 
 /**
  * Whether a consumer group can have this name. Kafka's clients choose names such as
- * `connect-my sink`. The SDK's members need one that is also a part of a log's name.
+ * `connect-my sink`.
  */
 export function isAnyGroupName(name: string): boolean {
   return /^[^\p{Cc}\p{Cs}]+$/u.test(name) && Buffer.byteLength(name) <= bytesMax;
+}
+
+/** Whether the SDK's members can join a group with this name, such as `billing`. */
+export function isNativeGroupName(name: string): boolean {
+  return isClassicLogName(name) && !name.includes('/');
 }
 
 /** Says why a group cannot have this name. */

@@ -33,7 +33,7 @@ export * as groupsV1 from './generated/log/v1/groups.js';
 export * as logV1 from './generated/log/v1/log.js';
 export * as logsV1 from './generated/log/v1/logs.js';
 export * as manyLogsV1 from './generated/log/v1/many_logs.js';
-export { anyGroupNameProblem, isAnyGroupName } from './group-name.js';
+export { anyGroupNameProblem, isAnyGroupName, isNativeGroupName } from './group-name.js';
 export type { CallContext } from './grpc/call-context.js';
 export { ApiChannel, type ChannelComponents, type ChannelInit } from './grpc/channel.js';
 export type { CallSettings, Duplex, Method, Responses, ServiceClient } from './grpc/client.js';
@@ -57,7 +57,7 @@ export { pemFiles, type TlsMaterial, TlsMaterialError } from './grpc/tls-materia
 export { tracing } from './grpc/tracing.js';
 export { type GrpcCodeName, grpcCodeName, grpcCodes } from './grpc-code.js';
 export { requireInteger, requireOffset } from './integers.js';
-export { defaultLog, isClassicLogName, isGroupName, isLogName, logNameProblem, requireLogName } from './log-name.js';
+export { defaultLog, isClassicLogName, isLogName, logNameProblem, requireLogName } from './log-name.js';
 export {
   isPartitionHash,
   type PartitionHash,

@@ -24,11 +24,6 @@ export function isClassicLogName(name: string): boolean {
   return isLogName(name) && name.split('/').every((part) => classicPartPattern.test(part));
 }
 
-/** Whether a consumer group can have this name, such as `billing`. */
-export function isGroupName(name: string): boolean {
-  return isClassicLogName(name) && !name.includes('/');
-}
-
 /**
  * Returns the name of the log that a request refers to.
  *

@@ -3,8 +3,8 @@ import {
   anyGroupNameProblem,
   type groupsV1,
   isAnyGroupName,
-  isGroupName,
   isLogName,
+  isNativeGroupName,
   requireInteger,
   requireOffset,
 } from '@commitlog/api';
@@ -23,11 +23,6 @@ const shownCharactersMax = 64;
 export function requireAnyGroupName(group: string): string {
   if (isAnyGroupName(group)) return group;
   throw invalid('group', anyGroupNameProblem(group));
-}
-
-/** Whether the SDK's members can join a group with this name. */
-export function isNativeGroupName(group: string): boolean {
-  return isGroupName(group);
 }
 
 /** @throws ApiError `INVALID_REQUEST` */

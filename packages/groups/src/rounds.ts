@@ -1,4 +1,4 @@
-import { ApiError } from '@commitlog/api';
+import { ApiError, isNativeGroupName } from '@commitlog/api';
 import { keys } from '@commitlog/catalog/internal';
 import type { SystemStore } from '@commitlog/cluster';
 import { pagesOf } from '@commitlog/cluster/internal';
@@ -25,7 +25,6 @@ import { KeyCount } from './key-count.js';
 import { memberTimeoutMsDefault } from './lease.js';
 import type { LogIndex } from './log-index.js';
 import { Office } from './office.js';
-import { isNativeGroupName } from './requests.js';
 import { remember, subscriptionLimits } from './subscriptions.js';
 
 /** Maximum number of groups and cursors. They fit their share of the store (`budgets.ts`). */

@@ -1,5 +1,5 @@
 import { inspect } from 'node:util';
-import { type groupsV1, isGroupName, isLogName, logNameProblem } from '@commitlog/api/client';
+import { type groupsV1, isLogName, isNativeGroupName, logNameProblem } from '@commitlog/api/client';
 import { type Codec, requireCodec } from '../codec.js';
 import { CommitlogError } from '../errors.js';
 import { optionsCheck } from '../options.js';
@@ -84,7 +84,7 @@ export function checkedSettings<T>(settings: ConsumerSettings<T>, defaultCodec: 
  * @throws CommitlogError `INVALID_ARGUMENT`
  */
 export function requireGroupName(setting: string, name: string): void {
-  if (typeof name === 'string' && isGroupName(name)) return;
+  if (typeof name === 'string' && isNativeGroupName(name)) return;
   const expected = '1 to 128 letters, digits, "-", "_" and ".", beginning with a letter or a digit';
   throw invalid(`${setting}: expected ${expected}, got ${inspect(name, { maxStringLength: 64 })}`);
 }
