@@ -40,7 +40,7 @@ interface Found {
 }
 
 const requireNewLogSettings = optionsCheck<NewLogSettings>('contentType', 'ttl', 'partitions');
-const requireTokenSettings = optionsCheck<TokenSettings>('ttl');
+const requireTokenSettings = optionsCheck<TokenSettings>('ttl', 'groups');
 
 /** A deleted log that forks read keeps its name, so it is listed with the existing logs. */
 const withForkSources = { deleted: false, forkSources: true };
@@ -209,8 +209,13 @@ export class LogsClient implements Logs {
     requireSettings(settings, "{ logs: 'chat/*', allow: 'consume' }");
     requireTokenSettings(settings);
     this.#session.components.unknownOptions?.check('logs.createToken', settings);
-    const { logs, allow, ttl = '1h' } = settings;
-    const request = { logs: [logs].flat(), actions: [allow].flat(), ttlMs: BigInt(msOf('ttl', ttl)) };
+    const { logs, allow, groups = [], ttl = '1h' } = settings;
+    const request = {
+      logs: [logs].flat(),
+      actions: [allow].flat(),
+      groups: [groups].flat(),
+      ttlMs: BigInt(msOf('ttl', ttl)),
+    };
     const { token, expireTimeMs, logs: covered } = await this.#call((client, how) => client.createToken(request, how));
     return { token, expireTimeMs: Number(expireTimeMs), logs: covered.length > 0 ? covered : request.logs };
   }

@@ -222,8 +222,8 @@ export interface Logs {
    */
   purge(name: string, options?: { readonly id?: string }): Promise<readonly string[]>;
   /**
-   * Creates a token for HTTP requests, for example for a browser. It allows the given actions as
-   * long as this client has the permissions for them.
+   * Creates a token for HTTP requests or a Kafka client. It allows the given actions as long
+   * as this client has the permissions for them.
    *
    * @throws CommitlogError `PERMISSION_DENIED` if this client may not do what the token allows
    */

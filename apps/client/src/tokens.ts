@@ -11,13 +11,15 @@ export interface TokenSettings {
    */
   readonly logs: string | readonly string[];
   readonly allow: TokenAction | readonly TokenAction[];
+  /** The consumer groups that a Kafka client may join with it: names, and prefixes with `*`. */
+  readonly groups?: string | readonly string[];
   /** How long the token is valid, up to 90 days; default one hour. */
   readonly ttl?: Duration;
 }
 
-/** A token for HTTP requests. */
+/** A token for HTTP requests and Kafka's clients. */
 export interface Token {
-  /** For the header `Authorization: Bearer TOKEN`. */
+  /** For the header `Authorization: Bearer TOKEN`, or as the password of SASL PLAIN. */
   readonly token: string;
   /** In milliseconds since 1970-01-01T00:00:00Z. */
   readonly expireTimeMs: number;

@@ -263,7 +263,7 @@ export const settings: Settings = {
   },
   'http.token-keys': {
     kind: path('a keyring'),
-    what: 'keys that sign tokens for HTTP, one per line; the same on all nodes',
+    what: "keys that sign tokens for HTTP and Kafka's clients, one per line; the same on all nodes",
   },
   'http.token-jwks': {
     kind: secureUrlOrPath,

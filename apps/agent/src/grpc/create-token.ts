@@ -18,7 +18,7 @@ const lookupMsMax = 500;
  * @throws ApiError `INVALID_REQUEST`, `PERMISSION_DENIED`; `FAILED_PRECONDITION` without keys
  */
 export async function createToken(
-  { logs: names, actions, ttlMs }: logsV1.CreateTokenRequest,
+  { logs: names, actions, groups, ttlMs }: logsV1.CreateTokenRequest,
   context: CallContext,
   components: CreateTokenComponents,
 ): Promise<logsV1.CreateTokenResponse> {
@@ -26,7 +26,7 @@ export async function createToken(
   const subject = subjectOf(principal);
   const create = (logs: readonly string[]) =>
     components.tokens
-      .create({ subject, logs, allow: actions, ttlMs: Number(ttlMs) })
+      .create({ subject, logs, allow: actions, join: groups.length > 0 ? groups : undefined, ttlMs: Number(ttlMs) })
       .catch((error: unknown) => Promise.reject(asRefusal(error)));
   // First, because it checks the request, and so limits the lookups.
   const asNamed = await create(names);
@@ -37,6 +37,11 @@ export async function createToken(
     if (action === undefined) continue;
     const message = `"${subject}" may not ${action} on log "${log}", so its tokens cannot allow it`;
     throw new ApiError('PERMISSION_DENIED', message, { metadata: { action, log } });
+  }
+  const group = groups.find((each) => !mayUse(each, ['join']));
+  if (group !== undefined) {
+    const message = `"${subject}" may not join the consumer group "${group}", so its tokens cannot allow it`;
+    throw new ApiError('PERMISSION_DENIED', message, { metadata: { group } });
   }
   const created = logs.every((log, at) => log === names[at]) ? asNamed : await create(logs);
   return { token: created.token, expireTimeMs: BigInt(created.expiresAtMs), logs };

@@ -142,7 +142,7 @@ describe('the service that manages logs', () => {
     const { partitioned } = system.catalog;
     await system.result(partitioned.open('orders', { count: 2 }));
     const service = serviceWith(system.catalog);
-    const request = { logs: ['orders', 'chat'], actions: ['consume'], ttlMs: 60_000n };
+    const request = { logs: ['orders', 'chat'], actions: ['consume'], groups: [], ttlMs: 60_000n };
     const find = partitioned.find.bind(partitioned);
     partitioned.find = (name, options) => (options?.isCurrent ? new Promise(() => {}) : find(name));
     const { token, logs } = await service.createToken(
@@ -167,11 +167,16 @@ describe('the service that manages logs', () => {
 
   it('creates tokens with rights that the caller has', async () => {
     const service = serviceWith();
-    const request = { logs: ['chat/*'], actions: ['consume'], ttlMs: 60_000n };
+    const request = { logs: ['chat/*'], actions: ['consume'], groups: [], ttlMs: 60_000n };
     const { token } = await service.createToken(request, contextOf());
     expect(await tokens.verify(token)).toMatchObject({ token: { subject: 'alice' } });
     const other = contextOf((log) => log === 'orders');
     await expect(service.createToken(request, other)).rejects.toMatchObject({ code: 'PERMISSION_DENIED' });
+    const joining = service.createToken(
+      { ...request, groups: ['billing'] },
+      contextOf((log) => log === 'chat/*'),
+    );
+    await expect(joining).rejects.toMatchObject({ code: 'PERMISSION_DENIED', metadata: { group: 'billing' } });
     const invalid = service.createToken({ ...request, actions: ['read'] }, contextOf());
     await expect(invalid).rejects.toMatchObject({ code: 'INVALID_REQUEST' });
   });

@@ -9,14 +9,18 @@ import { warnOfMissingUnit } from '../missing-unit.js';
 interface CreateOptions extends ConnectionOptions {
   readonly log: string[];
   readonly allow: TokenAction[];
+  readonly group?: string[];
   readonly ttl: number;
 }
 
 const actions: readonly TokenAction[] = ['consume', 'produce', 'admin'];
 
-/** Commands for the tokens of HTTP requests. */
+/** Commands for the tokens of HTTP requests and Kafka's clients. */
 export function tokenCommands(parent: Command, invocation: Invocation): void {
-  const token = parent.command('token').helpCommand(false).description('create tokens for HTTP requests');
+  const token = parent
+    .command('token')
+    .helpCommand(false)
+    .description("create tokens for HTTP requests and Kafka's clients");
   warnOfMissingUnit(withConnection(token.command('create')), 'ttl', invocation)
     .description('create a token with some of your own permissions, and print it')
     .requiredOption('--log <name>', 'name of a log, or a prefix followed by *; can be repeated', listOf(nonEmpty))
@@ -24,6 +28,11 @@ export function tokenCommands(parent: Command, invocation: Invocation): void {
       new Option('--allow <action,…>', `what it allows: ${actions.join(', ')}`)
         .argParser(listOf(actionsIn))
         .makeOptionMandatory(),
+    )
+    .option(
+      '--group <name>',
+      'consumer group that a Kafka client may join, or a prefix followed by *; can be repeated',
+      listOf(nonEmpty),
     )
     .addOption(
       new Option('--ttl <time>', 'how long it is valid, up to 90d').argParser(duration).default(3_600_000, '1h'),
@@ -35,11 +44,12 @@ A token never allows more than you may do: if the access-control policy takes a 
 
 Examples:
   commitlog token create --log 'chat/*' --allow consume --ttl 1h
+  commitlog token create --log orders --allow consume --group billing --ttl 30d
   curl --cacert ca/ca.crt -H "Authorization: Bearer $(commitlog token create --log chat/42 --allow consume)" https://localhost:7656/streams/chat/42`,
     )
-    .action(({ log, allow, ttl, ...options }: CreateOptions) =>
+    .action(({ log, allow, group = [], ttl, ...options }: CreateOptions) =>
       withRequests(options, invocation, async ({ logs }) => {
-        const created = await logs.createToken({ logs: log, allow, ttl: `${ttl}ms` });
+        const created = await logs.createToken({ logs: log, allow, groups: group, ttl: `${ttl}ms` });
         for (const name of log.filter((each) => !created.logs.includes(each))) {
           invocation.world.err.write(`commitlog: "${name}" is a partitioned log, so the token is for "${name}/*"\n`);
         }

@@ -9,21 +9,28 @@ export interface TokenRights {
   readonly logs?: readonly string[] | undefined;
   /** Actions of the policy, such as `consume`. Absent: all actions. */
   readonly allow?: readonly string[] | undefined;
+  /**
+   * The consumer groups that its holder may join, as names and prefixes. Absent: those that `logs`
+   * names, unless `allow` is present. Issuers use the claim `groups` for groups of users.
+   */
+  readonly join?: readonly string[] | undefined;
 }
 
 /** Maximum number of values in a claim: a token is sent with every request. */
 const valuesMax = 32;
 
 /** Whether a token's rights include an action on a log. */
-export function hasRight({ logs, allow }: TokenRights, action: string, log: string): boolean {
+export function hasRight({ logs, allow, join }: TokenRights, action: string, log: string): boolean {
+  if (action === 'join' && join !== undefined) return join.some((pattern) => includesLog(pattern, log));
   return (allow?.includes(action) ?? true) && (logs?.some((pattern) => includesLog(pattern, log)) ?? true);
 }
 
 /** Returns why a token cannot have these rights, or `undefined` if it can. */
-export function rightsProblem({ logs, allow }: TokenRights, actions: readonly string[]): string | undefined {
+export function rightsProblem({ logs, allow, join }: TokenRights, actions: readonly string[]): string | undefined {
   for (const [what, values] of [
     ['logs', logs],
     ['actions', allow],
+    ['groups', join],
   ] as const) {
     if (values === undefined || (values.length > 0 && values.length <= valuesMax)) continue;
     return `expected 1 to ${valuesMax} ${what}, got ${values.length}`;
@@ -31,6 +38,10 @@ export function rightsProblem({ logs, allow }: TokenRights, actions: readonly st
   const pattern = logs?.find((each) => !isLogPattern(each));
   if (pattern !== undefined) {
     return `"${pattern}" is neither the name of a log nor a prefix followed by "*", such as chat/*`;
+  }
+  const group = join?.find((each) => !/^[^*]{0,255}\*$|^[^*]{1,255}$/.test(each));
+  if (group !== undefined) {
+    return `"${group.slice(0, 64)}" is neither the name of a group nor a prefix followed by "*", such as billing-*`;
   }
   const action = allow?.find((each) => !actions.includes(each));
   return action === undefined ? undefined : `unknown action "${action}": expected one of ${actions.join(', ')}`;

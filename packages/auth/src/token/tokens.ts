@@ -115,16 +115,16 @@ export class Tokens {
   }
 
   /** @throws AuthError `token` for invalid rights or times; `token-keys` without keys */
-  async create({ subject, logs, allow, ttlMs: wantedMs }: TokenRequest): Promise<CreatedToken> {
+  async create({ subject, logs, allow, join, ttlMs: wantedMs }: TokenRequest): Promise<CreatedToken> {
     if (this.#keys === undefined) throw new AuthError('token-keys', 'this cluster has no keys for tokens');
-    const problem = rightsProblem({ logs, allow }, actions);
+    const problem = rightsProblem({ logs, allow, join }, actions);
     if (problem !== undefined) throw new AuthError('token', problem);
     if (!(wantedMs >= ttlMs.min && wantedMs <= ttlMs.max)) {
       throw new AuthError('token', `expected a time to live of 1 s to ${ttlDaysMax} days, got ${wantedMs} ms`);
     }
     const { id, secret } = this.#keys.signing;
     const expiresAtS = Math.ceil((this.#clock.wallMs() + wantedMs) / 1000);
-    const token = await new SignJWT({ ...(logs && { logs }), ...(allow && { allow }) })
+    const token = await new SignJWT({ ...(logs && { logs }), ...(allow && { allow }), ...(join && { join }) })
       .setProtectedHeader({ alg: 'HS256', typ: 'JWT', kid: id })
       .setIssuer(this.#settings.cluster)
       .setSubject(subject)
@@ -193,7 +193,7 @@ function subjectIn({ sub }: JWTPayload): string {
 }
 
 function verifiedOf(id: string, { exp, ...claims }: JWTPayload, subject: string): VerifiedToken {
-  const rights = { logs: textsIn(claims, 'logs'), allow: textsIn(claims, 'allow') };
+  const rights = { logs: textsIn(claims, 'logs'), allow: textsIn(claims, 'allow'), join: textsIn(claims, 'join') };
   const problem = rightsProblem(rights, actions);
   if (problem !== undefined) throw new AuthError('token', problem);
   return { id, subject, expiresAtMs: exp! * 1000, includes: (action, log) => hasRight(rights, action, log) };

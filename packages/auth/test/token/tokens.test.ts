@@ -59,11 +59,24 @@ describe('a token', () => {
     for (const bad of [unsigned, 'secret', '', 'a.b.c']) expect(await tokens.verify(bad)).toHaveProperty('refused');
   });
 
+  it('includes only the groups that it names', async () => {
+    const mayJoin = async (join?: string[]) => {
+      const { token } = await tokens.create({ ...request, logs: ['billing'], allow: ['consume'], join });
+      const answer = await tokens.verify(token);
+      return ['billing', 'connect-my sink'].map((group) => 'token' in answer && answer.token.includes('join', group));
+    };
+    expect([await mayJoin(), await mayJoin(['connect-*'])]).toEqual([
+      [false, false],
+      [false, true],
+    ]);
+  });
+
   it('cannot be created with rights that mean nothing', async () => {
     for (const [change, message] of [
       [{ logs: ['chat*42'] }, 'chat*42'],
       [{ logs: [] }, 'expected 1 to 32 logs'],
       [{ allow: ['read'] }, 'expected one of produce, consume, admin'],
+      [{ join: ['a*b'] }, 'neither the name of a group'],
       [{ ttlMs: 10 }, 'expected a time to live of 1 s to 90 days'],
     ] as const) {
       await expect(tokens.create({ ...request, ...change })).rejects.toThrow(message);

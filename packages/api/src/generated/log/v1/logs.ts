@@ -481,10 +481,15 @@ export interface CreateTokenRequest {
   actions: string[];
   /** How long the token is valid, in milliseconds: 1 second to 90 days. */
   ttlMs: bigint;
+  /**
+   * The consumer groups that a Kafka client may join with the token: up to 32 names, and prefixes
+   * followed by `*`.
+   */
+  groups: string[];
 }
 
 export interface CreateTokenResponse {
-  /** A JSON Web Token, for the header `Authorization: Bearer TOKEN`. */
+  /** A JSON Web Token, for the header `Authorization: Bearer TOKEN` or as the password of SASL PLAIN. */
   token: string;
   /** In milliseconds since 1970-01-01T00:00:00Z. */
   expireTimeMs: bigint;
@@ -4216,7 +4221,7 @@ export const PurgePartitionedLogResponse: MessageFns<PurgePartitionedLogResponse
 };
 
 function createBaseCreateTokenRequest(): CreateTokenRequest {
-  return { logs: [], actions: [], ttlMs: 0n };
+  return { logs: [], actions: [], ttlMs: 0n, groups: [] };
 }
 
 export const CreateTokenRequest: MessageFns<CreateTokenRequest> = {
@@ -4232,6 +4237,9 @@ export const CreateTokenRequest: MessageFns<CreateTokenRequest> = {
         throw new globalThis.Error("value provided for field message.ttlMs of type uint64 too large");
       }
       writer.uint32(96).uint64(message.ttlMs);
+    }
+    for (const v of message.groups) {
+      writer.uint32(106).string(v!);
     }
     return writer;
   },
@@ -4273,6 +4281,14 @@ export const CreateTokenRequest: MessageFns<CreateTokenRequest> = {
             message.ttlMs = reader.uint64() as bigint;
             continue;
           }
+          case 13: {
+            if (tag !== 106) {
+              break;
+            }
+
+            message.groups.push(reader.string());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -4293,6 +4309,7 @@ export const CreateTokenRequest: MessageFns<CreateTokenRequest> = {
     message.logs = object.logs?.map((e) => e) || [];
     message.actions = object.actions?.map((e) => e) || [];
     message.ttlMs = (object.ttlMs !== undefined && object.ttlMs !== null) ? BigInt(object.ttlMs) : 0n;
+    message.groups = object.groups?.map((e) => e) || [];
     return message;
   },
 };
