@@ -239,6 +239,7 @@ export class Agent {
     this.#security = await openSecurity(configuration, this.#with);
     const { nodeId } = this.#security;
     this.#closing.add('security', () => this.#security!.stop());
+    const newKafkaListener = this.#servesKafka ? await this.#loadKafka() : undefined;
     const activity = new LogActivity(clock);
     const alarms = new Alarms();
     const metrics = new Metrics(
@@ -302,7 +303,9 @@ export class Agent {
     await this.#node.start({ port: this.#port, address: this.address, externalAddress: this.externalAddress });
     this.#requireGoingOn();
     await this.#serveStreams(this.#node, metrics);
-    if (this.#servesKafka) await this.#serveKafka(this.#node, metrics);
+    this.#kafka = newKafkaListener?.(this.#node, metrics);
+    this.#closing.add("the listener for Kafka's clients", () => this.#kafka?.stop());
+    await this.#kafka?.start();
     const { clusterId, storageId } = this.#node.identity;
     this.#trace.start({ clusterId, nodeId, member: this.#node.log.member });
     this.#closing.add('the trace', () => this.#trace.close());
@@ -445,18 +448,15 @@ export class Agent {
     this.#closing.add('the HTTP gateway', () => this.#http!.stop());
   }
 
-  /** The code is loaded here, so that a node without this listener does not pay for it. */
-  async #serveKafka(node: ClusterNode, metrics: Metrics): Promise<void> {
+  /** The code is loaded on demand, so that a node without this listener does not pay for it. */
+  async #loadKafka(): Promise<(node: ClusterNode, metrics: Metrics) => KafkaListener> {
     const { loadKafkaSockets, clock, random, logger } = this.#with;
     if (loadKafkaSockets === undefined) throw new AgentError('settings', 'kafka.listen needs loadKafkaSockets');
     const [{ KafkaListener }, sockets] = await Promise.all([import('./kafka/listener.js'), loadKafkaSockets()]);
     const { security, tokens, tls } = this.#security!;
     const connectionsMax = kafkaConnectionsMaxOf(this.#descriptorsWithoutHttp);
-    const components = { node, sockets, security, tokens, tls, metrics, clock, random, logger, connectionsMax };
-    const listener = new KafkaListener(this.#configuration, components);
-    this.#closing.add("the listener for Kafka's clients", () => listener.stop());
-    await listener.start();
-    this.#kafka = listener;
+    const components = { sockets, security, tokens, tls, clock, random, logger, connectionsMax };
+    return (node, metrics) => new KafkaListener(this.#configuration, { ...components, node, metrics });
   }
 
   #newServer(init: ServerInit, metrics: Metrics): ApiServer {

@@ -11,6 +11,7 @@ import type { World } from '../world.js';
 
 const portDefault = 7654;
 const httpPortDefault = 7656;
+const kafkaPortDefault = 9092;
 
 interface DevOptions {
   readonly dataDir: string;
@@ -30,7 +31,7 @@ The server listens on 127.0.0.1 and runs until Ctrl-C. The next start continues 
 control: every program on this machine can read and change its data. Records are on one disk only. To run a real cluster, see
 docs/start.md, in a clone or in node_modules/commitlog.
 
-It also serves HTTP, on port ${httpPortDefault} or, if that is in use, on another one.
+It also serves HTTP on port ${httpPortDefault}, and Kafka's clients on port ${kafkaPortDefault}. If one of these is in use, it takes another.
 
 Examples:
   commitlog dev
@@ -55,31 +56,36 @@ async function dev({ dataDir, port }: DevOptions, { world, pathOf, print }: Invo
   // Loaded on demand, because it contains a whole server.
   const { createAgent } = await import('@commitlog/agent');
   const failure = new AbortController();
-  const agentWith = (httpPort: number): Agent =>
+  /** The usual ports that are not available. */
+  const taken = new Set([port]);
+  const addressFor = (usual: number): string => `127.0.0.1:${taken.has(usual) ? 0 : usual}`;
+  const newAgent = (): Agent =>
     createAgent(
-      { ...settings, 'http.addr': `127.0.0.1:${httpPort}` },
+      { ...settings, 'http.addr': addressFor(httpPortDefault), 'kafka.listen': addressFor(kafkaPortDefault) },
       { logger: loggerOf(world), onFailed: (error) => failure.abort(error) },
     );
-  let agent = agentWith(port === httpPortDefault ? 0 : httpPortDefault);
+  let agent = newAgent();
   const start = async (): Promise<void> => {
     try {
       await agent.start();
     } catch (error) {
-      if (!isTaken(error, httpPortDefault)) throw error;
-      agent = agentWith(0);
-      await agent.start();
+      const usual = [httpPortDefault, kafkaPortDefault].find((each) => !taken.has(each) && isTaken(error, each));
+      if (usual === undefined || signal.aborted) throw error;
+      taken.add(usual);
+      agent = newAgent();
+      await start();
     }
   };
   try {
     await Promise.race([start(), whenAborted(signal)]);
     if (signal.aborted) return;
-    const { address, adminAddress, httpUrl } = agent;
+    const { address, adminAddress, httpUrl, kafkaAddress: kafka = '' } = agent;
     const timeline = `http://${adminAddress}/timeline`;
     const page = `${httpUrl}/console`;
     const isCurrent = await offerContext('dev', { servers: address, insecure: 'true' }, world);
     const flags = isCurrent === undefined ? ` --insecure --servers ${address}` : isCurrent ? '' : ' --context dev';
-    const json = { address, dataDir: dir, timeline, http: httpUrl, console: page };
-    print({ json, text: welcome({ address, dir, timeline, page, flags }, world) });
+    const json = { address, dataDir: dir, timeline, http: httpUrl, console: page, kafka };
+    print({ json, text: welcome({ address, dir, timeline, page, kafka, flags }, world) });
     await whenAborted(AbortSignal.any([signal, failure.signal]));
   } catch (error) {
     throw startError(error, port);
@@ -95,22 +101,29 @@ interface Served {
   readonly timeline: string;
   /** Address of the console. */
   readonly page: string;
+  /** Address for Kafka's clients. */
+  readonly kafka: string;
   /** The flags with which commands connect to the server. */
   readonly flags: string;
 }
 
-function welcome({ address, dir, timeline, page, flags }: Served, { commandName }: World): string {
+function welcome({ address, dir, timeline, page, kafka, flags }: Served, { commandName }: World): string {
   return `Commitlog is running on ${address}, for programs on this machine only. Ctrl-C stops it.
 
   data      ${dir}
   console   ${page}
   timeline  ${timeline}
+  kafka     ${kafka}
 
 Next, in another terminal:
 
   echo hello | ${commandName} produce${flags}
   ${commandName} tail${flags}
   ${commandName} cluster status${flags}
+
+Or with a client of Kafka:
+
+  kcat -b ${kafka} -t default -C
 `;
 }
 

@@ -36,6 +36,8 @@ it('runs a healthy server, and the commands that it prints work; data is kept', 
   expect(out).toContain(`data      ${join(dir, 'commitlog-dev')}\n`);
   expect(existsSync(join(dir, 'commitlog-dev'))).toBe(true);
   expect(out).toMatch(/^ {2}console {3}http:\/\/127\.0\.0\.1:\d+\/console$/m);
+  const [, kafka] = /^ {2}kafka {5}(127\.0\.0\.1:\d+)$/m.exec(out)!;
+  expect(out).toContain(`  kcat -b ${kafka} -t default -C\n`);
   const commands = out.match(/^ {2}.*commitlog .*$/gm)!.filter((line) => line.includes('--insecure'));
   expect(commands).toEqual([
     `  echo hello | commitlog produce ${flags.join(' ')}`,
@@ -45,6 +47,19 @@ it('runs a healthy server, and the commands that it prints work; data is kept', 
 
   dev(['--port', `${port}`], dir);
   expect(await typed(['consume', ...flags, '--deadline', '60s'])).toMatchObject({ status: 0, out: 'hello\n' });
+});
+
+it("takes another port for Kafka's clients if the usual one is in use", async () => {
+  const { dir } = await scratch();
+  const [port] = await freePorts(1);
+  const broker = createServer().listen(9092, '127.0.0.1');
+  onTestFinished(() => void broker.close());
+  // Another program may have the port already, and may free it at any time.
+  const isHeld = await once(broker, 'listening').then(Boolean, () => false);
+  const running = dev(['--port', `${port}`], dir);
+  await typed(['cluster', 'status', '--insecure', '--servers', `127.0.0.1:${port}`, '--wait']);
+  const [, chosen] = /^ {2}kafka {5}127\.0\.0\.1:(\d+)$/m.exec((await running.stop()).out)!;
+  expect(isHeld && chosen === '9092').toBe(false);
 });
 
 it('says when another program uses the port', async () => {
