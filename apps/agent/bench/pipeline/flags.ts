@@ -2,7 +2,7 @@ import { parseArgs } from 'node:util';
 import { integerFlag } from '../../../../scripts/flags.mjs';
 import { systemsFlag } from '../peers/flags.js';
 
-const systemNames = ['commitlog', 'baseline', 'kafka'] as const;
+const systemNames = ['commitlog', 'commitlogByKafka', 'baseline', 'kafka'] as const;
 export type SystemName = (typeof systemNames)[number];
 
 export interface Case {
@@ -47,7 +47,7 @@ export function parseFlags(args: readonly string[]): Flags {
     },
   });
   const { baseline, json } = values;
-  const defaultSystems = baseline === undefined ? 'commitlog,kafka' : 'commitlog,baseline';
+  const defaultSystems = baseline === undefined ? 'commitlog,commitlogByKafka,kafka' : 'commitlog,baseline';
   const systems = systemsFlag(values.systems ?? defaultSystems, systemNames);
   if (systems.includes('baseline') !== (baseline !== undefined)) {
     throw new Error('the system "baseline" and --baseline CHECKOUT need each other');

@@ -3,7 +3,8 @@
  * docs/benchmarks.md describes the method and the flags.
  *
  * With --json the last line of standard output is `{ "cases": [{ "partitions", "rate", "commitlog",
- * "kafka" }], "failures" }`; see {@link summaryOf}. A system that was not measured is `null`.
+ * "commitlogByKafka", "kafka" }], "failures" }`; see {@link summaryOf}. `commitlogByKafka` is
+ * Commitlog with Kafka's Java client. A system that was not measured is `null`.
  */
 import { readFlags } from '../peers/flags.js';
 import { say } from '../peers/report.js';
@@ -41,7 +42,13 @@ function print(comparison: Comparison): void {
   const summariesOf = (load: Case): object =>
     Object.fromEntries(flags.systems.map((name) => [name, summaryOf(comparison.roundsOf(name, load))]));
   if (flags.json) {
-    const cases = flags.cases.map((load) => ({ ...load, commitlog: null, kafka: null, ...summariesOf(load) }));
+    const cases = flags.cases.map((load) => ({
+      ...load,
+      commitlog: null,
+      commitlogByKafka: null,
+      kafka: null,
+      ...summariesOf(load),
+    }));
     console.log(JSON.stringify({ cases, failures }));
     return;
   }

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
+import { freePorts } from '@commitlog/runtime/node';
 import type { ProcessSettings } from '../../faults/cluster.js';
 import { javaClientArgs, kafka, startKafka } from '../peers/kafka.js';
 import type { System } from '../peers/system.js';
@@ -21,6 +22,8 @@ export function systemOf(name: SystemName, baseline: string | undefined): Pipeli
   switch (name) {
     case 'commitlog':
       return commitlogOf(pathOf('../../../..'));
+    case 'commitlogByKafka':
+      return byKafka(commitlogOf(pathOf('../../../..')));
     case 'baseline':
       return commitlogOf(baseline!);
     case 'kafka':
@@ -52,6 +55,23 @@ function commitlogOf(checkout: string): PipelineSystem {
       const servers = cluster.nodes.map((node) => cluster.addressOf(node));
       const settings = { servers, tls: cluster.tlsFiles('writer'), deadlineMs: 180_000 };
       return [process.execPath, ...process.execArgv, pathOf('sdk-driver.ts'), sdk, JSON.stringify(settings)];
+    },
+  };
+}
+
+/** The same nodes with their listener for Kafka's clients, and the driver that Kafka gets. */
+function byKafka(commitlog: PipelineSystem): PipelineSystem {
+  return {
+    nodes: commitlog.nodes,
+    prepare: async (signal) => (await commitlog.prepare(signal)) ?? (await kafka.prepare(signal)),
+    async start(testbed) {
+      const { cluster } = testbed;
+      const ports = await freePorts(cluster.nodes.length);
+      const brokers = cluster.nodes.map(({ host }, at) => `${host}:${ports[at]}`);
+      for (const [at, node] of cluster.nodes.entries())
+        node.program = [...node.program, '--kafka-listen', brokers[at]!];
+      await commitlog.start(testbed);
+      return ['java', ...(await javaClientArgs(cluster, pathOf('KafkaPipeline.java'), brokers))];
     },
   };
 }

@@ -6,7 +6,7 @@ const round = { recordsPerSecond: 1, p50Ms: 1, p99Ms: 1, repeated: 0, serverCore
 
 /** The step `fatal` breaks its system until that starts again. */
 async function compare(args: string, fatal?: string) {
-  const flags = parseFlags(args.split(' '));
+  const flags = parseFlags(['--systems', 'commitlog,kafka', ...args.split(' ')]);
   const steps: string[] = [];
   const start = async (name: string) => {
     let isBroken = false;
