@@ -290,6 +290,9 @@ importers:
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
+      kafkajs:
+        specifier: 2.2.4
+        version: 2.2.4
       tsup:
         specifier: 'catalog:'
         version: 8.5.1(jiti@2.7.0)(postcss@8.5.35)(tsx@4.23.15)(typescript@6.0.3)(yaml@2.9.1)

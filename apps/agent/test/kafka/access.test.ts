@@ -1,0 +1,137 @@
+import { once } from 'node:events';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { createAuthority, saveIssued } from '@commitlog/auth';
+import { errorCodes } from '@commitlog/kafka';
+import { nodeClock, nodeFiles, nodeRandom } from '@commitlog/runtime/node';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { type Agent, createAgent } from '../../src/index.js';
+import { connected, kafkajs, sessionOn } from './clients.js';
+import { wireTo } from './wire.js';
+
+const world = { files: nodeFiles, clock: nodeClock, random: nodeRandom, crypto };
+const policy = `p, root, *, *, allow
+p, shop, orders/*, produce, allow
+p, shop, orders/0, consume, allow
+`;
+const denied = { errorCode: errorCodes.TOPIC_AUTHORIZATION_FAILED };
+const audited: object[] = [];
+let dir: string;
+let agent: Agent;
+let authority: Awaited<ReturnType<typeof createAuthority>>;
+let ca: Buffer;
+
+const path = (name: string) => join(dir, name);
+
+beforeAll(async () => {
+  dir = await mkdtemp(join(tmpdir(), 'commitlog-kafka-'));
+  authority = await createAuthority({ dir: path('ca'), name: 'test CA' }, world);
+  ca = await readFile(path('ca/ca.crt'));
+  await writeFile(path('policy.csv'), policy);
+  await writeFile(path('tokens'), `${'cd'.repeat(32)}\n`, { mode: 0o600 });
+  const issued = await authority.issue({ kind: 'node', cluster: 'commitlog', nodeId: 'n1', hosts: ['127.0.0.1'] });
+  await saveIssued(issued, { certificate: path('n1.crt'), key: path('n1.key') }, world);
+  const any = '127.0.0.1:0';
+  const note = ({ audit }: { audit?: object }) => void (audit && audited.push(audit));
+  agent = createAgent(
+    {
+      ...{ 'tls.ca': path('ca/ca.crt'), 'tls.cert': path('n1.crt'), 'tls.key': path('n1.key') },
+      ...{ 'tls.crl': path('ca/ca.crl'), 'acl.policy': path('policy.csv'), 'http.token-keys': path('tokens') },
+      ...{ listen: any, 'admin-addr': any, 'kafka.listen': any, 'data-dir': path('n1'), bootstrap: true },
+    },
+    { logger: { debug() {}, info: note, warn: note, error() {} } },
+  );
+  await agent.start();
+});
+
+afterAll(async () => {
+  await agent.stop();
+  await rm(dir, { recursive: true, maxRetries: 5 });
+});
+
+async function certificateOf(subject: string, issuer = authority) {
+  const issued = await issuer.issue({ kind: 'client', subject });
+  return { ...issued, tls: { ca, cert: issued.certificatePem, key: issued.keyPem } };
+}
+
+async function tokenFor(request: { logs: string[]; actions: string[]; groups?: string[]; ttlMs?: bigint }) {
+  const context = {
+    ...{ principal: { kind: 'client', subject: 'root' } as const, mayUse: () => true, timesForwarded: 0 },
+    ...{ method: '', peer: '', deadlineMs: Infinity, signal: new AbortController().signal },
+  };
+  return (await agent.node.logsService.createToken({ groups: [], ttlMs: 600_000n, ...request }, context)).token;
+}
+
+const withToken = (password: string) => ({
+  tls: { ca },
+  sasl: { mechanism: 'PLAIN' as const, username: 'any', password },
+});
+
+async function createLogs() {
+  const { logs } = sessionOn(agent);
+  await expect.poll(() => logs.create('secret').then(Boolean, String), { timeout: 60_000 }).toBe(true);
+  await logs.partitioned.open('orders', { count: 2 });
+}
+
+it('applies the policy to each partition, and audits denials', async () => {
+  await createLogs();
+  const wire = await wireTo(agent.kafkaAddress!, await certificateOf('shop'));
+  expect((await wire.metadata(null)).topics.map(({ name }) => name)).toEqual(['orders']);
+  for (const partition of [0, 1])
+    expect(await wire.produce('orders', partition, ['x'])).toMatchObject({ errorCode: 0 });
+  expect(await wire.fetch('orders', [0, 0])).toMatchObject([{ errorCode: 0 }, { ...denied, values: [] }]);
+  expect(audited).toContainEqual(expect.objectContaining({ subject: 'shop', action: 'consume', log: 'orders/1' }));
+});
+
+it('does not tell a client without a permission whether a topic exists', async () => {
+  await createLogs();
+  const wire = await wireTo(agent.kafkaAddress!, await certificateOf('shop'));
+  for (const topic of ['secret', 'missing']) {
+    expect((await wire.metadata([topic])).topics).toMatchObject([{ ...denied, partitions: [] }]);
+    expect(await wire.produce(topic, 0, ['x'])).toMatchObject(denied);
+    expect(await wire.fetch(topic, [0])).toMatchObject([denied]);
+    expect(await wire.offsetAt(topic, -1)).toMatchObject(denied);
+  }
+});
+
+it('allows a token only what it includes', async () => {
+  await createLogs();
+  const wire = await wireTo(agent.kafkaAddress!, withToken(await tokenFor({ logs: ['orders'], actions: ['produce'] })));
+  expect(await wire.produce('orders', 1, ['x'])).toMatchObject({ errorCode: 0 });
+  expect(await wire.fetch('orders', [0])).toMatchObject([denied]);
+  expect(await wire.produce('secret', 0, ['x'])).toMatchObject(denied);
+});
+
+it('says why it refuses a password that is no token', async () => {
+  const sasl = { mechanism: 'plain', username: 'any', password: 'guess' } as const;
+  const admin = kafkajs([agent.kafkaAddress!], { ssl: { ca }, sasl }).admin();
+  await expect(connected(admin)).rejects.toThrow('expected a token as the password');
+});
+
+it('serves no client without a certificate of its CA or a token', async () => {
+  const stranger = await createAuthority({ dir: path('other-ca'), name: 'test CA' }, world);
+  for (const options of [{ tls: { ca } }, await certificateOf('root', stranger), {}]) {
+    await expect(wireTo(agent.kafkaAddress!, options).then((wire) => wire.metadata(null))).rejects.toThrow();
+  }
+  expect(audited).toContainEqual(expect.objectContaining({ reason: expect.stringContaining('is not trusted') }));
+});
+
+it('closes a connection when its token expires', async () => {
+  const token = await tokenFor({ logs: ['*'], actions: ['consume'], ttlMs: 3000n });
+  // On a busy machine, the token may expire before the connection opens.
+  const wire = await wireTo(agent.kafkaAddress!, withToken(token)).catch(() => undefined);
+  if (wire !== undefined && !wire.connection.socket.destroyed) await once(wire.connection.socket, 'close');
+  expect(audited).toContainEqual(expect.objectContaining({ reason: expect.stringContaining('it has expired') }));
+});
+
+it('closes a connection when its certificate is revoked', async () => {
+  const certificate = await certificateOf('root');
+  const wire = await wireTo(agent.kafkaAddress!, certificate);
+  await wire.metadata([]);
+  const closed = new Promise((resolve) => wire.connection.socket.once('close', resolve));
+  await authority.revoke(certificate.serialNumber);
+  await agent.reload();
+  await closed;
+  await expect(wireTo(agent.kafkaAddress!, certificate).then((again) => again.metadata([]))).rejects.toThrow();
+});

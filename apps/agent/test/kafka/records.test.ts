@@ -1,0 +1,182 @@
+import { once } from 'node:events';
+import { connect } from 'node:net';
+import { errorCodes } from '@commitlog/kafka';
+import { encodeBatch } from '@commitlog/record';
+import { Producer } from '@platformatic/kafka';
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
+import { type Agent, createTestCluster, type TestCluster } from '../../src/index.js';
+import { connected, kafkajs, sessionOn } from './clients.js';
+import { wireTo } from './wire.js';
+
+const producerId = 2 ** 51 + 7;
+let cluster: TestCluster;
+let agents: Agent[];
+
+beforeAll(async () => {
+  // An election would leave the outcome of an append open.
+  const settings = { 'raft.election-timeout': '10 s', 'http.addr': '127.0.0.1:0', 'auto-create': true };
+  cluster = await createTestCluster({ kafka: true, settings });
+  agents = [...cluster.agents.values()];
+});
+afterAll(() => cluster.stop());
+
+/** Creates a log on one node only, so that its leader never changes. */
+async function singleLog(name: string) {
+  const session = sessionOn(agents[0]!);
+  await session.logs.create(name, { replicas: 1 });
+  await session.append({ log: name }, encodeBatch([{ value: Buffer.from('first') }]));
+  const { leader } = await session.leaderOf(name);
+  const other = agents.find(({ node }) => node.identity.nodeId !== leader)!;
+  return { session, leader: cluster.agents.get(leader!)!.kafkaAddress!, other: other.kafkaAddress! };
+}
+
+it('lists logs as topics, with the same brokers on every node', async () => {
+  const { logs } = sessionOn(agents[0]!);
+  await Promise.all([logs.create('plain'), logs.create('with/slash'), logs.partitioned.open('wide', { count: 120 })]);
+  await logs.create('zebra');
+  for (const address of cluster.kafkaBrokers) {
+    const { brokers, topics } = await (await wireTo(address)).metadata(null);
+    expect(brokers.map(({ host, port }) => `${host}:${port}`)).toEqual(cluster.kafkaBrokers);
+    expect(brokers.map(({ nodeId }) => nodeId).sort()).toEqual([1, 2, 3]);
+    const counts = Object.fromEntries(topics.map(({ name, partitions }) => [name, partitions.length]));
+    expect(counts).toEqual({ default: 1, plain: 1, wide: 120, zebra: 1 });
+  }
+});
+
+it('creates a topic at its first use only if the client allows that', async () => {
+  const wire = await wireTo(cluster.kafkaBrokers[1]!);
+  const codesOf = async (mayCreate: boolean) =>
+    (await wire.metadata(['fresh', 'a b'], mayCreate)).topics.map(({ errorCode }) => errorCode);
+  expect(await codesOf(false)).toEqual([errorCodes.UNKNOWN_TOPIC_OR_PARTITION, errorCodes.INVALID_TOPIC_EXCEPTION]);
+  await vi.waitFor(async () => expect(await codesOf(true)).toEqual([0, errorCodes.INVALID_TOPIC_EXCEPTION]), 60_000);
+});
+
+it('keeps the order of pipelined batches, also through a node without a replica', async () => {
+  const { other } = await singleLog('ordered');
+  const wire = await wireTo(other);
+  const values = Array.from({ length: 50 }, (_, at) => `${at}`);
+  const results = await Promise.all(values.map((value) => wire.produce('ordered', 0, [value])));
+  expect(results.map(({ offset }) => offset)).toEqual(values.map((_, at) => at + 1));
+  const [read] = await wire.fetch('ordered', [1], { minBytes: 2 ** 20, waitMs: 0 });
+  expect(read).toMatchObject({ end: 51, stable: 51 });
+  expect(values.slice(0, read!.values.length)).toEqual(read!.values);
+});
+
+it('stores a repeated batch once, and refuses one after a gap', async () => {
+  const wire = await wireTo((await singleLog('once')).leader);
+  const send = (sequence: number, id = producerId) => wire.produce('once', 0, ['a', 'b'], { id, sequence });
+  expect([await send(0), await send(2), await send(0)].map(({ offset }) => offset)).toEqual([1, 3, 1]);
+  expect(await send(6)).toMatchObject({ errorCode: errorCodes.OUT_OF_ORDER_SEQUENCE_NUMBER, offset: -1 });
+  expect(await send(2, producerId + 1)).toEqual({ errorCode: errorCodes.UNKNOWN_PRODUCER_ID, offset: -1, start: 0 });
+  expect(await wire.offsetAt('once', -1)).toEqual({ errorCode: 0, offset: 5 });
+});
+
+it('sends an idempotent producer to the leader, and passes its batches on if it comes back', async () => {
+  const wire = await wireTo((await singleLog('elsewhere')).other);
+  const sendBoth = () =>
+    Promise.all([0, 1].map((sequence) => wire.produce('elsewhere', 0, ['a'], { id: producerId, sequence })));
+  const refused = { errorCode: errorCodes.NOT_LEADER_OR_FOLLOWER };
+  expect(await sendBoth()).toMatchObject([refused, refused]);
+  expect(await sendBoth()).toMatchObject([{ offset: 1 }, { offset: 2 }]);
+});
+
+it('answers a waiting Fetch when the first record of an empty log arrives', async () => {
+  const session = sessionOn(agents[0]!);
+  await session.logs.create('empty');
+  const wire = await wireTo(cluster.kafkaBrokers[2]!);
+  await vi.waitFor(
+    async () => expect(await wire.fetch('empty', [0], { waitMs: 0 })).toMatchObject([{ end: 0 }]),
+    60_000,
+  );
+  const waiting = wire.fetch('empty', [0]);
+  await session.append({ log: 'empty' }, encodeBatch([{ value: Buffer.from('now') }]));
+  expect(await waiting).toEqual([{ errorCode: 0, end: 1, stable: 1, values: ['now'] }]);
+});
+
+it('reads every partition whole when they exceed what a connection reads ahead', async () => {
+  const session = sessionOn(agents[0]!);
+  await session.logs.partitioned.open('large', { count: 40, settings: { replicas: 1 } });
+  const logs = Array.from({ length: 40 }, (_, at) => `large/${at}`);
+  const written = logs.map((log) => [0, 1, 2].map((at) => `${log} ${at} `.padEnd(100_000, '.')));
+  const append = (log: string, value: string) => session.append({ log }, encodeBatch([{ value: Buffer.from(value) }]));
+  await Promise.all(
+    logs.map(async (log, at) => {
+      for (const value of written[at]!) await append(log, value);
+    }),
+  );
+  const wire = await wireTo(cluster.kafkaBrokers[0]!);
+  const read = logs.map((): string[] => []);
+  while (read.some(({ length }) => length < 3)) {
+    // The limit is below the size of a batch.
+    const partitions = await wire.fetch(
+      'large',
+      read.map(({ length }) => length),
+      { maxBytes: read[0]!.length === 1 ? 10 : 2 ** 26 },
+    );
+    expect(partitions.filter(({ errorCode }) => errorCode !== 0)).toEqual([]);
+    for (const [at, { values }] of partitions.entries()) read[at]!.push(...values);
+  }
+  expect(read.map((values) => values.map((value) => value.slice(0, 12)))).toEqual(
+    written.map((values) => values.map((value) => value.slice(0, 12))),
+  );
+});
+
+it('finds offsets by time, and refuses offsets and partitions that do not exist', async () => {
+  const { session, other } = await singleLog('timed');
+  const wire = await wireTo(other);
+  const firstMs = (await session.logs.info({ log: 'timed' })).firstAppendTimeMs!;
+  await vi.waitUntil(() => Date.now() > firstMs + 1);
+  const { appendTime } = await session.append({ log: 'timed' }, encodeBatch([{ value: Buffer.from('second') }]));
+  const times = [-2, -1, firstMs, appendTime, appendTime + 1];
+  const offsets = [];
+  for (const time of times) offsets.push((await wire.offsetAt('timed', time)).offset);
+  expect(offsets).toEqual([0, 2, 0, 1, -1]);
+  expect(await wire.fetch('timed', [3])).toMatchObject([{ errorCode: errorCodes.OFFSET_OUT_OF_RANGE }]);
+  expect((await wire.fetch('timed', [0, 0]))[1]).toMatchObject({ errorCode: errorCodes.UNKNOWN_TOPIC_OR_PARTITION });
+});
+
+it('does not serve the records of a deleted topic under its name', async () => {
+  const { session, leader } = await singleLog('again');
+  const wire = await wireTo(leader);
+  await wire.produce('again', 0, ['old']);
+  await wire.fetch('again', [0], { maxBytes: 1 });
+  await session.logs.delete('again');
+  await singleLog('again');
+  await session.append({ log: 'again' }, encodeBatch([{ value: Buffer.from('new') }]));
+  await wire.offsetAt('again', -1);
+  expect(await wire.fetch('again', [1])).toMatchObject([{ values: ['new'] }]);
+});
+
+it('shows the compressed records of both clients over HTTP and in the console', async () => {
+  await singleLog('shown');
+  const producer = new Producer({ clientId: 'test', bootstrapBrokers: cluster.kafkaBrokers, idempotent: true });
+  onTestFinished(() => producer.close());
+  for (const compression of ['gzip', 'snappy', 'lz4'] as const) {
+    const message = { topic: 'shown', key: Buffer.from('k'), value: Buffer.from(` ${compression}`) };
+    await producer.send({ compression, messages: [message] });
+  }
+  const other = await connected(kafkajs(cluster.kafkaBrokers).producer({ idempotent: true }));
+  await other.send({ topic: 'shown', messages: [{ key: 'last', value: '!', headers: { by: 'kafkajs' } }] });
+  const url = agents[0]!.httpUrl;
+  expect(await (await fetch(`${url}/streams/shown?offset=-1`)).text()).toBe('first gzip snappy lz4!');
+  const { records } = (await (await fetch(`${url}/console/records?log=shown&last=1`)).json()) as { records: object[] };
+  expect(records.at(-1)).toMatchObject({
+    key: { text: 'last' },
+    headers: [{ name: 'by', value: { text: 'kafkajs' } }],
+  });
+});
+
+it('refuses a transactional producer at once', async () => {
+  const producer = kafkajs(cluster.kafkaBrokers).producer({ transactionalId: 'tx' });
+  onTestFinished(() => producer.disconnect());
+  await expect(producer.connect().then(() => producer.transaction())).rejects.toThrow(/transactional id|coordinator/i);
+});
+
+it('closes a connection that announces a huge request, and serves the others', async () => {
+  const [address] = cluster.kafkaBrokers;
+  const wire = await wireTo(address!);
+  const socket = connect(Number(address!.split(':')[1]), '127.0.0.1');
+  socket.write(Buffer.from([0x7f, 0xff, 0xff, 0xff]));
+  await once(socket.resume(), 'close');
+  expect((await wire.metadata([])).brokers).toHaveLength(3);
+});

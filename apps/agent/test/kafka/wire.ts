@@ -1,0 +1,60 @@
+import {
+  Connection,
+  type ConnectionOptions,
+  fetchV12,
+  listOffsetsV6,
+  metadataV12,
+  NumericMap,
+  produceV9,
+} from '@platformatic/kafka';
+import { onTestFinished } from 'vitest';
+
+interface Numbering {
+  readonly id: number;
+  readonly sequence: number;
+}
+
+/** Single requests to one node, without the retries and routing of a client. */
+export async function wireTo(address: string, options: ConnectionOptions = {}) {
+  const connection = new Connection('wire', { connectTimeout: 60_000, requestTimeout: 60_000, ...options });
+  onTestFinished(() => connection.close());
+  const [host, port] = address.split(':');
+  await connection.connect(host!, Number(port));
+  // The library throws a response that has an error code.
+  const answer = <T>(request: Promise<T>): Promise<T> =>
+    request.catch((error) => error.response ?? Promise.reject(error));
+  return {
+    connection,
+    metadata: (topics: string[] | null, mayCreate = false) =>
+      answer(metadataV12.api.async(connection, topics, mayCreate)),
+    async produce(topic: string, partition: number, values: string[], numbering?: Numbering) {
+      const messages = values.map((value) => ({ topic, partition, value: Buffer.from(value) }));
+      const sequences = new NumericMap([[`${topic}:${partition}`, numbering?.sequence ?? 0]]);
+      const batch = { producerId: BigInt(numbering?.id ?? -1), producerEpoch: 0, sequences };
+      const { responses } = await answer(produceV9.api.async(connection, -1, 60_000, messages, batch));
+      const { errorCode, baseOffset, logStartOffset } = responses[0]!.partitionResponses[0]!;
+      return { errorCode, offset: Number(baseOffset), start: Number(logStartOffset) };
+    },
+    /** @param offsets by partition */
+    async fetch(topic: string, offsets: number[], { waitMs = 30_000, minBytes = 1, maxBytes = 2 ** 26 } = {}) {
+      const partitions = offsets.map((offset, partition) => ({
+        ...{ partition, fetchOffset: BigInt(offset), currentLeaderEpoch: -1, lastFetchedEpoch: -1 },
+        partitionMaxBytes: 2 ** 20,
+      }));
+      const topics = [{ topicId: topic, partitions }];
+      const { responses } = await answer(
+        fetchV12.api.async(connection, waitMs, minBytes, maxBytes, 1, 0, -1, topics, [], ''),
+      );
+      return responses[0]!.partitions.map(({ errorCode, highWatermark, lastStableOffset, records }) => ({
+        ...{ errorCode, end: Number(highWatermark), stable: Number(lastStableOffset) },
+        values: (records ?? []).flatMap((batch) => batch.records.map(({ value }) => `${value}`)),
+      }));
+    },
+    async offsetAt(name: string, time: number) {
+      const partitions = [{ partitionIndex: 0, currentLeaderEpoch: -1, timestamp: BigInt(time) }];
+      const { topics } = await answer(listOffsetsV6.api.async(connection, -1, 0, [{ name, partitions }]));
+      const { errorCode, offset } = topics[0]!.partitions[0]!;
+      return { errorCode, offset: Number(offset) };
+    },
+  };
+}
