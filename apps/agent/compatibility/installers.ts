@@ -14,7 +14,7 @@ import { download, once } from '../bench/peers/programs.js';
 const installMsMax = 30 * 60_000;
 
 /** These programs live for seconds, so a JVM should start quickly and stay small. */
-const javaFlags = [
+export const javaFlags = [
   '-Xmx384m',
   '-XX:TieredStopAtLevel=1',
   '-XX:+UseSerialGC',

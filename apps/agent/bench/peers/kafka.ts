@@ -17,6 +17,15 @@ const javaVersionMin = 17;
 const clientProgram = fileURLToPath(new URL('KafkaBench.java', import.meta.url));
 const clusterId = 'Y29tbWl0bG9nLWJlbmNoLQ';
 
+type Properties = Readonly<Record<string, string | number | boolean>>;
+
+/** How a broker differs from that of the benchmarks. */
+interface BrokerOptions {
+  readonly properties?: Properties;
+  /** Default: the flags of Kafka's own start script. */
+  readonly javaFlags?: readonly string[];
+}
+
 let classPath = '';
 
 export const kafka: System = {
@@ -50,8 +59,13 @@ export async function kafkaClassPath(signal: AbortSignal): Promise<string> {
 }
 
 /** Starts a broker on each node, and waits until they accept connections. */
-export async function startKafka(cluster: ProcessCluster, signal: AbortSignal): Promise<void> {
-  await Promise.all(cluster.nodes.map((node) => start(cluster, node, signal)));
+export async function startKafka(
+  cluster: ProcessCluster,
+  signal: AbortSignal,
+  options: BrokerOptions = {},
+): Promise<void> {
+  classPath = await kafkaClassPath(signal);
+  await Promise.all(cluster.nodes.map((node) => start(cluster, node, signal, options)));
   await Promise.all(cluster.nodes.map((node) => whenServing(cluster, () => accepts(node))));
 }
 
@@ -66,11 +80,16 @@ export async function javaClientArgs(
 ): Promise<string[]> {
   const path = `${cluster.dir}/client.properties`;
   const properties = { 'bootstrap.servers': servers.join(','), 'security.protocol': 'SSL' };
-  await writeFile(path, propertiesText({ ...properties, ...(await tls(cluster, 'writer')) }));
+  await writeFile(path, propertiesText({ ...properties, ...(await javaTls(cluster, 'writer')) }));
   return ['-cp', classPath, source, path];
 }
 
-async function start(cluster: ProcessCluster, node: NodeProcess, signal: AbortSignal): Promise<void> {
+async function start(
+  cluster: ProcessCluster,
+  node: NodeProcess,
+  signal: AbortSignal,
+  options: BrokerOptions,
+): Promise<void> {
   const id = (of: NodeProcess): number => cluster.nodes.indexOf(of) + 1;
   const controller = ({ host, adminPort }: NodeProcess): string => `${host}:${adminPort}`;
   const properties = {
@@ -86,20 +105,20 @@ async function start(cluster: ProcessCluster, node: NodeProcess, signal: AbortSi
     // These shorten only the time between cases: a group starts, and a deleted topic is removed.
     'group.initial.rebalance.delay.ms': 0,
     'log.segment.delete.delay.ms': 500,
-    ...(await tls(cluster, node.name)),
+    ...(await javaTls(cluster, node.name)),
+    ...options.properties,
   };
   const path = `${cluster.dir}/${node.name}.properties`;
   await writeFile(path, propertiesText(properties));
+  const flags = options.javaFlags ?? ['-Xms1G', '-Xmx1G', '-server', '-XX:+UseG1GC', '-XX:MaxGCPauseMillis=20'];
   const format = ['-cp', classPath, 'kafka.tools.StorageTool', 'format', '--cluster-id', clusterId, '--config', path];
-  await run('java', format, { signal });
+  await run('java', [...flags, ...format], { signal });
   signal.throwIfAborted();
-  // Flags of Kafka's own start script.
-  const flags = ['-Xms1G', '-Xmx1G', '-server', '-XX:+UseG1GC', '-XX:MaxGCPauseMillis=20'];
   await cluster.run(node, ['java', ...flags, '-cp', classPath, 'kafka.Kafka', path]);
 }
 
 /** Kafka expects a key and its certificate in one file. */
-async function tls(cluster: ProcessCluster, name: string): Promise<Record<string, string>> {
+export async function javaTls(cluster: ProcessCluster, name: string): Promise<Record<string, string>> {
   const { ca, cert, key } = cluster.tlsFiles(name);
   const keystore = `${cluster.dir}/${name}.pem`;
   await writeFile(keystore, (await readFile(key, 'utf8')) + (await readFile(cert, 'utf8')), { mode: 0o600 });
@@ -111,7 +130,7 @@ async function tls(cluster: ProcessCluster, name: string): Promise<Record<string
   };
 }
 
-function propertiesText(properties: Readonly<Record<string, string | number>>): string {
+export function propertiesText(properties: Properties): string {
   return Object.entries(properties)
     .map(([name, value]) => `${name}=${value}\n`)
     .join('');

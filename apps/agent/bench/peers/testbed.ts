@@ -29,10 +29,10 @@ export class Testbed {
   }
 
   /** Prepares certificates and ports. The system starts the processes. */
-  static async create(settings: ProcessSettings): Promise<Testbed> {
+  static async create(settings: ProcessSettings, names: readonly string[] = ['n1', 'n2', 'n3']): Promise<Testbed> {
     Testbed.#interrupted.signal.throwIfAborted();
     const dir = await mkdtemp(join(tmpdir(), 'commitlog-peers-'));
-    const testbed = new Testbed(await ProcessCluster.create(dir, ['n1', 'n2', 'n3'], settings));
+    const testbed = new Testbed(await ProcessCluster.create(dir, names, settings));
     Testbed.#all.add(testbed);
     return testbed;
   }

@@ -1,0 +1,41 @@
+import assert from 'node:assert/strict';
+import { goProgram } from './installers.js';
+import type { Installer } from './trial.js';
+
+/** The tests that need something that Commitlog does not have, and what that is. */
+const knownFailures: Readonly<Record<string, string>> = {};
+
+const requiredTest = 'TestGroupETL';
+
+/** franz-go's own tests of its package `kgo`. All must pass, except for the known failures. */
+export const franzGoTests: Installer = async (signal) => {
+  const tests = await goProgram(signal, ['test', '-c', '-vet=off', 'github.com/twmb/franz-go/pkg/kgo']);
+  return {
+    version: [...(await goProgram(signal)), 'franz-go', 'version'],
+    async check(trial) {
+      const { ca, cert, key } = trial.target.testbed.cluster.tlsFiles('writer');
+      const settings = [`KGO_SEEDS=${trial.target.brokers}`, `KGO_TEST_TLS=ca:${ca},cert:${cert},key:${key}`];
+      const names = (await trial.run([...tests, '-test.list', '^Test'])).split('\n');
+      const passed: string[] = [];
+      const unexpected: string[] = [];
+      let skipped = 0;
+      // A process for each test, because a panic or a timeout ends the whole process.
+      for (const name of names) {
+        const limitS = name === requiredTest ? 900 : 90;
+        const flags = ['-test.v', '-test.run', `^${name}$`, '-test.timeout', `${limitS}s`];
+        const program = trial.start(['env', ...settings, ...tests, ...flags]);
+        try {
+          const output = await program.finish('', (limitS + 30) * 1000);
+          if (output.includes(`--- PASS: ${name} `)) passed.push(name);
+          else skipped++;
+        } catch {
+          console.log(`${name} failed: ${knownFailures[name] ?? 'UNEXPECTED'}`);
+          if (!(name in knownFailures)) unexpected.push(name);
+        }
+      }
+      console.log(`of franz-go's ${names.length} tests, ${passed.length} passed and ${skipped} skipped themselves`);
+      assert(passed.includes(requiredTest), `expected that ${requiredTest} passes`);
+      assert.deepEqual(unexpected, []);
+    },
+  };
+};

@@ -1,0 +1,60 @@
+import assert from 'node:assert/strict';
+import { appendFile, readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { freePorts } from '@commitlog/runtime/node';
+import { javaCommand } from '../installers.js';
+import { createTopic } from '../topics.js';
+import type { Trial } from '../trial.js';
+import { prefixed } from './tool.js';
+
+/**
+ * A distributed worker copies a file through a topic. After a restart, it finds its connectors and
+ * their offsets in the cluster, and copies only the new lines.
+ */
+export async function checkConnect(trial: Trial, classPath: string): Promise<void> {
+  const { certificate } = trial.target.access.java;
+  const url = `http://127.0.0.1:${(await freePorts(1))[0]}`;
+  const settings = await trial.properties('worker', {
+    ...certificate,
+    ...prefixed('producer', certificate),
+    ...prefixed('consumer', certificate),
+    ...prefixed('admin', certificate),
+    'group.id': 'connect',
+    'config.storage.topic': 'connect-configs',
+    'offset.storage.topic': 'connect-offsets',
+    'status.storage.topic': 'connect-status',
+    'key.converter': 'org.apache.kafka.connect.storage.StringConverter',
+    'value.converter': 'org.apache.kafka.connect.storage.StringConverter',
+    listeners: url,
+    // These only shorten the check.
+    'plugin.discovery': 'service_load',
+    'scheduled.rebalance.max.delay.ms': 0,
+  });
+  const worker = [...javaCommand(classPath, 'org.apache.kafka.connect.cli.ConnectDistributed'), settings];
+  const [source, copy] = [join(trial.dir, 'source.txt'), join(trial.dir, 'copy.txt')];
+  const addLines = (name: string): Promise<void> =>
+    appendFile(source, Array.from({ length: 1000 }, (_, index) => `${name} ${index}\n`).join(''));
+  const assertCopied = async (): Promise<void> =>
+    assert.equal(await readFile(copy, 'utf8'), await readFile(source, 'utf8'));
+  const addConnector = (name: string, config: object): Promise<void> =>
+    trial.eventually(async () => {
+      const request = { method: 'PUT', headers: { 'content-type': 'application/json' }, body: JSON.stringify(config) };
+      const response = await fetch(`${url}/connectors/${encodeURIComponent(name)}/config`, request);
+      assert(response.ok, await response.text());
+    });
+
+  await createTopic(trial.target, 'lines', 1);
+  await addLines('before');
+  const first = trial.start(worker);
+  await addConnector('source', { 'connector.class': 'FileStreamSource', file: source, topic: 'lines' });
+  // The name of its group has a space, too.
+  await addConnector('my sink', { 'connector.class': 'FileStreamSink', file: copy, topics: 'lines' });
+  await trial.eventually(assertCopied);
+  await first.terminate();
+
+  await addLines('after');
+  const second = trial.start(worker);
+  await trial.eventually(assertCopied);
+  await second.terminate();
+  await assertCopied();
+}

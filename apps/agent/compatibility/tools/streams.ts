@@ -1,0 +1,45 @@
+import assert from 'node:assert/strict';
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { javaProgram, pathOf } from '../installers.js';
+import { createTopic, recordsOf, send } from '../topics.js';
+import type { Trial } from '../trial.js';
+
+/** Kafka Streams counts words, loses its local state, and counts on from its changelog. */
+export async function checkStreams(trial: Trial, classPath: string): Promise<void> {
+  const { target } = trial;
+  const stateDir = join(trial.dir, 'state');
+  const settings = await trial.properties('streams', {
+    ...target.access.java.certificate,
+    'application.id': 'word-count',
+    'state.dir': stateDir,
+    'commit.interval.ms': 500,
+    // Streams does not leave its group, so its successor waits for this time.
+    'session.timeout.ms': 10_000,
+  });
+  const wordCount = await javaProgram(pathOf('programs/WordCount.java'), target.testbed.signal, classPath);
+  await Promise.all([createTopic(target, 'sentences', 3), createTopic(target, 'counts', 3)]);
+
+  /** Sends a sentence 100 times, and returns the number of records that Streams has restored. */
+  const count = async (value: string, expected: Readonly<Record<string, number>>): Promise<number> => {
+    await send(
+      target,
+      'sentences',
+      Array.from({ length: 100 }, () => ({ value })),
+    );
+    const program = trial.start([...wordCount, settings, 'sentences', 'counts']);
+    const assertCounted = async (): Promise<void> => {
+      const updates = (await recordsOf(target, 'counts')).flat();
+      assert.deepEqual(Object.fromEntries(updates.map(({ key, value }) => [`${key}`, Number(`${value}`)])), expected);
+    };
+    await trial.eventually(assertCounted);
+    await program.finish();
+    await assertCounted();
+    return program.lines.reduce((sum, line) => sum + Number(line), 0);
+  };
+
+  assert.equal(await count('to be or not to be', { to: 200, be: 200, or: 100, not: 100 }), 0);
+  await rm(stateDir, { recursive: true });
+  const restored = await count('not to worry', { to: 300, be: 200, or: 100, not: 200, worry: 100 });
+  assert(restored >= 4, `expected at least one restored record for each of 4 words, got ${restored}`);
+}

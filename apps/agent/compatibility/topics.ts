@@ -1,0 +1,57 @@
+/** How checks prepare and inspect topics and groups, apart from the program that they check. */
+import { randomUUID } from 'node:crypto';
+import kafkajs from 'kafkajs';
+import { within } from '../bench/peers/serving.js';
+import { waitMsMax } from './program.js';
+import type { Target } from './target.js';
+
+const createPartitioner = kafkajs.Partitioners.DefaultPartitioner;
+
+export async function administer<T>({ kafka }: Target, work: (admin: kafkajs.Admin) => Promise<T>): Promise<T> {
+  const admin = kafka.admin();
+  await admin.connect();
+  return await work(admin).finally(() => admin.disconnect());
+}
+
+export async function createTopic(target: Target, topic: string, numPartitions: number): Promise<void> {
+  const topics = [{ topic, numPartitions, replicationFactor: target.testbed.cluster.nodes.length }];
+  await administer(target, (admin) => admin.createTopics({ topics, timeout: 30_000 }));
+}
+
+/** The partition of a key by murmur2, as in the Java client. */
+export function partitionOf(key: string, partitions: number): number {
+  const partitionMetadata = Array.from({ length: partitions }, () => ({})) as kafkajs.PartitionMetadata[];
+  return createPartitioner()({ topic: '', partitionMetadata, message: { key, value: null } });
+}
+
+export async function send({ kafka }: Target, topic: string, messages: kafkajs.Message[]): Promise<void> {
+  const producer = kafka.producer({ createPartitioner, idempotent: true });
+  await producer.connect();
+  await producer.send({ topic, messages }).finally(() => producer.disconnect());
+}
+
+/** The records that a topic has now, for each partition. */
+export async function recordsOf(target: Target, topic: string): Promise<kafkajs.KafkaMessage[][]> {
+  const bounds = await administer(target, (admin) => admin.fetchTopicOffsets(topic));
+  const records = bounds.map((): kafkajs.KafkaMessage[] => []);
+  const isComplete = (): boolean =>
+    bounds.every(({ partition, low, high }) => records[partition]!.length >= Number(high) - Number(low));
+  if (isComplete()) return records;
+  const consumer = target.kafka.consumer({ groupId: randomUUID(), maxWaitTimeInMs: 100 });
+  await consumer.subscribe({ topic, fromBeginning: true });
+  const read = new Promise<void>((resolve, reject) => {
+    const eachBatch = async ({ batch }: kafkajs.EachBatchPayload): Promise<void> => {
+      records[batch.partition]!.push(...batch.messages);
+      if (isComplete()) resolve();
+    };
+    consumer.run({ autoCommit: false, eachBatch }).catch(reject);
+  });
+  await within(waitMsMax, `reading ${topic}`, read).finally(() => consumer.disconnect());
+  return records;
+}
+
+/** The committed offset for each partition; −1 if there is none. */
+export async function committedOffsets(target: Target, groupId: string, topic: string): Promise<number[]> {
+  const [found] = await administer(target, (admin) => admin.fetchOffsets({ groupId, topics: [topic] }));
+  return found!.partitions.toSorted((a, b) => a.partition - b.partition).map(({ offset }) => Number(offset));
+}

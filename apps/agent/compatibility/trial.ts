@@ -1,0 +1,79 @@
+import { mkdirSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { propertiesText } from '../bench/peers/kafka.js';
+import { Program, waitMsMax } from './program.js';
+import type { Settings, Target } from './target.js';
+
+/**
+ * Installs a program, and returns its version and its check.
+ *
+ * @throws Error if it cannot be installed
+ */
+export type Installer = (signal: AbortSignal) => Promise<{
+  /** A command that prints the version. */
+  readonly version: readonly string[];
+  /** @throws Error if the program does not work with the cluster */
+  check(trial: Trial): Promise<void>;
+}>;
+
+/** One run of a check, with its files and processes. */
+export class Trial {
+  readonly name: string;
+  readonly target: Target;
+  readonly dir: string;
+  readonly logPath: string;
+  readonly #programs: Program[] = [];
+
+  constructor({ name, logPath }: { name: string; logPath: string }, target: Target) {
+    this.name = name;
+    this.target = target;
+    this.logPath = logPath;
+    this.dir = join(target.testbed.cluster.dir, name);
+    mkdirSync(this.dir);
+    target.testbed.signal.addEventListener('abort', () => this.stop());
+  }
+
+  start(command: readonly string[]): Program {
+    const program = new Program(command, this.logPath);
+    this.#programs.push(program);
+    return program;
+  }
+
+  /** Runs a program to its end, and returns its output. */
+  run(command: readonly string[], input?: string): Promise<string> {
+    return this.start(command).finish(input);
+  }
+
+  /** Writes a file with properties, and returns its path. */
+  async properties(name: string, settings: Settings): Promise<string> {
+    const path = join(this.dir, `${name}.properties`);
+    await writeFile(path, propertiesText(settings));
+    return path;
+  }
+
+  /**
+   * Repeats an attempt until it throws no error.
+   *
+   * @throws Error at once if a program or a node has ended, and else the last error after a time
+   */
+  async eventually<T>(attempt: () => T | Promise<T>): Promise<T> {
+    const deadline = performance.now() + waitMsMax;
+    for (;;) {
+      this.target.testbed.checkNodes();
+      for (const program of this.#programs) program.checkRunning();
+      try {
+        return await attempt();
+      } catch (error) {
+        if (performance.now() > deadline) throw error;
+      }
+      await sleep(200);
+    }
+  }
+
+  /** Kills the programs that still run. */
+  stop(): void {
+    for (const program of this.#programs) program.kill();
+  }
+}
