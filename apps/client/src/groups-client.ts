@@ -1,8 +1,9 @@
-import { type groupsV1, isLogName, type ServiceClient } from '@commitlog/api/client';
+import { anyGroupNameProblem, type groupsV1, isAnyGroupName, isLogName, type ServiceClient } from '@commitlog/api/client';
+import { inspect } from 'node:util';
 import { sleep } from '@commitlog/runtime';
 import { type AnyServerOptions, askAnyServer, type CallTimeout, type Condition } from './any-server.js';
 import { CommitlogError } from './errors.js';
-import { requireGroupName, wireFrom } from './group/settings.js';
+import { wireFrom } from './group/settings.js';
 import type {
   GroupDetails,
   GroupLogDescription,
@@ -65,8 +66,9 @@ export class GroupsClient implements Groups {
         ...member,
         ...(silentMs !== undefined && { silentMs }),
       }));
-      const { subscriptions } = answer;
-      return { ...summaryOf(answer.group), members, logs, ...(subscriptions.length > 0 && { subscriptions }) };
+      const { subscriptions, expires } = answer;
+      const optional = { ...(subscriptions.length > 0 && { subscriptions }), ...(expires && { expires }) };
+      return { ...summaryOf(answer.group), members, logs, ...optional };
     }
   }
 
@@ -169,7 +171,7 @@ export class GroupsClient implements Groups {
   }
 
   async #unchanged(how: CallTimeout): Promise<Condition> {
-    // An empty page is enough: no name begins with `~`.
+    // An empty page is enough: names rarely begin with `~`.
     const { revision } = await this.#session.groups.listGroups({ prefix: '~', after: '', limit: 1 }, how);
     return { unchangedSince: revision };
   }
@@ -190,8 +192,9 @@ function replayMissing(): CommitlogError {
 
 /** @throws CommitlogError `INVALID_ARGUMENT` */
 function named(group: string): string {
-  requireGroupName('group', group);
-  return group;
+  if (typeof group === 'string' && isAnyGroupName(group)) return group;
+  const problem = typeof group === 'string' ? anyGroupNameProblem(group) : `expected a name, got ${inspect(group)}`;
+  throw new CommitlogError('INVALID_ARGUMENT', `group: ${problem}`);
 }
 
 function summaryOf({ group, members, logs, createTimeMs }: groupsV1.GroupSummary): GroupSummary {
@@ -215,6 +218,7 @@ function logOf({
   deadLetters,
   takesReplays,
   restoredResults,
+  metadata,
 }: groupsV1.GroupLog): GroupLogDescription {
   return {
     ...{ log, logId, ...(memberId !== '' && { memberId }), cursor: Number(cursor) },
@@ -229,6 +233,7 @@ function logOf({
     ...(deadLetterLog !== undefined && { deadLetterLog }),
     ...(deadLetters !== undefined && { deadLetters: Number(deadLetters) }),
     ...(takesReplays !== undefined && { takesReplays }),
+    ...(metadata !== undefined && { metadata }),
     ...(restoredResults !== undefined && { restoredResults: restoredResults.nextOffsets.map(Number) }),
   };
 }

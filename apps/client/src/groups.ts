@@ -66,6 +66,8 @@ export interface GroupLogDescription {
   readonly deadLetters?: number;
   /** Whether the last member that got this log can take a replay for this group alone. */
   readonly takesReplays?: boolean;
+  /** What a Kafka client has committed together with the cursor. */
+  readonly metadata?: string;
 }
 
 /** What members of a group have asked for. The group remembers it after they have stopped. */
@@ -86,6 +88,8 @@ export interface GroupDetails extends GroupSummary {
   readonly subscriptions?: readonly GroupSubscription[];
   /** The logs with a cursor, and those that wait for their first member, ordered by name. */
   readonly logs: readonly GroupLogDescription[];
+  /** Only Kafka clients have used the group. It is deleted after 7 days without use. */
+  readonly expires?: boolean;
 }
 
 export interface ResetOptions {
@@ -154,7 +158,10 @@ export interface Groups {
    * which it must read each log
    */
   describe(name: string, options?: { readonly lag?: boolean }): Promise<GroupDetails>;
-  /** Moves cursors, also backwards. Members continue from there. Needs `admin`. */
+  /**
+   * Moves cursors, also backwards. Members continue from there, but Kafka clients must be stopped
+   * first. Needs `admin`.
+   */
   reset(name: string, options: ResetOptions): Promise<readonly MovedCursor[]>;
   /**
    * Lets a group process its pending dead letters again. Iterate to the end: each step is a call.

@@ -40,6 +40,8 @@ export interface GroupAdministrationComponents {
 
 /** Number of groups or logs in a response, by default and at most. */
 const page = { default: 100, max: 1000 };
+/** A response ends after this much metadata of Kafka's commits, so that it fits into a message. */
+const metadataBytesMax = 2 ** 20;
 /** Number of logs that are asked for a position at the same time. */
 const askingMax = 64;
 /** How long a description waits for positions at most. */
@@ -137,7 +139,7 @@ export class GroupAdministration {
     const { createdMs, subscriptions = [], kafkaUsedMs } = record;
     const wanted = pageOf(limit);
     const rest = cursors.filter(({ log }) => log.name > after);
-    const shown = rest.slice(0, wanted);
+    const shown = withinBytes(rest.slice(0, wanted));
     const lags = await this.#lagsOf(omitsLag ? [] : shown, deadlineMs);
     return {
       group: { group, members: members.length, logs: cursors.length, createTimeMs: BigInt(createdMs) },
@@ -422,6 +424,14 @@ function slowHandlersOf(group: Group, nowMs: number): ReadonlyMap<string, groups
     }
   }
   return found;
+}
+
+function withinBytes(cursors: readonly CursorOf[]): readonly CursorOf[] {
+  let bytes = 0;
+  return cursors.filter(({ stored }) => {
+    bytes += Buffer.byteLength(stored?.metadata ?? '');
+    return bytes <= metadataBytesMax;
+  });
 }
 
 function pageOf(limit: number): number {

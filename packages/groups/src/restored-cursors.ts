@@ -26,6 +26,10 @@ export interface GroupToRestore {
    * an id that the input no longer has.
    */
   readonly restoredResults?: ReadonlyMap<string, Readonly<Record<number, number>>>;
+  /** What Kafka clients have committed together with each cursor. */
+  readonly metadata?: ReadonlyMap<string, string>;
+  /** Only Kafka clients have used the group. Its seven days begin again with the restore. */
+  readonly expires?: boolean | undefined;
 }
 
 /** A log that may have results of `transform`. */
@@ -126,6 +130,7 @@ export class RestoredCursors {
         ...(Object.keys(ahead).length > 0 && { restoredResults: ahead }),
         outputLog,
         takesReplays,
+        metadata: group.metadata?.get(log),
         epoch,
         resetEpoch: epoch,
         cursor: Math.min(cursor, input.nextOffset),

@@ -161,8 +161,9 @@ async function restoreLogs(
   const content = [...entries.flatMap(contentOf), ...partitions.content];
   // After the logs: a group reads logs that are newer from their start.
   for (const group of groups) {
-    const { createdMs, subscriptions } = group;
-    content.push([groupKeys.group(group.name), encodeGroup({ createdMs, subscriptions, isRestored: true })]);
+    const { createdMs, subscriptions, expires } = group;
+    const record = { createdMs, subscriptions, isRestored: true, ...(expires && { kafkaUsedMs: clock.wallMs() }) };
+    content.push([groupKeys.group(group.name), encodeGroup(record)]);
     for (const [log, cursor] of cursors.of(group, inputs, clock.wallMs())) {
       content.push([groupKeys.cursor(group.name, ids.of(log)), encodeCursor(cursor)]);
     }

@@ -95,6 +95,7 @@ function catalogOf(entries: readonly KeyValue[]): StoredCatalog {
 function groupsIn(entries: readonly KeyValue[]): readonly GroupToRestore[] {
   type ByLog = Record<'cursors' | 'resetEpochs', Map<string, number>> & {
     outputs: Map<string, string>;
+    metadata: Map<string, string>;
     takesReplays: Map<string, boolean>;
     restoredResults: Map<string, Readonly<Record<number, number>>>;
   };
@@ -104,11 +105,13 @@ function groupsIn(entries: readonly KeyValue[]): readonly GroupToRestore[] {
   for (const entry of entries) {
     const { kind, group: name } = parseGroupKey(entry.key);
     if (kind === 'group') {
-      const { createdMs, subscriptions } = decodeGroup(entry);
+      const { createdMs, subscriptions, kafkaUsedMs } = decodeGroup(entry);
       groups.set(name, {
         name,
         createdMs,
         subscriptions,
+        expires: kafkaUsedMs !== undefined,
+        metadata: new Map(),
         cursors: new Map(),
         resetEpochs: new Map(),
         outputs: new Map(),
@@ -120,6 +123,7 @@ function groupsIn(entries: readonly KeyValue[]): readonly GroupToRestore[] {
     if (found === undefined) continue;
     groups.get(name)?.cursors.set(found.log, found.stored.cursor);
     groups.get(name)?.resetEpochs.set(found.log, found.stored.resetEpoch);
+    if (found.stored.metadata) groups.get(name)?.metadata.set(found.log, found.stored.metadata);
     if (found.stored.takesReplays) groups.get(name)?.takesReplays.set(found.log, true);
     if (found.stored.restoredResults) groups.get(name)?.restoredResults.set(found.log, found.stored.restoredResults);
     if (found.stored.outputLog !== undefined) groups.get(name)?.outputs.set(found.log, found.stored.outputLog);

@@ -45,6 +45,10 @@ export interface BackedUpGroup {
   readonly takesReplays?: Readonly<Record<string, boolean>>;
   /** The offsets that an earlier restore has found for a partitioned output, by input id. */
   readonly restoredResults?: Readonly<Record<string, readonly number[]>>;
+  /** What Kafka clients have committed together with the cursors, by the id of each log. */
+  readonly metadata?: Readonly<Record<string, string>>;
+  /** Only Kafka clients have used the group. */
+  readonly expires?: boolean;
 }
 
 /** What the backup of a cluster has, as of its last run. */

@@ -63,6 +63,8 @@ export async function clusterInBackup(
         outputs = {},
         takesReplays = {},
         restoredResults = {},
+        metadata = {},
+        expires,
       }) => {
         return {
           name,
@@ -73,6 +75,8 @@ export async function clusterInBackup(
           outputs: new Map(Object.entries(outputs)),
           takesReplays: new Map(Object.entries(takesReplays)),
           restoredResults: new Map(Object.entries(restoredResults)),
+          metadata: new Map(Object.entries(metadata)),
+          expires,
         };
       },
     ),

@@ -299,7 +299,10 @@ function withEarlierCursors(
       const isComplete = ids.has(log) && names.has(group.outputs?.[log] ?? '');
       return [log, isComplete ? cursor : Math.min(cursor, before?.[log] ?? 0)];
     });
-    return { ...group, cursors: Object.fromEntries(cursors) };
+    const kept = Object.fromEntries(cursors);
+    // Metadata belongs to the offset that it was committed with.
+    const metadata = Object.entries(group.metadata ?? {}).filter(([log]) => kept[log] === group.cursors[log]);
+    return { ...group, cursors: kept, ...(group.metadata && { metadata: Object.fromEntries(metadata) }) };
   });
 }
 
@@ -348,6 +351,7 @@ async function groupsOf({ groups }: Commitlog, only?: ReadonlySet<string>): Prom
       const restored = described.logs.flatMap(({ logId, restoredResults }) =>
         restoredResults === undefined ? [] : [[logId, restoredResults]],
       );
+      const metadata = described.logs.flatMap((log) => (log.metadata === undefined ? [] : [[log.logId, log.metadata]]));
       found.push({
         name,
         createTimeMs,
@@ -357,6 +361,8 @@ async function groupsOf({ groups }: Commitlog, only?: ReadonlySet<string>): Prom
         outputs: Object.fromEntries(outputs),
         ...(replays.length > 0 && { takesReplays: Object.fromEntries(replays) }),
         ...(restored.length > 0 && { restoredResults: Object.fromEntries(restored) }),
+        ...(metadata.length > 0 && { metadata: Object.fromEntries(metadata) }),
+        ...('expires' in described && { expires: described.expires }),
       });
     }
   } catch (error) {

@@ -110,5 +110,6 @@ export function withCursorIds(group: BackedUpGroup, idOf: (id: string) => string
     outputs: withIds(group.outputs),
     ...(group.takesReplays && { takesReplays: withIds(group.takesReplays) }),
     ...(group.restoredResults && { restoredResults: withIds(group.restoredResults) }),
+    ...(group.metadata && { metadata: withIds(group.metadata) }),
   };
 }

@@ -72,6 +72,7 @@ function namesOf(invocation: Invocation): Names {
       // An older cluster has no other, and one that does not answer has this one, too.
       return names.length === 0 ? [defaultLog] : names;
     },
-    groups: () => listed((client) => client.groups.list()),
+    // Kafka's clients choose any name, and bash would insert it without quotes.
+    groups: async () => (await listed((client) => client.groups.list())).filter((name) => /^\w[\w.-]*$/.test(name)),
   };
 }

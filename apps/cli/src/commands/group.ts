@@ -47,7 +47,7 @@ export function groupCommands(parent: Command, invocation: Invocation): void {
       withRequests(options, invocation, async ({ groups }) => printDetails(await groups.describe(name), invocation)),
     );
   withConnection(group.command('reset'))
-    .description('move a group to another place in its logs; running members continue there, too')
+    .description('move a group to another place in its logs; running members continue there, but Kafka clients must be stopped first')
     .argument('<name>', 'name of the group', nonEmpty)
     .requiredOption(
       '--to <place>',
@@ -136,7 +136,7 @@ function obstaclesOf({ members, logs }: Pick<GroupDetails, 'members' | 'logs'>):
 }
 
 function printDetails(
-  { name, createTimeMs, members, logs, subscriptions = [] }: GroupDetails,
+  { name, createTimeMs, members, logs, subscriptions = [], expires }: GroupDetails,
   { print }: Invocation,
 ): void {
   const hosts = new Map(members.map(({ id, host }) => [id, host]));
@@ -192,7 +192,7 @@ function printDetails(
   print({
     json: {
       ...{ group: name, created: moment(createTimeMs), lag: isKnown ? lag : null, skipped },
-      ...{ members, logs, subscriptions },
+      ...{ members, logs, subscriptions, expires },
     },
     text: [
       sentence,
@@ -200,6 +200,7 @@ function printDetails(
       ...(members.length === 0 && remembered.some((pattern) => pattern.endsWith('*'))
         ? [`its members have read ${remembered.join(', ')}\n`]
         : []),
+      ...(members.length === 0 && expires ? ['only Kafka clients have used it, so it is deleted after 7 days without use\n'] : []),
       ...obstaclesOf({ members, logs }).map((line) => `warning: ${line}\n`),
       ...(members.length > 0 ? ['\n', membersTable] : []),
       ...(logs.length > 0 ? ['\n', logsTable] : []),
