@@ -81,6 +81,7 @@ const logSeeds = 100;
 const kvSeeds = 50;
 const driverSeeds = 300;
 const groupSeeds = 100;
+const kafkaGroupSeeds = 15;
 
 /** Each takes seconds. So few do not reach every rare state. */
 const clusterSeeds = 2;
@@ -219,6 +220,14 @@ export const steps = [
     what: 'simulated consumer groups, with members and coordinators that fail',
     command: `${pnpm} sim groups --seeds ${groupSeeds} --cores 1 --json`,
     judged: everySeedHeld(groupSeeds),
+    isSimulated: true,
+  },
+  {
+    name: 'kafka-groups',
+    of: 'client',
+    what: "simulated groups of Kafka's clients, with members and coordinators that fail",
+    command: `${pnpm} sim kafka-groups --seeds ${kafkaGroupSeeds} --cores 1 --json`,
+    judged: everySeedHeld(kafkaGroupSeeds),
     isSimulated: true,
   },
   {

@@ -1,6 +1,6 @@
 /**
- * `pnpm sim raft|raft-driver|membership|log|kv|groups|cluster …` runs a simulation with the
- * arguments.
+ * `pnpm sim raft|raft-driver|membership|log|kv|groups|kafka-groups|cluster …` runs a simulation
+ * with the arguments.
  */
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
@@ -14,6 +14,7 @@ const folders = {
   log: 'packages/replicated-log/sim',
   kv: 'packages/kv/sim',
   groups: 'apps/client/sim',
+  'kafka-groups': 'apps/client/sim/kafka',
   cluster: 'apps/agent/sim',
 };
 const main = fileURLToPath(new URL(`../${folders[name]}/main.ts`, import.meta.url));

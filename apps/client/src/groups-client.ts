@@ -1,5 +1,11 @@
-import { anyGroupNameProblem, type groupsV1, isAnyGroupName, isLogName, type ServiceClient } from '@commitlog/api/client';
 import { inspect } from 'node:util';
+import {
+  anyGroupNameProblem,
+  type groupsV1,
+  isAnyGroupName,
+  isLogName,
+  type ServiceClient,
+} from '@commitlog/api/client';
 import { sleep } from '@commitlog/runtime';
 import { type AnyServerOptions, askAnyServer, type CallTimeout, type Condition } from './any-server.js';
 import { CommitlogError } from './errors.js';

@@ -47,7 +47,9 @@ export function groupCommands(parent: Command, invocation: Invocation): void {
       withRequests(options, invocation, async ({ groups }) => printDetails(await groups.describe(name), invocation)),
     );
   withConnection(group.command('reset'))
-    .description('move a group to another place in its logs; running members continue there, but Kafka clients must be stopped first')
+    .description(
+      'move a group to another place in its logs; running members continue there, but Kafka clients must be stopped first',
+    )
     .argument('<name>', 'name of the group', nonEmpty)
     .requiredOption(
       '--to <place>',
@@ -200,7 +202,9 @@ function printDetails(
       ...(members.length === 0 && remembered.some((pattern) => pattern.endsWith('*'))
         ? [`its members have read ${remembered.join(', ')}\n`]
         : []),
-      ...(members.length === 0 && expires ? ['only Kafka clients have used it, so it is deleted after 7 days without use\n'] : []),
+      ...(members.length === 0 && expires
+        ? ['only Kafka clients have used it, so it is deleted after 7 days without use\n']
+        : []),
       ...obstaclesOf({ members, logs }).map((line) => `warning: ${line}\n`),
       ...(members.length > 0 ? ['\n', membersTable] : []),
       ...(logs.length > 0 ? ['\n', logsTable] : []),

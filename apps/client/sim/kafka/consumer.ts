@@ -1,0 +1,188 @@
+import type { GroupCoordinator } from '@commitlog/agent/components';
+import type { Sometimes } from '@commitlog/simulation';
+import type { World } from '@commitlog/simulation/cluster';
+import { SimulatedProcess } from '../process.js';
+import type { History } from './history.js';
+import { type Claim, type Plan, type Roster, rebalanceTimeoutMs, sessionTimeoutMs } from './plan.js';
+import type { Outcome, Servers } from './servers.js';
+
+export interface ConsumerComponents {
+  readonly world: World<Plan>;
+  readonly servers: Servers;
+  readonly history: History;
+  readonly sometimes: Sometimes;
+}
+
+/** The content of an assignment. The coordinator does not read it. */
+interface Assignment {
+  readonly logs: readonly string[];
+  /** Some logs go to their next owner in another rebalance, after they were given up. */
+  readonly isPartial: boolean;
+}
+
+export const requestTimeoutMs = 3000;
+
+/** A model of a Kafka consumer, with eager or cooperative rebalancing. It commits all the time. */
+export class Consumer {
+  readonly process: SimulatedProcess;
+  readonly instanceId: string | undefined;
+  memberId = '';
+  generation = -1;
+  logs: readonly string[] = [];
+  /** Until this time it sends heartbeats instead of its next join, or of its next sync. */
+  busyUntilMs = { join: 0, sync: 0 };
+  readonly #with: ConsumerComponents;
+  #needsJoin = true;
+  #isLeaving = false;
+  #joins = 0;
+
+  constructor(name: string, instanceId: string | undefined, components: ConsumerComponents) {
+    this.#with = components;
+    this.instanceId = instanceId;
+    this.process = new SimulatedProcess(name, components.world);
+    void this.#run();
+  }
+
+  get isWorking(): boolean {
+    return !this.#needsJoin && !this.process.isDead;
+  }
+
+  leave(): void {
+    this.#isLeaving = true;
+  }
+
+  get #claim(): Claim {
+    return { memberId: this.memberId, instanceId: this.instanceId, generation: this.generation };
+  }
+
+  async #run(): Promise<void> {
+    const { world } = this.#with;
+    while (!this.#isLeaving) {
+      if (this.#needsJoin && world.nowMs >= this.busyUntilMs.join) await this.#rebalance();
+      else await this.#heartbeat();
+      await this.process.work(this.#needsJoin ? 300 : 1500);
+      await this.#commit();
+    }
+    const claim = this.#claim;
+    await this.#call(({ kafka }) => kafka.leave(world.plan.group, [claim]));
+    this.process.kill();
+  }
+
+  async #heartbeat(): Promise<void> {
+    const claim = this.#claim;
+    await this.#call(({ kafka }) => kafka.heartbeat(this.#with.world.plan.group, claim));
+  }
+
+  async #commit(): Promise<void> {
+    const { world, history, servers } = this.#with;
+    const { random, plan } = world;
+    const commits = this.logs
+      .filter(() => random.chance(0.7))
+      .map((log) => history.newCommit(log, random.chance(0.05)));
+    if (commits.length === 0) return;
+    const claim = this.#claim;
+    const note = history.committing(claim, commits);
+    const outcome = servers.call(requestTimeoutMs, ({ kafka }) => kafka.commit(plan.group, claim, commits));
+    void outcome.then(note);
+    this.#answerOf(await this.process.hear(outcome));
+    if (random.chance(0.2)) await this.#fetch();
+  }
+
+  async #fetch(): Promise<void> {
+    const { world, history } = this.#with;
+    const sentMs = world.nowMs;
+    const committed = await this.#call(({ kafka }) => kafka.committed(world.plan.group));
+    if (committed !== undefined) history.fetched(committed, sentMs);
+  }
+
+  async #rebalance(): Promise<void> {
+    const { world, history } = this.#with;
+    const { group, isCooperative } = world.plan;
+    if (!isCooperative) this.logs = [];
+    const members = await this.#join();
+    if (members === undefined) return;
+    // A cooperative member continues with its logs.
+    if (world.random.chance(0.3)) await this.#commit();
+    while (world.nowMs < this.busyUntilMs.sync && this.generation >= 0) {
+      await this.#heartbeat();
+      await this.process.work(1500);
+    }
+    const request = { ...this.#claim, shares: sharesOf(members, world.plan.logs) };
+    const synced = await this.#call(({ kafka }) => kafka.sync(group, request), rebalanceTimeoutMs + requestTimeoutMs);
+    if (synced === undefined) return;
+    history.synced(request, synced.assignment);
+    const { logs, isPartial }: Assignment = JSON.parse(synced.assignment);
+    this.logs = logs;
+    this.#needsJoin = isPartial;
+    await this.#fetch();
+  }
+
+  /** @returns the members that it must assign logs to; `undefined` after a failure */
+  async #join(): Promise<Roster['members'] | undefined> {
+    const { world, servers } = this.#with;
+    const { group, confirmsId } = world.plan;
+    this.#joins += 1;
+    const request = {
+      ...{ memberId: this.memberId, newMemberId: `${this.process.name}-${this.#joins}`, confirmsId },
+      profile: {
+        ...{ instanceId: this.instanceId, sessionTimeoutMs, rebalanceTimeoutMs, protocolType: 'model' },
+        protocols: [{ name: 'spread', metadata: JSON.stringify(this.logs) }],
+        ...{ topics: [], clientId: this.process.name, host: '', subject: '' },
+      },
+    };
+    const call = servers.call(rebalanceTimeoutMs + requestTimeoutMs, ({ kafka }) => kafka.join(group, request));
+    const outcome = await this.process.hear(call);
+    world.trace('join', { process: this.process.name, memberId: request.memberId, error: errorOf(outcome) });
+    if (errorOf(outcome) === 'MEMBER_ID_REQUIRED') this.memberId = request.newMemberId;
+    const joined = this.#answerOf(outcome);
+    if (joined === undefined) return undefined;
+    // It has missed a generation, in which others may have got its logs.
+    if (joined.generation > this.generation + 1) this.logs = [];
+    [this.memberId, this.generation] = [joined.memberId, joined.generation];
+    return joined.members;
+  }
+
+  async #call<Answer>(
+    send: (to: GroupCoordinator) => Promise<Answer>,
+    timeoutMs = requestTimeoutMs,
+  ): Promise<Answer | undefined> {
+    return this.#answerOf(await this.process.hear(this.#with.servers.call(timeoutMs, send)));
+  }
+
+  /** Reacts to an error as Kafka's clients do. */
+  #answerOf<Answer>(outcome: Outcome<Answer>): Answer | undefined {
+    if ('answer' in outcome) return outcome.answer;
+    const { error } = outcome;
+    if (error === 'FENCED_INSTANCE_ID') {
+      this.#with.sometimes.reached('a static member was fenced');
+      this.process.kill();
+    }
+    if (error === 'UNKNOWN_MEMBER_ID') this.memberId = '';
+    const isOut = error === 'UNKNOWN_MEMBER_ID' || error === 'ILLEGAL_GENERATION';
+    if (isOut || this.process.isDead) [this.logs, this.generation] = [[], -1];
+    if (isOut || error === 'REBALANCE_IN_PROGRESS') this.#needsJoin = true;
+    return undefined;
+  }
+}
+
+function errorOf(outcome: Outcome<unknown>): string | undefined {
+  return 'error' in outcome ? outcome.error : undefined;
+}
+
+/** Spreads the logs evenly. A log that another member still has stays without an owner. */
+function sharesOf(
+  members: Roster['members'],
+  logs: readonly string[],
+): Map<string, { assignment: string; partitions: [] }> {
+  const ids = members.map(({ id }) => id).sort();
+  const ownerOf = (at: number): string | undefined => ids[at % ids.length];
+  const isFree = (log: string, at: number): boolean =>
+    members.every(({ id, profile }) => id === ownerOf(at) || !JSON.parse(profile.protocols[0]!.metadata).includes(log));
+  return new Map(
+    ids.map((id) => {
+      const own = logs.filter((log, at) => ownerOf(at) === id && isFree(log, at));
+      const assignment: Assignment = { logs: own, isPartial: !logs.every(isFree) };
+      return [id, { assignment: JSON.stringify(assignment), partitions: [] }];
+    }),
+  );
+}

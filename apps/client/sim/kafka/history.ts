@@ -1,0 +1,171 @@
+import type { Sometimes } from '@commitlog/simulation';
+import type { World } from '@commitlog/simulation/cluster';
+import type { Claim, Commit, Plan, Roster } from './plan.js';
+import type { Outcome } from './servers.js';
+
+interface Sent extends Commit {
+  readonly generation: number;
+  readonly sentMs: number;
+  /** Infinite unless it was acknowledged. */
+  acknowledgedMs: number;
+  isRefused: boolean;
+}
+
+/** New offsets count up from here, and rewinds count down. So an offset names its commit. */
+const middleOffset = 1_000_000;
+const noRoster: Roster = { phase: 'empty', generation: 0, protocolType: '', protocol: '', leader: '', members: [] };
+
+/** What the store had and what clients were told. Checks the rules that hold at all times. */
+export class History {
+  /** Number of commits that were acknowledged. */
+  acknowledged = 0;
+  readonly #world: World<Plan>;
+  readonly #sometimes: Sometimes;
+  readonly #rosters: { readonly roster: Roster; readonly atMs: number }[] = [{ roster: noRoster, atMs: -1 }];
+  /** By log. Each begins without a cursor. */
+  readonly #commits: ReadonlyMap<string, Sent[]>;
+  /** The member or instance whose commits were accepted, by generation and log. */
+  readonly #owners: Map<string, string> = new Map();
+  #offsets = 0;
+  /** Until when a member of the SDK has logs. */
+  #nativeUntilMs = 0;
+
+  constructor({ world, sometimes }: { readonly world: World<Plan>; readonly sometimes: Sometimes }) {
+    this.#world = world;
+    this.#sometimes = sometimes;
+    const none = { offset: -1, metadata: '', generation: -1, sentMs: -2, acknowledgedMs: -1, isRefused: false };
+    this.#commits = new Map(world.plan.logs.map((log) => [log, [{ ...none, log }]]));
+  }
+
+  /** As in the store. */
+  get roster(): Roster {
+    return this.#rosters.at(-1)!.roster;
+  }
+
+  stored(roster: Roster): void {
+    const world = this.#world;
+    const { phase, generation, members } = roster;
+    world.trace('roster', { phase, generation, members: members.map(({ id }) => id) });
+    if (generation < this.roster.generation) world.violated('generations rise', `${generation} was stored again`);
+    if (members.length > 0 && world.nowMs < this.#nativeUntilMs) {
+      world.violated('one kind of member', 'a Kafka client has joined while a member of the SDK has logs');
+    }
+    this.#rosters.push({ roster, atMs: world.nowMs });
+  }
+
+  newCommit(log: string, isRewind: boolean): Commit {
+    this.#offsets += 1;
+    const offset = middleOffset + (isRewind ? -this.#offsets : this.#offsets);
+    return { log, offset, metadata: this.#world.plan.hasMetadata && offset % 3 > 0 ? `at ${offset}` : '' };
+  }
+
+  /** Notes a commit. Call the result with its outcome. */
+  committing(claim: Claim, commits: readonly Commit[]): (outcome: Outcome<void>) => void {
+    const { nowMs: sentMs } = this.#world;
+    const unanswered = { generation: claim.generation, sentMs, acknowledgedMs: Number.POSITIVE_INFINITY };
+    const sent: Sent[] = commits.map((commit) => ({ ...commit, ...unanswered, isRefused: false }));
+    for (const each of sent) this.#commits.get(each.log)!.push(each);
+    return (outcome) => {
+      this.#world.trace('commit', { claim, commits, outcome, sentMs });
+      if ('answer' in outcome) this.#accepted(claim, sent, this.#rostersSince(sentMs));
+      else if (outcome.error !== 'unknown') {
+        for (const each of sent) each.isRefused = true;
+        this.#refused(claim, outcome.error, this.#rostersSince(sentMs));
+      }
+    };
+  }
+
+  /** A client has read the committed offsets. */
+  fetched(committed: ReadonlyMap<string, Commit>, sentMs: number): void {
+    for (const [log, commits] of this.#commits) {
+      // A member of the SDK begins a log without a cursor at 0.
+      const { offset, metadata } = committed.get(log)?.offset ? committed.get(log)! : { offset: -1, metadata: '' };
+      const before = commits.filter(({ acknowledgedMs }) => acknowledgedMs < sentMs);
+      const isReplaced = (commit: Sent): boolean =>
+        before.some(
+          (later) =>
+            later.sentMs > commit.acknowledgedMs || (commit.generation >= 0 && later.generation > commit.generation),
+        );
+      const found = commits.filter((each) => each.offset === offset && each.metadata === metadata && !each.isRefused);
+      if (found.every(isReplaced)) {
+        const what = `${log} has the offset ${offset} ("${metadata}"), but ${before.at(-1)?.offset} was acknowledged`;
+        this.#world.violated('no commit is lost', what);
+      }
+    }
+  }
+
+  /** A member has got its assignment. */
+  synced({ memberId, instanceId, generation }: Claim, assignment: string): void {
+    // The same round may have given a static member another id.
+    const name = instanceId ?? memberId;
+    const isStored = this.#rosters.some(
+      ({ roster }) =>
+        roster.generation === generation &&
+        roster.members.some(
+          ({ id, profile, share }) => (profile.instanceId ?? id) === name && share?.assignment === assignment,
+        ),
+    );
+    if (!isStored) this.#world.violated('assignments are stored', `${memberId} got "${assignment}" in ${generation}`);
+  }
+
+  /** A member of the SDK has got logs. */
+  nativeHas(sentMs: number, leaseMs: number): void {
+    this.#sometimes.reached('a member of the SDK had the logs');
+    this.#nativeUntilMs = sentMs + leaseMs;
+    if (this.#rostersSince(sentMs).every(({ members }) => members.length > 0)) {
+      this.#world.violated('one kind of member', 'a member of the SDK has got logs while there are Kafka clients');
+    }
+  }
+
+  nativeLeaves(): void {
+    this.#nativeUntilMs = 0;
+  }
+
+  /** @param rosters those that the store had during the call */
+  #accepted({ memberId, instanceId, generation }: Claim, sent: readonly Sent[], rosters: readonly Roster[]): void {
+    const world = this.#world;
+    this.acknowledged += 1;
+    for (const each of sent) each.acknowledgedMs = world.nowMs;
+    const mayCommit = (roster: Roster, at: number): boolean => {
+      // One round can take a group through several states, and stores only the last.
+      const isLast = at === rosters.length - 1;
+      if (generation < 0) return roster.members.length === 0 || !isLast;
+      return isMember(roster, memberId, generation) && (roster.phase !== 'assigning' || !isLast);
+    };
+    if (!rosters.some(mayCommit)) {
+      world.violated('only owners commit', `a commit of "${memberId}" in generation ${generation} was accepted`);
+    }
+    if (generation < 0) {
+      this.#sometimes.reached(sent[0]!.offset < 0 ? 'a cursor was deleted' : 'a tool moved a cursor');
+      return;
+    }
+    if (rosters.every(({ phase }) => phase === 'joining')) {
+      this.#sometimes.reached('a commit was accepted while joins were collected');
+    }
+    for (const { log } of sent) {
+      const [key, owner] = [`${generation} ${log}`, instanceId ?? memberId];
+      const other = this.#owners.get(key) ?? owner;
+      if (other !== owner)
+        world.violated('one owner', `${other} and ${owner} commit ${log} in generation ${generation}`);
+      this.#owners.set(key, owner);
+    }
+  }
+
+  #refused({ memberId, generation }: Claim, code: string, rosters: readonly Roster[]): void {
+    if (generation < 0) return;
+    if (code === 'UNKNOWN_MEMBER_ID') this.#sometimes.reached('a commit of a former member was refused');
+    if (code === 'ILLEGAL_GENERATION') this.#sometimes.reached('a commit of an old generation was refused');
+    const isOwner = rosters.every((roster) => isMember(roster, memberId, generation) && roster.phase !== 'assigning');
+    if (isOwner && code !== 'NOT_COORDINATOR') {
+      this.#world.violated('owners can commit', `a commit of "${memberId}" was refused with ${code}`);
+    }
+  }
+
+  #rostersSince(sentMs: number): readonly Roster[] {
+    return this.#rosters.slice(this.#rosters.findLastIndex(({ atMs }) => atMs < sentMs)).map(({ roster }) => roster);
+  }
+}
+
+function isMember({ generation, members }: Roster, memberId: string, claimed: number): boolean {
+  return generation === claimed && members.some(({ id }) => id === memberId);
+}

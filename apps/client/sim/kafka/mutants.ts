@@ -1,0 +1,211 @@
+import type { Mutant } from '@commitlog/simulation/mutants';
+
+/** A planted bug for each rule. The patches name files of `packages/groups/src`. */
+export const mutants: readonly Mutant[] = [
+  {
+    name: 'commit-of-any-member',
+    trap: 'a commit is accepted from a client that the group has removed or replaced',
+    patches: [
+      {
+        file: 'kafka-members.ts',
+        find: "    this.#current(claim, nowMs);\n    if (this.#phase === 'assigning')",
+        replace:
+          "    if (claim.generation < 0 || claim.generation === this.#generation) return;\n    this.#current(claim, nowMs);\n    if (this.#phase === 'assigning')",
+      },
+    ],
+  },
+  {
+    name: 'generation-not-checked',
+    trap: 'a member of an earlier generation overwrites the progress of the next owner',
+    patches: [
+      { file: 'kafka-members.ts', find: 'claim.generation !== this.#generation', replace: 'claim.generation < 0' },
+    ],
+  },
+  {
+    name: 'instance-not-fenced',
+    trap: 'the former process of a static member continues',
+    patches: [{ file: 'kafka-members.ts', find: 'if (member.id !== memberId) throw fenced();', replace: '' }],
+  },
+  {
+    name: 'tool-commits-into-a-running-group',
+    trap: 'a commit without a generation does not need an empty group',
+    patches: [
+      {
+        file: 'kafka-members.ts',
+        find: 'claim.generation < 0 && this.#members.size === 0',
+        replace: 'claim.generation < 0',
+      },
+    ],
+  },
+  {
+    name: 'commit-before-the-assignment',
+    trap: 'a member commits in a generation that has no assignment yet',
+    patches: [{ file: 'kafka-members.ts', find: "if (this.#phase === 'assigning') throw rebalancing();", replace: '' }],
+  },
+  {
+    name: 'commit-refused-while-joining',
+    trap: 'members cannot save their work before a rebalance',
+    patches: [
+      {
+        file: 'kafka-members.ts',
+        find: "if (this.#phase === 'assigning') throw rebalancing();",
+        replace: "if (this.#phase !== 'stable') throw rebalancing();",
+      },
+    ],
+  },
+  {
+    name: 'assignments-not-stored',
+    trap: 'a sync is answered although a successor would not know its assignment',
+    patches: [{ file: 'kafka-members.ts', find: "this.#enter('stable', nowMs);", replace: "this.#phase = 'stable';" }],
+  },
+  {
+    name: 'replacement-not-stored',
+    trap: 'a successor accepts the former process of a static member',
+    patches: [
+      {
+        file: 'kafka-members.ts',
+        find: '    this.#members.set(id, member);\n    this.#isChanged = true;',
+        replace: '    this.#members.set(id, member);',
+      },
+    ],
+  },
+  {
+    name: 'successor-without-sessions',
+    trap: 'an election of the coordinator rebalances every group',
+    patches: [{ file: 'kafka-members.ts', find: 'this.#add(member, nowMs);', replace: 'this.#add(member, 0);' }],
+  },
+  {
+    name: 'waiting-members-expire',
+    trap: 'a member that waits for a slow one loses its place',
+    patches: [
+      {
+        file: 'kafka-members.ts',
+        find: 'for (const member of this.#absent()) if (sessionEndOf',
+        replace: 'for (const member of [...this.#members.values()]) if (sessionEndOf',
+      },
+    ],
+  },
+  {
+    name: 'static-restart-rebalances',
+    trap: 'the restart of a static member moves partitions',
+    patches: [
+      {
+        file: 'kafka-members.ts',
+        find: "return this.#phase === 'stable' && isSame(",
+        replace: 'return false && isSame(',
+      },
+    ],
+  },
+  {
+    name: 'joins-without-timeout',
+    trap: 'a member that never joins holds up the group',
+    patches: [
+      {
+        file: 'kafka-members.ts',
+        find: 'const isLate = this.#phaseEndMs() <= nowMs;',
+        replace: 'const isLate = false;',
+      },
+    ],
+  },
+  {
+    name: 'syncs-without-timeout',
+    trap: 'a leader that never assigns holds up the group',
+    patches: [
+      {
+        file: 'kafka-members.ts',
+        find: "this.#phase === 'assigning' && this.#phaseEndMs() <= nowMs",
+        replace: 'false',
+      },
+    ],
+  },
+  {
+    name: 'sessions-end-only-with-requests',
+    trap: 'the last member of a group never expires',
+    patches: [
+      { file: 'kafka-groups.ts', find: 'else this.#run(name, { change: () => {} }).catch(() => {});', replace: '' },
+    ],
+  },
+  {
+    name: 'former-coordinator-runs-timers',
+    trap: 'a timer of the former coordinator takes the groups from its successor',
+    patches: [
+      { file: 'kafka-groups.ts', find: 'if (!isLeading()) rounds.resign();', replace: 'if (false) rounds.resign();' },
+      { file: 'kafka-groups.ts', find: 'if (!isLeading()) throw notCoordinator();', replace: '' },
+      { file: 'rounds.ts', find: '    this.#with.onLeft();\n', replace: '' },
+    ],
+  },
+  {
+    name: 'rewind-in-the-same-epoch',
+    trap: 'a lower commit is lost, because the highest cursor of an epoch counts',
+    patches: [
+      {
+        file: 'group.ts',
+        find: "{ ...resetCursor(stored, cursor), owner: '', metadata }",
+        replace: '{ ...stored, cursor, metadata }',
+      },
+    ],
+  },
+  {
+    name: 'deleted-cursor-returns',
+    trap: 'a new cursor has the epoch of a deleted one, whose latest position still counts',
+    patches: [
+      {
+        file: 'group.ts',
+        find: 'firstEpoch: Math.max(stored.epoch + 1, this.record.firstEpoch ?? 0)',
+        replace: 'firstEpoch: 0',
+      },
+    ],
+  },
+  {
+    name: 'metadata-not-stored',
+    trap: 'the metadata of a commit is lost if the offset rises',
+    patches: [{ file: 'group.ts', find: '} else if (metadata !== stored.metadata) {', replace: '} else if (false) {' }],
+  },
+  {
+    name: 'offsets-not-confirmed',
+    trap: 'a former coordinator answers with old offsets',
+    patches: [
+      {
+        file: 'rounds.ts',
+        find: 'if (operations.length === 0) await this.#office.confirm();',
+        replace: 'if (operations.length === 0) await undefined;',
+      },
+    ],
+  },
+  {
+    name: 'names-not-escaped',
+    trap: 'a slash in the name of a group hides its cursors',
+    patches: [{ file: 'group-records.ts', find: 'return group.replace(', replace: 'return group || group.replace(' }],
+  },
+  {
+    name: 'kafka-joins-native-members',
+    trap: 'a Kafka client joins while a member of the SDK has the logs',
+    patches: [
+      {
+        file: 'kafka-groups.ts',
+        find: "requireNoNativeMembers(group, nowMs, 'INCONSISTENT_GROUP_PROTOCOL');",
+        replace: '',
+      },
+    ],
+  },
+  {
+    name: 'native-joins-kafka-members',
+    trap: 'a member of the SDK gets logs that Kafka clients have',
+    patches: [{ file: 'coordinator.ts', find: 'group !== undefined && !report.isLeaving', replace: 'false' }],
+  },
+  {
+    name: 'groups-never-expire',
+    trap: 'groups with random names fill the store',
+    patches: [{ file: 'kafka-expiry.ts', find: 'for (const group of old) group.delete();', replace: '' }],
+  },
+  {
+    name: 'commits-do-not-count-as-use',
+    trap: 'a group without members expires although it gets commits',
+    patches: [{ file: 'kafka-groups.ts', find: 'noteUse(group, this.#with.clock.wallMs());', replace: '' }],
+  },
+  {
+    name: 'native-groups-expire',
+    trap: 'a group expires although the SDK has used it',
+    patches: [{ file: 'group.ts', find: '    this.#keep();\n    const member', replace: '    const member' }],
+  },
+];

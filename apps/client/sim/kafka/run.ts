@@ -1,0 +1,230 @@
+import { groupKeys } from '@commitlog/agent/components';
+import { Sometimes } from '@commitlog/simulation';
+import { type RunComponents, runWorld, World } from '@commitlog/simulation/cluster';
+import type { RunResult } from '../run.js';
+import { StoreModel } from '../store-model.js';
+import { Consumer, type ConsumerComponents } from './consumer.js';
+import { History } from './history.js';
+import { runNative, runTool } from './outsiders.js';
+import { drawPlan, type Plan, randomOf, rebalanceTimeoutMs, sessionTimeoutMs, states } from './plan.js';
+import { Servers } from './servers.js';
+
+const faultRounds = 150;
+/** A run with fewer acknowledged commits proves nothing. */
+const commitsMin = 10;
+/** Time after which no pause lasts, and no late request or write arrives any more, in ms. */
+const settledMs = 25_000;
+/** Time within which a group without further faults becomes stable. */
+const stableMsMax = 2 * rebalanceTimeoutMs + 2 * sessionTimeoutMs;
+const dayMs = 86_400_000;
+
+/** One run of a group. `seed` determines everything that happens in it. */
+export async function runSeed(seed: string, components: RunComponents): Promise<RunResult> {
+  const { run, ...result } = await runWorld((others) => {
+    const world = new World(drawPlan(seed), { random: randomOf(seed).fork('world'), ...others });
+    return { world, run: new KafkaRun(world) };
+  }, components);
+  const { acknowledged, roster } = run.history;
+  return {
+    ...{ seed, ...result, processed: acknowledged, handovers: roster.generation },
+    vacuous: acknowledged < commitsMin ? `only ${acknowledged} commits were acknowledged` : null,
+    sometimes: run.sometimes.counts(),
+  };
+}
+
+/** Random faults first. Then single events in a calm group, whose exact effects are known. */
+class KafkaRun {
+  readonly sometimes: Sometimes = new Sometimes(states);
+  readonly history: History;
+  readonly #world: World<Plan>;
+  readonly #with: ConsumerComponents;
+  /** The newest process in each place of the deployment. */
+  readonly #consumers: Consumer[] = [];
+  /** Static members that were started again while they only seemed dead. */
+  readonly #zombies: Consumer[] = [];
+  #started = 0;
+  /** The deployment is stopped until this time. */
+  #downUntilMs = 0;
+  #isNativeRunning = false;
+  #hasGroup = false;
+  /** The servers that have taken the office of the coordinator, in order. */
+  readonly #takers: string[] = [];
+
+  constructor(world: World<Plan>) {
+    const { sometimes } = this;
+    const { group, logs } = world.plan;
+    const store = new StoreModel();
+    for (const name of logs) {
+      const entry = { name, group: name, settings: { replicas: 3, retention: {} }, state: 'active', createdMs: 0 };
+      store.transact({ do: [{ kind: 'put', key: `logs/${name}`, value: Buffer.from(JSON.stringify(entry)) }] });
+    }
+    this.#world = world;
+    this.history = new History({ world, sometimes });
+    this.#with = { world, sometimes, history: this.history, servers: new Servers({ world, store, sometimes }) };
+    store.onChange = ({ events }) => {
+      this.#with.servers.changed();
+      for (const { key, current } of events) {
+        const text = current && Buffer.from(current.value).toString();
+        if (key === groupKeys.group(group)) this.#hasGroup = text !== undefined;
+        if (key === groupKeys.coordinator) this.#takers.push(text!);
+        if (key === groupKeys.roster(group) && text !== undefined) this.history.stored(JSON.parse(text));
+      }
+    };
+  }
+
+  async run(): Promise<void> {
+    const world = this.#world;
+    for (let round = 0; round < faultRounds; round += 1) {
+      this.#supervise();
+      this.#disturb();
+      await world.pass(world.random.pick([50, 300, 1000]));
+    }
+    world.isHealed = true;
+    this.#downUntilMs = 0;
+    for (const { process } of this.#zombies) process.kill();
+    await world.pass(settledMs);
+    // Again, because a late join of a dead process may have fenced a static member.
+    for (let count = 0; count < 2; count += 1) {
+      this.#supervise();
+      await world.pass(2000);
+    }
+    await this.#untilStable('after the faults');
+    await this.#changeLeader();
+    if (world.plan.staticMembers > 0) await this.#restartStatic();
+    await this.#rebalanceSlowly();
+    await this.#hang(world.random.pick(['join', 'sync'] as const));
+    await this.#abandon();
+  }
+
+  #start(at: number): void {
+    this.#started += 1;
+    const instanceId = at < this.#world.plan.staticMembers ? `instance${at}` : undefined;
+    this.#consumers[at] = new Consumer(`c${this.#started}`, instanceId, this.#with);
+  }
+
+  #supervise(): void {
+    const { plan, random, nowMs, isHealed } = this.#world;
+    for (let at = 0; at < plan.members && nowMs >= this.#downUntilMs; at += 1) {
+      if (this.#consumers[at]?.process.isDead !== false && (isHealed || random.chance(0.3))) this.#start(at);
+    }
+  }
+
+  #disturb(): void {
+    const { random, plan, nowMs } = this.#world;
+    const happens = (probability: number): boolean => random.chance(probability * plan.faultRate);
+    const at = random.below(plan.members);
+    const consumer = this.#consumers[at];
+    if (happens(0.02)) consumer?.process.pause(random.pick([2000, 8000, 20_000]));
+    if (happens(0.01)) consumer?.process.kill();
+    if (happens(0.02)) consumer?.leave();
+    if (happens(0.01) && consumer !== undefined) consumer.busyUntilMs.join = nowMs + random.below(20_000);
+    if (happens(0.02) && consumer?.instanceId !== undefined && nowMs >= this.#downUntilMs) {
+      this.#zombies.push(consumer);
+      this.#start(at);
+    }
+    if (random.chance(0.01)) {
+      this.#downUntilMs = nowMs + random.below(20_000);
+      for (const each of this.#consumers) each.leave();
+    }
+    if (random.chance(nowMs < this.#downUntilMs ? 0.5 : 0.05)) void runTool(this.#with);
+    if (plan.hasNative && !this.#isNativeRunning && random.chance(0.1)) {
+      this.#isNativeRunning = true;
+      void runNative(this.#with).then(() => {
+        this.#isNativeRunning = false;
+      });
+    }
+    if (!happens(0.04)) return;
+    if (this.history.roster.phase === 'joining')
+      this.sometimes.reached('the coordinator was replaced during a rebalance');
+    this.#with.servers.changeLeader();
+  }
+
+  /** Waits until the running members are the whole group, and have each log once. */
+  async #untilStable(when: string): Promise<void> {
+    const world = this.#world;
+    const isStable = (): boolean => {
+      const { phase, generation, members } = this.history.roster;
+      const running = this.#consumers.filter(({ process }) => !process.isDead);
+      const logs = running.flatMap((consumer) => consumer.logs).sort();
+      const areCurrent = running.every((each) => each.isWorking && each.generation === generation);
+      return (
+        phase === 'stable' && members.length === running.length && areCurrent && `${logs}` === `${world.plan.logs}`
+      );
+    };
+    await this.#require(await world.until(isStable, stableMsMax), 'groups become stable', `not stable ${when}`);
+  }
+
+  async #changeLeader(): Promise<void> {
+    const { servers } = this.#with;
+    const { generation } = this.history.roster;
+    servers.changeLeader();
+    // The running round of the former coordinator ends.
+    await this.#world.pass(1000);
+    this.#takers.length = 0;
+    await this.#world.pass(2 * sessionTimeoutMs);
+    await this.#requireGeneration(generation, 'a new coordinator');
+    const isAlone = this.#takers.every((name) => name === servers.leaderName);
+    await this.#require(isAlone, 'one coordinator', 'a former coordinator has taken the groups back');
+  }
+
+  async #restartStatic(): Promise<void> {
+    const { generation } = this.history.roster;
+    this.#consumers[0]!.process.kill();
+    this.#start(0);
+    await this.#untilStable('after the restart of a static member');
+    await this.#requireGeneration(generation, 'the restart of a static member');
+  }
+
+  /** One member joins later than a session lasts. The others must keep their places. */
+  async #rebalanceSlowly(): Promise<void> {
+    const ids = this.#consumers.map(({ memberId }) => memberId);
+    this.#consumers[0]!.busyUntilMs.join = this.#world.nowMs + sessionTimeoutMs + 4000;
+    this.#consumers.push(new Consumer('added', undefined, this.#with));
+    await this.#untilStable('after a slow rebalance');
+    const areKept = ids.every((id) => this.history.roster.members.some((member) => member.id === id));
+    await this.#require(areKept, 'waiting members stay', 'a slow rebalance has removed a member');
+  }
+
+  /** All members but a new one send heartbeats, but no join or no sync. */
+  async #hang(step: 'join' | 'sync'): Promise<void> {
+    const world = this.#world;
+    const hanging = [...this.#consumers];
+    const ids = hanging.flatMap(({ memberId, instanceId }) => (instanceId === undefined ? memberId : []));
+    for (const consumer of hanging) consumer.busyUntilMs[step] = Number.POSITIVE_INFINITY;
+    const healthy = new Consumer('healthy', undefined, this.#with);
+    const areRemoved = (): boolean => !this.history.roster.members.some(({ id }) => ids.includes(id));
+    const isInTime = await world.until(areRemoved, rebalanceTimeoutMs + sessionTimeoutMs);
+    await this.#require(isInTime, 'rebalances end', `members that send no ${step} are still in the group`);
+    for (const { process } of hanging) process.kill();
+    this.#consumers.splice(0, this.#consumers.length, healthy);
+    await this.#untilStable('after members have died');
+  }
+
+  /** The last member dies. The group must become empty without a request, and then expire. */
+  async #abandon(): Promise<void> {
+    const world = this.#world;
+    this.#consumers[0]!.process.kill();
+    const isEmpty = await world.until(() => this.history.roster.phase === 'empty', sessionTimeoutMs + 2000);
+    await this.#require(isEmpty, 'sessions end', 'the group still has its dead member');
+    await world.pass(dayMs);
+    void runTool(this.#with);
+    if (world.plan.hasNative) world.clock.after(5000, () => void runNative(this.#with));
+    await world.pass(7 * dayMs - 60_000);
+    await this.#require(this.#hasGroup, 'groups expire', 'the group was deleted within 7 days after a commit');
+    await world.pass(dayMs / 8);
+    const what = this.#hasGroup ? 'an unused group was kept' : 'a group of the SDK was deleted';
+    await this.#require(this.#hasGroup === world.plan.hasNative, 'groups expire', what);
+    if (!this.#hasGroup) this.sometimes.reached('the group expired');
+  }
+
+  #requireGeneration(generation: number, cause: string): Promise<void> {
+    const { roster } = this.history;
+    const isSame = roster.generation === generation && roster.phase === 'stable';
+    return this.#require(isSame, 'no needless rebalance', `${cause} has begun a rebalance`);
+  }
+
+  async #require(holds: boolean, invariant: string, what: string): Promise<void> {
+    if (!holds) this.#world.violated(invariant, what);
+    await this.#world.pass(0);
+  }
+}
