@@ -1,8 +1,14 @@
 import { ApiChannel, ChannelCredentials, groupsV1 } from '@commitlog/api';
 import { errorCodes } from '@commitlog/kafka';
+import { nodeClock, nodeRandom } from '@commitlog/runtime/node';
 import { Admin, Consumer, stringDeserializers } from '@platformatic/kafka';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { type Agent, createTestCluster, type TestCluster } from '../../src/index.js';
+import { Brokers } from '../../src/kafka/brokers.js';
+import { groupAdministrationHandlers } from '../../src/kafka/group-administration.js';
+import { groupMemberHandlers } from '../../src/kafka/group-members.js';
+import { groupOffsetHandlers } from '../../src/kafka/group-offsets.js';
+import { Topics } from '../../src/kafka/topics.js';
 import { connected, kafkajs, sessionOn } from './clients.js';
 
 const patience = { timeout: 120_000, interval: 50 };
@@ -151,4 +157,62 @@ it("serves Platformatic's consumer and admin", async () => {
   await consumer.close(true);
   await client.deleteConsumerGroupOffsets(request);
   expect(await cursorsOf('events')).toEqual([1]);
+});
+
+/** The handlers for a client with these permissions, such as `join billing`. */
+function handlersOn(agent: Agent, grants: string[], side: 'inside' | 'outside' = 'inside') {
+  const { node } = agent;
+  const caller = {
+    ...{ principal: { kind: 'client', subject: 'test' } as const, signal: new AbortController().signal },
+    ...{ timesForwarded: 0, deadlineMs: Number.POSITIVE_INFINITY },
+    mayUse: (name: string, actions: readonly string[] = []) =>
+      actions.some((each) => grants.includes(`${each} ${name}`)),
+  };
+  const topics = new Topics(caller, { catalog: node.logs.catalog, clusterId: node.identity.clusterId });
+  const client = { caller, topics, session: sessionOn(agent), brokers: new Brokers(side, node), host: '127.0.0.1' };
+  const logger = { debug() {}, info() {}, warn: vi.fn(), error() {} };
+  const components = { node, logger, clock: nodeClock, random: nodeRandom };
+  const tables = [groupMemberHandlers, groupOffsetHandlers, groupAdministrationHandlers];
+  const handlers = Object.assign({}, ...tables.map((tableOf) => tableOf(client, components)));
+  return { warn: logger.warn, ask: (name: string, request: object) => handlers[name](request, { version: 7 }) };
+}
+
+it('checks the permissions for the group and each partition, before their existence', async () => {
+  await topicNamed('guarded');
+  const coordinator = agents().find(({ node }) => node.system.isLeader)!;
+  const { ask } = handlersOn(coordinator, ['join guarded', 'consume guarded/0']);
+  const partition = (partitionIndex: number) => ({ partitionIndex, committedOffset: 5, committedMetadata: null });
+  const topics = ['guarded', 'absent'].map((name) => ({ name, partitions: [0, 1].map(partition) }));
+  const commit = async (groupId: string) => {
+    const answer = await ask('OffsetCommit', { groupId, generationIdOrMemberEpoch: -1, memberId: '', topics });
+    return JSON.stringify(answer)
+      .match(/(?<="errorCode":)\d+/g)!
+      .map(Number);
+  };
+  const { TOPIC_AUTHORIZATION_FAILED: noTopic, GROUP_AUTHORIZATION_FAILED: noGroup } = errorCodes;
+  expect(await commit('guarded')).toEqual([0, noTopic, noTopic, noTopic]);
+  expect(await commit('other')).toEqual([noGroup, noGroup, noGroup, noGroup]);
+  expect(await commit('a\nb')).toContain(errorCodes.INVALID_GROUP_ID);
+  expect(await ask('ListGroups', { statesFilter: ['empty'] })).toMatchObject({ groups: [{ groupId: 'guarded' }] });
+  for (const name of ['JoinGroup', 'SyncGroup', 'Heartbeat', 'LeaveGroup', 'OffsetDelete']) {
+    expect(await ask(name, { groupId: 'other' })).toMatchObject({ errorCode: noGroup });
+  }
+  expect(await ask('DescribeGroups', { groups: ['other'] })).toMatchObject({ groups: [{ errorCode: noGroup }] });
+  expect(await ask('DeleteGroups', { groupsNames: ['guarded'] })).toMatchObject({ results: [{ errorCode: noGroup }] });
+  const all = { groups: [{ groupId: 'guarded', topics: null }] };
+  expect((await ask('OffsetFetch', all)).groups[0].topics).toMatchObject([{ partitions: [{ committedOffset: 5 }] }]);
+  expect((await handlersOn(coordinator, ['join guarded']).ask('OffsetFetch', all)).groups[0].topics).toEqual([]);
+});
+
+it('tells the client and the log if the coordinator has no listener for the client', async () => {
+  const other = agents().find(({ node }) => !node.system.isLeader)!;
+  const { ask, warn } = handlersOn(other, ['join billing'], 'outside');
+  const errorCode = errorCodes.COORDINATOR_NOT_AVAILABLE;
+  const errorMessage = expect.stringContaining('set kafka.listen on every node');
+  expect(await ask('FindCoordinator', { coordinatorKeys: ['billing'] })).toMatchObject({
+    coordinators: [{ errorCode, errorMessage }],
+  });
+  expect(await ask('ListGroups', { statesFilter: [] })).toEqual({ errorCode });
+  expect(warn).toHaveBeenCalledWith(expect.anything(), errorMessage);
+  expect(await ask('Heartbeat', { groupId: 'billing' })).toEqual({ errorCode: errorCodes.NOT_COORDINATOR });
 });

@@ -47,9 +47,7 @@ export function groupCommands(parent: Command, invocation: Invocation): void {
       withRequests(options, invocation, async ({ groups }) => printDetails(await groups.describe(name), invocation)),
     );
   withConnection(group.command('reset'))
-    .description(
-      'move a group to another place in its logs; running members continue there, but Kafka clients must be stopped first',
-    )
+    .description('move a group to another place in its logs; running members continue there, too')
     .argument('<name>', 'name of the group', nonEmpty)
     .requiredOption(
       '--to <place>',
