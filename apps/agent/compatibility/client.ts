@@ -31,7 +31,7 @@ const partitions = [0, 1, 2, 3, 4, 5];
 const keys = Array.from({ length: 16 }, (_, index) => `key-${index}`);
 
 export async function checkClient(client: Client, trial: Trial): Promise<void> {
-  const allow = ['--log', '*', '--allow', 'produce,consume,join'];
+  const allow = ['--log', '*', '--allow', 'produce,consume', '--group', '*'];
   const token = await commitlog(trial.target.testbed.cluster, 'token', 'create', ...allow);
   const access = trial.target.access[client.dialect ?? 'librdkafka'];
   await checkRebalances(await Topic.create(trial.name, client, trial), access.certificate, access.token(token));

@@ -10,7 +10,7 @@
  *
  * The name `franzGoTests` runs the tests of franz-go, which the default run leaves out.
  */
-import { copyFile, mkdir, rm } from 'node:fs/promises';
+import { copyFile, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { Testbed } from '../bench/peers/testbed.js';
@@ -53,7 +53,6 @@ if (unknown.length > 0) {
 const chosen = positionals.length > 0 ? positionals : Object.keys({ ...clients, ...tools });
 
 const interrupted = Testbed.stopWithProcess();
-await rm(logDir, { recursive: true, force: true });
 await mkdir(logDir, { recursive: true });
 const results: Record<string, Record<string, Result>> = { clients: {}, tools: {} };
 try {

@@ -1,4 +1,4 @@
-import { mkdirSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -30,9 +30,10 @@ export class Trial {
     this.name = name;
     this.target = target;
     this.logPath = logPath;
+    writeFileSync(logPath, '');
     this.dir = join(target.testbed.cluster.dir, name);
     mkdirSync(this.dir);
-    target.testbed.signal.addEventListener('abort', () => this.stop());
+    target.testbed.signal.addEventListener('abort', this.stop);
   }
 
   start(command: readonly string[]): Program {
@@ -73,7 +74,8 @@ export class Trial {
   }
 
   /** Kills the programs that still run. */
-  stop(): void {
+  readonly stop = (): void => {
+    this.target.testbed.signal.removeEventListener('abort', this.stop);
     for (const program of this.#programs) program.kill();
-  }
+  };
 }
