@@ -45,6 +45,8 @@ async function mirror(source: Target, trial: Trial, classPath: string): Promise<
     'sync.group.offsets.interval.seconds': 1,
     'emit.checkpoints.interval.seconds': 1,
     'emit.heartbeats.enabled': false,
+    // MirrorMaker stores the last translations of offsets only at this interval.
+    'commitlog.offset.flush.interval.ms': 1000,
     'commitlog.plugin.discovery': 'service_load',
   });
   const command = javaCommand(classPath, 'org.apache.kafka.connect.mirror.MirrorMaker');
