@@ -10,16 +10,25 @@ const run = promisify(execFile);
 
 /**
  * Checks compose.yaml by Compose's schema, and runs its services with the commands of
- * docs/deploy.md. Grafana is not run.
+ * docs/deploy.md: alone, and with compose.kafka.yaml. Grafana is not run.
  */
 export async function checkCompose(): Promise<{ readonly services: number }> {
-  const flags = ['-f', join(repository, 'deploy/compose.yaml'), '--profile', '*', 'config', '--format', 'json'];
-  const { stdout } = await run(await toolPath('docker-compose'), flags);
-  await toolPath('prometheus');
+  const plain = await projectOf('compose.yaml');
+  const withKafka = await projectOf('compose.yaml', 'compose.kafka.yaml');
+  for (const tool of ['prometheus', 'kcat'] as const) await toolPath(tool);
   const architecture = process.arch === 'x64' ? 'amd64' : process.arch;
   await withImage(architecture, async (image) => {
-    const commands = blockOf('## Docker Compose', 'sh');
-    await runIsolated('compose-run.ts', { IMAGE: JSON.stringify(image), PROJECT: stdout, COMMANDS: commands });
+    const variables = { IMAGE: JSON.stringify(image), COMMANDS: blockOf('## Docker Compose', 'sh') };
+    await runIsolated('compose-run.ts', { ...variables, PROJECT: plain });
+    const commands = blockOf("## Kafka's clients", 'sh');
+    await runIsolated('compose-run.ts', { ...variables, PROJECT: withKafka, KAFKA_COMMANDS: commands });
   });
-  return { services: Object.keys(JSON.parse(stdout).services).length };
+  return { services: Object.keys(JSON.parse(plain).services).length };
+}
+
+/** The files as Compose merges them, in JSON. */
+async function projectOf(...names: readonly string[]): Promise<string> {
+  const files = names.flatMap((name) => ['-f', join(repository, 'deploy', name)]);
+  return (await run(await toolPath('docker-compose'), [...files, '--profile', '*', 'config', '--format', 'json']))
+    .stdout;
 }

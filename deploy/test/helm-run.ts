@@ -63,6 +63,18 @@ const steps: Readonly<Record<string, () => Promise<void>>> = {
     await kubelet.commitlog(['log', 'create', 'orders', '--replicas', '3']);
     await expectNodes(3);
   },
+  async kafka() {
+    await follow("## Kafka's clients");
+    await expectNodes(3);
+    await kubelet.openNodePorts();
+    const inside = [0, 1, 2].map((index) => `log-commitlog-${index}.log-commitlog-nodes.default.svc:9092`);
+    const outside = [0, 1, 2].map((index) => `log.example.com:3095${index}`);
+    for (const topic of ['inside', 'outside']) await kubelet.commitlog(['log', 'create', topic, '--partitions', '3']);
+    await kubelet.expectKafka({ topic: 'inside', bootstrap: 'log-commitlog.default.svc:9092', brokers: inside });
+    await kubelet.expectKafka({ topic: 'outside', bootstrap: outside[0]!, brokers: outside });
+    // Clients without a certificate need the keys for tokens.
+    await kubelet.commitlog(['token', 'create', '--log', 'inside', '--allow', 'consume', '--ttl', '1min']);
+  },
   async withoutLookup() {
     await follow('## Argo CD and other tools');
     await expectNodes(1);

@@ -8,7 +8,7 @@ import { toolPath } from './tools.js';
  */
 export async function checkHelm(): Promise<Readonly<Record<string, unknown>>> {
   // The isolated process cannot download them.
-  for (const tool of ['helm', 'kubectl', 'etcd', 'kube-apiserver', 'kube-controller-manager'] as const) {
+  for (const tool of ['helm', 'kubectl', 'etcd', 'kube-apiserver', 'kube-controller-manager', 'kcat'] as const) {
     await toolPath(tool);
   }
   let out = '';

@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Network, Place } from '../../apps/agent/faults/network.js';
 import { Container, type Volume } from './container.js';
 import type { Image } from './image.js';
+import { expectKafka, type KafkaCheck, publishPort } from './kafka-client.js';
 import type { Kubernetes } from './kubernetes.js';
 
 interface Files {
@@ -44,8 +45,16 @@ interface Pod {
       readonly workingDir?: string;
       readonly env?: readonly Variable[];
       readonly volumeMounts: readonly { name: string; mountPath: string; readOnly?: boolean }[];
+      readonly ports?: readonly { readonly name: string; readonly containerPort: number }[];
       readonly readinessProbe?: { readonly httpGet: { readonly path: string } };
     }[];
+  };
+}
+
+interface Service {
+  readonly spec: {
+    readonly selector?: Readonly<Record<string, string>>;
+    readonly ports: readonly { readonly nodePort?: number; readonly targetPort: string }[];
   };
 }
 
@@ -60,6 +69,8 @@ interface Running {
 const pods = '/api/v1/namespaces/default/pods';
 const adminPort = 7655;
 const service = 'log-commitlog.default.svc';
+/** Leads to the node ports. */
+const outsideName = 'log.example.com';
 
 /**
  * Runs the pods of the default namespace with the files of our image, and reports their state. It
@@ -82,6 +93,7 @@ export class Kubelet {
     this.#kubernetes = kubernetes;
     this.#hosts = join(dir, 'hosts');
     this.#names.set('kubernetes.default.svc', host);
+    this.#names.set(outsideName, host);
   }
 
   async run(): Promise<never> {
@@ -110,18 +122,44 @@ export class Kubelet {
 
   /** Runs `commitlog` as the client `root`, like a pod of an application. @returns its output */
   async commitlog(args: readonly string[], input?: string): Promise<string> {
-    const source = await this.#sourceOf({ name: 'client', secret: { secretName: 'log-commitlog-client' } }, '');
+    const source = await this.#clientFiles();
     const tls = ['--tls-ca', '/client/ca.crt', '--tls-cert', '/client/tls.crt', '--tls-key', '/client/tls.key'];
     const container = await Container.start(this.#image, await this.#network.placeOf('client'), {
       command: [...args, '--servers', `${service}:7654`, '--deadline', '1min', ...tls],
       input,
       volumes: [
-        { source: source!, target: '/client', isReadOnly: true },
+        { source, target: '/client', isReadOnly: true },
         { source: this.#hosts, target: '/etc/hosts', isReadOnly: true },
       ],
     });
     if ((await container.ended()) !== 0) throw new Error(`commitlog ${args.join(' ')}: ${container.output}`);
     return container.output;
+  }
+
+  /** Uses Kafka's protocol as the client `root`. */
+  async expectKafka(check: Omit<KafkaCheck, 'tls' | 'hosts'>): Promise<void> {
+    const dir = await this.#clientFiles();
+    const tls = { ca: join(dir, 'ca.crt'), cert: join(dir, 'tls.crt'), key: join(dir, 'tls.key') };
+    await expectKafka({ ...check, tls, hosts: this.#hosts });
+  }
+
+  /** Leads the node ports of all services to the pods that they select now, as kube-proxy does. */
+  async openNodePorts(): Promise<void> {
+    const { items } = await this.#kubernetes.ask<{ items: Service[] }>('GET', '/api/v1/namespaces/default/services');
+    for (const { selector = {}, ports } of items.map(({ spec }) => spec)) {
+      const isSelected = ({ pod }: Running): boolean =>
+        Object.entries(selector).every(([label, value]) => pod.metadata.labels[label] === value);
+      for (const { nodePort, targetPort } of ports) {
+        if (nodePort === undefined) continue;
+        const { pod, place } = [...this.#running.values()].find(isSelected)!;
+        const port = pod.spec.containers[0]!.ports!.find(({ name }) => name === targetPort)!.containerPort;
+        await publishPort({ host: this.#names.get(outsideName)!, port: nodePort }, { host: place.host, port });
+      }
+    }
+  }
+
+  async #clientFiles(): Promise<string> {
+    return (await this.#sourceOf({ name: 'client', secret: { secretName: 'log-commitlog-client' } }, ''))!;
   }
 
   /** @returns `undefined` while a volume is missing */

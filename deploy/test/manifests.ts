@@ -16,9 +16,19 @@ const variants = [
       'RETENTION_MAX_AGE, value: "30 d"',
       'AUTO_CREATE, value: "false"',
       'TARGET_VOTERS, value: "3"',
+      'KAFKA_EXTERNAL_ADVERTISE, value: "log.example.com:3100$(POD_INDEX)"',
+      'nodePort: 31004',
+      'port: kafka-external',
     ],
   },
-  { values: 'operators', release: 'true', texts: ['issuer-group: "awspca.cert-manager.io"'] },
+  {
+    values: 'operators',
+    release: 'true',
+    texts: [
+      'issuer-group: "awspca.cert-manager.io"',
+      'KAFKA_EXTERNAL_ADVERTISE, value: "$(POD_NAME).log.example.com:9094"',
+    ],
+  },
 ];
 
 /**
@@ -36,6 +46,7 @@ export async function checkManifests(
     await shell(`helm lint --strict ${chart}`);
     const rendered = await shell(`helm template ${release} ${chart}`);
     for (const text of texts) assert(rendered.includes(text), `the manifests of ${values}.yaml lack ${text}`);
+    if (values === 'default') assert.doesNotMatch(rendered, /KAFKA_LISTEN|9092/);
     for (const document of parseAllDocuments(rendered)) {
       const resource = document.toJS() as Resource | null;
       // The API server knows these only where the Prometheus operator is installed.

@@ -63,6 +63,16 @@ http:
   # default, and without the Secret only tokens of an external issuer are accepted.
   tokenKeysSecret: ""
 
+# Kafka's clients: port 9092 of the service. They use the certificates of the nodes, and the keys for
+# tokens that `http` describes.
+kafka:
+  enabled: false
+  # Also for clients outside, by the services and the hosts of `external`. A load balancer has the
+  # port 9094.
+  external: false
+  # With NodePort: the port of the first pod, a multiple of 10. The others follow.
+  firstNodePort: 30950
+
 # Of each node.
 resources:
   requests:

@@ -5,6 +5,10 @@ external:
   advertise: log.example.com:3065$(POD_INDEX)
 http:
   enabled: true
+kafka:
+  enabled: true
+  external: true
+  firstNodePort: 31000
 settings:
   retention.max-age: 30 d
   retention.max-bytes: 1099511627776

@@ -14,6 +14,9 @@ http:
   enabled: true
   tlsSecret: streams.example.com
   tokenKeysSecret: tokens
+kafka:
+  enabled: true
+  external: true
 serviceMonitor:
   enabled: true
 prometheusRule:

@@ -7,7 +7,7 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 
 const account = '/var/run/secrets/kubernetes.io/serviceaccount';
-const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port, NAMESPACE, RELEASE, NODES, HTTP } = process.env;
+const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port, NAMESPACE, RELEASE, NODES, TOKENS } = process.env;
 const secrets = `https://${host.includes(':') ? `[${host}]` : host}:${port}/api/v1/namespaces/${NAMESPACE}/secrets`;
 const headers = {
   authorization: `Bearer ${readFileSync(`${account}/token`, 'utf8')}`,
@@ -51,7 +51,7 @@ if (hasAuthority) {
   await save('ca', { 'ca.crt': 'ca/ca.crt', 'ca.key': 'ca/ca.key', 'ca.crl': 'ca/ca.crl' });
 }
 if (!hasNodes) commitlog('keyring', 'generate', 'gossip.keyring');
-if (HTTP === 'true' && !existsSync('tokens.keyring')) commitlog('keyring', 'generate', 'tokens.keyring');
+if (TOKENS === 'true' && !existsSync('tokens.keyring')) commitlog('keyring', 'generate', 'tokens.keyring');
 
 mkdirSync('new');
 const nodes = JSON.parse(NODES);

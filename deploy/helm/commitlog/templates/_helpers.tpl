@@ -67,8 +67,23 @@ tolerations: {{ toJson . }}
 {{- $created := ternary "" (printf "%s-nodes" (include "commitlog.name" .)) .Values.certificates.certManager.enabled }}
 {{- toJson (dict
   "enabled" ($http.enabled | default false)
+  "hasTokens" (or $http.enabled (include "commitlog.kafka" . | fromJson).enabled)
   "tlsSecret" ($http.tlsSecret | default "")
   "tokenKeysSecret" ($http.tokenKeysSecret | default $created)
+) }}
+{{- end }}
+
+{{/* The same for Kafka's clients. */}}
+{{- define "commitlog.kafka" -}}
+{{- $kafka := .Values.kafka | default dict }}
+{{- $isExternal := and $kafka.enabled $kafka.external }}
+{{- if and $isExternal (not .Values.external.enabled) }}
+{{- fail "kafka.external uses the services of external: set external.enabled and external.advertise" }}
+{{- end }}
+{{- toJson (dict
+  "enabled" ($kafka.enabled | default false)
+  "external" ($isExternal | default false)
+  "firstNodePort" ($kafka.firstNodePort | default 30950)
 ) }}
 {{- end }}
 
@@ -128,8 +143,8 @@ spec:
         - { name: NAMESPACE, value: {{ .root.Release.Namespace | quote }} }
         - { name: RELEASE, value: {{ .name }} }
         - { name: NODES, value: {{ toJson .nodes | quote }} }
-        {{- if (include "commitlog.http" .root | fromJson).enabled }}
-        - { name: HTTP, value: "true" }
+        {{- if (include "commitlog.http" .root | fromJson).hasTokens }}
+        - { name: TOKENS, value: "true" }
         {{- end }}
         - { name: NODE_EXTRA_CA_CERTS, value: /var/run/secrets/kubernetes.io/serviceaccount/ca.crt }
       volumeMounts:

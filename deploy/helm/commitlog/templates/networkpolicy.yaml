@@ -1,4 +1,5 @@
 {{- if .Values.networkPolicy.enabled }}
+{{- $kafka := include "commitlog.kafka" . | fromJson }}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -10,7 +11,7 @@ spec:
       app.kubernetes.io/component: node
   policyTypes: [Ingress]
   ingress:
-    # Clients and nodes need certificates, and HTTP clients need tokens.
+    # Nodes need certificates, and clients need certificates or tokens.
     - ports:
         - { port: commitlog }
         - { port: gossip, protocol: UDP }
@@ -19,6 +20,12 @@ spec:
         {{- end }}
         {{- if (include "commitlog.http" . | fromJson).enabled }}
         - { port: http }
+        {{- end }}
+        {{- if $kafka.enabled }}
+        - { port: kafka }
+        {{- end }}
+        {{- if $kafka.external }}
+        - { port: kafka-external }
         {{- end }}
     - ports:
         - { port: admin }

@@ -1,4 +1,5 @@
 {{- $name := include "commitlog.name" . }}
+{{- $kafka := include "commitlog.kafka" . | fromJson }}
 # Gives each pod a name. Nodes need the names before they are ready.
 apiVersion: v1
 kind: Service
@@ -30,6 +31,9 @@ spec:
     {{- if (include "commitlog.http" . | fromJson).enabled }}
     - { name: http, port: 7656, targetPort: http }
     {{- end }}
+    {{- if $kafka.enabled }}
+    - { name: kafka, port: 9092, targetPort: kafka }
+    {{- end }}
 {{- if .Values.external.enabled }}
 {{- range $index := until (int .Values.replicas) }}
 ---
@@ -54,5 +58,13 @@ spec:
       {{- if eq $.Values.external.type "NodePort" }}
       nodePort: {{ add $.Values.external.firstNodePort $index }}
       {{- end }}
+    {{- if $kafka.external }}
+    - name: kafka
+      port: 9094
+      targetPort: kafka-external
+      {{- if eq $.Values.external.type "NodePort" }}
+      nodePort: {{ add $kafka.firstNodePort $index }}
+      {{- end }}
+    {{- end }}
 {{- end }}
 {{- end }}

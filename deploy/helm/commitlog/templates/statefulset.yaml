@@ -1,6 +1,7 @@
 {{- $name := include "commitlog.name" . }}
 {{- $certManager := .Values.certificates.certManager.enabled }}
 {{- $http := include "commitlog.http" . | fromJson }}
+{{- $kafka := include "commitlog.kafka" . | fromJson }}
 {{- $join := list }}
 {{- range until (int .Values.replicas) }}
 {{- $join = append $join (printf "%s:7654" (include "commitlog.host" (list $ (printf "%s-%d" $name .)))) }}
@@ -73,16 +74,24 @@ spec:
             - { name: COMMITLOG_EXTERNAL_LISTEN, value: "0.0.0.0:7656" }
             - { name: COMMITLOG_EXTERNAL_ADVERTISE, value: {{ .Values.external.advertise | quote }} }
             {{- end }}
+            {{- if and $http.hasTokens $http.tokenKeysSecret }}
+            - { name: COMMITLOG_HTTP_TOKEN_KEYS, value: /tokens/tokens.keyring }
+            {{- end }}
             {{- if $http.enabled }}
             # The port of `external` is 7656.
             - { name: COMMITLOG_HTTP_ADDR, value: "0.0.0.0:7657" }
-            {{- if $http.tokenKeysSecret }}
-            - { name: COMMITLOG_HTTP_TOKEN_KEYS, value: /tokens/tokens.keyring }
-            {{- end }}
             {{- if $http.tlsSecret }}
             - { name: COMMITLOG_HTTP_TLS_CERT, value: /http/tls.crt }
             - { name: COMMITLOG_HTTP_TLS_KEY, value: /http/tls.key }
             {{- end }}
+            {{- end }}
+            {{- if $kafka.enabled }}
+            - { name: COMMITLOG_KAFKA_LISTEN, value: "0.0.0.0:9092" }
+            {{- end }}
+            {{- if $kafka.external }}
+            {{- $port := eq .Values.external.type "NodePort" | ternary (printf "%d$(POD_INDEX)" (div $kafka.firstNodePort 10)) "9094" }}
+            - { name: COMMITLOG_KAFKA_EXTERNAL_LISTEN, value: "0.0.0.0:9094" }
+            - { name: COMMITLOG_KAFKA_EXTERNAL_ADVERTISE, value: {{ printf "%s:%s" (.Values.external.advertise | splitList ":" | first) $port | quote }} }
             {{- end }}
             {{- /* Helm reads numbers as floats, and only JSON prints large ones without an exponent. */}}
             {{- range $setting, $value := omit (.Values.settings | default dict) "target-voters" }}
@@ -97,6 +106,12 @@ spec:
             {{- end }}
             {{- if $http.enabled }}
             - { name: http, containerPort: 7657 }
+            {{- end }}
+            {{- if $kafka.enabled }}
+            - { name: kafka, containerPort: 9092 }
+            {{- end }}
+            {{- if $kafka.external }}
+            - { name: kafka-external, containerPort: 9094 }
             {{- end }}
           # A start may take long, because it reads the log.
           startupProbe:
@@ -118,7 +133,7 @@ spec:
             - { name: certificates, mountPath: /certificates, readOnly: true }
             - { name: keyring, mountPath: /keyring, readOnly: true }
             - { name: policy, mountPath: /policy, readOnly: true }
-            {{- if and $http.enabled $http.tokenKeysSecret }}
+            {{- if and $http.hasTokens $http.tokenKeysSecret }}
             - { name: tokens, mountPath: /tokens, readOnly: true }
             {{- end }}
             {{- if and $http.enabled $http.tlsSecret }}
@@ -147,7 +162,7 @@ spec:
             items: [{ key: gossip.keyring, path: gossip.keyring }]
         - name: policy
           configMap: { name: {{ $name }} }
-        {{- if and $http.enabled $http.tokenKeysSecret }}
+        {{- if and $http.hasTokens $http.tokenKeysSecret }}
         - name: tokens
           secret:
             secretName: {{ $http.tokenKeysSecret | quote }}
