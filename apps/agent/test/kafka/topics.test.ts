@@ -181,7 +181,8 @@ it('edits single settings, and applies a retention only while the policy has "de
   expect((await settingsOf('edited')).retention).toEqual({});
   await edit('segment.ms', 1);
   await edit('confluent.tier.enable', 1);
-  await expect(edit('cleanup.policy', 1)).rejects.toThrow();
+  const refusal = await edit('cleanup.policy', 1).catch((error) => error.findBy('apiId', 'INVALID_CONFIG'));
+  expect(refusal?.serverErrorMessage).toContain('only its creator');
   expect(await configsOf('edited')).toEqual({ 'cleanup.policy': 'compact', 'retention.ms': '60000' });
 });
 

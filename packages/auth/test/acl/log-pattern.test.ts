@@ -1,10 +1,13 @@
-import { isLogName } from '@commitlog/api';
 import { expect, it } from 'vitest';
 import { isLogPattern } from '../../src/acl/log-pattern.js';
 
-it.each(['_schemas', 'shops/_eu', 'x'.repeat(249), 'x'.repeat(250), '-a', '.a', 'a..b', 'a/', 'ü'])(
-  'lets policies and tokens name exactly the logs that can exist (%#)',
-  (name) => {
-    expect([isLogPattern(name), isLogPattern(`${name}/*`)]).toEqual([isLogName(name), isLogName(name)]);
+it.each(['_schemas', '_schemas/*', 'shops/_eu', '_*', `${'x'.repeat(249)}/*`])(
+  'lets policies and tokens name the topics of Kafka (%#)',
+  (pattern) => {
+    expect(isLogPattern(pattern)).toBe(true);
   },
 );
+
+it.each(['x'.repeat(250), '-a', '.a/*', 'a..b', 'ü'])('refuses a name that no log can have (%#)', (pattern) => {
+  expect(isLogPattern(pattern)).toBe(false);
+});

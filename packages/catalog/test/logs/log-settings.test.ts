@@ -100,6 +100,6 @@ it.each([1, 40])('lets one of two exclusive creators of %i partitions succeed', 
     const create = () => partitioned.open('orders', { count, isExclusive: true });
     const results = await Promise.allSettled([create(), create()]);
     const outcomes = results.map((result) => (result.status === 'rejected' ? result.reason.code : 'created'));
-    expect(outcomes.sort()).toEqual(['created', 'exists']);
+    expect(new Set(outcomes)).toEqual(new Set(['created', 'exists']));
   }),
 );
