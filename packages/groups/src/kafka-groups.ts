@@ -1,4 +1,4 @@
-import type { Clock, Timer } from '@commitlog/runtime';
+import { type Clock, type Timer, untilAborted } from '@commitlog/runtime';
 import type { Group } from './group.js';
 import { noteUse } from './kafka-expiry.js';
 import { type Reply, unknownMember } from './kafka-members.js';
@@ -58,8 +58,9 @@ export class KafkaGroups {
     this.#with = components;
   }
 
-  join(name: string, request: JoinRequest): Promise<Joined> {
-    return this.#ask(name, {
+  /** @param signal ends the wait, which frees the request. The member stays in the rebalance */
+  join(name: string, request: JoinRequest, signal?: AbortSignal): Promise<Joined> {
+    return this.#ask(name, signal, {
       isCreating: request.memberId === '',
       growth: ({ kafka }) => [kafka.growthBy(request)],
       send: (group, ticket, nowMs) => {
@@ -69,8 +70,9 @@ export class KafkaGroups {
     });
   }
 
-  sync(name: string, request: SyncRequest): Promise<Synced> {
-    return this.#ask(name, {
+  /** @param signal as for {@link join} */
+  sync(name: string, request: SyncRequest, signal?: AbortSignal): Promise<Synced> {
+    return this.#ask(name, signal, {
       growth: ({ kafka }) => [kafka.growthByShares(request.shares)],
       send: ({ kafka }, ticket, nowMs) => kafka.sync(request, ticket, nowMs),
     });
@@ -190,6 +192,7 @@ export class KafkaGroups {
   /** Runs a request whose reply may come in a later round. */
   async #ask<Answer extends Joined | Synced>(
     name: string,
+    signal: AbortSignal | undefined,
     step: Omit<KafkaStep<void>, 'change'> & { readonly send: (group: Group, ticket: number, nowMs: number) => void },
   ): Promise<Answer> {
     const { reply } = await this.#run(name, {
@@ -201,7 +204,7 @@ export class KafkaGroups {
         return { reply: new Promise<Reply['answer']>((resolve) => this.#waiting.set(this.#tickets, resolve)) };
       },
     });
-    const answer = await reply;
+    const answer = await untilAborted(reply, signal);
     if (answer instanceof GroupRefusal) throw answer;
     return answer as Answer;
   }

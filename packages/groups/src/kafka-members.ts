@@ -216,6 +216,11 @@ export class KafkaMembers {
       const message = `expected session.timeout.ms from ${min} to ${max}, got ${profile.sessionTimeoutMs}`;
       throw new GroupRefusal('INVALID_SESSION_TIMEOUT', message);
     }
+    const names = [profile.protocolType, ...profile.protocols.map(({ name }) => name)];
+    if (names.some(({ length }) => length > kafkaLimits.nameCharacters)) {
+      const message = `expected names of at most ${kafkaLimits.nameCharacters} characters for the protocol type and the assignors`;
+      throw new GroupRefusal('INCONSISTENT_GROUP_PROTOCOL', message);
+    }
     const others = [...this.#members.values()].filter((member) => member !== known);
     const bytes = others.reduce((sum, { profileBytes }) => sum + profileBytes, jsonBytesOf(profile));
     const isFull = memberId === '' && known === undefined && others.length + this.#offers.size >= kafkaLimits.members;

@@ -37,6 +37,8 @@ export const kafkaLimits = {
   profilesBytes: 600_000,
   /** Of all {@link Share}s together, as JSON. */
   sharesBytes: 300_000,
+  /** Of the name of a protocol or its type. The stored value has these a second time. */
+  nameCharacters: 255,
   sessionTimeoutMs: { min: 1000, max: 1_800_000 },
   /** Of the metadata of one commit, in UTF-8. */
   metadataBytes: 4096,

@@ -4,8 +4,8 @@ import { groupKeys } from './group-records.js';
 
 /** Maximum number of operations in a transaction, together with its condition. */
 const operationsMax = 1000;
-/** Maximum size of their values in bytes, so that they fit into an entry of 1 MiB. */
-const valuesBytesMax = 512 * 1024;
+/** Maximum size of their keys and values in bytes, so that they fit into an entry of 1 MiB. */
+const bytesMax = 512 * 1024;
 
 /**
  * The right to coordinate the consumer groups. One node has it at a time, and takes it by writing
@@ -67,9 +67,10 @@ function partsOf(operations: readonly Operation[]): readonly (readonly Operation
   const parts: Operation[][] = [];
   let bytes = 0;
   for (const operation of operations) {
-    const more = operation.kind === 'put' ? operation.value.length : 0;
+    const { length } = 'key' in operation ? operation.key : operation.prefix;
+    const more = length + (operation.kind === 'put' ? operation.value.length : 0);
     const last = parts.at(-1);
-    if (last !== undefined && last.length < operationsMax && bytes + more <= valuesBytesMax) {
+    if (last !== undefined && last.length < operationsMax && bytes + more <= bytesMax) {
       last.push(operation);
       bytes += more;
     } else {

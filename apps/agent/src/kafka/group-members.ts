@@ -33,9 +33,8 @@ export function groupMemberHandlers(
       const response = await calls.run(groupId, ['join'], async ({ kafka }) => {
         const profile = profileOf(request, clientId, client);
         const confirmsId = version >= confirmingVersion;
-        const { generation, protocol, members, ...joined } = await kafka.join(groupId, {
-          ...{ memberId, newMemberId, confirmsId, profile },
-        });
+        const join = { memberId, newMemberId, confirmsId, profile };
+        const { generation, protocol, members, ...joined } = await kafka.join(groupId, join, client.caller.signal);
         return {
           ...{ ...joined, generationId: generation, protocolName: protocol },
           members: members.map((member) => ({
@@ -50,11 +49,12 @@ export function groupMemberHandlers(
 
     SyncGroup: ({ groupId, generationId, memberId, groupInstanceId, protocolType, protocolName, assignments }) =>
       calls.run(groupId, ['join'], async ({ kafka }) => {
-        const synced = await kafka.sync(groupId, {
+        const sync = {
           ...{ memberId, instanceId: groupInstanceId || undefined, generation: generationId },
           ...{ protocolType: protocolType ?? undefined, protocol: protocolName ?? undefined },
           shares: new Map(assignments.map((each) => [each.memberId, shareOf(each.assignment)])),
-        });
+        };
+        const synced = await kafka.sync(groupId, sync, client.caller.signal);
         const assignment = Buffer.from(synced.assignment, 'base64');
         return { protocolType: synced.protocolType, protocolName: synced.protocol, assignment };
       }),
