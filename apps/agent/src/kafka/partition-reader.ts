@@ -62,6 +62,8 @@ export class PartitionReader {
   readonly #held: Part[] = [];
   /** The offset after the records that were read. */
   #nextOffset: number;
+  /** The log that has given them. After a pause, its name may belong to another one. */
+  #logId: string | undefined;
   #failure: KafkaError | undefined;
   #read: AbortController | undefined;
   /** Wakes the read that waits for the client. */
@@ -140,9 +142,11 @@ export class PartitionReader {
     const { log, sliceBytes: maxBytes } = this.#settings;
     const from = { offset: this.#nextOffset };
     const options = { follow: true, decompresses: true, inherited: false, resumes: true, stallTimeoutMs };
-    const slices = broker.session({ ...caller, signal }).read({ log }, { ...options, from, maxBytes, linearizable });
+    const call = { log, logId: this.#logId };
+    const slices = broker.session({ ...caller, signal }).read(call, { ...options, from, maxBytes, linearizable });
     for await (const slice of slices) {
       if (signal.aborted) return;
+      this.#logId ??= slice.logId;
       this.startOffset = slice.startOffset ?? this.startOffset;
       this.endOffset = slice.endOffset;
       if (readAhead.isOverfull) return;
