@@ -28,6 +28,8 @@ export function kafkaSockets(): KafkaSockets {
           : secureServer(tls, init, handshakes);
       server.maxConnections = connectionsMax;
       await once(server.listen(at.port, at.host), 'listening');
+      // A connection that cannot be accepted, for lack of file descriptors, must not end the node.
+      server.on('error', () => {});
       return {
         port: (server.address() as AddressInfo).port,
         close() {
