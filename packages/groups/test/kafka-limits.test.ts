@@ -1,22 +1,14 @@
 import { expect, it } from 'vitest';
 import { groupKeys } from '../src/group-records.js';
-import type { Profile } from '../src/kafka-protocol.js';
 import { TestGroups } from './groups.js';
-
-function joinOf(id: string, more: Partial<Profile> = {}) {
-  const profile = {
-    ...{ sessionTimeoutMs: 600_000, rebalanceTimeoutMs: 600_000, protocolType: 'consumer' },
-    ...{ protocols: [{ name: 'range', metadata: '' }], topics: [], clientId: '', host: '', subject: '', ...more },
-  };
-  return { memberId: '', newMemberId: id, confirmsId: false, profile };
-}
+import { joinRequest } from './kafka-requests.js';
 
 // A write that the store refuses fails the requests of all groups in its round.
 it('refuses protocol names with which the members would not fit into one value', async () => {
   const { system, coordinator } = await TestGroups.open([]);
   const name = '\x01'.repeat(32_000);
   for (const profile of [{ protocolType: name }, { protocols: [{ name, metadata: '' }] }]) {
-    const joined = system.result(coordinator.kafka.join('billing', joinOf('a', profile)));
+    const joined = system.result(coordinator.kafka.join('billing', joinRequest('a', profile)));
     await expect(joined).rejects.toMatchObject({ code: 'INCONSISTENT_GROUP_PROTOCOL' });
   }
 });
@@ -31,9 +23,9 @@ it('stores many offsets of a group whose name makes long keys', async () => {
 
 it('ends the wait of a join whose client has left', async () => {
   const { system, coordinator } = await TestGroups.open([]);
-  await system.result(coordinator.kafka.join('billing', joinOf('a')));
+  await system.result(coordinator.kafka.join('billing', joinRequest('a')));
   const connection = new AbortController();
-  const waiting = coordinator.kafka.join('billing', joinOf('b'), connection.signal).catch((reason) => reason);
+  const waiting = coordinator.kafka.join('billing', joinRequest('b'), connection.signal).catch((reason) => reason);
   await system.pass(1000);
   connection.abort('closed');
   expect(await system.result(waiting)).toBe('closed');

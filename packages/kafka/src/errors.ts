@@ -80,7 +80,11 @@ export class KafkaError extends Error {
   readonly code: KafkaErrorCode;
 
   constructor(code: KafkaErrorCode, message: string) {
+    // A request may cause 100,000 refusals, and their stack traces would take most of its time.
+    const { stackTraceLimit } = Error;
+    Error.stackTraceLimit = 0;
     super(message);
+    Error.stackTraceLimit = stackTraceLimit;
     this.code = code;
   }
 

@@ -9,6 +9,7 @@ import type { ClusterNode } from '../assembly/cluster-node.js';
 import type { KafkaBroker } from './brokers.js';
 import type { KafkaClient } from './client.js';
 import { kafkaErrorOf } from './errors.js';
+import { Pace } from './pace.js';
 
 export interface GroupComponents {
   readonly node: ClusterNode;
@@ -36,10 +37,12 @@ const warnedMs = new WeakMap<ClusterNode, Map<KafkaErrorCode, number>>();
 export class GroupCalls {
   readonly #client: KafkaClient;
   readonly #with: GroupComponents;
+  readonly #pace: Pace;
 
   constructor(client: KafkaClient, components: GroupComponents) {
     this.#client = client;
     this.#with = components;
+    this.#pace = new Pace({ clock: components.clock, signal: client.caller.signal });
   }
 
   /** Whether this node coordinates the groups. */
@@ -59,9 +62,12 @@ export class GroupCalls {
     call: (coordinator: GroupCoordinator) => Promise<Fields>,
   ): Promise<Partial<Fields> & { readonly errorCode?: number }> {
     try {
-      this.requireAccess(group, actions);
-      if (!this.isCoordinator) throw new KafkaError('NOT_COORDINATOR', 'another node coordinates the groups');
-      return (await call(this.#with.node.groups)) as Partial<Fields> & object;
+      const fields = await this.#pace.run(() => {
+        this.requireAccess(group, actions);
+        if (!this.isCoordinator) throw new KafkaError('NOT_COORDINATOR', 'another node coordinates the groups');
+        return call(this.#with.node.groups);
+      });
+      return fields as Partial<Fields> & object;
     } catch (error) {
       return { errorCode: errorCodes[this.errorOf(error, group).code] } as Partial<Fields> & { errorCode: number };
     }

@@ -3,6 +3,7 @@ import { type Commit, type Committed, kafkaLimits } from '@commitlog/groups/inte
 import { errorCodes, type Handlers, KafkaError, type KafkaErrorCode, type RequestOf } from '@commitlog/kafka';
 import type { KafkaClient } from './client.js';
 import { GroupCalls, type GroupComponents, viewActions } from './group-calls.js';
+import { Pace } from './pace.js';
 import { logOf, type Topic } from './topics.js';
 
 /** A partition that a request names, with its fields there. */
@@ -22,8 +23,9 @@ type CommitPartition = RequestOf<'OffsetCommit'>['topics'][number]['partitions']
 /** Commits, fetches and deletes offsets. They are the cursors of the group. */
 export function groupOffsetHandlers(client: KafkaClient, components: GroupComponents): Handlers {
   const calls = new GroupCalls(client, components);
+  const pace = new Pace({ clock: components.clock, signal: client.caller.signal });
   const locate = <Partition extends Indexed>(topics: readonly { name: string; partitions: readonly Partition[] }[]) =>
-    locatePartitions(topics, client, components);
+    locatePartitions(topics, client, { ...components, pace });
   return {
     async OffsetCommit({ groupId, generationIdOrMemberEpoch: generation, memberId, groupInstanceId, topics }) {
       // Kafka's tools reset a group by commits without a generation.
@@ -95,7 +97,7 @@ export function groupOffsetHandlers(client: KafkaClient, components: GroupCompon
 async function locatePartitions<Partition extends Indexed>(
   wanted: readonly { readonly name: string; readonly partitions: readonly Partition[] }[],
   { caller, topics }: KafkaClient,
-  { node }: GroupComponents,
+  { node, pace }: GroupComponents & { readonly pace: Pace },
 ): Promise<readonly Located<Partition>[]> {
   const { catalog } = node.logs;
   const found = new Map<string, Promise<Topic>>();
@@ -110,7 +112,7 @@ async function locatePartitions<Partition extends Indexed>(
   const located = wanted.flatMap(({ name: topic, partitions }) =>
     partitions.map(async (partition): Promise<Located<Partition>> => {
       try {
-        return { ...partition, topic, log: await idOf(topic, partition.partitionIndex) };
+        return { ...partition, topic, log: await pace.run(() => idOf(topic, partition.partitionIndex)) };
       } catch (error) {
         if (error instanceof KafkaError) return { ...partition, topic, log: '', error: error.code };
         throw error;

@@ -2,10 +2,11 @@ import { ApiError } from '@commitlog/api';
 import type { Broker, Session } from '@commitlog/broker';
 import { errorCodes, type Handlers, KafkaError } from '@commitlog/kafka';
 import { appendTimeOf, baseOffsetOf } from '@commitlog/record';
-import { type Clock, TaskLimit } from '@commitlog/runtime';
+import type { Clock } from '@commitlog/runtime';
 import type { KafkaClient } from './client.js';
 import { withDeadline } from './deadline.js';
 import { readErrorOf } from './errors.js';
+import { Pace } from './pace.js';
 import { logOf, type Topic } from './topics.js';
 
 export interface ListOffsetsComponents {
@@ -39,12 +40,12 @@ export function listOffsetsHandlers(client: KafkaClient, { broker, clock }: List
           wanted.map(({ name }) => name),
           { isCurrent: true },
         );
-        const limit = new TaskLimit(searchesMax);
+        const pace = new Pace({ clock, signal: caller.signal }, searchesMax);
         const answers = wanted.map(async ({ name, partitions }) => {
           const positions = partitions.map(async ({ partitionIndex, timestamp }) => {
             try {
               const search = () => positionOf(topics.get(name)!, partitionIndex, timestamp, session);
-              return { partitionIndex, ...(await limit.run(search)) };
+              return { partitionIndex, ...(await pace.run(search)) };
             } catch (error) {
               return { partitionIndex, errorCode: errorCodes[readErrorOf(error).code] };
             }

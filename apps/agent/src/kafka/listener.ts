@@ -158,7 +158,7 @@ export class KafkaListener {
   }
 
   #serve(socket: KafkaSocket, brokers: Brokers): void {
-    const { node, security } = this.#with;
+    const { node, security, clock } = this.#with;
     const ended = new AbortController();
     setMaxListeners(0, ended.signal);
     const close = (reason: unknown): void => connection.close(reason);
@@ -170,7 +170,7 @@ export class KafkaListener {
       };
       const session = node.broker.session(caller);
       ended.signal.addEventListener('abort', () => session.close());
-      const topics = new Topics(caller, { catalog: node.logs.catalog, clusterId: node.identity.clusterId });
+      const topics = new Topics(caller, { catalog: node.logs.catalog, clusterId: node.identity.clusterId, clock });
       return handlersOf(
         { caller, session, topics, brokers, host: socket.from.host },
         { ...this.#shared, onDefect: close },

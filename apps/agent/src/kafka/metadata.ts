@@ -1,15 +1,18 @@
 import { ApiError } from '@commitlog/api';
 import type { Broker, LogLocation } from '@commitlog/broker';
 import { errorCodes, type Handlers, KafkaError, type RequestOf, type ResponseOf } from '@commitlog/kafka';
+import type { Clock } from '@commitlog/runtime';
 import type { KafkaBroker } from './brokers.js';
 import type { KafkaClient } from './client.js';
 import { kafkaErrorOf } from './errors.js';
+import { Pace } from './pace.js';
 import type { Topic } from './topics.js';
 
 export interface MetadataComponents {
   /** The id of this node. */
   readonly self: string;
   readonly clusterId: string;
+  readonly clock: Clock;
   readonly broker: Pick<Broker, 'session'>;
   /** Whether the first use of a name creates its log. */
   readonly createsLogs: boolean;
@@ -29,10 +32,12 @@ type Found = { readonly topic: Topic } | { readonly topic?: undefined; readonly 
  * epochs to detect truncation, and committed records are never truncated.
  */
 export function metadataHandlers(client: KafkaClient, components: MetadataComponents): Handlers {
-  const { self, clusterId, broker, createsLogs, untilInformed } = components;
+  const { self, clusterId, clock, broker, createsLogs, untilInformed } = components;
   const { caller, session, topics } = client;
   // `topics` has checked the permissions, and an administrator needs no others to see leaders.
   const locator = broker.session({ ...caller, mayUse: () => true });
+
+  const pace = new Pace({ clock, signal: caller.signal });
 
   const find = async ({ name, topicId }: WantedTopic, mayCreate: boolean): Promise<Topic> => {
     if (!name) return await topics.findById(topicId);
@@ -51,6 +56,7 @@ export function metadataHandlers(client: KafkaClient, components: MetadataCompon
     const found: Found[] = [];
     // Each topic counts once, so that a small request cannot cause a huge answer.
     for (const each of new Map(wanted.map((topic) => [topic.name || `/${topic.topicId}`, topic])).values()) {
+      await pace.next();
       try {
         found.push({ topic: await find(each, createsLogs && allowAutoTopicCreation) });
       } catch (error) {
@@ -78,6 +84,7 @@ export function metadataHandlers(client: KafkaClient, components: MetadataCompon
       await untilInformed(signal);
       const answers: TopicAnswer[] = [];
       for (const found of await findAll(request)) {
+        await pace.next();
         answers.push(found.topic === undefined ? found.refusal : await describe(found.topic, request.topics !== null));
       }
       const brokers = client.brokers.all();

@@ -13,6 +13,7 @@ import { randomProducerId } from '@commitlog/replicated-log';
 import type { Clock, Random } from '@commitlog/runtime';
 import type { KafkaClient } from './client.js';
 import { kafkaErrorOf } from './errors.js';
+import { Pace } from './pace.js';
 import { Redirects } from './redirects.js';
 import { SequenceErrors } from './sequence-errors.js';
 import { recordRulesOf } from './topic-settings.js';
@@ -91,13 +92,20 @@ class Appends {
 
   async #queue({ topicData }: RequestOf<'Produce'>, context: RequestContext): Promise<readonly Queued[]> {
     const topics = await this.#client.topics.findEach(topicData.map(({ name }) => name));
-    return topicData.map(({ name, partitionData }) => ({
-      name,
-      partitions: partitionData.map((each) => ({
-        index: each.index,
-        outcome: this.#outcomeOf(`${name}/${each.index}`, topics.get(name)!, each, context),
-      })),
-    }));
+    const pace = new Pace({ clock: this.#with.clock, signal: this.#client.caller.signal });
+    const queued: Queued[] = [];
+    for (const { name, partitionData } of topicData) {
+      const partitions: Queued['partitions'][number][] = [];
+      for (const each of partitionData) {
+        await pace.next();
+        const outcome = this.#outcomeOf(`${name}/${each.index}`, topics.get(name)!, each, context);
+        // Avoid an unhandled rejection during a pause: `produce` throws a defect.
+        outcome.catch(() => {});
+        partitions.push({ index: each.index, outcome });
+      }
+      queued.push({ name, partitions });
+    }
+    return queued;
   }
 
   /** Passes the batch to the session before it returns. */
@@ -110,11 +118,9 @@ class Appends {
     const { session } = this.#client;
     const observe = this.#with.observeAppend();
     let log = '';
+    let batch: Buffer | undefined;
     try {
-      if (topic instanceof KafkaError) {
-        this.#sequenceErrors.refused(partition, topic);
-        throw topic;
-      }
+      if (topic instanceof KafkaError) throw topic;
       log = logOf(topic, index);
       // Before the conversion, which may decompress.
       session.require('produce', log);
@@ -123,7 +129,7 @@ class Appends {
         const message = `expected a batch of at most ${batchBytesMax} bytes, found ${records.length}: raise max.message.bytes of "${topic.name}"`;
         throw new KafkaError('MESSAGE_TOO_LARGE', message);
       }
-      const batch = fromKafkaBatch(records, { batchBytesMax: this.#with.batchBytesMax(), quota });
+      batch = fromKafkaBatch(records, { batchBytesMax: this.#with.batchBytesMax(), quota });
       const { baseOffset, appendTime } = await (producerIdOf(batch) === 0
         ? session.append({ log }, batch)
         : this.#appendNumbered(partition, log, batch));
@@ -131,6 +137,7 @@ class Appends {
       return { baseOffset, ...(usesLogAppendTime && { logAppendTimeMs: appendTime }) };
     } catch (cause) {
       const error = kafkaErrorOf(cause);
+      if (batch === undefined) this.#sequenceErrors.refused(partition, error);
       observe(error);
       if (error.code !== 'UNKNOWN_PRODUCER_ID') return error.fields;
       // Java's producer starts again only if it learns the start of the log.

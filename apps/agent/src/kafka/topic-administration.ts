@@ -3,10 +3,10 @@ import type { Session } from '@commitlog/broker';
 import type { LogSettings } from '@commitlog/catalog';
 import { defaultSettings } from '@commitlog/catalog/internal';
 import { errorCodes, type Handlers, KafkaError, type RequestOf, type ResponseOf } from '@commitlog/kafka';
-import { TaskLimit } from '@commitlog/runtime';
 import type { KafkaClient } from './client.js';
 import { withDeadline } from './deadline.js';
 import { kafkaErrorOf } from './errors.js';
+import { Pace } from './pace.js';
 import { type TopicConfigsComponents, topicEntries } from './topic-configs.js';
 import { changeTopic, outcomesOf, waitMsOf } from './topic-requests.js';
 import { checkedConfigs, configsOf, policiesIn, settingsOf } from './topic-settings.js';
@@ -91,13 +91,13 @@ class TopicAdministration {
         requireTrimmable(topic, offset);
         return await session.logs.trim({ log }, offset === unset ? (await reader.bounds({ log })).endOffset : offset);
       };
-      const limit = new TaskLimit(trimsMax);
+      const pace = new Pace({ clock, signal: caller.signal }, trimsMax);
       const answers = wanted.map(async ({ name, partitions }) => {
         const starts = partitions.map(async ({ partitionIndex, offset }) => {
           try {
             return {
               partitionIndex,
-              lowWatermark: await limit.run(() => trim(topics.get(name)!, partitionIndex, offset)),
+              lowWatermark: await pace.run(() => trim(topics.get(name)!, partitionIndex, offset)),
             };
           } catch (error) {
             return { partitionIndex, errorCode: errorCodes[kafkaErrorOf(error).code] };

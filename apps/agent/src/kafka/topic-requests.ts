@@ -6,6 +6,7 @@ import type { Clock } from '@commitlog/runtime';
 import type { KafkaClient } from './client.js';
 import { withDeadline } from './deadline.js';
 import { kafkaErrorOf } from './errors.js';
+import { Pace } from './pace.js';
 import type { Topic } from './topics.js';
 
 export interface TopicRequestComponents {
@@ -51,10 +52,11 @@ export function outcomesOf<Item, Result>(
   for (const item of items) distinct.set(keyOf(item), { item, isRepeated: distinct.has(keyOf(item)) });
   return withDeadline(client.caller, waitMsOf(timeoutMs), clock, async (caller) => {
     const session = broker.session(caller);
+    const pace = new Pace({ clock, signal: caller.signal });
     const outcomes: (readonly [Item, Result | KafkaError['fields']])[] = [];
     for (const { item, isRepeated } of distinct.values()) {
       try {
-        caller.signal.throwIfAborted();
+        await pace.next();
         if (isRepeated)
           throw new KafkaError('INVALID_REQUEST', 'expected each name once in a request, found this one twice');
         outcomes.push([item, await handle(item, session)]);

@@ -4,7 +4,9 @@ import { anyAction, withCatalog } from '@commitlog/broker/internal';
 import type { Catalog, CatalogLog, LogSettings, PartitionedLog } from '@commitlog/catalog';
 import { partitionNames } from '@commitlog/catalog/internal';
 import { KafkaError } from '@commitlog/kafka';
+import type { Clock } from '@commitlog/runtime';
 import { readErrorOf } from './errors.js';
+import { Pace } from './pace.js';
 
 /** A partitioned log, or a plain log as a topic with one partition. Its name has no slash. */
 export interface Topic {
@@ -21,6 +23,7 @@ export interface TopicsComponents {
   readonly catalog: Pick<Catalog, 'find' | 'findById' | 'list' | 'partitioned'>;
   /** Also the id of the topic `default`. */
   readonly clusterId: string;
+  readonly clock: Clock;
 }
 
 /** The name of the log that is a partition. @throws KafkaError if there is no such partition */
@@ -37,10 +40,10 @@ export function logOf({ name, logs }: Topic, partition: number): string {
  * cannot answer.
  */
 export class Topics {
-  readonly #caller: Pick<Caller, 'mayUse'>;
+  readonly #caller: Pick<Caller, 'mayUse' | 'signal'>;
   readonly #with: TopicsComponents;
 
-  constructor(caller: Pick<Caller, 'mayUse'>, components: TopicsComponents) {
+  constructor(caller: Pick<Caller, 'mayUse' | 'signal'>, components: TopicsComponents) {
     this.#caller = caller;
     this.#with = components;
   }
@@ -79,9 +82,10 @@ export class Topics {
     names: readonly string[],
     { areIds = false, isCurrent = false }: { readonly areIds?: boolean; readonly isCurrent?: boolean } = {},
   ): Promise<ReadonlyMap<string, Topic | KafkaError>> {
-    // Together, so that a catalog without a leader delays the request only once.
+    // Together, so that a catalog without a leader does not delay the request for each topic.
+    const pace = new Pace({ clock: this.#with.clock, signal: this.#caller.signal });
     const found = Array.from(new Set(names), async (name) => {
-      const topic = areIds ? this.findById(name) : this.find(name, { isCurrent });
+      const topic = pace.run(() => (areIds ? this.findById(name) : this.find(name, { isCurrent })));
       return [name, await topic.catch(readErrorOf)] as const;
     });
     return new Map(await Promise.all(found));

@@ -52,7 +52,11 @@ function handlersOn(name: string, mayUse: (log: string, actions?: readonly strin
   const { node } = cluster.agents.get(name)!;
   const [principal, { signal }] = [{ kind: 'client', subject: 'shop' } as const, new AbortController()];
   const caller = { principal, mayUse, signal, timesForwarded: 0, deadlineMs: Number.POSITIVE_INFINITY };
-  const topics = new Topics(caller, { catalog: node.logs.catalog, clusterId: node.identity.clusterId });
+  const topics = new Topics(caller, {
+    catalog: node.logs.catalog,
+    clusterId: node.identity.clusterId,
+    clock: nodeClock,
+  });
   const client = { caller, topics, session: node.broker.session(caller), host: '', brokers: {} as Brokers };
   const components = { broker: node.broker, clock: nodeClock, batchBytesMax: () => 1000, createsLogs: false };
   const handlers = { ...topicAdministrationHandlers(client, components), ...topicConfigsHandlers(client, components) };

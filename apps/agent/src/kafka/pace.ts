@@ -1,0 +1,37 @@
+import { type Clock, sleep, TaskLimit } from '@commitlog/runtime';
+
+/**
+ * Spreads the items of a request over turns of the event loop. A request may name 100,000 topics,
+ * partitions or groups, and a node that stands still for a second loses its leaderships.
+ *
+ * Methods throw the signal's reason, so the rest of a request ends with its connection.
+ */
+export class Pace {
+  readonly #itemsMax: number;
+  readonly #clock: Clock;
+  readonly #signal: AbortSignal;
+  readonly #limit: TaskLimit;
+  #items = 0;
+  #pause: Promise<void> | undefined;
+
+  /** @param itemsMax number of items in one turn, and of those that `run` works on at a time */
+  constructor({ clock, signal }: { readonly clock: Clock; readonly signal: AbortSignal }, itemsMax = 256) {
+    this.#itemsMax = itemsMax;
+    this.#clock = clock;
+    this.#signal = signal;
+    this.#limit = new TaskLimit(itemsMax);
+  }
+
+  /** Await this before each item of a loop. */
+  async next(): Promise<void> {
+    this.#items += 1;
+    if (this.#items % this.#itemsMax === 0) this.#pause = sleep(0, this.#clock);
+    await this.#pause;
+    this.#signal.throwIfAborted();
+  }
+
+  /** Works on an item together with others. */
+  run<Result>(work: () => Promise<Result>): Promise<Result> {
+    return this.#limit.run(() => this.next().then(work));
+  }
+}
