@@ -168,7 +168,11 @@ function handlersOn(agent: Agent, grants: string[], side: 'inside' | 'outside' =
     mayUse: (name: string, actions: readonly string[] = []) =>
       actions.some((each) => grants.includes(`${each} ${name}`)),
   };
-  const topics = new Topics(caller, { catalog: node.logs.catalog, clusterId: node.identity.clusterId });
+  const topics = new Topics(caller, {
+    catalog: node.logs.catalog,
+    clusterId: node.identity.clusterId,
+    clock: nodeClock,
+  });
   const client = { caller, topics, session: sessionOn(agent), brokers: new Brokers(side, node), host: '127.0.0.1' };
   const logger = { debug() {}, info() {}, warn: vi.fn(), error() {} };
   const components = { node, logger, clock: nodeClock, random: nodeRandom };
