@@ -9,7 +9,8 @@ import { fastChecksums } from './fast-crc.js';
 
 /** Without `allowHalfOpen`, a producer with acks=0 loses its last appends when it disconnects. */
 const options = { allowHalfOpen: true, noDelay: true, keepAlive: true, keepAliveInitialDelay: 60_000 };
-const handshakeTimeout = 5000;
+/** A JVM that starts on a busy machine needs over 5 s for its first handshake. */
+const handshakeTimeout = 15_000;
 
 /** The sockets of this machine. Also makes Kafka's checksums fast, if that is possible here. */
 export function kafkaSockets(): KafkaSockets {
