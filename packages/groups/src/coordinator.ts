@@ -333,7 +333,7 @@ function heardBy(
   replays: ReplayMembers | undefined,
 ): Heard {
   const group = find(name);
-  if (group !== undefined && !report.isLeaving) requireNoKafkaMembers(group, 'stop them, or use another group');
+  if (group !== undefined) requireNoKafkaMembers(group, 'stop them, or use another group');
   if (replays === undefined) group?.hear(report, nowMs);
   const replay = group && replays?.hear(group, report, find, nowMs);
   return {

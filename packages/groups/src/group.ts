@@ -328,7 +328,7 @@ export class Group {
     this.#keep();
   }
 
-  /** Stores the offset of a Kafka client. Call this only without members of the SDK. */
+  /** Stores the offset of a Kafka client. Call {@link releaseAll} first. */
   commit({ log, offset: cursor, metadata: text }: Commit): void {
     const stored = this.#cursors.get(log);
     const metadata = text === '' ? undefined : text;
@@ -342,9 +342,7 @@ export class Group {
       this.forget(log);
     } else if (cursor < stored.cursor) {
       // Within an epoch, the highest cursor counts.
-      this.#change(log, { ...resetCursor(stored, cursor), owner: '', metadata });
-    } else if (stored.owner !== '') {
-      this.#change(log, { ...stored, owner: '', epoch: stored.epoch + 1, cursor, metadata });
+      this.#change(log, { ...resetCursor(stored, cursor), metadata });
     } else if (metadata !== stored.metadata) {
       this.#change(log, { ...stored, cursor, metadata });
     } else if (cursor > stored.cursor) {

@@ -59,14 +59,14 @@ export class KafkaExpiry {
     if (this.#timer !== undefined) this.#schedule();
   }
 
-  /** Includes groups with members that this node has not heard of. Their sessions begin now. */
+  /** Includes groups with members. If all died with the last coordinator, no request loads them. */
   async *#candidates(): AsyncGenerator<readonly string[], void, undefined> {
-    const { rounds, isLeading } = this.#with;
+    const { isLeading } = this.#with;
     for await (const { entries } of pagesOf({ prefix: groupKeys.prefix, ...ownCopy }, this.#with)) {
       const names = entries.flatMap((entry) => {
         const { kind, group } = parseGroupKey(entry.key);
         if (kind === 'group') return this.#isOld(decodeGroup(entry)) ? group : [];
-        return kind === 'roster' && !rounds.current(group) && decodeRoster(entry).members.length > 0 ? group : [];
+        return kind === 'roster' && decodeRoster(entry).members.length > 0 ? group : [];
       });
       if (names.length > 0 && isLeading()) yield names;
     }

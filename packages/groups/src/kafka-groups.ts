@@ -8,6 +8,7 @@ import {
   type Joined,
   type JoinRequest,
   jsonBytesOf,
+  kafkaLimits,
   type MemberClaim,
   type MemberName,
   type Roster,
@@ -64,7 +65,7 @@ export class KafkaGroups {
       isCreating: request.memberId === '',
       growth: ({ kafka }) => [kafka.growthBy(request)],
       send: (group, ticket, nowMs) => {
-        requireNoNativeMembers(group, nowMs, 'INCONSISTENT_GROUP_PROTOCOL');
+        takeFromNativeMembers(group, nowMs, 'INCONSISTENT_GROUP_PROTOCOL');
         group.kafka.join(request, ticket, nowMs);
       },
     });
@@ -83,21 +84,32 @@ export class KafkaGroups {
   }
 
   /** @returns for each member why it could not leave */
-  leave(name: string, members: readonly MemberName[]): Promise<readonly (GroupRefusal | undefined)[]> {
-    return this.#run(name, {
+  async leave(name: string, members: readonly MemberName[]): Promise<readonly (GroupRefusal | undefined)[]> {
+    if (members.length > kafkaLimits.members) {
+      throw new GroupRefusal(
+        'INVALID_REQUEST',
+        `expected at most ${kafkaLimits.members} members, got ${members.length}`,
+      );
+    }
+    return await this.#run(name, {
       change: (group, nowMs) => members.map((member) => refusalOf(() => existing(group).kafka.leave(member, nowMs))),
     });
   }
 
   /** Stores offsets, also lower ones. As in Kafka, a member may commit for any partition. */
-  commit(name: string, claim: MemberClaim, commits: readonly Commit[]): Promise<void> {
-    return this.#run(name, {
+  async commit(name: string, claim: MemberClaim, commits: readonly Commit[]): Promise<void> {
+    const bytes = jsonBytesOf(commits.map(({ metadata }) => metadata));
+    if (bytes > kafkaLimits.requestMetadataBytes) {
+      const message = `expected at most ${kafkaLimits.requestMetadataBytes} bytes of metadata, got ${bytes}: commit fewer partitions at once`;
+      throw new GroupRefusal('INVALID_COMMIT_OFFSET_SIZE', message);
+    }
+    await this.#run(name, {
       isCreating: claim.generation < 0,
       growth: (group) => commits.map((commit) => growthBy(commit, group)),
       change: (found, nowMs) => {
         const group = existing(found);
         // Kafka's answer to a commit from outside a group that has members.
-        requireNoNativeMembers(group, nowMs, 'UNKNOWN_MEMBER_ID');
+        takeFromNativeMembers(group, nowMs, 'UNKNOWN_MEMBER_ID');
         group.kafka.requireCommitter(claim, nowMs);
         for (const commit of commits) group.commit(commit);
         noteUse(group, this.#with.clock.wallMs());
@@ -108,7 +120,6 @@ export class KafkaGroups {
   /** The offsets of a group by the ids of the logs. A group that does not exist has none. */
   async committed(name: string): Promise<ReadonlyMap<string, Committed>> {
     const { index } = this.#with;
-    await index.loaded();
     const cursors = await this.#run(name, { change: (group) => [...(group?.cursors ?? [])] });
     return new Map(
       cursors.map(([log, { cursor, metadata = '' }]) => [
@@ -130,7 +141,7 @@ export class KafkaGroups {
     return this.#run(name, {
       change: (group, nowMs) => {
         if (group === undefined) throw new GroupRefusal('GROUP_ID_NOT_FOUND', 'there is no such group');
-        requireNoNativeMembers(group, nowMs, 'NON_EMPTY_GROUP');
+        takeFromNativeMembers(group, nowMs, 'NON_EMPTY_GROUP');
         const { members, protocolType } = group.kafka.roster;
         if (members.length > 0 && protocolType !== 'consumer') {
           throw new GroupRefusal('NON_EMPTY_GROUP', 'the group has members: stop them first');
@@ -210,7 +221,8 @@ export class KafkaGroups {
   }
 
   async #run<Answer>(name: string, { isCreating = false, growth, change }: KafkaStep<Answer>): Promise<Answer> {
-    const { rounds, clock, isLeading } = this.#with;
+    const { rounds, index, clock, isLeading } = this.#with;
+    await index.loaded();
     if (!isLeading()) throw notCoordinator();
     return await rounds.run({
       ...{ groups: [name], isCreating, isKafka: true },
@@ -252,9 +264,13 @@ function rosterOf(group: Group, nowMs: number): Roster {
   return members.length === 0 ? group.kafka.roster : { ...group.kafka.roster, phase: 'stable', members };
 }
 
-function requireNoNativeMembers(group: Group, nowMs: number, code: GroupRefusal['code']): void {
+/** Takes the logs from members of the SDK that have expired. @throws `code` if one is alive */
+function takeFromNativeMembers(group: Group, nowMs: number, code: GroupRefusal['code']): void {
   const members = group.members(nowMs);
-  if (members.length === 0) return;
+  if (members.length === 0) {
+    group.releaseAll();
+    return;
+  }
   // Owners that are only known from the store may have died. One lease shows it.
   if (members.every(({ report }) => report === undefined)) throw notReady('the group may have members');
   throw new GroupRefusal(code, "the group has members that use Commitlog's SDK: stop them, or use another group");

@@ -217,8 +217,8 @@ export class KafkaMembers {
       throw new GroupRefusal('INVALID_SESSION_TIMEOUT', message);
     }
     const names = [profile.protocolType, ...profile.protocols.map(({ name }) => name)];
-    if (names.some(({ length }) => length > kafkaLimits.nameCharacters)) {
-      const message = `expected names of at most ${kafkaLimits.nameCharacters} characters for the protocol type and the assignors`;
+    if (names.some(({ length }) => length === 0 || length > kafkaLimits.nameCharacters)) {
+      const message = `expected 1 to ${kafkaLimits.nameCharacters} characters for the name and type of a protocol`;
       throw new GroupRefusal('INCONSISTENT_GROUP_PROTOCOL', message);
     }
     const others = [...this.#members.values()].filter((member) => member !== known);
@@ -230,7 +230,7 @@ export class KafkaMembers {
     }
     const profiles = [profile, ...others.map((member) => member.profile)];
     const isSameType = profiles.every(({ protocolType }) => protocolType === profile.protocolType);
-    if (profile.protocolType === '' || !isSameType || commonProtocols(profiles).size === 0) {
+    if (!isSameType || commonProtocols(profiles).size === 0) {
       const message = 'expected an assignor that all members support: check partition.assignment.strategy';
       throw new GroupRefusal('INCONSISTENT_GROUP_PROTOCOL', message);
     }

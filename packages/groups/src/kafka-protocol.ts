@@ -11,6 +11,8 @@ export type RefusalCode =
   | 'GROUP_MAX_SIZE_REACHED'
   | 'ILLEGAL_GENERATION'
   | 'INCONSISTENT_GROUP_PROTOCOL'
+  | 'INVALID_COMMIT_OFFSET_SIZE'
+  | 'INVALID_REQUEST'
   | 'INVALID_SESSION_TIMEOUT'
   | 'MEMBER_ID_REQUIRED'
   | 'NON_EMPTY_GROUP'
@@ -42,6 +44,8 @@ export const kafkaLimits = {
   sessionTimeoutMs: { min: 1000, max: 1_800_000 },
   /** Of the metadata of one commit, in UTF-8. */
   metadataBytes: 4096,
+  /** Of the metadata of all commits in a request, as JSON. */
+  requestMetadataBytes: 2 ** 20,
 } as const;
 
 /** `joining` and `assigning` are Kafka's PreparingRebalance and CompletingRebalance. */

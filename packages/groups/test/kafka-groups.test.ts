@@ -92,3 +92,40 @@ it('lists groups with any name once, page by page', async () => {
   }
   expect(listed.sort()).toEqual(names.map((name) => [name, 1]).sort());
 });
+
+it('ignores a member of the SDK that has expired, also after an election', async () => {
+  const { groups, system, ids } = await opened();
+  const expired = groups.member();
+  await expired.sync();
+  await system.pass(4000);
+  const joined = await system.result(groups.coordinator.kafka.join('billing', joinRequest('a')));
+  await system.result(groups.coordinator.kafka.sync('billing', { ...joined, shares: new Map() }));
+  groups.coordinator = groups.newCoordinator('b');
+  const { kafka } = groups.coordinator;
+  await system.result(kafka.commit('billing', joined, [{ log: ids[0]!, offset: 4, metadata: '' }]));
+  expired.process('orders/0', 9);
+  await expired.leave();
+  expect((await system.result(kafka.committed('billing'))).get(ids[0]!)?.offset).toBe(4);
+});
+
+it('refuses a commit with more than 1 MiB of metadata', async () => {
+  const { commit } = await opened();
+  const logs = Array.from({ length: 300 }, (_, at) => `${at}`);
+  await expect(commit(1, 'x'.repeat(4096), logs)).rejects.toMatchObject({ code: 'INVALID_COMMIT_OFFSET_SIZE' });
+});
+
+it('shows a group as empty whose members have died together with the coordinator', async () => {
+  const { groups, system, coordinatorWith } = await opened();
+  await system.result(groups.coordinator.kafka.join('billing', joinRequest('a')));
+  groups.coordinator.close();
+  // It looks for unused groups after a second.
+  const after = (ms: number, callback: () => void) => system.clock.after(Math.min(ms, 1000), callback);
+  const { clock } = system;
+  groups.coordinator = coordinatorWith({
+    clock: { after, monotonicMs: () => clock.monotonicMs(), wallMs: () => clock.wallMs() },
+  });
+  const phase = async () => (await groups.result((of) => of.rosters(() => true))).get('billing')?.phase;
+  expect(await phase()).toBe('assigning');
+  await system.pass(13_000);
+  expect(await phase()).toBe('empty');
+});

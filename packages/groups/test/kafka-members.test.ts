@@ -124,7 +124,9 @@ describe('a member', () => {
   it('counts only after it has confirmed its id', () => {
     const group = new TestMembers();
     const join = (id: string, isKnown: boolean) =>
-      group.step(id, (ticket) => group.machine.join({ ...joinRequest(id, {}, isKnown), confirmsId: true }, ticket, group.nowMs));
+      group.step(id, (ticket) =>
+        group.machine.join({ ...joinRequest(id, {}, isKnown), confirmsId: true }, ticket, group.nowMs),
+      );
     expect([join('a', false), join('b', false), group.ids]).toEqual(['MEMBER_ID_REQUIRED', 'MEMBER_ID_REQUIRED', []]);
     expect([join('a', true), group.ids]).toEqual([undefined, ['a']]);
     group.pass(30_000);
@@ -147,7 +149,10 @@ describe('a member', () => {
     group.join('b');
     expect(group.commit('a')).toBeUndefined();
     group.join('a');
-    expect([group.commit('a'), group.commit('a', { generation: 1 })]).toEqual(['REBALANCE_IN_PROGRESS', 'ILLEGAL_GENERATION']);
+    expect([group.commit('a'), group.commit('a', { generation: 1 })]).toEqual([
+      'REBALANCE_IN_PROGRESS',
+      'ILLEGAL_GENERATION',
+    ]);
     for (const memberId of ['a', 'b']) group.step(memberId, () => group.machine.leave({ memberId }, group.nowMs));
     expect(group.commit('', { generation: -1 })).toBeUndefined();
   });

@@ -140,7 +140,7 @@ export const mutants: readonly Mutant[] = [
     patches: [
       {
         file: 'group.ts',
-        find: "{ ...resetCursor(stored, cursor), owner: '', metadata }",
+        find: '{ ...resetCursor(stored, cursor), metadata }',
         replace: '{ ...stored, cursor, metadata }',
       },
     ],
@@ -183,7 +183,7 @@ export const mutants: readonly Mutant[] = [
     patches: [
       {
         file: 'kafka-groups.ts',
-        find: "requireNoNativeMembers(group, nowMs, 'INCONSISTENT_GROUP_PROTOCOL');",
+        find: "takeFromNativeMembers(group, nowMs, 'INCONSISTENT_GROUP_PROTOCOL');",
         replace: '',
       },
     ],
@@ -191,7 +191,13 @@ export const mutants: readonly Mutant[] = [
   {
     name: 'native-joins-kafka-members',
     trap: 'a member of the SDK gets logs that Kafka clients have',
-    patches: [{ file: 'coordinator.ts', find: 'group !== undefined && !report.isLeaving', replace: 'false' }],
+    patches: [
+      {
+        file: 'coordinator.ts',
+        find: '(group !== undefined) requireNoKafkaMembers',
+        replace: '(false) requireNoKafkaMembers',
+      },
+    ],
   },
   {
     name: 'groups-never-expire',

@@ -17,6 +17,8 @@ const settledMs = 25_000;
 /** Time within which a group without further faults becomes stable. */
 const stableMsMax = 2 * rebalanceTimeoutMs + 2 * sessionTimeoutMs;
 const dayMs = 86_400_000;
+/** Time within which the coordinator looks for unused groups. */
+const expiryCheckMs = 610_000;
 
 /** One run of a group. `seed` determines everything that happens in it. */
 export async function runSeed(seed: string, components: RunComponents): Promise<RunResult> {
@@ -206,15 +208,22 @@ class KafkaRun {
     this.#consumers[0]!.process.kill();
     const isEmpty = await world.until(() => this.history.roster.phase === 'empty', sessionTimeoutMs + 2000);
     await this.#require(isEmpty, 'sessions end', 'the group still has its dead member');
-    await world.pass(dayMs);
+    await this.#skip(dayMs);
     void runTool(this.#with);
     if (world.plan.hasNative) world.clock.after(5000, () => void runNative(this.#with));
-    await world.pass(7 * dayMs - 60_000);
+    await world.pass(15_000);
+    await this.#skip(7 * dayMs - 2 * expiryCheckMs);
     await this.#require(this.#hasGroup, 'groups expire', 'the group was deleted within 7 days after a commit');
-    await world.pass(dayMs / 8);
+    await this.#skip(dayMs / 8);
     const what = this.#hasGroup ? 'an unused group was kept' : 'a group of the SDK was deleted';
     await this.#require(this.#hasGroup === world.plan.hasNative, 'groups expire', what);
     if (!this.#hasGroup) this.sometimes.reached('the group expired');
+  }
+
+  /** Lets days pass by the wall clock alone, which costs fewer timers. */
+  async #skip(ms: number): Promise<void> {
+    this.#world.clock.jumpWall(ms);
+    await this.#world.pass(expiryCheckMs);
   }
 
   #requireGeneration(generation: number, cause: string): Promise<void> {
