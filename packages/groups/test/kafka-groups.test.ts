@@ -82,15 +82,15 @@ it('lists groups with any name once, page by page', async () => {
   const names = ['a', 'a b', 'a%20b', 'a/logs/x', 'a-b', 'ü', '__proto__'];
   const commits = [{ log: ids[0]!, offset: 1, metadata: '' }];
   await system.result(Promise.all(names.map((name) => groups.coordinator.kafka.commit(name, tool, commits))));
-  const listed: unknown[] = [];
+  const listed: string[] = [];
   for (let after: string | undefined; after !== ''; ) {
     const page = await groups.result((of, principal) =>
       of.list({ prefix: '', after: after ?? '', limit: 2 }, principal),
     );
-    listed.push(...page.groups.map(({ group, logs }) => [group, logs]));
+    listed.push(...page.groups.map(({ group, logs }) => `${group}: ${logs}`));
     after = page.next;
   }
-  expect(listed.sort()).toEqual(names.map((name) => [name, 1]).sort());
+  expect(listed.sort()).toEqual(names.map((name) => `${name}: 1`).sort());
 });
 
 it('ignores a member of the SDK that has expired, also after an election', async () => {

@@ -143,7 +143,8 @@ it("serves Platformatic's consumer and admin", async () => {
   const common = { clientId: 'test', bootstrapBrokers: cluster.kafkaBrokers, timeout: 60_000 };
   const consumer = new Consumer({ ...common, groupId: 'events', deserializers: stringDeserializers });
   const client = new Admin(common);
-  onTestFinished(async () => void (await Promise.all([consumer.close(true), client.close()])));
+  const close = () => new Promise((resolve) => consumer.close(true, resolve));
+  onTestFinished(async () => void (await Promise.all([close(), client.close()])));
   const stream = await consumer.consume({ topics: ['events'], mode: 'earliest', autocommit: false, maxWaitTime: 100 });
   const read: number[] = [];
   for await (const message of stream) {
@@ -153,8 +154,11 @@ it("serves Platformatic's consumer and admin", async () => {
   expect(await cursorsOf('events')).toEqual([1, 1, 1, 1]);
   expect((await client.listGroups()).get('events')).toMatchObject({ protocolType: 'consumer' });
   const request = { groupId: 'events', topics: [{ name: 'events', partitionIndexes: [0, 1, 2] }] };
-  await expect(client.deleteConsumerGroupOffsets(request)).rejects.toThrow();
-  await consumer.close(true);
+  const inUse = { errorCode: errorCodes.GROUP_SUBSCRIBED_TO_TOPIC };
+  await expect(client.deleteConsumerGroupOffsets(request)).rejects.toMatchObject({
+    errors: [{ response: { topics: [{ partitions: Array(3).fill(inUse) }] } }],
+  });
+  await close();
   await client.deleteConsumerGroupOffsets(request);
   expect(await cursorsOf('events')).toEqual([1]);
 });
@@ -174,7 +178,7 @@ function handlersOn(agent: Agent, grants: string[], side: 'inside' | 'outside' =
     clock: nodeClock,
   });
   const client = { caller, topics, session: sessionOn(agent), brokers: new Brokers(side, node), host: '127.0.0.1' };
-  const logger = { debug() {}, info() {}, warn: vi.fn(), error() {} };
+  const logger = { debug() {}, info() {}, warn: vi.fn<(fields: object, message: string) => void>(), error() {} };
   const components = { node, logger, clock: nodeClock, random: nodeRandom };
   const tables = [groupMemberHandlers, groupOffsetHandlers, groupAdministrationHandlers];
   const handlers = Object.assign({}, ...tables.map((tableOf) => tableOf(client, components)));
@@ -219,4 +223,16 @@ it('tells the client and the log if the coordinator has no listener for the clie
   expect(await ask('ListGroups', { statesFilter: [] })).toEqual({ errorCode });
   expect(warn).toHaveBeenCalledWith(expect.anything(), errorMessage);
   expect(await ask('Heartbeat', { groupId: 'billing' })).toEqual({ errorCode: errorCodes.NOT_COORDINATOR });
+});
+
+it('continues at its commits when the coordinator stops', async () => {
+  const send = await topicNamed('handed');
+  await send('a');
+  const seen = await member('handed', 'handed');
+  await untilCursors('handed', 1);
+  await cluster.stopNode(agents().find(({ node }) => node.system.isLeader)!.node.identity.nodeId);
+  await send('b');
+  await untilCursors('handed', 2);
+  // kafkajs may get records again whose commit has failed.
+  expect(seen.values.join('')).toMatch(/^aaaab{4,}$/);
 });
