@@ -126,7 +126,7 @@ class KafkaRun {
     }
     if (random.chance(0.01)) {
       this.#downUntilMs = nowMs + random.below(20_000);
-      for (const each of this.#consumers) each.leave();
+      for (const each of this.#consumers) each?.leave();
     }
     if (random.chance(nowMs < this.#downUntilMs ? 0.5 : 0.05)) void runTool(this.#with);
     if (plan.hasNative && !this.#isNativeRunning && random.chance(0.1)) {
