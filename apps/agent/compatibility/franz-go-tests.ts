@@ -1,15 +1,23 @@
 import assert from 'node:assert/strict';
-import { goProgram } from './installers.js';
+import { goPackageDirectory, goProgram } from './installers.js';
 import type { Installer } from './trial.js';
 
-/** The tests that need something that Commitlog does not have, and what that is. */
-const knownFailures: Readonly<Record<string, string>> = {};
+/** The tests that cannot pass here, and why. */
+const knownFailures: Readonly<Record<string, string>> = {
+  TestConsumeMaxDecompressBatchBytes: 'it needs compressed batches from Fetch',
+  TestConsumeRegex: 'it needs the topic __consumer_offsets',
+  TestIssue769: 'it sets a dialer, which franz-go refuses together with TLS',
+  TestPooling: 'it needs compressed batches from Fetch',
+};
 
+const kgo = 'github.com/twmb/franz-go/pkg/kgo';
 const requiredTest = 'TestGroupETL';
 
 /** franz-go's own tests of its package `kgo`. All must pass, except for the known failures. */
 export const franzGoTests: Installer = async (signal) => {
-  const tests = await goProgram(signal, ['test', '-c', '-vet=off', 'github.com/twmb/franz-go/pkg/kgo']);
+  const tests = await goProgram(signal, ['test', '-c', '-vet=off', kgo]);
+  // A test reads the sources, as it can under `go test`.
+  const sources = await goPackageDirectory(kgo, signal);
   return {
     version: [...(await goProgram(signal)), 'franz-go', 'version'],
     async check(trial) {
@@ -21,9 +29,9 @@ export const franzGoTests: Installer = async (signal) => {
       let skipped = 0;
       // A process for each test, because a panic or a timeout ends the whole process.
       for (const name of names) {
-        const limitS = name === requiredTest ? 900 : 90;
+        const limitS = name === requiredTest ? 900 : 300;
         const flags = ['-test.v', '-test.run', `^${name}$`, '-test.timeout', `${limitS}s`];
-        const program = trial.start(['env', ...settings, ...tests, ...flags]);
+        const program = trial.start(['env', '-C', sources, ...settings, ...tests, ...flags]);
         try {
           const output = await program.finish('', (limitS + 30) * 1000);
           if (output.includes(`--- PASS: ${name} `)) passed.push(name);

@@ -5,13 +5,14 @@
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { readdir, readFile } from 'node:fs/promises';
-import { basename, delimiter, dirname, join } from 'node:path';
+import { basename, delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { kafkaClassPath } from '../bench/peers/kafka.js';
 import { download, once } from '../bench/peers/programs.js';
 
 const installMsMax = 30 * 60_000;
+const goModule = pathOf('programs/go');
 
 /** These programs live for seconds, so a JVM should start quickly and stay small. */
 export const javaFlags = [
@@ -70,13 +71,19 @@ export async function pythonProgram(script: string, signal: AbortSignal): Promis
  * @param args of `go`, without the output file. Default: the module's own program
  */
 export async function goProgram(signal: AbortSignal, args: readonly string[] = ['build', '.']): Promise<string[]> {
-  const module = dirname(pathOf('programs/go/go.mod'));
-  const sources = await Promise.all((await readdir(module)).sort().map((name) => readFile(join(module, name), 'utf8')));
+  const sources = await Promise.all(
+    (await readdir(goModule)).sort().map((name) => readFile(join(goModule, name), 'utf8')),
+  );
   const built = await once(`kafka-go-${hashOf(...args, ...sources)}`, 'building with Go', async (directory) => {
     const [verb, ...rest] = args;
-    await run(['go', verb!, '-C', module, '-buildvcs=false', '-o', join(directory, 'program'), ...rest], signal);
+    await run(['go', verb!, '-C', goModule, '-buildvcs=false', '-o', join(directory, 'program'), ...rest], signal);
   });
   return [join(built, 'program')];
+}
+
+/** The directory with the sources of a package that `programs/go` requires. */
+export async function goPackageDirectory(name: string, signal: AbortSignal): Promise<string> {
+  return (await run(['go', 'list', '-C', goModule, '-f', '{{.Dir}}', name], signal)).trim();
 }
 
 /** @returns the standard output */
