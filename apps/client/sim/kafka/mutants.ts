@@ -16,6 +16,7 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: 'generation-not-checked',
+    isRare: true,
     trap: 'a member of an earlier generation overwrites the progress of the next owner',
     patches: [
       { file: 'kafka-members.ts', find: 'claim.generation !== this.#generation', replace: 'claim.generation < 0' },
@@ -39,6 +40,7 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: 'commit-before-the-assignment',
+    isRare: true,
     trap: 'a member commits in a generation that has no assignment yet',
     patches: [{ file: 'kafka-members.ts', find: "if (this.#phase === 'assigning') throw rebalancing();", replace: '' }],
   },
@@ -126,13 +128,9 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
-    name: 'former-coordinator-runs-timers',
-    trap: 'a timer of the former coordinator takes the groups from its successor',
-    patches: [
-      { file: 'kafka-groups.ts', find: 'if (!isLeading()) rounds.resign();', replace: 'if (false) rounds.resign();' },
-      { file: 'kafka-groups.ts', find: 'if (!isLeading()) throw notCoordinator();', replace: '' },
-      { file: 'rounds.ts', find: '    this.#with.onLeft();\n', replace: '' },
-    ],
+    name: 'any-node-coordinates',
+    trap: 'a client that asks the former coordinator makes it take the groups from its successor',
+    patches: [{ file: 'kafka-groups.ts', find: 'if (!isLeading()) throw notCoordinator();', replace: '' }],
   },
   {
     name: 'rewind-in-the-same-epoch',

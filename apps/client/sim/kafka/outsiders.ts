@@ -4,16 +4,27 @@ import { type ConsumerComponents, requestTimeoutMs } from './consumer.js';
 
 /* Users of the group that are not among its Kafka members. */
 
+export const toolSteps = ['advance', 'rewind', 'delete'] as const;
+
 /** A tool moves or deletes a cursor without joining, and reads all cursors. */
-export async function runTool({ world, servers, history }: ConsumerComponents): Promise<void> {
-  const { random, plan } = world;
+export async function runTool(
+  components: ConsumerComponents,
+  log: string,
+  step: (typeof toolSteps)[number],
+): Promise<void> {
+  const { world, servers, history } = components;
   const claim = { memberId: '', generation: -1 };
-  const log = random.pick(plan.logs);
-  const commits = [random.chance(0.3) ? { log, offset: -1, metadata: '' } : history.newCommit(log, random.chance(0.5))];
+  const commits = [
+    { log, metadata: '', offset: step === 'delete' ? -1 : history.newCommit(log, step === 'rewind').offset },
+  ];
   const note = history.committing(claim, commits);
-  note(await servers.call(requestTimeoutMs, ({ kafka }) => kafka.commit(plan.group, claim, commits)));
+  note(await servers.call(requestTimeoutMs, ({ kafka }) => kafka.commit(world.plan.group, claim, commits)));
+  await readCursors(components);
+}
+
+export async function readCursors({ world, servers, history }: ConsumerComponents): Promise<void> {
   const sentMs = world.nowMs;
-  const outcome = await servers.call(requestTimeoutMs, ({ kafka }) => kafka.committed(plan.group));
+  const outcome = await servers.call(requestTimeoutMs, ({ kafka }) => kafka.committed(world.plan.group));
   if ('answer' in outcome) history.fetched(outcome.answer, sentMs);
 }
 

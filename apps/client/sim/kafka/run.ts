@@ -5,7 +5,7 @@ import type { RunResult } from '../run.js';
 import { StoreModel } from '../store-model.js';
 import { Consumer, type ConsumerComponents } from './consumer.js';
 import { History } from './history.js';
-import { runNative, runTool } from './outsiders.js';
+import { readCursors, runNative, runTool, toolSteps } from './outsiders.js';
 import { drawPlan, type Plan, randomOf, rebalanceTimeoutMs, sessionTimeoutMs, states } from './plan.js';
 import { Servers } from './servers.js';
 
@@ -96,6 +96,8 @@ class KafkaRun {
     await this.#rebalanceSlowly();
     await this.#hang(world.random.pick(['join', 'sync'] as const));
     await this.#abandon();
+    await this.#recreateCursor();
+    await this.#expire();
   }
 
   #start(at: number): void {
@@ -128,7 +130,9 @@ class KafkaRun {
       this.#downUntilMs = nowMs + random.below(20_000);
       for (const each of this.#consumers) each?.leave();
     }
-    if (random.chance(nowMs < this.#downUntilMs ? 0.5 : 0.05)) void runTool(this.#with);
+    if (random.chance(nowMs < this.#downUntilMs ? 0.5 : 0.05)) {
+      void runTool(this.#with, random.pick(plan.logs), random.pick(toolSteps));
+    }
     if (plan.hasNative && !this.#isNativeRunning && random.chance(0.1)) {
       this.#isNativeRunning = true;
       void runNative(this.#with).then(() => {
@@ -163,7 +167,10 @@ class KafkaRun {
     // The running round of the former coordinator ends.
     await this.#world.pass(1000);
     this.#takers.length = 0;
-    await this.#world.pass(2 * sessionTimeoutMs);
+    for (let count = 0; count < 4; count += 1) {
+      servers.askFormer();
+      await this.#world.pass(sessionTimeoutMs / 2);
+    }
     await this.#requireGeneration(generation, 'a new coordinator');
     const isAlone = this.#takers.every((name) => name === servers.leaderName);
     await this.#require(isAlone, 'one coordinator', 'a former coordinator has taken the groups back');
@@ -202,14 +209,33 @@ class KafkaRun {
     await this.#untilStable('after members have died');
   }
 
-  /** The last member dies. The group must become empty without a request, and then expire. */
+  /** The last member dies. The group must become empty without a request. */
   async #abandon(): Promise<void> {
     const world = this.#world;
     this.#consumers[0]!.process.kill();
     const isEmpty = await world.until(() => this.history.roster.phase === 'empty', sessionTimeoutMs + 2000);
     await this.#require(isEmpty, 'sessions end', 'the group still has its dead member');
+  }
+
+  /** A successor must not confuse a new cursor with a deleted one. */
+  async #recreateCursor(): Promise<void> {
+    const world = this.#world;
+    for (const step of ['delete', 'advance', 'advance', 'delete', 'rewind'] as const) {
+      void runTool(this.#with, world.plan.logs[0]!, step);
+      await world.pass(2000);
+    }
+    this.#with.servers.changeLeader();
+    // A former coordinator learns from its first request that its groups are outdated.
+    for (let count = 0; count < 2; count += 1) {
+      void readCursors(this.#with);
+      await world.pass(2000);
+    }
+  }
+
+  async #expire(): Promise<void> {
+    const world = this.#world;
     await this.#skip(dayMs);
-    void runTool(this.#with);
+    void runTool(this.#with, world.plan.logs[0]!, 'advance');
     if (world.plan.hasNative) world.clock.after(5000, () => void runNative(this.#with));
     await world.pass(15_000);
     await this.#skip(7 * dayMs - 2 * expiryCheckMs);

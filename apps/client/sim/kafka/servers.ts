@@ -72,6 +72,12 @@ export class Servers {
     }
   }
 
+  /** A client asks the former leader, which knows that it is replaced. */
+  askFormer(): void {
+    const { kafka } = this.#servers[this.#former]!.coordinator;
+    kafka.committed(this.#with.world.plan.group).catch((error) => this.#failureOf(error));
+  }
+
   /** A call over a network that loses and delays requests, and loses answers. */
   call<Answer>(timeoutMs: number, send: (to: GroupCoordinator) => Promise<Answer>): Promise<Outcome<Answer>> {
     const { world, sometimes } = this.#with;
