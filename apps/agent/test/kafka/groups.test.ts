@@ -97,7 +97,7 @@ it('lists each group once, and deletes only empty ones', async () => {
 it('stores metadata and lower offsets, and refuses too much metadata', async () => {
   await topicNamed('rewound');
   const { consumer } = await member('rewound', 'rewound');
-  const commit = (offset: string, metadata?: string) =>
+  const commit = (offset: string, metadata: string | null = null) =>
     consumer.commitOffsets([{ topic: 'rewound', partition: 1, offset, metadata }]);
   const client = await admin();
   const fetched = async () => {
