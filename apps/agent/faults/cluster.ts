@@ -45,6 +45,8 @@ export interface ProcessSettings {
   readonly program?: readonly string[];
   /** Additional flags for all nodes. */
   readonly flags?: readonly string[];
+  /** Additional flags for one node. */
+  readonly flagsOf?: (node: NodeProcess) => readonly string[];
   /**
    * A node's data directory. It is created if needed. Default: a directory for each node in the
    * cluster's directory.
@@ -74,6 +76,7 @@ export class ProcessCluster {
     this.#settings = {
       program: installedProgram,
       flags: [],
+      flagsOf: () => [],
       dataDir: (name) => join(dir, 'data', name),
       placeOf: async () => ({ host: '127.0.0.1', command: [] }),
       ...settings,
@@ -155,6 +158,7 @@ export class ProcessCluster {
       ...['--tls-ca', `${this.dir}/ca/ca.crt`, '--tls-cert', certificate, '--tls-key', key],
       ...['--acl-policy', `${this.dir}/policy.csv`, '--gossip-keyring', `${this.dir}/keyring`],
       ...['--gossip-profile', 'local', '--voter-stable-for', '100 ms', ...this.#settings.flags],
+      ...this.#settings.flagsOf(node),
     ];
     await this.run(node, [...node.command, process.execPath, ...engineOptions, ...node.program, ...flags]);
   }

@@ -37,6 +37,22 @@ const append = z.discriminatedUnion('outcome', [
 const read = z.object({ kind: z.literal('read'), reader: text, offset, value: text });
 
 /**
+ * One acknowledged record of a producer that does not wait between its records. `number` rises in
+ * the order in which it has sent them. librdkafka reports no offset if only the acknowledgement of
+ * a later record has arrived.
+ */
+const produced = z.object({
+  kind: z.literal('produced'),
+  client: text,
+  value: text,
+  number: z.number(),
+  offset: offset.optional(),
+});
+
+/** One record that a member of a group received. The events of a group are in order of receipt. */
+const consumed = z.object({ kind: z.literal('consumed'), group: text, offset, value: text });
+
+/**
  * One record of a node's final log. Every node has all of these events, in the order of its log.
  */
 const stored = z.object({ kind: z.literal('stored'), node: text, offset, value: text });
@@ -44,10 +60,12 @@ const stored = z.object({ kind: z.literal('stored'), node: text, offset, value: 
 /** Checksum of all batches of a node's final log. */
 const digest = z.object({ kind: z.literal('digest'), node: text, sha256: text });
 
-const event = z.union([append, read, stored, digest]);
+const event = z.union([append, read, produced, consumed, stored, digest]);
 
 export type Append = z.infer<typeof append>;
 export type Read = z.infer<typeof read>;
+export type Produced = z.infer<typeof produced>;
+export type Consumed = z.infer<typeof consumed>;
 export type Stored = z.infer<typeof stored>;
 export type Digest = z.infer<typeof digest>;
 export type HistoryEvent = z.infer<typeof event>;
@@ -62,6 +80,6 @@ export function parseEvent(line: string, number: number): HistoryEvent {
   }
   const parsed = event.safeParse(value);
   if (parsed.success) return parsed.data;
-  const kinds = 'an event of kind append, read, stored or digest with all its fields';
+  const kinds = 'an event of kind append, read, produced, consumed, stored or digest with all its fields';
   throw new Error(`line ${number}: expected ${kinds}, got ${line.slice(0, 200)}`);
 }

@@ -5,8 +5,8 @@
  *     pnpm cluster:judge FILE [--json]
  *
  * With --json the last line of standard output is `{ "acknowledged", "lost", "duplicated",
- * "reordered", "invented", "diverged", "misread", "passed", "problems" }`. The exit status is 0 if
- * the history passed, 1 if it failed, and 2 if the file is not a valid history.
+ * "reordered", "invented", "diverged", "misread", "skipped", "passed", "problems" }`. The exit
+ * status is 0 if the history passed, 1 if it failed, and 2 if the file is not a valid history.
  */
 import { createReadStream } from 'node:fs';
 import { resolve } from 'node:path';

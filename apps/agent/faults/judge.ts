@@ -1,4 +1,4 @@
-import type { Append, Digest, HistoryEvent, Read, Stored } from './history.js';
+import type { Append, Consumed, Digest, HistoryEvent, Produced, Read, Stored } from './history.js';
 
 /** The number of faults in a history, and descriptions of the first ones. */
 export interface Judgement {
@@ -15,11 +15,13 @@ export interface Judgement {
   readonly diverged: number;
   /** Reads that differ from the record at that offset. */
   readonly misread: number;
+  /** Places at which a consumer group has left out records. */
+  readonly skipped: number;
   readonly passed: boolean;
   readonly problems: readonly string[];
 }
 
-type Fault = 'lost' | 'duplicated' | 'reordered' | 'invented' | 'diverged' | 'misread';
+type Fault = 'lost' | 'duplicated' | 'reordered' | 'invented' | 'diverged' | 'misread' | 'skipped';
 
 const problemsMax = 20;
 
@@ -31,6 +33,7 @@ class Findings {
     invented: 0,
     diverged: 0,
     misread: 0,
+    skipped: 0,
   };
   readonly problems: string[] = [];
 
@@ -56,26 +59,33 @@ interface NodeLog {
 export function judge(history: Iterable<HistoryEvent>): Judgement {
   const appends: Append[] = [];
   const reads: Read[] = [];
+  const produced: Produced[] = [];
+  const consumed: Consumed[] = [];
   const digests: Digest[] = [];
   const logs = new Map<string, NodeLog>();
   const findings = new Findings();
   for (const event of history) {
     if (event.kind === 'append') appends.push(event);
     else if (event.kind === 'read') reads.push(event);
+    else if (event.kind === 'produced') produced.push(event);
+    else if (event.kind === 'consumed') consumed.push(event);
     else if (event.kind === 'digest') digests.push(event);
     else store(event, logs, findings);
   }
-  const acknowledged = appends.filter((append) => append.outcome === 'acknowledged');
+  const awaited = appends.filter((append) => append.outcome === 'acknowledged');
+  const acknowledged = [...awaited, ...produced];
   if (acknowledged.length === 0) throw new Error('expected a history with at least one acknowledged append');
   if (logs.size === 0) throw new Error('expected a history with the log of at least one node');
   const all = [...logs.values()];
   for (const log of all) {
     findLost(acknowledged, log, findings);
-    findInvented(appends, log, findings);
+    findInvented([...appends, ...produced], log, findings);
   }
   findDiverged(all, digests, findings);
-  findReordered(acknowledged, findings);
+  findReordered(awaited, findings);
+  findOvertaken(produced, all[0]!, findings);
   judgeReads(reads, all[0]!, findings);
+  judgeGroups(consumed, all[0]!, findings);
   const { counts, problems } = findings;
   const passed = Object.values(counts).every((count) => count === 0);
   return { acknowledged: acknowledged.length, ...counts, passed, problems };
@@ -91,25 +101,24 @@ function store(record: Stored, logs: Map<string, NodeLog>, findings: Findings): 
   log.records.push(record);
 }
 
-function findLost(
-  acknowledged: readonly Extract<Append, { outcome: 'acknowledged' }>[],
-  log: NodeLog,
-  findings: Findings,
-): void {
+function findLost(acknowledged: readonly Pick<Produced, 'value' | 'offset'>[], log: NodeLog, findings: Findings): void {
   for (const { value, offset } of acknowledged) {
     const found = log.offsetOf.get(value);
     // `offsetOf` has the last offset of a duplicated record.
-    if (found === offset || (found !== undefined && log.records[offset - log.records[0]!.offset]?.value === value))
-      continue;
+    if (found !== undefined && (offset === undefined || found === offset || valueAt(log, offset) === value)) continue;
     findings.add(
       'lost',
-      `${value} was acknowledged at ${offset}, but is ${found === undefined ? 'not' : `at ${found}`} on ${log.node}`,
+      `${value} was acknowledged at ${offset ?? 'some offset'}, but is ${found === undefined ? 'not' : `at ${found}`} on ${log.node}`,
     );
   }
 }
 
-function findInvented(appends: readonly Append[], log: NodeLog, findings: Findings): void {
-  const outcomes = new Map(appends.map(({ value, outcome }) => [value, outcome]));
+function valueAt({ records }: NodeLog, offset: number): string | undefined {
+  return records[offset - records[0]!.offset]?.value;
+}
+
+function findInvented(appends: readonly (Append | Produced)[], log: NodeLog, findings: Findings): void {
+  const outcomes = new Map(appends.map((each) => [each.value, each.kind === 'append' ? each.outcome : 'acknowledged']));
   for (const { value, offset } of log.records) {
     const outcome = outcomes.get(value);
     if (outcome === undefined)
@@ -159,6 +168,37 @@ function findReordered(
       const [behind, before] = [`${last.value} at ${last.offset}`, `${append.value} at ${append.offset}`];
       findings.add('reordered', `${behind} was acknowledged before the append of ${before} started`);
     }
+  }
+}
+
+/** The records of a producer must be stored in the order in which it has sent them. */
+function findOvertaken(produced: readonly Produced[], { records }: NodeLog, findings: Findings): void {
+  const byValue = new Map(produced.map((event) => [event.value, event]));
+  const lastOf = new Map<string, Produced>();
+  for (const { value, offset } of records) {
+    const event = byValue.get(value);
+    if (event === undefined) continue;
+    const last = lastOf.get(event.client);
+    if (last !== undefined && last.number > event.number) {
+      findings.add('reordered', `${value} is at ${offset}, after ${last.value}, which was sent later`);
+    }
+    lastOf.set(event.client, event);
+  }
+}
+
+/** A group may receive a record again, but none before all earlier ones, and all in the end. */
+function judgeGroups(consumed: readonly Consumed[], log: NodeLog, findings: Findings): void {
+  const nextOf = new Map<string, number>();
+  for (const { group, offset, value } of consumed) {
+    const next = nextOf.get(group) ?? log.records[0]!.offset;
+    if (offset > next) findings.add('skipped', `group ${group} received ${offset} before ${next}`);
+    nextOf.set(group, Math.max(next, offset + 1));
+    const there = valueAt(log, offset) ?? 'no record';
+    if (there === value) continue;
+    findings.add('misread', `group ${group} received ${value} at ${offset}, where the log has ${there}`);
+  }
+  for (const [group, next] of nextOf) {
+    if (next <= log.records.at(-1)!.offset) findings.add('skipped', `group ${group} never received ${next}`);
   }
 }
 

@@ -20,9 +20,10 @@ import { integerFlag } from '../../../scripts/flags.mjs';
 import { LoopDisk } from './disk.js';
 import { stopOnInterrupt } from './interrupt.js';
 import { isIsolated, rerunIsolated, whyNotIsolated } from './isolation.js';
+import { installKafkaClients } from './kafka/kafka-load.js';
 import { interrupt, type Outcome, runScenario } from './run.js';
 import { scenarios } from './scenarios/index.js';
-import type { Scenario } from './stage.js';
+import { needsOf, type Scenario } from './stage.js';
 
 const { options, names } = readArguments();
 const unknown = names.filter((name) => !scenarios.some((scenario) => scenario.name === name));
@@ -30,21 +31,25 @@ if (unknown.length > 0) {
   console.error(`expected names of ${scenarios.map(({ name }) => name).join(', ')}, got ${unknown.join(', ')}`);
   process.exit(2);
 }
+const wanted = scenarios.filter(({ name }) => names.length === 0 || names.includes(name));
 const whyNoNetwork = isIsolated ? undefined : await whyNotIsolated();
-if (!isIsolated && whyNoNetwork === undefined) process.exit(await rerunIsolated());
+if (!isIsolated && whyNoNetwork === undefined) {
+  // The isolated run reaches no registry. Without the clients, only their scenario fails.
+  if (wanted.some(({ hasKafka }) => hasKafka)) await installKafkaClients().catch(console.error);
+  process.exit(await rerunIsolated());
+}
 
 stopOnInterrupt(interrupt);
-const wanted = scenarios.filter(({ name }) => names.length === 0 || names.includes(name));
 const missing = {
   network: whyNoNetwork,
-  disks: wanted.some(({ needs }) => needs === 'disks')
+  disks: wanted.flatMap(needsOf).includes('disks')
     ? await LoopDisk.missing(await mkdtemp(join(tmpdir(), 'commitlog-disk-')))
     : undefined,
 };
 const outcomes: Outcome[] = [];
 const skipped: { readonly name: string; readonly why: string }[] = [];
 for (const scenario of wanted) {
-  const why = scenario.needs && missing[scenario.needs];
+  const [why] = needsOf(scenario).flatMap((need) => missing[need] ?? []);
   if (why !== undefined) {
     skipped.push({ name: scenario.name, why });
     console.log(`skipped ${scenario.name}: ${why}`);

@@ -6,10 +6,11 @@ import { LoopDisks } from './disk.js';
 import type { HistoryEvent } from './history.js';
 import { isIsolated } from './isolation.js';
 import { judge } from './judge.js';
+import { KafkaLoad, kafkaPort } from './kafka/kafka-load.js';
 import { Load } from './load.js';
 import { ManyLogsLoad } from './many-logs-load.js';
 import { Network } from './network.js';
-import type { Scenario, Stage } from './stage.js';
+import { needsOf, type Scenario, type Stage } from './stage.js';
 import { TraceRecorder } from './trace-recorder.js';
 import { until } from './until.js';
 import { programOf, runnableRelease } from './upgrade/release.js';
@@ -81,12 +82,14 @@ export async function runScenario(scenario: Scenario, options: RunOptions): Prom
     const { isSdk, hasReaders } = scenario;
     const load = await Load.start(cluster, { writers, recordsPerBatch, isSdk, hasReaders });
     const manyLogs = scenario.logs === undefined ? undefined : await startManyLogs(cluster, scenario.logs);
+    const kafka = scenario.hasKafka && (await startKafka(cluster));
     const recoveries: number[] = [];
     const disturb: Stage['disturb'] = async (change) => {
       const beganMs = performance.now();
       await change();
       await load.acknowledge(recordsBetween);
-      recoveries.push(load.longestPauseMs(beganMs));
+      await kafka?.progress();
+      recoveries.push((kafka ?? load).longestPauseMs(beganMs));
     };
     const disturbAppends: Stage['disturbAppends'] = async (change) => {
       // grpc-js formats a stack trace for each failed call. Parsing the source maps of this program
@@ -107,21 +110,24 @@ export async function runScenario(scenario: Scenario, options: RunOptions): Prom
       showProgress(`${name}: cycle ${cycle} of ${cycles}, ${load.acknowledged} records acknowledged`);
       await load.acknowledge(recordsBetween);
       await scenario.cycle({
+        number: cycle,
         cluster,
         load,
         disturb,
         disturbAppends,
         ...(manyLogs && { manyLogs }),
+        ...(kafka && { kafka }),
         ...(disks && { disks }),
         ...(network && { network }),
       });
     }
     const missingRecords = options.recordsMin - load.acknowledged;
     if (missingRecords > 0) await load.acknowledge(missingRecords, 600_000);
-    await Promise.all([load.stop(), manyLogs?.stop()]);
+    await Promise.all([load.stop(), manyLogs?.stop(), kafka?.stop()]);
     await load.collect();
     await manyLogs?.collect();
-    const histories = new Map([['default', load.history], ...(manyLogs?.histories ?? [])]);
+    await kafka?.collect();
+    const histories = new Map([['default', load.history], ...(manyLogs?.histories ?? []), ...(kafka?.histories ?? [])]);
     const total = await judgeAll(histories, dir, options.keep);
     isKept ||= !total.passed;
     if (!total.passed) console.log(await recorder.leave(name, join(dir, 'timeline.html')));
@@ -148,6 +154,13 @@ async function startManyLogs(cluster: ProcessCluster, count: number): Promise<Ma
   return await ManyLogsLoad.start(cluster, count);
 }
 
+async function startKafka(cluster: ProcessCluster): Promise<KafkaLoad> {
+  const load = new KafkaLoad(cluster);
+  cleanups.push(() => load.kill());
+  await load.start();
+  return load;
+}
+
 /** Judges each log. The histories of those that fail, or all with `keep`, are written to `dir`. */
 async function judgeAll(histories: ReadonlyMap<string, readonly HistoryEvent[]>, dir: string, keep: boolean) {
   const total = { acknowledged: 0, lost: 0, duplicated: 0, passed: true };
@@ -166,16 +179,20 @@ async function judgeAll(histories: ReadonlyMap<string, readonly HistoryEvent[]>,
 }
 
 /** Nodes that do not run yet, on disks of their own if the scenario needs them. */
-async function createCluster({ needs, logs, release, flags = [] }: Scenario, dir: string) {
+async function createCluster(scenario: Scenario, dir: string) {
+  const { logs, release, hasKafka, flags = [] } = scenario;
   const nodeNames = logs === undefined ? ['n1', 'n2', 'n3'] : ['n1', 'n2', 'n3', 'n4', 'n5'];
   const program = release === undefined ? installedProgram : programOf(await runnableRelease(release));
-  const disks = needs === 'disks' ? await LoopDisks.make(join(dir, 'disks'), nodeNames, diskMebibytes) : undefined;
+  const disks = needsOf(scenario).includes('disks')
+    ? await LoopDisks.make(join(dir, 'disks'), nodeNames, diskMebibytes)
+    : undefined;
   if (disks !== undefined) cleanups.push(() => disks.remove());
   const network = isIsolated ? await Network.create(join(dir, 'network')) : undefined;
   if (network !== undefined) cleanups.push(() => network.close());
   const cluster = await ProcessCluster.create(dir, nodeNames, {
     program,
     flags: [...agentFlags, ...flags],
+    ...(hasKafka && { flagsOf: ({ host }) => ['--kafka-listen', `${host}:${kafkaPort}`] }),
     ...(disks && { dataDir: (name: string) => join(disks.of({ name }).path, 'data') }),
     ...(network && { placeOf: (name: string) => network.placeOf(name) }),
   });

@@ -2,17 +2,22 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { adminV1 } from '@commitlog/api';
 import type { NodeProcess, ProcessCluster } from './cluster.js';
 import type { LoopDisks } from './disk.js';
+import type { KafkaLoad } from './kafka/kafka-load.js';
 import type { Load } from './load.js';
 import type { ManyLogsLoad } from './many-logs-load.js';
 import type { Network } from './network.js';
 
 /** What a scenario works with: running nodes under load. */
 export interface Stage {
+  /** The number of this cycle, from 1. */
+  readonly number: number;
   readonly cluster: ProcessCluster;
   /** The clients of `default`. */
   readonly load: Load;
   /** The clients of the other logs. Present if the scenario has `logs`. */
   readonly manyLogs?: ManyLogsLoad;
+  /** Kafka's clients, for which `disturb` waits too. Present if the scenario has `hasKafka`. */
+  readonly kafka?: KafkaLoad;
   /**
    * Runs `change`, and measures the longest time without an acknowledged append from its start
    * until 100 more records are acknowledged. These times are the scenario's `recoveryMs`.
@@ -26,6 +31,8 @@ export interface Stage {
   readonly network?: Network;
 }
 
+type Need = 'disks' | 'network';
+
 export interface Scenario {
   readonly name: string;
   /** Default number of cycles. */
@@ -36,7 +43,7 @@ export interface Scenario {
    * `disks`: a file system for each node. `network`: a network namespace for each node. Without
    * them the scenario is skipped.
    */
-  readonly needs?: 'disks' | 'network';
+  readonly needs?: Need | readonly Need[];
   /** Number of logs besides `default`. With them the cluster has five nodes instead of three. */
   readonly logs?: number;
   /** A released commit that the nodes run at first. Default: this source tree. */
@@ -45,8 +52,14 @@ export interface Scenario {
   readonly isSdk?: true;
   /** The records are read only at the end. */
   readonly hasReaders?: false;
+  /** The nodes listen for Kafka's clients, which run too. Needs `network`. */
+  readonly hasKafka?: true;
   /** Disturbs the cluster once. All nodes must run again at the end. */
   readonly cycle: (stage: Stage) => Promise<void>;
+}
+
+export function needsOf({ needs = [] }: Scenario): readonly Need[] {
+  return [needs].flat();
 }
 
 /** Much longer than an election. */

@@ -78,10 +78,15 @@ export async function javaClientArgs(
   source: string,
   servers: readonly string[] = cluster.nodes.map((node) => cluster.addressOf(node)),
 ): Promise<string[]> {
+  return ['-cp', classPath, source, await writeClientProperties(cluster, servers)];
+}
+
+/** @returns the path of a file with which Kafka's Java client connects as `writer` */
+export async function writeClientProperties(cluster: ProcessCluster, servers: readonly string[]): Promise<string> {
   const path = `${cluster.dir}/client.properties`;
   const properties = { 'bootstrap.servers': servers.join(','), 'security.protocol': 'SSL' };
   await writeFile(path, propertiesText({ ...properties, ...(await javaTls(cluster, 'writer')) }));
-  return ['-cp', classPath, source, path];
+  return path;
 }
 
 async function start(

@@ -6,6 +6,7 @@ import { flipByteOfSegment } from './flip-byte.js';
 import { freezeDisk } from './freeze-disk.js';
 import { fullDisk } from './full-disk.js';
 import { fullDisks } from './full-disks.js';
+import { kafkaClients } from './kafka-clients.js';
 import { killAll } from './kill-all.js';
 import { killFollower } from './kill-follower.js';
 import { killLeader } from './kill-leader.js';
@@ -46,6 +47,7 @@ export const scenarios: readonly Scenario[] = [
   freezeDisk,
   rotateCertificates,
   addAndRemove,
+  kafkaClients,
   manyLogsKill,
   drainUnderLoad,
   rollingUpgrade,

@@ -33,6 +33,7 @@ describe('judge', () => {
       invented: 0,
       diverged: 0,
       misread: 0,
+      skipped: 0,
       passed: true,
       problems: [],
     });
@@ -120,5 +121,39 @@ describe('parseEvent', () => {
 
   it('parses the events that the clients write', () => {
     for (const event of goodHistory()) expect(parseEvent(JSON.stringify(event), 1)).toEqual(event);
+  });
+});
+
+describe("the judge of Kafka's clients", () => {
+  /** One producer has sent 0 to 3. Offsets are reported only if `offsets` has them. */
+  function judged(history: Record<string, number[]>) {
+    const { stored = [0, 1, 2, 3], consumed = [0, 1, 2, 3], offsets = [], read = stored } = history;
+    const { passed, problems } = judge([
+      ...[0, 1, 2, 3].map((number): HistoryEvent => {
+        return { kind: 'produced', client: 'c', number, value: `v${number}`, offset: offsets[number] };
+      }),
+      ...consumed.map((offset): HistoryEvent => ({ kind: 'consumed', group: 'g', offset, value: `v${read[offset]}` })),
+      ...stored.map((number, offset): HistoryEvent => ({ kind: 'stored', node: 'n1', offset, value: `v${number}` })),
+    ]);
+    expect(passed).toBe(problems.length === 0);
+    return [...new Set(problems.map((problem) => problem.split(':')[0]))];
+  }
+
+  it('passes a group that receives records again', () => {
+    expect(judged({ consumed: [0, 1, 2, 1, 2, 3], offsets: [0, 1, 2] })).toEqual([]);
+  });
+
+  it.each<[string, Record<string, number[]>, string]>([
+    ['a missing record', { stored: [0, 1, 3], consumed: [0, 1, 2] }, 'lost'],
+    ['a wrong offset', { offsets: [0, 2] }, 'lost'],
+    ['a record that is stored twice', { stored: [0, 1, 1, 2, 3], consumed: [0, 1, 2, 3, 4] }, 'duplicated'],
+    ['swapped records', { stored: [0, 2, 1, 3], offsets: [0, 2, 1, 3] }, 'reordered'],
+    ['a record that was not sent', { stored: [0, 1, 2, 3, 4], consumed: [0, 1, 2, 3, 4] }, 'invented'],
+    ['a group that begins late', { consumed: [1, 2, 3] }, 'skipped'],
+    ['a group that jumps ahead, even if it returns', { consumed: [0, 2, 3, 1] }, 'skipped'],
+    ['a group that ends early', { consumed: [0, 1, 2] }, 'skipped'],
+    ['a group that receives another value', { read: [0, 1, 1, 3] }, 'misread'],
+  ])('finds %s', (_what, history, fault) => {
+    expect(judged(history)).toEqual([fault]);
   });
 });
