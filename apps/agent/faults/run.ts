@@ -15,7 +15,7 @@ import { TraceRecorder } from './trace-recorder.js';
 import { until } from './until.js';
 import { programOf, runnableRelease } from './upgrade/release.js';
 
-const writers = 8;
+const writersDefault = 8;
 const recordsPerBatch = 10;
 /** Acknowledged before each cycle, and after each disturbance. */
 const recordsBetween = 100;
@@ -79,7 +79,7 @@ export async function runScenario(scenario: Scenario, options: RunOptions): Prom
     recorder = new TraceRecorder(cluster.nodes);
     await cluster.start(...cluster.nodes);
     await cluster.leader(3);
-    const { isSdk, hasReaders } = scenario;
+    const { isSdk, hasReaders, writers = writersDefault } = scenario;
     const load = await Load.start(cluster, { writers, recordsPerBatch, isSdk, hasReaders });
     const manyLogs = scenario.logs === undefined ? undefined : await startManyLogs(cluster, scenario.logs);
     const kafka = scenario.hasKafka && (await startKafka(cluster));

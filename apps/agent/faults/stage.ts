@@ -48,6 +48,8 @@ export interface Scenario {
   readonly logs?: number;
   /** A released commit that the nodes run at first. Default: this source tree. */
   readonly release?: string;
+  /** Number of writers of `default`. Default: 8. */
+  readonly writers?: number;
   /** The writers use the SDK, so `recoveryMs` is what an application notices. */
   readonly isSdk?: true;
   /** The records are read only at the end. */

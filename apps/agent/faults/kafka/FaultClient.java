@@ -17,9 +17,9 @@ import org.apache.kafka.common.serialization.StringSerializer;
  */
 public class FaultClient {
   /** Then a new producer follows, which each log must register. */
-  static final int RECORDS_PER_PRODUCER = 3000;
+  static final int RECORDS_PER_PRODUCER = 6000;
   /** Then one member leaves and another joins, which continues at the committed offsets. */
-  static final long MEMBER_MS = 8000;
+  static final long MEMBER_MS = 15000;
 
   static final Properties shared = new Properties();
 
@@ -27,9 +27,9 @@ public class FaultClient {
     Thread.setDefaultUncaughtExceptionHandler((thread, error) -> fail(error));
     shared.load(new FileReader(args[0]));
     // The defaults would wait half a minute for each silent node.
-    shared.put("request.timeout.ms", "4000");
-    shared.put("socket.connection.setup.timeout.ms", "3000");
-    shared.put("socket.connection.setup.timeout.max.ms", "3000");
+    shared.put("request.timeout.ms", "5000");
+    shared.put("socket.connection.setup.timeout.ms", "5000");
+    shared.put("socket.connection.setup.timeout.max.ms", "10000");
     String topic = args[1];
     new Thread(() -> consume(topic, Long.MAX_VALUE)).start();
     new Thread(() -> {
@@ -55,7 +55,7 @@ public class FaultClient {
             if (error != null) fail(error);
             System.out.println("acknowledged " + where.partition() + " " + where.offset() + " java-" + sent);
           });
-          if (number % 3 == 0) Thread.sleep(10);
+          if (number % 12 == 0) Thread.sleep(40);
         } while (number % RECORDS_PER_PRODUCER != 0 && System.in.available() == 0);
       }
     }
@@ -70,6 +70,10 @@ public class FaultClient {
     settings.put("session.timeout.ms", "6000");
     settings.put("heartbeat.interval.ms", "1000");
     settings.put("max.poll.interval.ms", "10000");
+    // Fewer polls and commits leave processor time to the nodes.
+    settings.put("fetch.min.bytes", "100000");
+    settings.put("fetch.max.wait.ms", "200");
+    settings.put("max.poll.records", "2000");
     try (var consumer = new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer())) {
       consumer.subscribe(List.of(topic));
       while (System.currentTimeMillis() < untilMs) {

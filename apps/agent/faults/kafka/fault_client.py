@@ -15,9 +15,9 @@ import time
 from confluent_kafka import Consumer, KafkaException, Producer
 
 # Then a new producer follows, which each log must register.
-RECORDS_PER_PRODUCER = 3000
+RECORDS_PER_PRODUCER = 6000
 # Then one member leaves and another joins, which continues at the committed offsets.
-MEMBER_SECONDS = 8
+MEMBER_SECONDS = 15
 
 topic, partitions = sys.argv[2], int(sys.argv[3])
 
@@ -36,8 +36,8 @@ shared = {
     **json.loads(sys.argv[1]),
     "error_cb": on_error,
     # The defaults would wait a minute for each silent node.
-    "socket.timeout.ms": 4000,
-    "socket.connection.setup.timeout.ms": 3000,
+    "socket.timeout.ms": 5000,
+    "socket.connection.setup.timeout.ms": 5000,
     "reconnect.backoff.max.ms": 1000,
 }
 
@@ -66,8 +66,8 @@ def produce():
         producer = Producer({**shared, **settings})
         for number in range(first, first + RECORDS_PER_PRODUCER):
             producer.produce(topic, f"librdkafka-{number}", partition=number % partitions, on_delivery=on_delivery)
-            if number % 3 == 0:
-                time.sleep(0.01)
+            if number % 12 == 0:
+                time.sleep(0.04)
                 producer.poll(0)
                 if is_told_to_stop():
                     break
@@ -84,11 +84,14 @@ def consume(until):
         "session.timeout.ms": 6000,
         "heartbeat.interval.ms": 1000,
         "max.poll.interval.ms": 10000,
+        # Fewer fetches leave processor time to the nodes.
+        "fetch.min.bytes": 100000,
+        "fetch.wait.max.ms": 200,
     }
     consumer = Consumer({**shared, **settings})
     consumer.subscribe([topic])
     while time.monotonic() < until:
-        messages = consumer.consume(500, 0.2)
+        messages = consumer.consume(2000, 0.2)
         for message in messages:
             if message.error():
                 print(message.error(), file=sys.stderr)

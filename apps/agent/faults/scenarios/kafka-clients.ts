@@ -11,6 +11,7 @@ export const kafkaClients: Scenario = {
   name: 'kafka-clients',
   cycles: 20,
   needs: ['network', 'disks'],
+  writers: 1,
   isSdk: true,
   hasReaders: false,
   hasKafka: true,
