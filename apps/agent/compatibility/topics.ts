@@ -10,7 +10,7 @@ const createPartitioner = kafkajs.Partitioners.DefaultPartitioner;
 export async function administer<T>({ kafka }: Target, work: (admin: kafkajs.Admin) => Promise<T>): Promise<T> {
   const admin = kafka.admin();
   await admin.connect();
-  return await work(admin).finally(() => admin.disconnect());
+  return await thenDisconnect(admin, work(admin));
 }
 
 export async function createTopic(target: Target, topic: string, numPartitions: number): Promise<void> {
@@ -27,7 +27,7 @@ export function partitionOf(key: string, partitions: number): number {
 export async function send({ kafka }: Target, topic: string, messages: kafkajs.Message[]): Promise<void> {
   const producer = kafka.producer({ createPartitioner, idempotent: true });
   await producer.connect();
-  await producer.send({ topic, messages }).finally(() => producer.disconnect());
+  await thenDisconnect(producer, producer.send({ topic, messages }));
 }
 
 /** The records that a topic has now, for each partition. */
@@ -46,7 +46,7 @@ export async function recordsOf(target: Target, topic: string): Promise<kafkajs.
     };
     consumer.run({ autoCommit: false, eachBatch }).catch(reject);
   });
-  await within(waitMsMax, `reading ${topic}`, read).finally(() => consumer.disconnect());
+  await thenDisconnect(consumer, within(waitMsMax, `reading ${topic}`, read));
   return records;
 }
 
@@ -54,4 +54,12 @@ export async function recordsOf(target: Target, topic: string): Promise<kafkajs.
 export async function committedOffsets(target: Target, groupId: string, topic: string): Promise<number[]> {
   const [found] = await administer(target, (admin) => admin.fetchOffsets({ groupId, topics: [topic] }));
   return found!.partitions.toSorted((a, b) => a.partition - b.partition).map(({ offset }) => Number(offset));
+}
+
+async function thenDisconnect<T>(client: { disconnect(): Promise<void> }, work: Promise<T>): Promise<T> {
+  try {
+    return await work;
+  } finally {
+    await client.disconnect();
+  }
 }
