@@ -183,7 +183,7 @@ export class Agent {
     return `${isSecure ? 'https' : 'http'}://${addressText(address)}`;
   }
 
-  /** Address for Kafka's clients, as `host:port`; `undefined` without the setting `kafka.listen`. */
+  /** Address for Kafka's clients, as `host:port`; `undefined` without `kafka.listen`. */
   get kafkaAddress(): string | undefined {
     const address = this.#kafka?.addresses.get('inside');
     return address && addressText(address);

@@ -1,6 +1,7 @@
 import { setMaxListeners } from 'node:events';
 import { ApiError } from '@commitlog/api';
 import type { ServerTls } from '@commitlog/auth/server';
+import { logsMax } from '@commitlog/catalog/internal';
 import { AgentError } from '@commitlog/cluster';
 import { addressText } from '@commitlog/cluster/internal';
 import { type Handlers, type KafkaConnection, KafkaError, MemoryBudget, serveStream } from '@commitlog/kafka';
@@ -31,6 +32,8 @@ export interface KafkaListenerComponents extends AuthenticationComponents {
 
 /** The memory of all connections for requests, answers and records that are read ahead. */
 const memoryBytes = 64 * 2 ** 20;
+/** Enough for a topic and a partition of each log. Decoding more would take too long for Raft. */
+const limits = { elementsMax: 2 * logsMax };
 /** A client that takes this long to authenticate, send a request or read an answer is closed. */
 const stallMs = 15_000;
 /** How long a client waits for a node that knows too little about the cluster. */
@@ -187,7 +190,7 @@ export class KafkaListener {
       this.#report(reason, socket.from);
     };
     const { budget } = this.#shared;
-    const connection = serveStream(socket.stream, {}, { handlers, sasl: authentication?.sasl, budget, onClose });
+    const connection = serveStream(socket.stream, limits, { handlers, sasl: authentication?.sasl, budget, onClose });
     this.#connections.add(connection);
     if (authentication === undefined || this.#stopping.signal.aborted) connection.close();
   }

@@ -1,7 +1,7 @@
 import { type Clock, sleep, TaskLimit } from '@commitlog/runtime';
 
 /**
- * Spreads the items of a request over turns of the event loop. A request may name 100,000 topics,
+ * Spreads the items of a request over turns of the event loop. A request may name 40,000 topics,
  * partitions or groups, and a node that stands still for a second loses its leaderships.
  *
  * Methods throw the signal's reason, so the rest of a request ends with its connection.

@@ -29,7 +29,7 @@ export async function wireTo(address: string, options: ConnectionOptions = {}) {
       answer(metadataV12.api.async(connection, topics, mayCreate)),
     async produce(topic: string, partition: number, values: string[], numbering?: Numbering) {
       const messages = values.map((value) => ({ topic, partition, value: Buffer.from(value) }));
-      const sequences = new NumericMap([[`${topic}:${partition}`, numbering?.sequence ?? 0]]);
+      const sequences = new NumericMap().set(`${topic}:${partition}`, numbering?.sequence ?? 0);
       const batch = { producerId: BigInt(numbering?.id ?? -1), producerEpoch: 0, sequences };
       const { responses } = await answer(produceV9.api.async(connection, -1, 60_000, messages, batch));
       const { errorCode, baseOffset, logStartOffset } = responses[0]!.partitionResponses[0]!;

@@ -102,7 +102,7 @@ export class KafkaConnection {
     this.#advance();
   }
 
-  /** Takes no more input. Finishes the received requests, such as appends with acks=0, and closes. */
+  /** Takes no more input. Finishes its requests, such as appends with acks=0, and closes. */
   end(): void {
     this.#hasInputEnded = true;
     this.#advance();

@@ -489,7 +489,7 @@ export interface CreateTokenRequest {
 }
 
 export interface CreateTokenResponse {
-  /** A JSON Web Token, for the header `Authorization: Bearer TOKEN` or as the password of SASL PLAIN. */
+  /** A JSON Web Token, for the header `Authorization: Bearer TOKEN` or as a password of SASL. */
   token: string;
   /** In milliseconds since 1970-01-01T00:00:00Z. */
   expireTimeMs: bigint;
