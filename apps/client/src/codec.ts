@@ -12,6 +12,8 @@ export interface Codec<T> {
   encode(value: T): Uint8Array;
   /** @param bytes a view of the batch; copy it to keep it */
   decode(bytes: Buffer): T;
+  /** The value of a record whose value is null. Default: `decode` gets no bytes. */
+  decodeNull?(): T;
 }
 
 /**
@@ -27,7 +29,10 @@ export function text(): Codec<string> {
   return textCodec;
 }
 
-/** Values as JSON. Values without a JSON form, such as `undefined` and functions, are refused. */
+/**
+ * Values as JSON. Values without a JSON form, such as `undefined` and functions, are refused. The
+ * null value of a Kafka client is read as `null`.
+ */
 export function json<T = unknown>(): Codec<T> {
   return {
     encode(value) {
@@ -36,6 +41,7 @@ export function json<T = unknown>(): Codec<T> {
       return Buffer.from(said);
     },
     decode: (bytes) => JSON.parse(textCodec.decode(bytes)) as T,
+    decodeNull: () => null as T,
   };
 }
 

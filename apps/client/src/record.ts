@@ -1,5 +1,6 @@
 import { Buffer } from 'node:buffer';
 import type { RecordHeader, RecordHeaderView, RecordInput, RecordView } from '@commitlog/record';
+import { nullHeader } from '@commitlog/record/format';
 import type { Codec } from './codec.js';
 import { CommitlogError } from './errors.js';
 
@@ -94,12 +95,17 @@ export class LogRecord<T> implements Appended {
 
   constructor(view: RecordView, place: BatchPlace, codec: Codec<T>) {
     this.offset = place.originOffset ?? view.offset;
-    this.value = codec.decode(view.value);
+    this.value = codec.decodeNull !== undefined && isTombstone(view) ? codec.decodeNull() : codec.decode(view.value);
     this.key = view.key;
     this.term = place.term;
     this.timeMs = place.timeMs;
     this.producerTimeMs = view.time;
     this.#view = view;
+  }
+
+  /** Whether the value is null rather than empty, as a Kafka client can write it. */
+  get isTombstone(): boolean {
+    return isTombstone(this.#view);
   }
 
   /** All headers in their order. Decoded at each access. */
@@ -111,6 +117,10 @@ export class LogRecord<T> implements Appended {
   header(name: string): Buffer | undefined {
     return this.#view.headers.find(({ key }) => key === name)?.value;
   }
+}
+
+function isTombstone(view: RecordView): boolean {
+  return view.value.length === 0 && view.headers.some(({ key }) => key === nullHeader);
 }
 
 /** Records of one batch. The first and the last batch of a read may be incomplete. */

@@ -1,7 +1,7 @@
 import { createTestCluster } from '@commitlog/agent';
 import { Kafka, type KafkaMessage, logLevel } from 'kafkajs';
 import { expect, it, onTestFinished } from 'vitest';
-import { connect } from '../src/index.js';
+import { connect, json } from '../src/index.js';
 
 it('shares records with a Kafka client: key, headers, time and null values', async () => {
   const cluster = await createTestCluster({ nodes: 1, kafka: true });
@@ -21,17 +21,20 @@ it('shares records with a Kafka client: key, headers, time and null values', asy
     { key: 'a', value: null, timestamp: '2000' },
   ];
   await producer.send({ topic: 'default', messages });
-  await log.append(Buffer.from('from the SDK'), { key: 'b', time: 3000, headers: { by: 'sdk' } });
-  await log.append(Buffer.alloc(0), { key: 'b', time: 4000, headers: { 'commitlog-null': '' } });
+  await log.append(Buffer.from('from the SDK'), { key: 'b', producerTimeMs: 3000, headers: { by: 'sdk' } });
+  await log.append(Buffer.alloc(0), { key: 'b', producerTimeMs: 4000, headers: { 'commitlog-null': '' } });
 
   const read = [];
-  for await (const { key, value, time, headers } of log.read({ from: 'start', limit: 2 })) {
+  for await (const { key, value, producerTimeMs: time, headers } of log.read({ from: 'start', limit: 2 })) {
     read.push([`${key}`, `${value}`, time, headers.map((header) => `${header.key}=${header.value ?? ''}`)]);
   }
   expect(read).toEqual([
     ['a', 'from Kafka', 1000, ['by=kafkajs']],
     ['a', '', 2000, ['commitlog-null=']],
   ]);
+
+  const deleted = await log.withCodec(json()).get(1);
+  expect([deleted.value, deleted.isTombstone, (await log.get(0)).isTombstone]).toEqual([null, true, false]);
 
   await consumer.subscribe({ topic: 'default', fromBeginning: true });
   const received: KafkaMessage[] = [];
