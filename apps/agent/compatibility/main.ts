@@ -8,12 +8,15 @@
  * cannot be installed is not `ok`. The exit status is 0 if all are `ok`. The output of the programs
  * and the nodes is kept in `.results/kafka`.
  *
- * The name `franzGoTests` runs the tests of franz-go, which the default run leaves out.
+ * The name `franzGoTests` runs the tests of franz-go, which the default run leaves out. They also
+ * connect to fixed ports such as 9092, so they get a network of their own, which needs root.
  */
+import { execFileSync } from 'node:child_process';
 import { copyFile, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { Testbed } from '../bench/peers/testbed.js';
+import { isIsolated, rerunIsolated, whyNotIsolated } from '../faults/isolation.js';
 import { clients } from './clients.js';
 import { franzGoTests } from './franz-go-tests.js';
 import { pathOf } from './installers.js';
@@ -51,6 +54,19 @@ if (unknown.length > 0) {
   process.exit(2);
 }
 const chosen = positionals.length > 0 ? positionals : Object.keys({ ...clients, ...tools });
+
+if (isIsolated) execFileSync('ip', ['link', 'set', 'lo', 'up']);
+else if (chosen.includes('franzGoTests')) {
+  const problem = await whyNotIsolated();
+  if (problem !== undefined) {
+    console.error(`the tests of franz-go need a network of their own: ${problem}`);
+    process.exit(2);
+  }
+  // The isolated run reaches no registry.
+  const installers = Object.values(sections).flatMap((section) => Object.entries(section));
+  for (const [name, install] of installers) if (chosen.includes(name)) await install(new AbortController().signal);
+  process.exit(await rerunIsolated());
+}
 
 const interrupted = Testbed.stopWithProcess();
 await mkdir(logDir, { recursive: true });
