@@ -37,7 +37,7 @@ it('lists logs as topics, with the same brokers on every node', async () => {
   for (const address of cluster.kafkaBrokers) {
     const { brokers, topics } = await (await wireTo(address)).metadata(null);
     expect(brokers.map(({ host, port }) => `${host}:${port}`)).toEqual(cluster.kafkaBrokers);
-    expect(brokers.map(({ nodeId }) => nodeId).sort()).toEqual([1, 2, 3]);
+    expect(brokers.map(({ nodeId }) => nodeId).sort((one, other) => one - other)).toEqual([1, 2, 3]);
     const counts = Object.fromEntries(topics.map(({ name, partitions }) => [name, partitions.length]));
     expect(counts).toEqual({ default: 1, plain: 1, wide: 120, zebra: 1 });
   }

@@ -31,7 +31,8 @@ export async function wireTo(address: string, options: ConnectionOptions = {}) {
       const messages = values.map((value) => ({ topic, partition, value: Buffer.from(value) }));
       const sequences = new NumericMap().set(`${topic}:${partition}`, numbering?.sequence ?? 0);
       const batch = { producerId: BigInt(numbering?.id ?? -1), producerEpoch: 0, sequences };
-      const { responses } = await answer(produceV9.api.async(connection, -1, 60_000, messages, batch));
+      const response = await answer(produceV9.api.async(connection, -1, 60_000, messages, batch));
+      const { responses } = response as produceV9.ProduceResponse;
       const { errorCode, baseOffset, logStartOffset } = responses[0]!.partitionResponses[0]!;
       return { errorCode, offset: Number(baseOffset), start: Number(logStartOffset) };
     },
