@@ -23,6 +23,11 @@ export interface Plan extends ClusterPlan {
   readonly decay: 'bits' | 'wipes' | 'none';
   /** An HTTP client sends requests, and may close the log. */
   readonly http: 'none' | 'requests' | 'closing';
+  /**
+   * Whether a Kafka producer appends too. Only if no producer is forgotten, because a retry of its
+   * first batch would be stored again.
+   */
+  readonly hasKafka: boolean;
   /** Speed of the search for undetected damage; 0 disables it. */
   readonly scrubBytesPerSecond: number;
   /** Whether all callers rest from time to time, and the log sleeps then. */
@@ -46,11 +51,14 @@ export function drawPlan(seed: string): Plan {
   const ofRests = randomOf(seed).fork('rests');
   const ofCarried = randomOf(seed).fork('carried');
   const ofDirect = randomOf(seed).fork('direct');
+  const ofKafka = randomOf(seed).fork('kafka');
   const members = random.pick([1, 3, 3, 3, 3, 5]);
+  const segmentBytes = random.pick([4096, 4096, 16_384]);
+  const producersMax = random.pick([2, 1000, 1000]);
   return {
     members,
-    segmentBytes: random.pick([4096, 4096, 16_384]),
-    producersMax: random.pick([2, 1000, 1000]),
+    segmentBytes,
+    producersMax,
     retainedBytes: random.pick([0, 0, 16_384]),
     valueBytesMax: random.pick([40, 400, 400]),
     producers: random.pick([1, 2, 4]),
@@ -64,6 +72,7 @@ export function drawPlan(seed: string): Plan {
     faultRate: members === 1 ? random.pick([0, 0.2]) : random.pick([0, 0.5, 1, 1.5]),
     decay: members === 1 ? 'none' : random.pick(['bits', 'wipes', 'none']),
     http: ofHttp.pick(['none', 'none', 'requests', 'closing'] as const),
+    hasKafka: producersMax > 2 && ofKafka.chance(0.3),
     scrubBytesPerSecond: ofScrub.pick([0, 262_144]),
     hasRests: ofRests.chance(0.25),
     isCarried: ofCarried.chance(0.25),

@@ -10,7 +10,9 @@ import {
   Producer,
   Requester,
 } from '../src/conformance/index.js';
+import { randomProducerId } from '../src/index.js';
 import { fillTogether } from './full-disks.js';
+import { KafkaProducer } from './kafka-producer.js';
 import { forCallers, Member } from './member.js';
 import { Neighbour } from './neighbour.js';
 import { drawPlan, type Plan, randomOf } from './plan.js';
@@ -71,6 +73,7 @@ class LogRun {
       ...Array.from({ length: plan.readers }, () => new LogReader(components)),
       new ConditionalAppender('c', components),
       ...(plan.http === 'none' ? [] : [new Requester('h', components)]),
+      ...(plan.hasKafka ? [new KafkaProducer(randomProducerId(random), components)] : []),
       ...(plan.isCarried ? [new Neighbour(this.#members, world)] : []),
     ];
   }

@@ -1,4 +1,5 @@
 import type { Mutant } from '@commitlog/simulation/mutants';
+import { kafkaMutants } from './kafka-mutants.js';
 
 /** Planted bugs in a replicated log and its disk. Their patches name files below `packages`. */
 export const mutants: readonly Mutant[] = [
@@ -405,4 +406,5 @@ export const mutants: readonly Mutant[] = [
       },
     ],
   },
+  ...kafkaMutants,
 ];

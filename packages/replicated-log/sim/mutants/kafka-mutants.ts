@@ -1,0 +1,89 @@
+import type { Mutant } from '@commitlog/simulation/mutants';
+
+function planted(name: string, trap: string, file: string, find: string, replace: string): Mutant {
+  return { name: `kafka-${name}`, trap, patches: [{ file, find, replace }] };
+}
+
+const reign = 'replicated-log/src/append/reign.ts';
+
+/** Planted bugs in the rules for producers that register themselves. */
+export const kafkaMutants: readonly Mutant[] = [
+  planted(
+    'epoch-begins-anywhere',
+    'the second batch registers a producer whose first batch is missing',
+    reign,
+    'if (isNew && sequence === 0)',
+    'if (isNew)',
+  ),
+  planted('higher-epoch-refused', 'a producer cannot raise its epoch itself', reign, 'epoch > known.epoch', 'false'),
+  planted(
+    'epoch-registered-twice',
+    'a retry of the first batch registers its epoch again, and the sequences are forgotten',
+    reign,
+    'epoch > known.epoch',
+    'epoch >= known.epoch',
+  ),
+  planted(
+    'lower-epoch-registered',
+    'a late first batch brings its former epoch back',
+    reign,
+    'epoch > known.epoch',
+    'epoch !== known.epoch',
+  ),
+  planted(
+    'id-of-another-subject-taken',
+    'a higher epoch takes an id from its subject',
+    reign,
+    'known.subject === subject && ',
+    '',
+  ),
+  planted(
+    'opened-id-taken',
+    'a batch registers the id of an opened producer',
+    reign,
+    'if (!isSelfChosen(id))',
+    'if (false)',
+  ),
+  planted(
+    'registered-before-the-checks',
+    'a batch that is refused later has raised the epoch in the view of the leader',
+    reign,
+    '    if (isNew && sequence === 0)',
+    "    if (isNew && sequence === 0) this.#producers.opened({ id, epoch, subject, name: '' }, 0);\n    if (isNew && sequence === 0)",
+  ),
+  planted(
+    'registration-in-flight-is-unknown',
+    'a producer is unknown until its registration has a position',
+    reign,
+    'if (item.registration?.id) item.applyTo(this.#producers);',
+    '',
+  ),
+  planted(
+    'registration-applied-after-its-batches',
+    'the position of a registration erases the batches that were proposed with it',
+    reign,
+    'item.registration?.id === 0 &&',
+    'item.registration !== undefined &&',
+  ),
+  planted(
+    'sequence-does-not-wrap',
+    'the batch after the last sequence is taken for an old one',
+    reign,
+    'if (known?.epoch === epoch) {',
+    'if (false) {',
+  ),
+  planted(
+    'wrap-keeps-the-checksum',
+    'the header gets the wider sequence, and keeps its checksum',
+    'record/src/stamp.ts',
+    'rewriteUint32(batch, fieldAt.baseSequence, baseSequence);',
+    '0 * rewriteUint32(batch, fieldAt.baseSequence, baseSequence);',
+  ),
+  planted(
+    'registration-not-proposed',
+    'the first batch is appended without its registration',
+    'replicated-log/src/append/appender.ts',
+    'if (first !== undefined) accept(',
+    'if (false) accept(',
+  ),
+];
