@@ -64,7 +64,11 @@ export class KafkaLoad {
   async start(): Promise<void> {
     const cluster = this.#cluster;
     const sdk = await connectSdk(installedSdk, cluster);
-    await sdk.partitioned(topic, logs.length, { replicas: 3 }).finally(() => sdk.close());
+    try {
+      await sdk.partitioned(topic, logs.length, { replicas: 3 });
+    } finally {
+      await sdk.close();
+    }
     const servers = cluster.nodes.map(({ host }) => `${host}:${kafkaPort}`);
     const { ca, cert, key } = cluster.tlsFiles('writer');
     const settings = {
@@ -122,7 +126,7 @@ export class KafkaLoad {
 
   async kill(): Promise<void> {
     const running = this.#clients.map(({ process }) => process).filter(isRunning);
-    await Promise.all(running.map((process) => process.kill('SIGKILL') && once(process, 'exit')));
+    await Promise.all(running.filter((process) => process.kill('SIGKILL')).map((process) => once(process, 'exit')));
   }
 
   /** Adds to the history of each partition what the nodes store. */
