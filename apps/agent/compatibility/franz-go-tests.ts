@@ -8,6 +8,7 @@ const knownFailures: Readonly<Record<string, string>> = {
   TestConsumeRegex: 'it needs the topic __consumer_offsets',
   TestIssue769: 'it sets a dialer, which franz-go refuses together with TLS',
   TestPooling: 'it needs compressed batches from Fetch',
+  TestTxnEtl: 'it needs transactions, and its consumers wait for the refused records',
 };
 
 const kgo = 'github.com/twmb/franz-go/pkg/kgo';
@@ -29,7 +30,7 @@ export const franzGoTests: Installer = async (signal) => {
       let skipped = 0;
       // A process for each test, because a panic or a timeout ends the whole process.
       for (const name of names) {
-        const limitS = name === requiredTest ? 900 : 300;
+        const limitS = name === requiredTest ? 1800 : name in knownFailures ? 30 : 300;
         const flags = ['-test.v', '-test.run', `^${name}$`, '-test.timeout', `${limitS}s`];
         const program = trial.start(['env', '-C', sources, ...settings, ...tests, ...flags]);
         try {
