@@ -8,7 +8,7 @@ import {
   type RequestOf,
   type ResponseOf,
 } from '@commitlog/kafka';
-import { type Clock, sleep, type Timer } from '@commitlog/runtime';
+import type { Clock, Timer } from '@commitlog/runtime';
 import type { KafkaClient } from './client.js';
 import { readErrorOf } from './errors.js';
 import { PartitionReader, type ReadAhead } from './partition-reader.js';
@@ -65,7 +65,6 @@ class Fetcher implements ReadAhead {
   /** By topic id and partition, with the number of the last request that has used them. */
   readonly #readers = new Map<string, { readonly reader: PartitionReader; lastRequest: number }>();
   #requests = 0;
-  #isRunning = false;
   #heldBytes = 0;
   /** Wakes the request that waits. */
   #wake: (() => void) | undefined;
@@ -115,9 +114,7 @@ class Fetcher implements ReadAhead {
     const all = byTopic.flat();
     const first = this.#requests % Math.max(count, 1);
     const inTurn = [...all.slice(first), ...all.slice(0, first)];
-    this.#isRunning = true;
     await this.#untilReady(inTurn, request);
-    this.#isRunning = false;
     this.#fill(inTurn, Math.min(request.maxBytes, context.answerBytesMax()));
     const responses = request.topics.map(({ topic, topicId }, at) => ({
       ...{ topic, topicId },
@@ -180,8 +177,6 @@ class Fetcher implements ReadAhead {
           resolve();
         };
       });
-      // Many logs commit at the same time. Let their records join this answer.
-      if (readers.length > 1) await sleep(0, clock);
     }
   }
 
@@ -226,10 +221,10 @@ class Fetcher implements ReadAhead {
   }
 
   #sweepLater(): Timer {
-    // A request that still runs keeps its readers.
+    // A request that still waits keeps its readers.
     const since = this.#requests;
     return this.#with.clock.after(unusedMs, () => {
-      this.#closeUnusedSince(this.#isRunning && this.#requests === since ? since : since + 1);
+      this.#closeUnusedSince(this.#wake === undefined ? since + 1 : Math.min(since + 1, this.#requests));
       this.#sweep = this.#sweepLater();
     });
   }

@@ -18,7 +18,6 @@ import { Redirects } from './redirects.js';
 import { SequenceErrors } from './sequence-errors.js';
 import { recordRulesOf } from './topic-settings.js';
 import { logOf, type Topic } from './topics.js';
-import { Waves } from './waves.js';
 
 export interface ProduceComponents {
   readonly clock: Clock;
@@ -58,7 +57,6 @@ class Appends {
   readonly #with: ProduceComponents;
   readonly #redirects: Redirects;
   readonly #sequenceErrors = new SequenceErrors();
-  readonly #waves: Waves;
   /** Resolves when the earlier requests have passed their batches to the session. */
   #turn: Promise<unknown> = Promise.resolve();
 
@@ -66,12 +64,11 @@ class Appends {
     this.#client = client;
     this.#with = components;
     this.#redirects = new Redirects(components);
-    this.#waves = new Waves({ clock: components.clock, signal: client.caller.signal });
   }
 
   async produce(request: RequestOf<'Produce'>, context: RequestContext): Promise<ResponseOf<'Produce'>> {
     // The lookup of a topic may wait, and later requests must not overtake this one.
-    const queued = Promise.all([this.#turn, this.#waves.next()]).then(() => this.#queue(request, context));
+    const queued = this.#turn.then(() => this.#queue(request, context));
     this.#turn = queued;
     const topics = await queued;
     const responses = topics.map(({ name, partitions }) => ({
@@ -102,7 +99,8 @@ class Appends {
       for (const each of partitionData) {
         await pace.next();
         const outcome = this.#outcomeOf(`${name}/${each.index}`, topics.get(name)!, each, context);
-        this.#waves.add(outcome);
+        // Avoid an unhandled rejection during a pause: `produce` throws a defect.
+        outcome.catch(() => {});
         partitions.push({ index: each.index, outcome });
       }
       queued.push({ name, partitions });
