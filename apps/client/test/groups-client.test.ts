@@ -55,7 +55,7 @@ test('describes all logs of a group, also those of later pages', async () => {
 });
 
 test.each<[string, string, unknown, string]>([
-  ['a name', 'shops/billing', 'start', 'group: expected 1 to 128 letters'],
+  ['a name', 'bill\ning', 'start', 'group: expected the name of a group'],
   ['an offset', 'billing', { offset: -1 }, "to: expected 'start', 'end', { time } or { offset }"],
 ])('refuses %s that is not possible', async (_what, name, to, message) => {
   const client = await clientOf({});
