@@ -45,7 +45,7 @@ export const kafkaLimits = {
   /** Of the metadata of one commit, in UTF-8. */
   metadataBytes: 4096,
   /** Of the metadata of all commits in a request, as JSON. */
-  requestMetadataBytes: 2 ** 20,
+  requestMetadataBytes: 1_048_576,
 } as const;
 
 /** `joining` and `assigning` are Kafka's PreparingRebalance and CompletingRebalance. */
