@@ -112,7 +112,9 @@ it('says why it refuses a password that is no token', async () => {
 it('serves no client without a certificate of its CA or a token', async () => {
   const stranger = await createAuthority({ dir: path('other-ca'), name: 'test CA' }, world);
   for (const options of [{ tls: { ca } }, await certificateOf('root', stranger), {}]) {
-    await expect(wireTo(agent.kafkaAddress!, options).then((wire) => wire.metadata(null))).rejects.toThrow(/connection/i);
+    await expect(wireTo(agent.kafkaAddress!, options).then((wire) => wire.metadata(null))).rejects.toThrow(
+      /connection/i,
+    );
   }
   expect(audited).toContainEqual(expect.objectContaining({ reason: expect.stringContaining('is not trusted') }));
 });
@@ -133,5 +135,7 @@ it('closes a connection when its certificate is revoked', async () => {
   await authority.revoke(certificate.serialNumber);
   await agent.reload();
   await closed;
-  await expect(wireTo(agent.kafkaAddress!, certificate).then((again) => again.metadata([]))).rejects.toThrow(/connection/i);
+  await expect(wireTo(agent.kafkaAddress!, certificate).then((again) => again.metadata([]))).rejects.toThrow(
+    /connection/i,
+  );
 });
