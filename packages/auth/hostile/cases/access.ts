@@ -70,7 +70,7 @@ export const accessCases: readonly Case[] = [
         '.',
         'a\0b',
         '\0',
-        'x'.repeat(129),
+        'x'.repeat(250),
         'x'.repeat(1_000_000),
         'orders-é',
         ' ',
