@@ -4,8 +4,10 @@
  *
  * @packageDocumentation
  */
+export { type RecordPlace, stretchOf, stubOf } from './compacted.js';
 export { plainOf } from './compression.js';
 export { decompressBlockAt, lz4RatioMax } from './lz4.js';
+export { RecordView } from './read.js';
 export { nullHeader } from './record.js';
 export { requestHeader } from './request.js';
 export { sealBatch } from './seal.js';

@@ -5,7 +5,7 @@ import type { RecordHeader } from './record.js';
 /* Headers that consumer groups add to records. Servers and clients read them. */
 
 const deadPrefix = 'commitlog-dead-';
-const sourceHeader = 'commitlog-source';
+export const sourceHeader = 'commitlog-source';
 /** Maximum length of the name of a group. */
 const groupNameMax = 128;
 

@@ -51,6 +51,10 @@ export const batchTypes = {
   closing: 7,
   /** A batch of another log, which shares the Raft group of this one. */
   carried: 8,
+  /** Batches with the records that a compaction by key keeps, at their former offsets. */
+  kept: 9,
+  /** Ends a compaction by key: its kept batches replace the earlier records. */
+  switch: 10,
 } as const;
 
 export type BatchType = (typeof batchTypes)[keyof typeof batchTypes];
@@ -213,5 +217,5 @@ export function computeBodyCrc(buffer: Buffer, at = 0): number {
 }
 
 function isBatchType(type: number): type is BatchType {
-  return type >= batchTypes.data && type <= batchTypes.carried;
+  return type >= batchTypes.data && type <= batchTypes.switch;
 }

@@ -19,6 +19,7 @@ export { type EncodeOptions, encodeBatch, encodeControlBatch } from './build.js'
 export { BatchBuilder, type BuilderLimits } from './builder.js';
 export { addedCountOf, carriedAppend, carriedRestoration } from './carried.js';
 export { checkBatch, checkHeader } from './check.js';
+export { type CompactionView, isStub, isTombstone, mayHaveMissedDeletion } from './compacted.js';
 export { compressBatch, decompressBatch, plainLengthOf } from './compression.js';
 export { BatchError, type BatchErrorCode, type BatchErrorValues } from './errors.js';
 export {
@@ -57,6 +58,7 @@ export {
   termOf,
   typeOf,
 } from './header.js';
+export { type KeptHeader, KeptWriter, type KeptWriterSettings, keptBatchesOf, keptHeaderOf } from './kept.js';
 export {
   type BatchLimits,
   batchBytesMaxDefault,
@@ -73,7 +75,7 @@ export {
   recordsFrom,
   requestOf,
 } from './read.js';
-export type { RecordHeader, RecordInput } from './record.js';
+export { nullHeader, type RecordHeader, type RecordInput } from './record.js';
 export { encodeRequestBatch, hasRequest } from './request.js';
 export type { ProducerFields } from './seal.js';
 export { type Stamp, type StampOptions, setBaseSequence, stampBatch } from './stamp.js';
