@@ -47,7 +47,7 @@ async function serve(answer: () => { log: logsV1.LogDescription }, onDescribe = 
   server.serve(logsV1.LogsDefinition, {
     ...{ listLogs: none, describeLog, changeLog: none, undeleteLog: none },
     ...{ createLog: answer, deleteLog: answer },
-    ...{ createToken: none, trimLog: none, purgeLog: none, openPartitions: none },
+    ...{ createToken: none, trimLog: none, compactLog: none, purgeLog: none, openPartitions: none },
     ...{ createPartitionedLog: none, describePartitionedLog: none, listPartitionedLogs: none, adoptPartitions: none },
     ...{ changePartitionedLog: none, deletePartitionedLog: none, undeletePartitionedLog: none },
     purgePartitionedLog: none,

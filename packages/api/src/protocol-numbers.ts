@@ -52,6 +52,8 @@ export const protocolNumbers = {
   partitionedLogs: 12,
   /** Topics, producers and groups of Kafka's clients. */
   kafka: 13,
+  /** Logs from which compaction by key removes records. */
+  compaction: 14,
 } as const;
 
 /** The protocol numbers that this release knows, both included. */

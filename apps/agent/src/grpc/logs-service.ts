@@ -1,4 +1,4 @@
-import { type CallContext, type Handlers, logsV1, requireInteger } from '@commitlog/api';
+import { ApiError, type CallContext, type Handlers, logsV1, requireInteger } from '@commitlog/api';
 import { type LogAdministration, withAddress } from '@commitlog/broker';
 import type { CatalogLog, LogPurpose, LogSettings, PartitionedLog } from '@commitlog/catalog';
 import { contentTypeOf, isForksOnly, partitionedNameOf } from '@commitlog/catalog/internal';
@@ -84,6 +84,10 @@ export class LogsService implements Handlers<typeof logsV1.LogsDefinition> {
     } catch (error) {
       throw withAddress(error, this.#with.addressOf);
     }
+  }
+
+  compactLog(): never {
+    throw new ApiError('UNIMPLEMENTED', 'this server does not compact logs yet');
   }
 
   async openPartitions(

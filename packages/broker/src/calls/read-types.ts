@@ -1,3 +1,4 @@
+import type { CompactionView } from '@commitlog/record';
 import type { LogDescription, ReadFrom } from '@commitlog/replicated-log';
 
 export interface ReadOptions {
@@ -10,6 +11,10 @@ export interface ReadOptions {
   readonly maxBytes?: number;
   /** Whether compressed batches are returned decompressed. Default: false. */
   readonly decompresses?: boolean;
+  /** Whether the caller can read a compacted log, whose offsets have gaps. Default: false. */
+  readonly acceptsGaps?: boolean | undefined;
+  /** Whether a compacted log includes the stubs of replaced records. Default: false. */
+  readonly withStubs?: boolean | undefined;
   /** Whether a fork begins with the records that it has from its source. Default: true. */
   readonly inherited?: boolean;
   /** Whether a deleted log that forks still need can be read. Default: false. */
@@ -42,6 +47,8 @@ export interface Slice {
   readonly isClosed?: boolean | undefined;
   /** Pass it to the call that continues, so that it reads the same log. Absent for `default`. */
   readonly logId?: string | undefined;
+  /** Only for a compacted log. There may be gaps before and between its batches. */
+  readonly compaction?: CompactionView | undefined;
 }
 
 /** The slices of a read. Leave the loop to end the read. */

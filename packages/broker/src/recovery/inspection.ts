@@ -52,7 +52,7 @@ export class Inspection implements Inspector {
     const isConfirmed = (isEmpty || endOffset > replica.endOffset) && (await this.#isConfirmed(replica));
     const end = replica.endOffset;
     const read = isEmpty || startOffset >= end ? { batches: [], bytes: 0 } : await checksumsOf(replica, request);
-    return { ...read, startOffset: replica.firstOffset, endOffset: end, isConfirmed };
+    return { ...read, startOffset: replica.firstOffset, endOffset: end, isConfirmed, generation: 0 };
   }
 
   async getMember({ logId }: inspectionV1.GetMemberRequest): Promise<inspectionV1.GetMemberResponse> {

@@ -17,7 +17,7 @@ export enum Consistency {
 /** A record and its position in the log. */
 export interface Record {
   value: Uint8Array;
-  /** The first record of a log has offset 0, and there are no gaps. Ignored in requests. */
+  /** The first record of a log has offset 0. Only compaction leaves gaps. Ignored in requests. */
   offset: bigint;
   /** Term of the leader that appended it. Ignored in requests. */
   term: bigint;
@@ -207,7 +207,21 @@ export interface ReadRequest {
    * milliseconds, because it has no leader, or its disk is full or hangs. The error is UNAVAILABLE,
    * with `replica: stalled` in its metadata. Absent: the stream waits until the server recovers.
    */
-  stallTimeoutMs?: number | undefined;
+  stallTimeoutMs?:
+    | number
+    | undefined;
+  /**
+   * The client reads logs whose offsets have gaps. Absent: the read of a compacted log returns
+   * FAILED_PRECONDITION.
+   */
+  acceptsGaps?:
+    | boolean
+    | undefined;
+  /**
+   * Include stubs. A stub is the last record of a producer after compaction has replaced it. It has
+   * no key, an empty value, and only the header `commitlog-source`.
+   */
+  withStubs?: boolean | undefined;
 }
 
 export interface ReadResponse {
@@ -232,7 +246,29 @@ export interface ReadResponse {
     | boolean
     | undefined;
   /** Id of the log, for the request that continues this read. Absent for `default`. */
-  logId?: string | undefined;
+  logId?:
+    | string
+    | undefined;
+  /** Only for a compacted log. Then there may be gaps before and between the batches. */
+  compaction?: CompactionView | undefined;
+}
+
+/** What compaction had done to a log when a response was read from it. */
+export interface CompactionView {
+  /** Grows with each run. 0 before the first. */
+  generation: bigint;
+  /** The start of the log. Records below it were trimmed. */
+  firstOffset: bigint;
+  /**
+   * Records below this offset are compacted. A reader has all keys only when it has read up to the
+   * highest value that it has seen.
+   */
+  historyEnd: bigint;
+  /**
+   * One above the highest offset of a tombstone that was removed. If it grows beyond the position
+   * of a reader, the reader may have missed a deletion.
+   */
+  purgedOffset: bigint;
 }
 
 export interface OpenProducerRequest {
@@ -1229,6 +1265,8 @@ function createBaseReadRequest(): ReadRequest {
     forkSource: undefined,
     acceptsLz4: undefined,
     stallTimeoutMs: undefined,
+    acceptsGaps: undefined,
+    withStubs: undefined,
   };
 }
 
@@ -1283,6 +1321,12 @@ export const ReadRequest: MessageFns<ReadRequest> = {
     }
     if (message.stallTimeoutMs !== undefined) {
       writer.uint32(176).uint32(message.stallTimeoutMs);
+    }
+    if (message.acceptsGaps !== undefined) {
+      writer.uint32(184).bool(message.acceptsGaps);
+    }
+    if (message.withStubs !== undefined) {
+      writer.uint32(192).bool(message.withStubs);
     }
     return writer;
   },
@@ -1404,6 +1448,22 @@ export const ReadRequest: MessageFns<ReadRequest> = {
             message.stallTimeoutMs = reader.uint32();
             continue;
           }
+          case 23: {
+            if (tag !== 184) {
+              break;
+            }
+
+            message.acceptsGaps = reader.bool();
+            continue;
+          }
+          case 24: {
+            if (tag !== 192) {
+              break;
+            }
+
+            message.withStubs = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1461,12 +1521,21 @@ export const ReadRequest: MessageFns<ReadRequest> = {
     message.forkSource = object.forkSource ?? undefined;
     message.acceptsLz4 = object.acceptsLz4 ?? undefined;
     message.stallTimeoutMs = object.stallTimeoutMs ?? undefined;
+    message.acceptsGaps = object.acceptsGaps ?? undefined;
+    message.withStubs = object.withStubs ?? undefined;
     return message;
   },
 };
 
 function createBaseReadResponse(): ReadResponse {
-  return { batches: new Uint8Array(0), nextOffset: 0n, endOffset: 0n, isClosed: undefined, logId: undefined };
+  return {
+    batches: new Uint8Array(0),
+    nextOffset: 0n,
+    endOffset: 0n,
+    isClosed: undefined,
+    logId: undefined,
+    compaction: undefined,
+  };
 }
 
 export const ReadResponse: MessageFns<ReadResponse> = {
@@ -1491,6 +1560,9 @@ export const ReadResponse: MessageFns<ReadResponse> = {
     }
     if (message.logId !== undefined) {
       writer.uint32(114).string(message.logId);
+    }
+    if (message.compaction !== undefined) {
+      CompactionView.encode(message.compaction, writer.uint32(122).fork()).join();
     }
     return writer;
   },
@@ -1548,6 +1620,14 @@ export const ReadResponse: MessageFns<ReadResponse> = {
             message.logId = reader.string();
             continue;
           }
+          case 15: {
+            if (tag !== 122) {
+              break;
+            }
+
+            message.compaction = CompactionView.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1572,6 +1652,120 @@ export const ReadResponse: MessageFns<ReadResponse> = {
     message.endOffset = (object.endOffset !== undefined && object.endOffset !== null) ? BigInt(object.endOffset) : 0n;
     message.isClosed = object.isClosed ?? undefined;
     message.logId = object.logId ?? undefined;
+    message.compaction = (object.compaction !== undefined && object.compaction !== null)
+      ? CompactionView.fromPartial(object.compaction)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseCompactionView(): CompactionView {
+  return { generation: 0n, firstOffset: 0n, historyEnd: 0n, purgedOffset: 0n };
+}
+
+export const CompactionView: MessageFns<CompactionView> = {
+  encode(message: CompactionView, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.generation !== 0n) {
+      if (BigInt.asUintN(64, message.generation) !== message.generation) {
+        throw new globalThis.Error("value provided for field message.generation of type uint64 too large");
+      }
+      writer.uint32(80).uint64(message.generation);
+    }
+    if (message.firstOffset !== 0n) {
+      if (BigInt.asUintN(64, message.firstOffset) !== message.firstOffset) {
+        throw new globalThis.Error("value provided for field message.firstOffset of type uint64 too large");
+      }
+      writer.uint32(88).uint64(message.firstOffset);
+    }
+    if (message.historyEnd !== 0n) {
+      if (BigInt.asUintN(64, message.historyEnd) !== message.historyEnd) {
+        throw new globalThis.Error("value provided for field message.historyEnd of type uint64 too large");
+      }
+      writer.uint32(96).uint64(message.historyEnd);
+    }
+    if (message.purgedOffset !== 0n) {
+      if (BigInt.asUintN(64, message.purgedOffset) !== message.purgedOffset) {
+        throw new globalThis.Error("value provided for field message.purgedOffset of type uint64 too large");
+      }
+      writer.uint32(104).uint64(message.purgedOffset);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CompactionView {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCompactionView();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 80) {
+              break;
+            }
+
+            message.generation = reader.uint64() as bigint;
+            continue;
+          }
+          case 11: {
+            if (tag !== 88) {
+              break;
+            }
+
+            message.firstOffset = reader.uint64() as bigint;
+            continue;
+          }
+          case 12: {
+            if (tag !== 96) {
+              break;
+            }
+
+            message.historyEnd = reader.uint64() as bigint;
+            continue;
+          }
+          case 13: {
+            if (tag !== 104) {
+              break;
+            }
+
+            message.purgedOffset = reader.uint64() as bigint;
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<CompactionView>, I>>(base?: I): CompactionView {
+    return CompactionView.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<CompactionView>, I>>(object: I): CompactionView {
+    const message = createBaseCompactionView();
+    message.generation = (object.generation !== undefined && object.generation !== null)
+      ? BigInt(object.generation)
+      : 0n;
+    message.firstOffset = (object.firstOffset !== undefined && object.firstOffset !== null)
+      ? BigInt(object.firstOffset)
+      : 0n;
+    message.historyEnd = (object.historyEnd !== undefined && object.historyEnd !== null)
+      ? BigInt(object.historyEnd)
+      : 0n;
+    message.purgedOffset = (object.purgedOffset !== undefined && object.purgedOffset !== null)
+      ? BigInt(object.purgedOffset)
+      : 0n;
     return message;
   },
 };

@@ -34,6 +34,43 @@ export interface Compaction {
   tombstoneMs?: bigint | undefined;
 }
 
+/** The compaction of a log, as its leader knows it. */
+export interface CompactionStatus {
+  /** Absent before the first run has ended. */
+  last?:
+    | CompactionRun
+    | undefined;
+  /** Only while a run is due or in progress. */
+  running?:
+    | CompactionProgress
+    | undefined;
+  /** Why the last attempt has failed. */
+  problem?: string | undefined;
+}
+
+export interface CompactionProgress {
+  /** `waiting`, `scanning` or `copying`. */
+  phase: string;
+  /** Of this phase. */
+  doneBytes: bigint;
+  totalBytes: bigint;
+}
+
+/** A run of compaction that has ended. */
+export interface CompactionRun {
+  /** When it ended, in milliseconds since 1970-01-01T00:00:00Z. */
+  timeMs: bigint;
+  durationMs: bigint;
+  recordsBefore: bigint;
+  recordsAfter: bigint;
+  bytesBefore: bigint;
+  bytesAfter: bigint;
+  /** Number of replaced records that were kept because of the minimum age. */
+  heldBack: bigint;
+  /** Number of tombstones that were kept. */
+  tombstones: bigint;
+}
+
 /** The settings of a Kafka topic that have no field of their own. */
 export interface KafkaSettings {
   /** By Kafka's names, such as `max.message.bytes`. */
@@ -200,7 +237,14 @@ export interface CreateLogRequest {
    * Takes the name instead of returning DELETION_PENDING. If the deleted log regains a quorum, it
    * may acknowledge appends that are meant for the new one.
    */
-  force?: boolean | undefined;
+  force?:
+    | boolean
+    | undefined;
+  /**
+   * Makes it a compacted log. That cannot be changed later. Servers of earlier releases ignore this
+   * field: check the response.
+   */
+  compaction?: Compaction | undefined;
 }
 
 export interface CreateLogResponse {
@@ -243,7 +287,11 @@ export interface DescribeLogResponse {
    * Counts the changes to all logs and consumer groups, for `unchanged_since`. Absent for
    * `default`.
    */
-  revision?: bigint | undefined;
+  revision?:
+    | bigint
+    | undefined;
+  /** Only for a compacted log, and if its leader answers within a second. */
+  compactionStatus?: CompactionStatus | undefined;
 }
 
 export interface ChangeLogRequest {
@@ -261,7 +309,11 @@ export interface ChangeLogRequest {
    * by the cluster itself, unless it has these settings already. Then get a new revision, and try
    * again. Absent: no condition.
    */
-  unchangedSince?: bigint | undefined;
+  unchangedSince?:
+    | bigint
+    | undefined;
+  /** Only for a compacted log. Replaces both ages. Absent: unchanged. */
+  compaction?: Compaction | undefined;
 }
 
 export interface ChangeLogResponse {
@@ -331,6 +383,31 @@ export interface TrimLogResponse {
   startOffset: bigint;
 }
 
+export interface CompactLogRequest {
+  log: string;
+  /** As in TrimLogRequest. */
+  logId?:
+    | string
+    | undefined;
+  /** From the first response. Absent: compact all records that the log has now. */
+  since?:
+    | bigint
+    | undefined;
+  /** Asks for no run. Only `status` and `log_id` of the response have a meaning then. */
+  onlyStatus?: boolean | undefined;
+}
+
+export interface CompactLogResponse {
+  status:
+    | CompactionStatus
+    | undefined;
+  /** Identifies the request, also for a later leader. */
+  since: bigint;
+  /** A run has compacted all records that the log had at the first call, or the log is empty. */
+  isDone: boolean;
+  logId: string;
+}
+
 export interface OpenPartitionsRequest {
   /** With the rules of log names. */
   name: string;
@@ -367,7 +444,11 @@ export interface CreatePartitionedLogRequest {
     | boolean
     | undefined;
   /** Fail, and create nothing, if the partitions would be ordinary logs. See the response. */
-  refusesOrdinaryLogs?: boolean | undefined;
+  refusesOrdinaryLogs?:
+    | boolean
+    | undefined;
+  /** As in CreateLogRequest, for all partitions. */
+  compaction?: Compaction | undefined;
 }
 
 export interface CreatePartitionedLogResponse {
@@ -430,6 +511,7 @@ export interface ChangePartitionedLogRequest {
   replicas?: number | undefined;
   retention: Retention | undefined;
   unchangedSince?: bigint | undefined;
+  compaction?: Compaction | undefined;
 }
 
 export interface ChangePartitionedLogResponse {
@@ -647,6 +729,360 @@ export const Compaction: MessageFns<Compaction> = {
     message.tombstoneMs = (object.tombstoneMs !== undefined && object.tombstoneMs !== null)
       ? BigInt(object.tombstoneMs)
       : undefined;
+    return message;
+  },
+};
+
+function createBaseCompactionStatus(): CompactionStatus {
+  return { last: undefined, running: undefined, problem: undefined };
+}
+
+export const CompactionStatus: MessageFns<CompactionStatus> = {
+  encode(message: CompactionStatus, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.last !== undefined) {
+      CompactionRun.encode(message.last, writer.uint32(82).fork()).join();
+    }
+    if (message.running !== undefined) {
+      CompactionProgress.encode(message.running, writer.uint32(90).fork()).join();
+    }
+    if (message.problem !== undefined) {
+      writer.uint32(98).string(message.problem);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CompactionStatus {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCompactionStatus();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.last = CompactionRun.decode(reader, reader.uint32());
+            continue;
+          }
+          case 11: {
+            if (tag !== 90) {
+              break;
+            }
+
+            message.running = CompactionProgress.decode(reader, reader.uint32());
+            continue;
+          }
+          case 12: {
+            if (tag !== 98) {
+              break;
+            }
+
+            message.problem = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<CompactionStatus>, I>>(base?: I): CompactionStatus {
+    return CompactionStatus.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<CompactionStatus>, I>>(object: I): CompactionStatus {
+    const message = createBaseCompactionStatus();
+    message.last = (object.last !== undefined && object.last !== null)
+      ? CompactionRun.fromPartial(object.last)
+      : undefined;
+    message.running = (object.running !== undefined && object.running !== null)
+      ? CompactionProgress.fromPartial(object.running)
+      : undefined;
+    message.problem = object.problem ?? undefined;
+    return message;
+  },
+};
+
+function createBaseCompactionProgress(): CompactionProgress {
+  return { phase: "", doneBytes: 0n, totalBytes: 0n };
+}
+
+export const CompactionProgress: MessageFns<CompactionProgress> = {
+  encode(message: CompactionProgress, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.phase !== "") {
+      writer.uint32(82).string(message.phase);
+    }
+    if (message.doneBytes !== 0n) {
+      if (BigInt.asUintN(64, message.doneBytes) !== message.doneBytes) {
+        throw new globalThis.Error("value provided for field message.doneBytes of type uint64 too large");
+      }
+      writer.uint32(88).uint64(message.doneBytes);
+    }
+    if (message.totalBytes !== 0n) {
+      if (BigInt.asUintN(64, message.totalBytes) !== message.totalBytes) {
+        throw new globalThis.Error("value provided for field message.totalBytes of type uint64 too large");
+      }
+      writer.uint32(96).uint64(message.totalBytes);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CompactionProgress {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCompactionProgress();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.phase = reader.string();
+            continue;
+          }
+          case 11: {
+            if (tag !== 88) {
+              break;
+            }
+
+            message.doneBytes = reader.uint64() as bigint;
+            continue;
+          }
+          case 12: {
+            if (tag !== 96) {
+              break;
+            }
+
+            message.totalBytes = reader.uint64() as bigint;
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<CompactionProgress>, I>>(base?: I): CompactionProgress {
+    return CompactionProgress.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<CompactionProgress>, I>>(object: I): CompactionProgress {
+    const message = createBaseCompactionProgress();
+    message.phase = object.phase ?? "";
+    message.doneBytes = (object.doneBytes !== undefined && object.doneBytes !== null) ? BigInt(object.doneBytes) : 0n;
+    message.totalBytes = (object.totalBytes !== undefined && object.totalBytes !== null)
+      ? BigInt(object.totalBytes)
+      : 0n;
+    return message;
+  },
+};
+
+function createBaseCompactionRun(): CompactionRun {
+  return {
+    timeMs: 0n,
+    durationMs: 0n,
+    recordsBefore: 0n,
+    recordsAfter: 0n,
+    bytesBefore: 0n,
+    bytesAfter: 0n,
+    heldBack: 0n,
+    tombstones: 0n,
+  };
+}
+
+export const CompactionRun: MessageFns<CompactionRun> = {
+  encode(message: CompactionRun, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.timeMs !== 0n) {
+      if (BigInt.asIntN(64, message.timeMs) !== message.timeMs) {
+        throw new globalThis.Error("value provided for field message.timeMs of type int64 too large");
+      }
+      writer.uint32(80).int64(message.timeMs);
+    }
+    if (message.durationMs !== 0n) {
+      if (BigInt.asUintN(64, message.durationMs) !== message.durationMs) {
+        throw new globalThis.Error("value provided for field message.durationMs of type uint64 too large");
+      }
+      writer.uint32(88).uint64(message.durationMs);
+    }
+    if (message.recordsBefore !== 0n) {
+      if (BigInt.asUintN(64, message.recordsBefore) !== message.recordsBefore) {
+        throw new globalThis.Error("value provided for field message.recordsBefore of type uint64 too large");
+      }
+      writer.uint32(96).uint64(message.recordsBefore);
+    }
+    if (message.recordsAfter !== 0n) {
+      if (BigInt.asUintN(64, message.recordsAfter) !== message.recordsAfter) {
+        throw new globalThis.Error("value provided for field message.recordsAfter of type uint64 too large");
+      }
+      writer.uint32(104).uint64(message.recordsAfter);
+    }
+    if (message.bytesBefore !== 0n) {
+      if (BigInt.asUintN(64, message.bytesBefore) !== message.bytesBefore) {
+        throw new globalThis.Error("value provided for field message.bytesBefore of type uint64 too large");
+      }
+      writer.uint32(112).uint64(message.bytesBefore);
+    }
+    if (message.bytesAfter !== 0n) {
+      if (BigInt.asUintN(64, message.bytesAfter) !== message.bytesAfter) {
+        throw new globalThis.Error("value provided for field message.bytesAfter of type uint64 too large");
+      }
+      writer.uint32(120).uint64(message.bytesAfter);
+    }
+    if (message.heldBack !== 0n) {
+      if (BigInt.asUintN(64, message.heldBack) !== message.heldBack) {
+        throw new globalThis.Error("value provided for field message.heldBack of type uint64 too large");
+      }
+      writer.uint32(128).uint64(message.heldBack);
+    }
+    if (message.tombstones !== 0n) {
+      if (BigInt.asUintN(64, message.tombstones) !== message.tombstones) {
+        throw new globalThis.Error("value provided for field message.tombstones of type uint64 too large");
+      }
+      writer.uint32(136).uint64(message.tombstones);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CompactionRun {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCompactionRun();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 80) {
+              break;
+            }
+
+            message.timeMs = reader.int64() as bigint;
+            continue;
+          }
+          case 11: {
+            if (tag !== 88) {
+              break;
+            }
+
+            message.durationMs = reader.uint64() as bigint;
+            continue;
+          }
+          case 12: {
+            if (tag !== 96) {
+              break;
+            }
+
+            message.recordsBefore = reader.uint64() as bigint;
+            continue;
+          }
+          case 13: {
+            if (tag !== 104) {
+              break;
+            }
+
+            message.recordsAfter = reader.uint64() as bigint;
+            continue;
+          }
+          case 14: {
+            if (tag !== 112) {
+              break;
+            }
+
+            message.bytesBefore = reader.uint64() as bigint;
+            continue;
+          }
+          case 15: {
+            if (tag !== 120) {
+              break;
+            }
+
+            message.bytesAfter = reader.uint64() as bigint;
+            continue;
+          }
+          case 16: {
+            if (tag !== 128) {
+              break;
+            }
+
+            message.heldBack = reader.uint64() as bigint;
+            continue;
+          }
+          case 17: {
+            if (tag !== 136) {
+              break;
+            }
+
+            message.tombstones = reader.uint64() as bigint;
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<CompactionRun>, I>>(base?: I): CompactionRun {
+    return CompactionRun.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<CompactionRun>, I>>(object: I): CompactionRun {
+    const message = createBaseCompactionRun();
+    message.timeMs = (object.timeMs !== undefined && object.timeMs !== null) ? BigInt(object.timeMs) : 0n;
+    message.durationMs = (object.durationMs !== undefined && object.durationMs !== null)
+      ? BigInt(object.durationMs)
+      : 0n;
+    message.recordsBefore = (object.recordsBefore !== undefined && object.recordsBefore !== null)
+      ? BigInt(object.recordsBefore)
+      : 0n;
+    message.recordsAfter = (object.recordsAfter !== undefined && object.recordsAfter !== null)
+      ? BigInt(object.recordsAfter)
+      : 0n;
+    message.bytesBefore = (object.bytesBefore !== undefined && object.bytesBefore !== null)
+      ? BigInt(object.bytesBefore)
+      : 0n;
+    message.bytesAfter = (object.bytesAfter !== undefined && object.bytesAfter !== null)
+      ? BigInt(object.bytesAfter)
+      : 0n;
+    message.heldBack = (object.heldBack !== undefined && object.heldBack !== null) ? BigInt(object.heldBack) : 0n;
+    message.tombstones = (object.tombstones !== undefined && object.tombstones !== null)
+      ? BigInt(object.tombstones)
+      : 0n;
     return message;
   },
 };
@@ -1631,6 +2067,7 @@ function createBaseCreateLogRequest(): CreateLogRequest {
     contentType: undefined,
     ttlMs: undefined,
     force: undefined,
+    compaction: undefined,
   };
 }
 
@@ -1656,6 +2093,9 @@ export const CreateLogRequest: MessageFns<CreateLogRequest> = {
     }
     if (message.force !== undefined) {
       writer.uint32(120).bool(message.force);
+    }
+    if (message.compaction !== undefined) {
+      Compaction.encode(message.compaction, writer.uint32(130).fork()).join();
     }
     return writer;
   },
@@ -1721,6 +2161,14 @@ export const CreateLogRequest: MessageFns<CreateLogRequest> = {
             message.force = reader.bool();
             continue;
           }
+          case 16: {
+            if (tag !== 130) {
+              break;
+            }
+
+            message.compaction = Compaction.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1746,6 +2194,9 @@ export const CreateLogRequest: MessageFns<CreateLogRequest> = {
     message.contentType = object.contentType ?? undefined;
     message.ttlMs = (object.ttlMs !== undefined && object.ttlMs !== null) ? BigInt(object.ttlMs) : undefined;
     message.force = object.force ?? undefined;
+    message.compaction = (object.compaction !== undefined && object.compaction !== null)
+      ? Compaction.fromPartial(object.compaction)
+      : undefined;
     return message;
   },
 };
@@ -2033,7 +2484,7 @@ export const DescribeLogRequest: MessageFns<DescribeLogRequest> = {
 };
 
 function createBaseDescribeLogResponse(): DescribeLogResponse {
-  return { log: undefined, replicas: [], revision: undefined };
+  return { log: undefined, replicas: [], revision: undefined, compactionStatus: undefined };
 }
 
 export const DescribeLogResponse: MessageFns<DescribeLogResponse> = {
@@ -2049,6 +2500,9 @@ export const DescribeLogResponse: MessageFns<DescribeLogResponse> = {
         throw new globalThis.Error("value provided for field message.revision of type uint64 too large");
       }
       writer.uint32(96).uint64(message.revision);
+    }
+    if (message.compactionStatus !== undefined) {
+      CompactionStatus.encode(message.compactionStatus, writer.uint32(106).fork()).join();
     }
     return writer;
   },
@@ -2090,6 +2544,14 @@ export const DescribeLogResponse: MessageFns<DescribeLogResponse> = {
             message.revision = reader.uint64() as bigint;
             continue;
           }
+          case 13: {
+            if (tag !== 106) {
+              break;
+            }
+
+            message.compactionStatus = CompactionStatus.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2114,12 +2576,15 @@ export const DescribeLogResponse: MessageFns<DescribeLogResponse> = {
     message.revision = (object.revision !== undefined && object.revision !== null)
       ? BigInt(object.revision)
       : undefined;
+    message.compactionStatus = (object.compactionStatus !== undefined && object.compactionStatus !== null)
+      ? CompactionStatus.fromPartial(object.compactionStatus)
+      : undefined;
     return message;
   },
 };
 
 function createBaseChangeLogRequest(): ChangeLogRequest {
-  return { log: "", replicas: undefined, retention: undefined, unchangedSince: undefined };
+  return { log: "", replicas: undefined, retention: undefined, unchangedSince: undefined, compaction: undefined };
 }
 
 export const ChangeLogRequest: MessageFns<ChangeLogRequest> = {
@@ -2138,6 +2603,9 @@ export const ChangeLogRequest: MessageFns<ChangeLogRequest> = {
         throw new globalThis.Error("value provided for field message.unchangedSince of type uint64 too large");
       }
       writer.uint32(104).uint64(message.unchangedSince);
+    }
+    if (message.compaction !== undefined) {
+      Compaction.encode(message.compaction, writer.uint32(114).fork()).join();
     }
     return writer;
   },
@@ -2187,6 +2655,14 @@ export const ChangeLogRequest: MessageFns<ChangeLogRequest> = {
             message.unchangedSince = reader.uint64() as bigint;
             continue;
           }
+          case 14: {
+            if (tag !== 114) {
+              break;
+            }
+
+            message.compaction = Compaction.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2211,6 +2687,9 @@ export const ChangeLogRequest: MessageFns<ChangeLogRequest> = {
       : undefined;
     message.unchangedSince = (object.unchangedSince !== undefined && object.unchangedSince !== null)
       ? BigInt(object.unchangedSince)
+      : undefined;
+    message.compaction = (object.compaction !== undefined && object.compaction !== null)
+      ? Compaction.fromPartial(object.compaction)
       : undefined;
     return message;
   },
@@ -2818,6 +3297,196 @@ export const TrimLogResponse: MessageFns<TrimLogResponse> = {
   },
 };
 
+function createBaseCompactLogRequest(): CompactLogRequest {
+  return { log: "", logId: undefined, since: undefined, onlyStatus: undefined };
+}
+
+export const CompactLogRequest: MessageFns<CompactLogRequest> = {
+  encode(message: CompactLogRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.log !== "") {
+      writer.uint32(82).string(message.log);
+    }
+    if (message.logId !== undefined) {
+      writer.uint32(90).string(message.logId);
+    }
+    if (message.since !== undefined) {
+      if (BigInt.asUintN(64, message.since) !== message.since) {
+        throw new globalThis.Error("value provided for field message.since of type uint64 too large");
+      }
+      writer.uint32(96).uint64(message.since);
+    }
+    if (message.onlyStatus !== undefined) {
+      writer.uint32(104).bool(message.onlyStatus);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CompactLogRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCompactLogRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.log = reader.string();
+            continue;
+          }
+          case 11: {
+            if (tag !== 90) {
+              break;
+            }
+
+            message.logId = reader.string();
+            continue;
+          }
+          case 12: {
+            if (tag !== 96) {
+              break;
+            }
+
+            message.since = reader.uint64() as bigint;
+            continue;
+          }
+          case 13: {
+            if (tag !== 104) {
+              break;
+            }
+
+            message.onlyStatus = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<CompactLogRequest>, I>>(base?: I): CompactLogRequest {
+    return CompactLogRequest.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<CompactLogRequest>, I>>(object: I): CompactLogRequest {
+    const message = createBaseCompactLogRequest();
+    message.log = object.log ?? "";
+    message.logId = object.logId ?? undefined;
+    message.since = (object.since !== undefined && object.since !== null) ? BigInt(object.since) : undefined;
+    message.onlyStatus = object.onlyStatus ?? undefined;
+    return message;
+  },
+};
+
+function createBaseCompactLogResponse(): CompactLogResponse {
+  return { status: undefined, since: 0n, isDone: false, logId: "" };
+}
+
+export const CompactLogResponse: MessageFns<CompactLogResponse> = {
+  encode(message: CompactLogResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.status !== undefined) {
+      CompactionStatus.encode(message.status, writer.uint32(82).fork()).join();
+    }
+    if (message.since !== 0n) {
+      if (BigInt.asUintN(64, message.since) !== message.since) {
+        throw new globalThis.Error("value provided for field message.since of type uint64 too large");
+      }
+      writer.uint32(88).uint64(message.since);
+    }
+    if (message.isDone !== false) {
+      writer.uint32(96).bool(message.isDone);
+    }
+    if (message.logId !== "") {
+      writer.uint32(106).string(message.logId);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CompactLogResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCompactLogResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.status = CompactionStatus.decode(reader, reader.uint32());
+            continue;
+          }
+          case 11: {
+            if (tag !== 88) {
+              break;
+            }
+
+            message.since = reader.uint64() as bigint;
+            continue;
+          }
+          case 12: {
+            if (tag !== 96) {
+              break;
+            }
+
+            message.isDone = reader.bool();
+            continue;
+          }
+          case 13: {
+            if (tag !== 106) {
+              break;
+            }
+
+            message.logId = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<CompactLogResponse>, I>>(base?: I): CompactLogResponse {
+    return CompactLogResponse.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<CompactLogResponse>, I>>(object: I): CompactLogResponse {
+    const message = createBaseCompactLogResponse();
+    message.status = (object.status !== undefined && object.status !== null)
+      ? CompactionStatus.fromPartial(object.status)
+      : undefined;
+    message.since = (object.since !== undefined && object.since !== null) ? BigInt(object.since) : 0n;
+    message.isDone = object.isDone ?? false;
+    message.logId = object.logId ?? "";
+    return message;
+  },
+};
+
 function createBaseOpenPartitionsRequest(): OpenPartitionsRequest {
   return { name: "", partitions: 0, replicas: undefined, retention: undefined, force: undefined };
 }
@@ -2988,6 +3657,7 @@ function createBaseCreatePartitionedLogRequest(): CreatePartitionedLogRequest {
     contentType: undefined,
     force: undefined,
     refusesOrdinaryLogs: undefined,
+    compaction: undefined,
   };
 }
 
@@ -3016,6 +3686,9 @@ export const CreatePartitionedLogRequest: MessageFns<CreatePartitionedLogRequest
     }
     if (message.refusesOrdinaryLogs !== undefined) {
       writer.uint32(136).bool(message.refusesOrdinaryLogs);
+    }
+    if (message.compaction !== undefined) {
+      Compaction.encode(message.compaction, writer.uint32(146).fork()).join();
     }
     return writer;
   },
@@ -3097,6 +3770,14 @@ export const CreatePartitionedLogRequest: MessageFns<CreatePartitionedLogRequest
             message.refusesOrdinaryLogs = reader.bool();
             continue;
           }
+          case 18: {
+            if (tag !== 146) {
+              break;
+            }
+
+            message.compaction = Compaction.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3124,6 +3805,9 @@ export const CreatePartitionedLogRequest: MessageFns<CreatePartitionedLogRequest
     message.contentType = object.contentType ?? undefined;
     message.force = object.force ?? undefined;
     message.refusesOrdinaryLogs = object.refusesOrdinaryLogs ?? undefined;
+    message.compaction = (object.compaction !== undefined && object.compaction !== null)
+      ? Compaction.fromPartial(object.compaction)
+      : undefined;
     return message;
   },
 };
@@ -3661,7 +4345,7 @@ export const ListPartitionedLogsResponse: MessageFns<ListPartitionedLogsResponse
 };
 
 function createBaseChangePartitionedLogRequest(): ChangePartitionedLogRequest {
-  return { name: "", replicas: undefined, retention: undefined, unchangedSince: undefined };
+  return { name: "", replicas: undefined, retention: undefined, unchangedSince: undefined, compaction: undefined };
 }
 
 export const ChangePartitionedLogRequest: MessageFns<ChangePartitionedLogRequest> = {
@@ -3680,6 +4364,9 @@ export const ChangePartitionedLogRequest: MessageFns<ChangePartitionedLogRequest
         throw new globalThis.Error("value provided for field message.unchangedSince of type uint64 too large");
       }
       writer.uint32(104).uint64(message.unchangedSince);
+    }
+    if (message.compaction !== undefined) {
+      Compaction.encode(message.compaction, writer.uint32(114).fork()).join();
     }
     return writer;
   },
@@ -3729,6 +4416,14 @@ export const ChangePartitionedLogRequest: MessageFns<ChangePartitionedLogRequest
             message.unchangedSince = reader.uint64() as bigint;
             continue;
           }
+          case 14: {
+            if (tag !== 114) {
+              break;
+            }
+
+            message.compaction = Compaction.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3753,6 +4448,9 @@ export const ChangePartitionedLogRequest: MessageFns<ChangePartitionedLogRequest
       : undefined;
     message.unchangedSince = (object.unchangedSince !== undefined && object.unchangedSince !== null)
       ? BigInt(object.unchangedSince)
+      : undefined;
+    message.compaction = (object.compaction !== undefined && object.compaction !== null)
+      ? Compaction.fromPartial(object.compaction)
       : undefined;
     return message;
   },
@@ -4491,6 +5189,19 @@ export const LogsDefinition = {
       requestType: TrimLogRequest as typeof TrimLogRequest,
       requestStream: false,
       responseType: TrimLogResponse as typeof TrimLogResponse,
+      responseStream: false,
+      options: { _unknownFields: { 407290: [new Uint8Array([5, 97, 100, 109, 105, 110]) as Uint8Array] } },
+    },
+    /**
+     * Asks for a run of compaction on one log or partition, and returns at once. Repeat the call with
+     * `since` and `log_id` of the response until `is_done`. Returns FAILED_PRECONDITION for a log
+     * that was created without compaction.
+     */
+    compactLog: {
+      name: "CompactLog",
+      requestType: CompactLogRequest as typeof CompactLogRequest,
+      requestStream: false,
+      responseType: CompactLogResponse as typeof CompactLogResponse,
       responseStream: false,
       options: { _unknownFields: { 407290: [new Uint8Array([5, 97, 100, 109, 105, 110]) as Uint8Array] } },
     },

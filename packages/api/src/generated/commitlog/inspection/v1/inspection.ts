@@ -29,6 +29,11 @@ export interface GetChecksumsResponse {
   batches: BatchChecksum[];
   /** The size of these batches. */
   bytes: number;
+  /**
+   * Of a compacted log: the run after which the batches were read. Batches are comparable only
+   * within one generation, and may have gaps between them.
+   */
+  generation: number;
 }
 
 export interface BatchChecksum {
@@ -157,7 +162,7 @@ export const GetChecksumsRequest: MessageFns<GetChecksumsRequest> = {
 };
 
 function createBaseGetChecksumsResponse(): GetChecksumsResponse {
-  return { startOffset: 0, endOffset: 0, isConfirmed: false, batches: [], bytes: 0 };
+  return { startOffset: 0, endOffset: 0, isConfirmed: false, batches: [], bytes: 0, generation: 0 };
 }
 
 export const GetChecksumsResponse: MessageFns<GetChecksumsResponse> = {
@@ -176,6 +181,9 @@ export const GetChecksumsResponse: MessageFns<GetChecksumsResponse> = {
     }
     if (message.bytes !== 0) {
       writer.uint32(40).uint64(message.bytes);
+    }
+    if (message.generation !== 0) {
+      writer.uint32(48).uint64(message.generation);
     }
     return writer;
   },
@@ -233,6 +241,14 @@ export const GetChecksumsResponse: MessageFns<GetChecksumsResponse> = {
             message.bytes = longToNumber(reader.uint64());
             continue;
           }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.generation = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -255,6 +271,7 @@ export const GetChecksumsResponse: MessageFns<GetChecksumsResponse> = {
     message.isConfirmed = object.isConfirmed ?? false;
     message.batches = object.batches?.map((e) => BatchChecksum.fromPartial(e)) || [];
     message.bytes = object.bytes ?? 0;
+    message.generation = object.generation ?? 0;
     return message;
   },
 };
