@@ -105,7 +105,9 @@ function carrierIdAt(place: number): string {
   return `carrier-${place + 1}`;
 }
 
-/** A carrier has the default number of replicas, and its logs begin at offset 0. */
+/** A carrier has the default number of replicas. Its logs begin at offset 0, and have no gaps. */
 export function canShare({ settings, stream }: CatalogLog): boolean {
-  return settings.replicas === defaultSettings.replicas && stream?.fork === undefined;
+  return (
+    settings.replicas === defaultSettings.replicas && stream?.fork === undefined && settings.compaction === undefined
+  );
 }

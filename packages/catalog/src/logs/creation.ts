@@ -21,6 +21,7 @@ import {
   changedSettings,
   defaultSettings,
   hasPurpose,
+  requireForkable,
   requireName,
   requireSettings,
   requireStream,
@@ -63,7 +64,7 @@ export class Creation {
     const { store, names, defaultEntry } = this.#with;
     const { name, settings, stream } = wanted;
     requireSettings(settings, this.#with);
-    if (stream !== undefined) requireStream(stream);
+    if (stream !== undefined) requireStream(stream, settings);
     if (name === defaultLog) {
       if (defaultEntry !== undefined) return { entry: defaultEntry(), isNew: false };
       throw new CatalogError('default-log', `the name "${name}" is reserved: use another name`);
@@ -156,6 +157,7 @@ export class Creation {
     ) {
       throw new CatalogError('not-found', 'the source of the fork was deleted');
     }
+    requireForkable(stored.log);
     // An earlier release may have stored the source's type without a check.
     if (stream.contentType !== stored.log.stream?.contentType) requireType(stream.contentType);
     return {

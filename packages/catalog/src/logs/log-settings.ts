@@ -2,7 +2,7 @@ import { isClassicLogName, isLogName, logNameProblem } from '@commitlog/api';
 import { byteUnits, mediaTypeOf, quantityText, timeUnits } from '@commitlog/runtime';
 import { CatalogError, needsUpgrade } from '../records/catalog-error.js';
 import { isForksOnly } from '../records/catalog-records.js';
-import type { CatalogLog, LogPurpose, LogSettings, LogStream } from '../records/catalog-types.js';
+import type { CatalogLog, LogCompaction, LogPurpose, LogSettings, LogStream } from '../records/catalog-types.js';
 import { contentTypeOf } from './deletion.js';
 
 export const defaultSettings: LogSettings = { replicas: 3, retention: {} };
@@ -80,7 +80,16 @@ function settingsText({ replicas, retention, compaction }: LogSettings): string 
     maxAgeMs && `records of the last ${quantityText(maxAgeMs, timeUnits)}`,
     maxBytes && `at most ${quantityText(maxBytes, byteUnits)}`,
   ];
-  return `${replicas} replicas, retention: ${limits.filter(Boolean).join(', ') || 'all records'}${compaction ? ', compacted' : ''}`;
+  const text = `${replicas} replicas, retention: ${limits.filter(Boolean).join(', ') || 'all records'}`;
+  return compaction === undefined ? text : `${text}, ${compactionText(compaction)}`;
+}
+
+function compactionText({ minAgeMs, tombstoneMs }: LogCompaction): string {
+  const ages = [
+    minAgeMs !== undefined && `records kept for at least ${quantityText(minAgeMs, timeUnits)}`,
+    tombstoneMs !== undefined && `tombstones kept for ${quantityText(tombstoneMs, timeUnits)}`,
+  ];
+  return ['compacted', ...ages].filter(Boolean).join(', ');
 }
 
 /** A media type by RFC 9110, section 8.3.1. It becomes a header: one byte for each character. */
@@ -88,11 +97,24 @@ const typePattern = /^[\w!#$%&'*+.^`|~-]+\/[\w!#$%&'*+.^`|~-]+([\t ]*;[\t -~\x80
 const typeCharactersMax = 255;
 
 /** @throws CatalogError `invalid` */
-export function requireStream({ contentType, ttlSeconds, fork }: LogStream): void {
+export function requireStream({ contentType, ttlSeconds, fork }: LogStream, settings: Partial<LogSettings>): void {
+  // Readers of a table do not keep a log alive, so a quiet one would lose all its keys.
+  if (ttlSeconds !== undefined && settings.compaction !== undefined) {
+    const message =
+      'a compacted log keeps its keys, so it cannot have a time to live: use a retention to remove old records';
+    throw new CatalogError('invalid', message, { field: 'ttl_ms' });
+  }
   // The type of a fork is checked when its source is known.
   if (fork === undefined) requireType(contentType);
   // The Durable Streams protocol allows 0.
   if (ttlSeconds !== 0) requireTtl(ttlSeconds);
+}
+
+/** @throws CatalogError `invalid` */
+export function requireForkable({ name, settings }: CatalogLog): void {
+  if (settings.compaction === undefined) return;
+  const message = `"${name}" is compacted, so a fork would lose the records that later ones replace: fork another log`;
+  throw new CatalogError('invalid', message, { field: 'fork' });
 }
 
 /** @throws CatalogError `invalid` */

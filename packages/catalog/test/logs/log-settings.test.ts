@@ -83,6 +83,21 @@ it('lets only the creator choose compaction', () =>
     await expect(catalog.partitioned.adopt('mixed', { count: 2 })).rejects.toThrow('only some of the partitions');
   }));
 
+it('refuses a time to live and a fork for a compacted log', () =>
+  inCatalog(async (catalog) => {
+    const expiring = catalog.create('state', { compaction: {} }, { ttlSeconds: 60 });
+    await expect(expiring).rejects.toThrow('cannot have a time to live');
+    const { id: source } = await catalog.create('state', { compaction: {} });
+    const fork = { source, offset: 0, asked: { offset: 0, subOffset: 0 } };
+    await expect(catalog.openStream('copy', { contentType: 'text/plain', fork })).rejects.toThrow('is compacted');
+  }));
+
+it('names the ages of a compacted log that has the name already', () =>
+  inCatalog(async (catalog) => {
+    await catalog.create('state', { compaction: { tombstoneMs: 3_600_000 } });
+    await expect(catalog.create('state', { compaction: {} })).rejects.toThrow('compacted, tombstones kept for 1 h');
+  }));
+
 it('does not compact dead letters', () =>
   inCatalog(async (catalog) => {
     const { id } = await catalog.create('orders', { replicas: 1, ...topic });
