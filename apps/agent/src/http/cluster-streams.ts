@@ -20,7 +20,7 @@ import {
 import type { Clock } from '@commitlog/runtime';
 import { requireSame, wantedStream } from './new-stream.js';
 import { streamErrorOf, withStreamErrors } from './stream-errors.js';
-import { followPages, readPage, type Values } from './stream-pages.js';
+import { followPages, readPage, requireReadable, type Values } from './stream-pages.js';
 
 export interface ClusterStreamsComponents {
   readonly clusterId: string;
@@ -182,6 +182,7 @@ async function pagesOf(
   { streams }: Session,
   clusterId: string,
 ): Promise<(values: Values, bounds: Omit<LogBounds, 'startOffset'>) => Page> {
+  requireReadable(log);
   const settings = { ...settingsOf(log, clusterId), ...((await streams.hasDeadLetters(log)) && { isPrivate: true }) };
   return ({ values, next }, { endOffset, isClosed }) => {
     // Records that were appended since the end was confirmed may follow it.

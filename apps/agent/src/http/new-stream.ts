@@ -3,7 +3,7 @@ import type { CatalogEntry, CatalogLog, LogFork, LogStream } from '@commitlog/ca
 import { contentTypeOf, isForksOnly } from '@commitlog/catalog/internal';
 import { type Fork, type NewStream, StreamError } from '@commitlog/http';
 import { defaultContentType, isJson, mediaTypeOf } from '@commitlog/runtime';
-import { readPage } from './stream-pages.js';
+import { readPage, requireReadable } from './stream-pages.js';
 
 /** What a request to create a stream asks for. */
 export interface WantedStream {
@@ -31,6 +31,7 @@ export async function wantedStream(
   if (source.createdMs === 0) {
     throw new StreamError('invalid', `"${source.name}" belongs to the cluster: fork another one`);
   }
+  requireReadable(source);
   const sourceType = contentTypeOf(source);
   if (contentType !== undefined && !isSameType(contentType, sourceType)) {
     throw new StreamError('content-type', `a fork of "${fork.source}" has its type, ${sourceType}`);

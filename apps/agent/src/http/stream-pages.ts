@@ -1,5 +1,6 @@
 import type { Session } from '@commitlog/broker';
-import type { CatalogEntry } from '@commitlog/catalog';
+import type { CatalogEntry, CatalogLog } from '@commitlog/catalog';
+import { StreamError } from '@commitlog/http';
 import { recordsFrom } from '@commitlog/record';
 import type { ReadFrom } from '@commitlog/replicated-log';
 
@@ -19,6 +20,17 @@ export interface PageRequest {
 
 /** A live read leaves a replica that gets no new records for this time. An election takes less. */
 const stallTimeoutMs = 2000;
+
+/**
+ * Clients and caches expect that the bytes at an offset never change, and responses have no keys.
+ *
+ * @throws StreamError `invalid` for a compacted log
+ */
+export function requireReadable({ name, settings }: CatalogLog): void {
+  if (settings.compaction === undefined) return;
+  const message = `"${name}" is compacted, so HTTP can neither read nor fork it: use the SDK, the command line or a Kafka client`;
+  throw new StreamError('invalid', message);
+}
 
 /** Reads one page, without waiting. */
 export async function readPage(
