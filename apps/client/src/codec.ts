@@ -12,7 +12,7 @@ export interface Codec<T> {
   encode(value: T): Uint8Array;
   /** @param bytes a view of the batch; copy it to keep it */
   decode(bytes: Buffer): T;
-  /** The value of a record whose value is null. Default: `decode` gets no bytes. */
+  /** The value of a tombstone. Default: `decode` gets no bytes. */
   decodeNull?(): T;
 }
 
@@ -30,8 +30,8 @@ export function text(): Codec<string> {
 }
 
 /**
- * Values as JSON. Values without a JSON form, such as `undefined` and functions, are refused. The
- * null value of a Kafka client is read as `null`.
+ * Values as JSON. Values without a JSON form, such as `undefined` and functions, are refused. A
+ * tombstone is read as `null`.
  */
 export function json<T = unknown>(): Codec<T> {
   return {

@@ -13,7 +13,9 @@ import type {
   LogRecord,
   NewRecord,
   Position,
+  Tombstone,
 } from './record.js';
+import type { Table, TableOptions } from './table/table.js';
 
 /** Options of {@link Commitlog.get}. */
 export interface GetOptions {
@@ -23,6 +25,9 @@ export interface GetOptions {
   /** As in {@link ReadOptions}. */
   readonly logId?: string | undefined;
 }
+
+/** Options of {@link Commitlog.delete}. */
+export type DeleteOptions = Omit<AppendOptions, 'key'>;
 
 /**
  * A log of a cluster, with values of type `T`. Every call settles within `deadlineMs` and fails
@@ -57,7 +62,13 @@ export interface Commitlog<T = Uint8Array> {
    * @param records at least one. Together they may be as large as a single record
    * @throws CommitlogError (rejected) with one `outcome` for all records
    */
-  appendBatch(records: readonly NewRecord<T>[], options?: AppendBatchOptions): Promise<AppendedBatch>;
+  appendBatch(records: readonly (NewRecord<T> | Tombstone)[], options?: AppendBatchOptions): Promise<AppendedBatch>;
+
+  /**
+   * Appends a tombstone, which deletes a key from a compacted log and from its tables. Everything
+   * else is as for {@link append}. To delete a log, use `logs.delete`.
+   */
+  delete(key: Uint8Array | string, options?: DeleteOptions): Promise<Appended>;
 
   /**
    * Appends many records in order, with backpressure. The producer is opened at its first append.
@@ -71,7 +82,8 @@ export interface Commitlog<T = Uint8Array> {
    * Reads one record by its offset, its position or its acknowledgement. A server that does not
    * have an acknowledged record yet waits for it.
    *
-   * @throws CommitlogError `OFFSET_OUT_OF_RANGE`, with the bounds, if there is no such record
+   * @throws CommitlogError `OFFSET_OUT_OF_RANGE`, with the bounds, if there is no such record;
+   * `RECORD_COMPACTED` if compaction has removed it
    */
   get(at: number | Position, options?: GetOptions): Promise<LogRecord<T>>;
 
@@ -123,6 +135,20 @@ export interface Commitlog<T = Uint8Array> {
    */
   consumer<U = T>(settings: ConsumerSettings<U>): Consumer<U>;
 
+  /**
+   * Loads the current value of each key of a log or a partitioned log into memory, and keeps it up
+   * to date. The table has all records that were acknowledged before this call. Loading may take
+   * longer than `deadlineMs`.
+   *
+   * ```ts
+   * await using customers = await client.table('customers', { codec: json<Customer>() });
+   * await customers.set('ada', { city: 'London' });
+   * ```
+   *
+   * @throws CommitlogError `TOO_LARGE` above `maxBytes`, and the errors of a read
+   */
+  table<U = T>(name: string, options?: TableOptions<U>): Promise<Table<U>>;
+
   /** Creates, lists, changes and deletes the logs of the cluster. */
   readonly logs: Logs;
 
@@ -164,6 +190,9 @@ export interface PartitionedLog<T> {
    * @throws CommitlogError (rejected) as {@link Commitlog.append} does
    */
   append(value: T, options: KeyedAppendOptions): Promise<Appended & InPartition>;
+
+  /** Appends a tombstone to the partition of its key, as {@link Commitlog.delete} does. */
+  delete(key: Uint8Array | string, options?: DeleteOptions): Promise<Appended & InPartition>;
 
   /** Reads all partitions: `for await (const { partition, value } of orders.read())`. */
   read(options?: PartitionedReadOptions): PartitionedReading<T>;

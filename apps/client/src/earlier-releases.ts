@@ -24,8 +24,9 @@ export function groupsMissing(cause: ApiError): CommitlogError {
   return new CommitlogError('UNSUPPORTED', message, { cause });
 }
 
-export function settingsIgnored(log: string): CommitlogError {
-  const message = `the servers run an earlier release, which has created "${log}" without type and time to live: upgrade them`;
+/** @param settings such as `compaction` */
+export function settingsIgnored(log: string, settings: string): CommitlogError {
+  const message = `the servers run an earlier release, which has created "${log}" without ${settings}: upgrade them`;
   return new CommitlogError('UNSUPPORTED', message);
 }
 

@@ -4,7 +4,7 @@ export type CommitlogErrorCode =
   | 'INVALID_ARGUMENT'
   /**
    * The record is larger than the cluster accepts, with its key and headers: 8 MiB by default, and
-   * 1 MiB in clusters of the first release.
+   * 1 MiB in clusters of the first release. Or a table is larger than its `maxBytes`.
    */
   | 'TOO_LARGE'
   /**
@@ -16,6 +16,10 @@ export type CommitlogErrorCode =
   | 'LOG_CLOSED'
   /** There is no record at `offset`. Readable offsets are `start` ≤ offset < `end`. */
   | 'OFFSET_OUT_OF_RANGE'
+  /** Compaction has removed the record at `offset`: its key has a newer one, or was deleted. */
+  | 'RECORD_COMPACTED'
+  /** The leader of a log could not compact it. The message says why. */
+  | 'COMPACTION_FAILED'
   | 'LOG_NOT_FOUND'
   /** There is a log with this name and other settings, or the name of a deleted log is taken. */
   | 'LOG_EXISTS'
@@ -40,7 +44,7 @@ export type CommitlogErrorCode =
   | 'PRODUCER_FAILED'
   /** The log forgot the producer, because 100,000 others have appended since. */
   | 'PRODUCER_FORGOTTEN'
-  /** Too many appends are waiting in this process. */
+  /** Too many appends, or changes of a table, are waiting in this process. */
   | 'OVERLOADED'
   /**
    * The servers' disks are full: the record was not appended. Reads continue, and appends do once

@@ -1,4 +1,4 @@
-import type { NewRecord } from './record.js';
+import type { NewRecord, Tombstone } from './record.js';
 
 /** What a handler learns besides the record. */
 export interface HandlerContext {
@@ -20,4 +20,4 @@ export interface HandlerContext {
 export interface OutputRecord<U> extends NewRecord<U> {}
 
 /** The results for one record: none, one, or several that are written together. */
-export type Output<U> = OutputRecord<U> | readonly OutputRecord<U>[] | undefined;
+export type Output<U> = OutputRecord<U> | Tombstone | readonly (OutputRecord<U> | Tombstone)[] | undefined;

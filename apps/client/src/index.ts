@@ -15,6 +15,7 @@ export type { Cluster, ClusterServer } from './cluster/directory.js';
 export { bytes, type Codec, json, text } from './codec.js';
 export type {
   Commitlog,
+  DeleteOptions,
   GetOptions,
   KeyedAppendOptions,
   PartitionedLog,
@@ -46,7 +47,12 @@ export type {
 export type { HandlerContext, Output, OutputRecord } from './handler.js';
 export type {
   AdoptOptions,
+  CompactedLog,
   Compaction,
+  CompactionRun,
+  CompactionSettings,
+  CompactionStatus,
+  CompactOptions,
   DeletedLog,
   ListOptions,
   LogDescription,
@@ -84,6 +90,8 @@ export type {
   Position,
   RecordBatch,
   RecordOptions,
+  Tombstone,
 } from './record.js';
 export type { Compression, ConnectSettings, TlsSettings } from './settings.js';
+export type { Table, TableChange, TableOptions } from './table/table.js';
 export type { Token, TokenAction, TokenSettings } from './tokens.js';

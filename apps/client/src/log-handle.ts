@@ -4,8 +4,8 @@ import { isLogName, logNameProblem } from '@commitlog/api/client';
 import { recordsOf } from './append/batch-records.js';
 import { LogProducer } from './append/log-producer.js';
 import type { Cluster } from './cluster/directory.js';
-import { type Codec, encodeValue, requireCodec } from './codec.js';
-import type { Commitlog, GetOptions, PartitionedLog } from './commitlog.js';
+import { type Codec, requireCodec } from './codec.js';
+import type { Commitlog, DeleteOptions, GetOptions, PartitionedLog } from './commitlog.js';
 import { CommitlogError } from './errors.js';
 import { closed, rejected } from './failures.js';
 import type { Consumer, ConsumerSettings } from './group/consumer.js';
@@ -13,9 +13,10 @@ import { consumersOf } from './group/consumers.js';
 import { requireGroupName, wireFrom } from './group/settings.js';
 import type { Groups } from './groups.js';
 import { GroupsClient } from './groups-client.js';
+import { named } from './log-messages.js';
 import type { Logs, PartitionedLogSettings } from './logs.js';
 import { LogsClient } from './logs-client.js';
-import { optionsCheck } from './options.js';
+import { optionsCheck, requireSignal } from './options.js';
 import { Partitions } from './partitioned-log.js';
 import { PartitionsClient } from './partitions-client.js';
 import type { Producer, ProducerSettings } from './producer.js';
@@ -30,8 +31,13 @@ import {
   type NewRecord,
   type Position,
   recordOf,
+  type Tombstone,
+  tombstoneOf,
 } from './record.js';
 import type { Session } from './session.js';
+import { LogTable } from './table/log-table.js';
+import { SessionLogs } from './table/session-logs.js';
+import type { Table, TableOptions } from './table/table.js';
 
 const requireAppendOptionNames = optionsCheck<AppendOptions>(
   'expectedOffset',
@@ -43,6 +49,9 @@ const requireAppendOptionNames = optionsCheck<AppendOptions>(
 const requireProducerSettings = optionsCheck<ProducerSettings>('name');
 const requireReadOptions = optionsCheck<ReadOptions>('from', 'cursor', 'consistency', 'atLeast', 'logId');
 const requireGetOptions = optionsCheck<GetOptions>('logId');
+const requireTableOptions = optionsCheck<TableOptions<unknown>>('maxBytes');
+
+const tableBytesMaxDefault = 256 * 1024 * 1024;
 
 /** A log with values of one type. Several handles may share their connections. */
 export class LogHandle<T> implements Commitlog<T> {
@@ -69,7 +78,8 @@ export class LogHandle<T> implements Commitlog<T> {
       const { expectedOffset, signal } = options;
       const { components, appends } = this.#session;
       const record = recordOf(
-        encodeValue(this.#codec, value),
+        this.#codec,
+        value,
         hasRecordOptions(options) ? options : undefined,
         components.clock.wallMs(),
       );
@@ -79,7 +89,10 @@ export class LogHandle<T> implements Commitlog<T> {
     }
   }
 
-  appendBatch(records: readonly NewRecord<T>[], options: AppendBatchOptions = {}): Promise<AppendedBatch> {
+  appendBatch(
+    records: readonly (NewRecord<T> | Tombstone)[],
+    options: AppendBatchOptions = {},
+  ): Promise<AppendedBatch> {
     try {
       // An offset or a second list of records would be ignored.
       if (typeof options !== 'object' || Array.isArray(options)) {
@@ -92,6 +105,18 @@ export class LogHandle<T> implements Commitlog<T> {
       const { components, appends } = this.#session;
       const encoded = recordsOf(records, this.#codec, components.clock.wallMs());
       return appends.appendBatch(encoded, options.expectedOffset, options.signal);
+    } catch (error) {
+      return rejected(error);
+    }
+  }
+
+  delete(key: Uint8Array | string, options: DeleteOptions = {}): Promise<Appended> {
+    try {
+      requireAppendOptions(options);
+      const { components, appends } = this.#session;
+      const { headers, producerTimeMs, expectedOffset, signal } = options;
+      const record = tombstoneOf({ key, headers, producerTimeMs }, components.clock.wallMs());
+      return appends.append(record, expectedOffset, signal);
     } catch (error) {
       return rejected(error);
     }
@@ -161,6 +186,7 @@ export class LogHandle<T> implements Commitlog<T> {
         log,
         logId,
         isForkSource,
+        withStubs: options.withStubs === true,
         deadlineMs,
         from,
         follow,
@@ -191,7 +217,17 @@ export class LogHandle<T> implements Commitlog<T> {
       logId,
       ...(signal && { signal }),
     } as const;
-    for await (const record of this.read(options)) return record;
+    const reading = this.read(options);
+    try {
+      for await (const record of reading) if (record.offset === offset) return record;
+    } catch (error) {
+      // The read has continued at a later record, which the codec need not know.
+      if (reading.nextOffset === undefined || reading.nextOffset <= offset) throw error;
+    }
+    if (reading.nextOffset! > offset) {
+      const message = `compaction has removed the record at offset ${offset}: its key has a newer record, or was deleted`;
+      throw new CommitlogError('RECORD_COMPACTED', message, { offset });
+    }
     throw new CommitlogError('OFFSET_OUT_OF_RANGE', `there is no record at offset ${offset} yet: the log ends there`, {
       offset,
       end: offset,
@@ -229,6 +265,22 @@ export class LogHandle<T> implements Commitlog<T> {
     );
   }
 
+  async table<U = T>(name: string, options: TableOptions<U> = {}): Promise<Table<U>> {
+    requireTableOptions(options);
+    const { init, components, first } = this.#session;
+    components.unknownOptions?.check('table', options);
+    // Without a codec of its own, the table has values of this log's type.
+    const { codec = this.#codec as unknown as Codec<U>, maxBytes = tableBytesMaxDefault, signal } = options;
+    requireCodec(codec, 'encode', 'decode');
+    requireOffset('maxBytes', maxBytes);
+    requireSignal(signal);
+    const logs = new SessionLogs(named(name), first);
+    const { clock, random } = components;
+    const table = new LogTable({ name, codec, maxBytes, deadlineMs: init.deadlineMs }, { logs, clock, random });
+    await table.load(signal);
+    return table;
+  }
+
   get logs(): Logs {
     return new LogsClient(this.#session);
   }
@@ -261,12 +313,6 @@ function hasRecordOptions({ key, headers, producerTimeMs }: AppendOptions): bool
 function requireOffset(name: string, value: unknown): void {
   if (isCount(value)) return;
   throw invalid(`${name}: expected a whole number from 0 to 2^53 − 1, got ${String(value)}`);
-}
-
-/** @throws CommitlogError `INVALID_ARGUMENT` */
-function requireSignal(signal: unknown): void {
-  if (signal === undefined || signal instanceof AbortSignal) return;
-  throw invalid(`signal: expected an AbortSignal, got ${inspect(signal, { depth: 0 })}`);
 }
 
 function isCount(value: unknown): boolean {

@@ -1,12 +1,22 @@
 /** Converts the settings and descriptions of logs to and from the messages of the API. */
 import { inspect } from 'node:util';
 import { isLogName, logNameProblem, logsV1, type PartitionHash } from '@commitlog/api/client';
+import { settingsIgnored } from './earlier-releases.js';
 import { CommitlogError } from './errors.js';
-import type { LogDescription, LogFork, LogSettings, LogState, NameOptions, Retention } from './logs.js';
+import type {
+  CompactionRun,
+  CompactionStatus,
+  LogDescription,
+  LogFork,
+  LogSettings,
+  LogState,
+  NameOptions,
+  Retention,
+} from './logs.js';
 import { optionsCheck } from './options.js';
 
 const durationMs = { ms: 1, s: 1000, min: 60_000, h: 3_600_000, d: 86_400_000 };
-const requireLogSettings = optionsCheck<LogSettings>('replicas', 'retention');
+const requireLogSettings = optionsCheck<LogSettings>('replicas', 'retention', 'compact');
 const requireRetention = optionsCheck<NonNullable<LogSettings['retention']>>('maxAge', 'maxAgeMs', 'maxBytes');
 
 /** @throws CommitlogError `INVALID_ARGUMENT` */
@@ -29,13 +39,19 @@ export function returnedSettings(settings: LogSettings): LogSettings {
   return { ...settings, retention };
 }
 
-export function wireSettings(settings: LogSettings): Pick<logsV1.CreateLogRequest, 'replicas' | 'retention'> {
+export function wireSettings(
+  settings: LogSettings,
+): Pick<logsV1.CreateLogRequest, 'replicas' | 'retention' | 'compaction'> {
   requireLogSettings(settings);
-  const { replicas, retention } = settings;
+  const { replicas, retention, compact } = settings;
   if (replicas !== undefined && ![1, 3, 5].includes(replicas)) {
     throw invalid(`replicas: expected 1, 3 or 5, got ${String(replicas)}`);
   }
-  if (retention === undefined) return { replicas, retention };
+  return { replicas, retention: wireRetention(retention), compaction: wireCompaction(compact) };
+}
+
+function wireRetention(retention: LogSettings['retention']): logsV1.Retention | undefined {
+  if (retention === undefined) return undefined;
   // Any other value would mean "no limits", and `change` would remove the limits of the log.
   if (typeof retention !== 'object' || retention === null) {
     throw invalid(`retention: expected an object such as { maxAge: '30d' }, got ${inspect(retention)}`);
@@ -51,15 +67,71 @@ export function wireSettings(settings: LogSettings): Pick<logsV1.CreateLogReques
     throw invalid(`retention: expected maxAge, maxAgeMs or maxBytes, got "${other}". Use {} for no limits`);
   }
   return {
-    replicas,
-    retention: { maxAgeMs: wireLimit('maxAgeMs', maxAgeMs), maxBytes: wireLimit('maxBytes', maxBytes) },
+    maxAgeMs: wireLimit('retention.maxAgeMs', maxAgeMs, 1),
+    maxBytes: wireLimit('retention.maxBytes', maxBytes, 1),
   };
 }
 
-function wireLimit(name: string, value: number | undefined): bigint | undefined {
+function wireCompaction(compact: LogSettings['compact']): logsV1.Compaction | undefined {
+  if (compact === undefined || compact === false) return undefined;
+  if (compact === true) return {};
+  if (typeof compact !== 'object' || compact === null) {
+    throw invalid(`compact: expected true, or an object such as { minAge: '1h' }, got ${inspect(compact)}`);
+  }
+  const { minAge, minAgeMs, tombstoneAge, tombstoneMs, ...others } = compact;
+  // With a misspelled time, records would be removed too early.
+  const [other] = Object.entries(others).find(([, value]) => value !== undefined) ?? [];
+  if (other !== undefined) {
+    throw invalid(`compact: expected minAge, minAgeMs, tombstoneAge or tombstoneMs, got "${other}"`);
+  }
+  const timeOf = (name: string, text: string | undefined) => (text === undefined ? text : msOf(name, text));
+  return {
+    minAgeMs: wireLimit('compact.minAgeMs', timeOf('compact.minAge', minAge) ?? minAgeMs, 0),
+    tombstoneMs: wireLimit('compact.tombstoneMs', timeOf('compact.tombstoneAge', tombstoneAge) ?? tombstoneMs, 0),
+  };
+}
+
+function wireLimit(name: string, value: number | undefined, min: number): bigint | undefined {
   if (value === undefined) return undefined;
-  if (Number.isSafeInteger(value) && value > 0) return BigInt(value);
-  throw invalid(`retention.${name}: expected a whole number from 1 up, got ${value}`);
+  if (Number.isSafeInteger(value) && value >= min) return BigInt(value);
+  throw invalid(`${name}: expected a whole number from ${min} up, got ${value}`);
+}
+
+/**
+ * Checks the log that a creation has returned. The servers compare only settings that they get.
+ *
+ * @throws CommitlogError `LOG_EXISTS`, `UNSUPPORTED`
+ */
+export function requireCompaction(
+  name: string,
+  { compact }: LogSettings,
+  log: { readonly compaction?: object | undefined } | undefined,
+): void {
+  if (compact && log?.compaction === undefined) throw settingsIgnored(name, 'compaction');
+  if (compact !== false || log?.compaction === undefined) return;
+  throw new CommitlogError('LOG_EXISTS', `the log "${name}" exists, and is compacted`);
+}
+
+export function compactionStatusOf({ last, running, problem }: logsV1.CompactionStatus = {}): CompactionStatus {
+  const progress = running && {
+    phase: running.phase as NonNullable<CompactionStatus['running']>['phase'],
+    doneBytes: Number(running.doneBytes),
+    totalBytes: Number(running.totalBytes),
+  };
+  return { ...(last && { last: runOf(last) }), ...(progress && { running: progress }), ...(problem && { problem }) };
+}
+
+function runOf(run: logsV1.CompactionRun): CompactionRun {
+  return {
+    timeMs: Number(run.timeMs),
+    durationMs: Number(run.durationMs),
+    recordsBefore: Number(run.recordsBefore),
+    recordsAfter: Number(run.recordsAfter),
+    bytesBefore: Number(run.bytesBefore),
+    bytesAfter: Number(run.bytesAfter),
+    heldBack: Number(run.heldBack),
+    tombstones: Number(run.tombstones),
+  };
 }
 
 export function msOf(name: string, text: string): number {

@@ -1,20 +1,25 @@
 import { inspect } from 'node:util';
 import type { logsV1, ServiceClient } from '@commitlog/api/client';
 import { type AnyServerOptions, askAnyServer, type CallTimeout, type Condition } from './any-server.js';
+import { compactLogs } from './compaction-runs.js';
 import { isOfEarlierRelease, settingsIgnored } from './earlier-releases.js';
 import { CommitlogError } from './errors.js';
 import {
+  compactionStatusOf,
   described,
   describedPartitioned,
   forceOf,
   invalid,
   msOf,
   named,
+  requireCompaction,
   returnedSettings,
   wireSettings,
 } from './log-messages.js';
 import type {
   AdoptOptions,
+  CompactedLog,
+  CompactOptions,
   DeletedLog,
   ListOptions,
   LogDescription,
@@ -63,8 +68,9 @@ export class LogsClient implements Logs {
     const request = { log: named(name), ...wireSettings(settings), contentType, ttlMs, force: forceOf(settings) };
     const { log } = await this.#call((client, how) => client.createLog(request, how));
     if (log?.contentType === undefined && (contentType !== undefined || ttl !== undefined)) {
-      throw settingsIgnored(name);
+      throw settingsIgnored(name, 'type and time to live');
     }
+    requireCompaction(name, settings, log);
     return described(log);
   }
 
@@ -109,7 +115,11 @@ export class LogsClient implements Logs {
     const readCondition = async (how: CallTimeout): Promise<Condition> => {
       const { log, revision } = await describe(how);
       isPartitioned = log.partitions !== undefined;
-      if (typeof settings === 'function') request = requestOf(returnedSettings(settings(log)));
+      const wanted = typeof settings === 'function' ? returnedSettings(settings(log)) : settings;
+      request = requestOf(wanted);
+      if (wanted.compact === false && log.compaction !== undefined) {
+        throw invalid(`compact: "${name}" is compacted, which cannot be turned off. A long minAge keeps its records`);
+      }
       return { unchangedSince: revision };
     };
     const change: Call<LogDescription> = async (client, how, condition) =>
@@ -138,6 +148,12 @@ export class LogsClient implements Logs {
       { feature: 'trim logs', readCondition },
     );
     return Number(startOffset);
+  }
+
+  async compact(name: string, options: CompactOptions = {}): Promise<readonly CompactedLog[]> {
+    requireOptions(options);
+    this.#session.components.unknownOptions?.check('logs.compact', options);
+    return await compactLogs(options, { session: this.#session, describe: () => this.describe(name) });
   }
 
   async delete(name: string): Promise<DeletedLog> {
@@ -267,9 +283,10 @@ export class LogsClient implements Logs {
   /** One attempt. Asks for a plain log first, so that the usual case takes one call. */
   async #find(name: string, how: CallTimeout): Promise<Found> {
     try {
-      const { log, replicas, revision } = await this.#session.logs.describeLog({ log: name }, how);
+      const { log, replicas, revision, compactionStatus } = await this.#session.logs.describeLog({ log: name }, how);
       const servers = replicas.filter(({ isLeaving }) => !isLeaving).map(({ nodeId }) => nodeId);
-      return { log: { ...described(log), servers }, revision };
+      const status = compactionStatus && { compactionStatus: compactionStatusOf(compactionStatus) };
+      return { log: { ...described(log), servers, ...status }, revision };
     } catch (error) {
       const found = isMissingOrDenied(error) && (await describePartitioned(this.#session, name, how));
       if (!found) throw error;

@@ -20,6 +20,55 @@ export interface Compaction {
   readonly tombstoneMs?: number;
 }
 
+/** As {@link Compaction}. `minAge` and `tombstoneAge` are the same times as text. */
+export interface CompactionSettings extends Compaction {
+  readonly minAge?: Duration;
+  readonly tombstoneAge?: Duration;
+}
+
+/** What a run of compaction has done. */
+export interface CompactionRun {
+  /** Its end, in milliseconds since 1970-01-01T00:00:00Z. */
+  readonly timeMs: number;
+  readonly durationMs: number;
+  readonly recordsBefore: number;
+  readonly recordsAfter: number;
+  /** Size of the records on each server, in bytes. */
+  readonly bytesBefore: number;
+  readonly bytesAfter: number;
+  /** Number of replaced records that stay, because they are younger than `minAgeMs`. */
+  readonly heldBack: number;
+  /** Number of tombstones that stay. */
+  readonly tombstones: number;
+}
+
+/** The compaction of one log, as its leader knows it. */
+export interface CompactionStatus {
+  readonly last?: CompactionRun;
+  /** `waiting`: the server compacts another log first. The bytes are those of the phase. */
+  readonly running?: {
+    readonly phase: 'waiting' | 'scanning' | 'copying';
+    readonly doneBytes: number;
+    readonly totalBytes: number;
+  };
+  /** Why the last attempt has failed. */
+  readonly problem?: string;
+}
+
+export interface CompactOptions {
+  /** Ends the wait with `ABORTED`. Runs that have begun continue. */
+  readonly signal?: AbortSignal | undefined;
+  /** Called with each answer about the log or a partition. In its last one, `isDone` is true. */
+  readonly onProgress?: (log: string, status: CompactionStatus & { readonly isDone: boolean }) => void;
+}
+
+/** A log or a partition that was just compacted. */
+export interface CompactedLog {
+  readonly log: string;
+  /** Absent if it never had a record. */
+  readonly run?: CompactionRun;
+}
+
 /** A log whose first records are those of another one. HTTP clients create such logs. */
 export interface LogFork {
   /** Id of the other log. */
@@ -85,6 +134,11 @@ export interface LogSettings {
   readonly replicas?: 1 | 3 | 5;
   /** `maxAge` is the same as `maxAgeMs`, as text. Default: all records are kept. */
   readonly retention?: Retention & { readonly maxAge?: Duration };
+  /**
+   * Whether the log removes records whose key has a newer one. Only its creator chooses that. The
+   * times can be changed, and are replaced as a whole. Default: false.
+   */
+  readonly compact?: boolean | CompactionSettings;
 }
 
 /**
@@ -149,6 +203,8 @@ export interface LogDetails extends LogDescription {
   readonly logs?: readonly LogDescription[];
   /** Only for a partitioned log: the numbers of partitions that were deleted by their own names. */
   readonly missing?: readonly number[];
+  /** Only for a compacted log or partition whose leader has answered. */
+  readonly compactionStatus?: CompactionStatus;
 }
 
 export interface ListOptions {
@@ -201,6 +257,15 @@ export interface Logs {
    * @throws CommitlogError `OFFSET_OUT_OF_RANGE` if the log ends before this offset
    */
   trim(name: string, options: { readonly before: number }): Promise<number>;
+  /**
+   * Compacts a log now, and waits for that, which may take longer than `deadlineMs`. Afterwards,
+   * the log no longer has the values that were replaced or deleted before the call, except those
+   * that `minAgeMs` holds back.
+   *
+   * @returns the log, or each of its partitions
+   * @throws CommitlogError `INVALID_ARGUMENT` if the log is not a compacted one; `COMPACTION_FAILED`
+   */
+  compact(name: string, options?: CompactOptions): Promise<readonly CompactedLog[]>;
   /**
    * Deletes a log. Its records are kept for 24 hours, during which `undelete` brings it back,
    * unless it is a fork, or its `expireTimeMs` has passed.

@@ -1,3 +1,4 @@
+import { inspect } from 'node:util';
 import { CommitlogError } from './errors.js';
 
 /**
@@ -25,6 +26,12 @@ export function optionsCheck<Options>(...names: (keyof Options & string)[]): (op
 
 /** The check for calls whose options are safe to ignore. It refuses only `null`. */
 export const requireOptions: (options: object | undefined) => void = optionsCheck();
+
+/** @throws CommitlogError `INVALID_ARGUMENT` */
+export function requireSignal(signal: unknown): void {
+  if (signal === undefined || signal instanceof AbortSignal) return;
+  throw invalid(`signal: expected an AbortSignal, got ${inspect(signal, { depth: 0 })}`);
+}
 
 function plainName(key: string): string {
   return key.replace(/[-_]/g, '').toLowerCase();

@@ -1,7 +1,7 @@
 import { inspect } from 'node:util';
 import { type PartitionHash, type Partitioning, partitionOf } from '@commitlog/api/client';
 import type { Directory } from './cluster/directory.js';
-import type { Commitlog, KeyedAppendOptions, PartitionedLog } from './commitlog.js';
+import type { Commitlog, DeleteOptions, KeyedAppendOptions, PartitionedLog } from './commitlog.js';
 import { CommitlogError } from './errors.js';
 import { rejected } from './failures.js';
 import { optionsCheck } from './options.js';
@@ -47,9 +47,17 @@ export class Partitions<T> implements PartitionedLog<T> {
   }
 
   append(value: T, options: KeyedAppendOptions): Promise<Appended & InPartition> {
+    return this.#route(options?.key, (log) => log.append(value, options));
+  }
+
+  delete(key: Uint8Array | string, options?: DeleteOptions): Promise<Appended & InPartition> {
+    return this.#route(key, (log) => log.delete(key, options));
+  }
+
+  #route(key: Uint8Array | string, append: (log: Commitlog<T>) => Promise<Appended>): Promise<Appended & InPartition> {
     try {
-      const partition = this.#numberOf(options?.key);
-      const appended: Promise<Appended & InPartition> = this.partitions[partition]!.append(value, options).then(
+      const partition = this.#numberOf(key);
+      const appended: Promise<Appended & InPartition> = append(this.partitions[partition]!).then(
         ({ offset, term, timeMs }) => ({ offset, term, timeMs, partition }),
         (error: unknown) => {
           // Avoid an unhandled rejection when no caller awaits this promise.

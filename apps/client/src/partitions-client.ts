@@ -10,7 +10,7 @@ import {
 import { askAnyServer, type CallTimeout } from './any-server.js';
 import { isOfEarlierRelease } from './earlier-releases.js';
 import { CommitlogError } from './errors.js';
-import { forceOf, invalid, named, wireSettings } from './log-messages.js';
+import { forceOf, invalid, named, requireCompaction, wireSettings } from './log-messages.js';
 import type { AdoptOptions, NewLogSettings, PartitionedLogSettings } from './logs.js';
 import { optionsCheck } from './options.js';
 import type { Session } from './session.js';
@@ -49,15 +49,17 @@ export class PartitionsClient {
     if (ttl !== undefined)
       throw invalid('ttl: expected none, because partitions would expire one by one. Use retention');
     const request = { name: named(name), partitions, ...wireSettings(settings), force: forceOf(settings) };
-    const isBasic = hash !== 'murmur2' && contentType === undefined;
+    const isBasic = hash !== 'murmur2' && contentType === undefined && request.compaction === undefined;
     const { logs } = this.#session;
     const call = (how: CallTimeout) =>
       logs.createPartitionedLog({ ...request, hash, contentType, refusesOrdinaryLogs }, how).catch((error: unknown) => {
         if (isBasic && !refusesOrdinaryLogs && isOfEarlierRelease(error)) return logs.openPartitions(request, how);
         throw error;
       });
-    const feature = isBasic ? 'create partitioned logs' : 'store the hash or content type of a partitioned log';
-    return opened(await askAnyServer(this.#session, call, { feature }));
+    const feature = isBasic ? 'create partitioned logs' : 'store these settings of a partitioned log';
+    const created = opened(await askAnyServer(this.#session, call, { feature }));
+    requireCompaction(name, settings, created.logs[0]);
+    return created;
   }
 
   /** @throws CommitlogError `LOG_NOT_FOUND`, also if one partition is missing */

@@ -1,4 +1,4 @@
-import type { Appended, AppendedBatch, NewRecord, RecordOptions } from './record.js';
+import type { Appended, AppendedBatch, NewRecord, RecordOptions, Tombstone } from './record.js';
 
 export interface ProducerSettings {
   /**
@@ -56,7 +56,7 @@ export interface Producer<T> {
    *
    * @param records at least one. An empty list is refused, but does not end the producer
    */
-  appendBatch(records: readonly NewRecord<T>[]): Promise<AppendedBatch>;
+  appendBatch(records: readonly (NewRecord<T> | Tombstone)[]): Promise<AppendedBatch>;
 
   /**
    * Waits until all records so far are acknowledged.

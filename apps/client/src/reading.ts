@@ -1,3 +1,4 @@
+import type { CompactionView } from '@commitlog/record';
 import type { CommitlogError } from './errors.js';
 import type { LogRecord, Position, RecordBatch } from './record.js';
 
@@ -56,6 +57,12 @@ export interface ReadOptions {
   readonly forkSource?: boolean;
   /** The read fails with `LOG_NOT_FOUND` unless the log has this id. Default: any. */
   readonly logId?: string | undefined;
+  /**
+   * Also return what is left of a replaced record whose source header `transform` needs.
+   *
+   * @internal
+   */
+  readonly withStubs?: boolean;
   /** Cancels the read with `ABORTED`. */
   readonly signal?: AbortSignal;
 }
@@ -63,7 +70,7 @@ export interface ReadOptions {
 /**
  * Reads records in order, without gaps or duplicates, also when servers fail. Iterate it once, by
  * record or by {@link batches}. Leaving the loop releases the server's stream. The read starts at
- * the first `next()`.
+ * the first `next()`. In a compacted log, the offsets of removed records are left out.
  *
  * The iteration throws a {@link CommitlogError} with the `offset` at which to continue:
  * `OFFSET_OUT_OF_RANGE` if retention has removed the next record, `UNAVAILABLE` after `deadlineMs`
@@ -77,7 +84,10 @@ export interface Reading<T> extends AsyncIterable<LogRecord<T>> {
   /** Offset of the next record; `undefined` until the server has reported the start of the read. */
   readonly nextOffset: number | undefined;
 
-  /** Number of unread records, by the server's last response; `undefined` before the first one. */
+  /**
+   * Number of unread records, by the server's last response; `undefined` before the first one. In a
+   * compacted log it counts offsets, so there may be fewer.
+   */
   readonly lag: number | undefined;
 
   /** Whether all records that the server has reported were read. */
@@ -91,6 +101,9 @@ export interface Reading<T> extends AsyncIterable<LogRecord<T>> {
    * except for `default` and from servers of earlier releases.
    */
   readonly logId?: string | undefined;
+
+  /** Only for a compacted log: its state by the response with the batch that was returned last. */
+  readonly compaction?: CompactionView | undefined;
 
   /**
    * `UNAVAILABLE` if a read with a cursor has ended and could not save it: the next read may repeat

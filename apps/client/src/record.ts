@@ -1,7 +1,14 @@
 import { Buffer } from 'node:buffer';
-import type { RecordHeader, RecordHeaderView, RecordInput, RecordView } from '@commitlog/record';
-import { nullHeader } from '@commitlog/record/format';
-import type { Codec } from './codec.js';
+import { inspect } from 'node:util';
+import {
+  isTombstone,
+  nullHeader,
+  type RecordHeader,
+  type RecordHeaderView,
+  type RecordInput,
+  type RecordView,
+} from '@commitlog/record';
+import { type Codec, encodeValue } from './codec.js';
 import { CommitlogError } from './errors.js';
 
 /**
@@ -62,6 +69,12 @@ export interface NewRecord<T> extends RecordOptions {
   readonly value: T;
 }
 
+/** A record without a value, which deletes its key from a compacted log. */
+export interface Tombstone extends RecordOptions {
+  readonly key: Uint8Array | string;
+  readonly tombstone: true;
+}
+
 /** `{ name: value }`, or a list of `{ key, value }`. Text is encoded as UTF-8. */
 export type HeadersInput =
   | Readonly<Record<string, Uint8Array | string>>
@@ -103,7 +116,7 @@ export class LogRecord<T> implements Appended {
     this.#view = view;
   }
 
-  /** Whether the value is null rather than empty, as a Kafka client can write it. */
+  /** Whether the record deletes its key. Its value is then empty, or `null` with `json()`. */
   get isTombstone(): boolean {
     return isTombstone(this.#view);
   }
@@ -117,10 +130,6 @@ export class LogRecord<T> implements Appended {
   header(name: string): Buffer | undefined {
     return this.#view.headers.find(({ key }) => key === name)?.value;
   }
-}
-
-function isTombstone(view: RecordView): boolean {
-  return view.value.length === 0 && view.headers.some(({ key }) => key === nullHeader);
 }
 
 /** Records of one batch. The first and the last batch of a read may be incomplete. */
@@ -137,18 +146,39 @@ export interface RecordBatch<T> extends BatchPlace {
 /**
  * Converts a value and its options to a record for a batch.
  *
- * @throws CommitlogError `INVALID_ARGUMENT` for invalid headers
+ * @throws CommitlogError `INVALID_ARGUMENT` for an invalid value or invalid headers
  */
-export function recordOf(value: Uint8Array, options: RecordOptions | undefined, nowMs: number): RecordInput {
-  if (options === undefined) return { value, time: nowMs };
-  const { key, headers, producerTimeMs = nowMs } = options;
-  return {
-    value,
-    key: bytesOf(key),
-    headers: headers === undefined ? undefined : headersOf(headers),
-    time: producerTimeMs,
-  };
+export function recordOf<T>(codec: Codec<T>, value: T, options: RecordOptions | undefined, nowMs: number): RecordInput {
+  if (options === undefined) return { value: encodeValue(codec, value), time: nowMs };
+  const { key, producerTimeMs = nowMs } = options;
+  const headers = options.headers === undefined ? undefined : headersOf(options.headers);
+  // `json()` reads a tombstone as `null`. A copy of that record must be a tombstone again.
+  const isNull = value === null && headers?.some((header) => header.key === nullHeader);
+  return { value: isNull ? noBytes : encodeValue(codec, value), key: bytesOf(key), headers, time: producerTimeMs };
 }
+
+/** @throws CommitlogError `INVALID_ARGUMENT` without a key, or for invalid headers */
+export function tombstoneOf(options: RecordOptions, nowMs: number): RecordInput {
+  const { key, headers = [], producerTimeMs = nowMs } = options;
+  if (typeof key !== 'string' && !(key instanceof Uint8Array)) {
+    const message = `key: expected the key to delete, as text or bytes, got ${inspect(key, { depth: 0 })}`;
+    throw new CommitlogError('INVALID_ARGUMENT', message, { outcome: 'not-applied' });
+  }
+  const others = headersOf(headers).filter((header) => header.key !== nullHeader);
+  return { value: noBytes, key: bytesOf(key), headers: [...others, { key: nullHeader }], time: producerTimeMs };
+}
+
+/** Converts a record of `appendBatch` or `transform`. @throws CommitlogError `INVALID_ARGUMENT` */
+export function encodeRecord<T>(codec: Codec<T>, record: NewRecord<T> | Tombstone, nowMs: number): RecordInput {
+  const { value, tombstone = false } = record as NewRecord<T> & { readonly tombstone?: unknown };
+  if (tombstone === false) return recordOf(codec, value, record, nowMs);
+  if (tombstone === true && (value === undefined || value === null)) return tombstoneOf(record, nowMs);
+  const found = tombstone === true ? 'a value, too' : `tombstone: ${inspect(tombstone, { depth: 0 })}`;
+  const message = `expected { key, tombstone: true } to delete a key, got ${found}`;
+  throw new CommitlogError('INVALID_ARGUMENT', message, { outcome: 'not-applied' });
+}
+
+const noBytes = new Uint8Array(0);
 
 /** Converts headers to the form that a batch needs. */
 export function headersOf(input: HeadersInput): RecordHeader[] {

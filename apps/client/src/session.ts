@@ -7,7 +7,6 @@ import type { Directory } from './cluster/directory.js';
 import { Connections, type ConnectionsComponents, type ConnectionsInit } from './connections.js';
 import type { ConsumerObserver } from './consumer-observer.js';
 import { closed } from './failures.js';
-import type { LogReading } from './read/log-reading.js';
 import type { ReadComponents, ReadObserver } from './read/stream.js';
 import type { Compression } from './settings.js';
 import type { LogCalls } from './shared/shared-calls.js';
@@ -40,6 +39,11 @@ export interface OpenSender {
   readonly release: () => void;
 }
 
+/** A read or a table, which ends when its session is closed. */
+export interface OpenReading {
+  end(ending: 'disconnected'): void;
+}
+
 /** How long `close` waits for a change to a log or group that has begun, in ms. */
 const keepOpenMsMax = 1000;
 
@@ -60,7 +64,7 @@ export class Session {
   /** The newest of them for each log name. */
   readonly #byName = new Map<string, Session>();
   readonly #senders = new Map<Sender, ProducerWire>();
-  readonly #readings = new Set<LogReading<unknown>>();
+  readonly #readings = new Set<OpenReading>();
   #appends: Sender | undefined;
   /** What must end before the connections are closed. */
   readonly #closings: (() => Promise<void>)[] = [];
@@ -89,13 +93,25 @@ export class Session {
     if (this.isClosed) throw closed('the client');
     const known = this.#byName.get(log);
     if (known !== undefined && !known.isClosed) return known;
+    const session = this.open(log);
+    this.#byName.set(log, session);
+    return session;
+  }
+
+  /**
+   * As {@link of}, but the session is not shared, so the program cannot close it by its name.
+   *
+   * @throws CommitlogError `CLOSED`
+   */
+  open(log: string): Session {
+    if (this.first !== this) return this.first.open(log);
+    if (this.isClosed) throw closed('the client');
     const onClosed = (): void => {
       this.#others.delete(session);
       if (this.#byName.get(log) === session) this.#byName.delete(log);
     };
     const session = new Session({ ...this.init, log }, { ...this.components, onClosed }, this);
     this.#others.add(session);
-    this.#byName.set(log, session);
     return session;
   }
 
@@ -178,12 +194,12 @@ export class Session {
   }
 
   /** @throws CommitlogError `CLOSED` */
-  addReading<T>(reading: LogReading<T>): void {
-    this.#readings.add(reading as LogReading<unknown>);
+  addReading(reading: OpenReading): void {
+    this.#readings.add(reading);
   }
 
-  removeReading<T>(reading: LogReading<T>): void {
-    this.#readings.delete(reading as LogReading<unknown>);
+  removeReading(reading: OpenReading): void {
+    this.#readings.delete(reading);
   }
 
   get readComponents(): ReadComponents {

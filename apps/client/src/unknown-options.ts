@@ -2,22 +2,33 @@ import { inspect } from 'node:util';
 import type { GetOptions } from './commitlog.js';
 import type { ConsumerSettings } from './group/consumer.js';
 import type { Groups, ReplayOptions, ResetOptions } from './groups.js';
-import type { AdoptOptions, ListOptions, LogSettings, Logs, NewLogSettings, PartitionedLogSettings } from './logs.js';
+import type {
+  AdoptOptions,
+  CompactOptions,
+  ListOptions,
+  LogSettings,
+  Logs,
+  NewLogSettings,
+  PartitionedLogSettings,
+} from './logs.js';
 import type { ProducerSettings } from './producer.js';
 import type { PartitionedReadOptions, ReadOptions } from './reading.js';
 import type { ConnectSettings } from './settings.js';
+import type { TableOptions } from './table/table.js';
 import type { TokenSettings } from './tokens.js';
 
 /** Appends are not listed: programs pass a whole record as their options. */
 interface OptionsOf {
   readonly connect: ConnectSettings;
   readonly producer: ProducerSettings;
-  readonly read: ReadOptions & PartitionedReadOptions;
+  readonly read: Omit<ReadOptions, 'withStubs'> & PartitionedReadOptions;
   readonly get: GetOptions;
   readonly consumer: ConsumerSettings<unknown>;
   readonly partitioned: PartitionedLogSettings;
+  readonly table: TableOptions<unknown>;
   readonly 'logs.create': NewLogSettings;
   readonly 'logs.change': LogSettings;
+  readonly 'logs.compact': CompactOptions;
   readonly 'logs.adopt': AdoptOptions;
   readonly 'logs.list': ListOptions;
   readonly 'logs.undelete': Parameters<Logs['undelete']>[1];
@@ -72,17 +83,20 @@ const known: { readonly [Call in keyof OptionsOf]: Record<keyof NonNullable<Opti
     readsDeadLetters: true,
     on: true,
   },
-  partitioned: { replicas: true, retention: true, contentType: true, hash: true, force: true },
+  partitioned: { replicas: true, retention: true, compact: true, contentType: true, hash: true, force: true },
+  table: { codec: true, maxBytes: true, signal: true },
   'logs.create': {
     replicas: true,
     retention: true,
+    compact: true,
     contentType: true,
     ttl: true,
     partitions: true,
     hash: true,
     force: true,
   },
-  'logs.change': { replicas: true, retention: true },
+  'logs.change': { replicas: true, retention: true, compact: true },
+  'logs.compact': { signal: true, onProgress: true },
   'logs.adopt': { partitions: true, hash: true },
   'logs.list': { prefix: true, deleted: true, forkSources: true, partitioned: true },
   'logs.undelete': { as: true, force: true },
@@ -107,7 +121,8 @@ export class UnknownOptions {
   check(call: keyof OptionsOf, options: unknown): void {
     if (typeof options !== 'object' || options === null) return;
     for (const [name, value] of Object.entries(options)) {
-      if (value === undefined) continue;
+      // `withStubs` is internal, so the warning does not offer it.
+      if (value === undefined || name === 'withStubs') continue;
       if (!Object.hasOwn(known[call], name)) this.#report(call, name);
       else if (name === 'retention') this.check(name, value);
     }

@@ -1,25 +1,35 @@
 import { inspect } from 'node:util';
 import type { RecordInput } from '@commitlog/record';
-import { type Codec, encodeValue } from '../codec.js';
+import type { Codec } from '../codec.js';
 import { CommitlogError } from '../errors.js';
-import { LogRecord, type NewRecord, recordOf } from '../record.js';
+import { encodeRecord, LogRecord, type NewRecord, type Tombstone } from '../record.js';
 
-const fields: ReadonlySet<string> = new Set<keyof NewRecord<unknown>>(['value', 'key', 'headers', 'producerTimeMs']);
+const fields: ReadonlySet<string> = new Set<keyof (NewRecord<unknown> & Tombstone)>([
+  'value',
+  'key',
+  'headers',
+  'producerTimeMs',
+  'tombstone',
+]);
 
 /**
  * Checks the records of an `appendBatch`, and encodes their values.
  *
  * @throws CommitlogError `INVALID_ARGUMENT`, with the place of the invalid record
  */
-export function recordsOf<T>(records: readonly NewRecord<T>[], codec: Codec<T>, nowMs: number): RecordInput[] {
+export function recordsOf<T>(
+  records: readonly (NewRecord<T> | Tombstone)[],
+  codec: Codec<T>,
+  nowMs: number,
+): RecordInput[] {
   if (!Array.isArray(records) || records.length === 0) {
     throw invalid(`records: expected an array with at least one { value }, got ${shown(records)}`);
   }
   const encoded: RecordInput[] = [];
   try {
-    for (const record of records as readonly NewRecord<T>[]) {
+    for (const record of records as readonly (NewRecord<T> | Tombstone)[]) {
       requireRecord(record);
-      encoded.push(recordOf(encodeValue(codec, record.value), record, nowMs));
+      encoded.push(encodeRecord(codec, record, nowMs));
     }
   } catch (cause) {
     throw invalid(`records[${encoded.length}]: ${(cause as Error).message}`, cause);
@@ -28,8 +38,12 @@ export function recordsOf<T>(records: readonly NewRecord<T>[], codec: Codec<T>, 
 }
 
 /** Refuses unknown fields: they are a misplaced option, or data that belongs in the value. */
-function requireRecord(record: NewRecord<unknown>): void {
-  if (typeof record !== 'object' || record === null || !('value' in record)) {
+function requireRecord(record: NewRecord<unknown> | Tombstone): void {
+  if (
+    typeof record !== 'object' ||
+    record === null ||
+    !('value' in record || ('tombstone' in record && record.tombstone))
+  ) {
     throw invalid(`expected { value, key?, headers? }, got ${shown(record)}`);
   }
   // A record that was read also has its position.

@@ -1,5 +1,5 @@
 import type { Clock } from '@commitlog/runtime';
-import { type Codec, encodeValue } from '../codec.js';
+import type { Codec } from '../codec.js';
 import { CommitlogError } from '../errors.js';
 import { closed, rejected } from '../failures.js';
 import { optionsCheck } from '../options.js';
@@ -11,6 +11,7 @@ import {
   type NewRecord,
   type RecordOptions,
   recordOf,
+  type Tombstone,
 } from '../record.js';
 import { recordsOf } from './batch-records.js';
 import type { Sender } from './sender.js';
@@ -61,13 +62,13 @@ export class LogProducer<T> implements Producer<T> {
     try {
       requireRecordOptions(options);
       requireUnconditional(options);
-      return this.#asLast(sender.append(recordOf(encodeValue(codec, value), options, clock.wallMs())));
+      return this.#asLast(sender.append(recordOf(codec, value, options, clock.wallMs())));
     } catch (error) {
       return this.#fail(error);
     }
   }
 
-  appendBatch(records: readonly NewRecord<T>[], options?: unknown): Promise<AppendedBatch> {
+  appendBatch(records: readonly (NewRecord<T> | Tombstone)[], options?: unknown): Promise<AppendedBatch> {
     const { sender, codec, clock } = this.#with;
     if (sender.end?.code === 'CLOSED') return this.#refuseClosed(sender.end);
     try {

@@ -1,5 +1,5 @@
 import { ApiError } from '@commitlog/api/client';
-import { type RecordView, records } from '@commitlog/record';
+import { isTombstone, type RecordView, records } from '@commitlog/record';
 import { isUnmarkedJsonRefusal } from '../earlier-releases.js';
 import type { PendingAppend, PendingBatch } from './pending.js';
 
@@ -16,10 +16,21 @@ const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
  * @param batch a sealed batch
  * @returns an error for each of them; an empty map if the batch was refused for another reason
  */
-export function invalidAppendsOf({ refusal, bytes, entries }: PendingBatch): Map<PendingAppend, ApiError> {
+export function invalidAppendsOf(batch: PendingBatch): Map<PendingAppend, ApiError> {
+  const { refusal } = batch;
+  for (const rule of refusal === undefined ? [] : brokenRulesOf(refusal)) {
+    const invalid = appendsBreaking(rule, batch, refusal!);
+    if (invalid.size > 0) return invalid;
+  }
+  return new Map();
+}
+
+function appendsBreaking(
+  rule: Rule,
+  { bytes, entries }: PendingBatch,
+  refusal: ApiError,
+): Map<PendingAppend, ApiError> {
   const invalid = new Map<PendingAppend, ApiError>();
-  const rule = refusal && brokenRuleOf(refusal);
-  if (refusal === undefined || rule === undefined) return invalid;
   // The rest of the message describes the first invalid record, which may belong to another append.
   const [start] = refusal.message.split(': ');
   const views = records(bytes)[Symbol.iterator]();
@@ -35,11 +46,17 @@ export function invalidAppendsOf({ refusal, bytes, entries }: PendingBatch): Map
   return invalid;
 }
 
-function brokenRuleOf(error: ApiError): Rule | undefined {
-  if (error.code !== 'INVALID_REQUEST') return undefined;
+/** The rules that may have caused a refusal. The first one that finds a record counts. */
+function brokenRulesOf(error: ApiError): readonly Rule[] {
+  if (error.code !== 'INVALID_REQUEST') return [];
   const { problem = isUnmarkedJsonRefusal(error) ? 'not-json' : undefined } = error.metadata;
-  if (problem === 'no-key') return ({ key }) => (key === undefined ? new Error('the key is missing') : undefined);
-  return problem === 'not-json' ? jsonProblemOf : undefined;
+  if (problem === 'no-key') return [({ key }) => (key === undefined ? new Error('the key is missing') : undefined)];
+  if (problem !== 'not-json') return [];
+  // A JSON log takes tombstones if it is compacted, which the refusal does not say.
+  return [
+    (record) => (isTombstone(record) ? undefined : jsonProblemOf(record)),
+    (record) => (isTombstone(record) ? new Error('a tombstone has no value, and the log is not compacted') : undefined),
+  ];
 }
 
 function jsonProblemOf({ value }: RecordView): Error | undefined {

@@ -1,5 +1,6 @@
 import { Buffer } from 'node:buffer';
 import type { groupsV1 } from '@commitlog/api/client';
+import type { CompactionView } from '@commitlog/record';
 import { Changes } from '../changes.js';
 import { CommitlogError } from '../errors.js';
 import { aborted, closed } from '../failures.js';
@@ -7,6 +8,7 @@ import type { Reading } from '../reading.js';
 import type { LogRecord, RecordBatch } from '../record.js';
 import type { GroupComponents } from './group-consumer.js';
 import { type LogWork, Member } from './member.js';
+import type { InputRange } from './step-history.js';
 
 export interface CursorReadingInit<T> {
   /** Name of the cursor: a group with one member. */
@@ -76,6 +78,10 @@ export class CursorReading<T> implements Reading<T> {
     return this.#reading?.logId;
   }
 
+  get compaction(): CompactionView | undefined {
+    return this.#reading?.compaction;
+  }
+
   get logClosed(): boolean {
     return this.#reading?.logClosed ?? false;
   }
@@ -83,14 +89,14 @@ export class CursorReading<T> implements Reading<T> {
   [Symbol.asyncIterator](): AsyncIterator<LogRecord<T>, undefined> {
     return this.#iterate(
       (reading) => reading,
-      ({ offset }) => offset + 1,
+      ({ offset }) => ({ firstOffset: offset, nextOffset: offset + 1 }),
     );
   }
 
   batches(): AsyncIterable<RecordBatch<T>> {
     const iterator = this.#iterate(
       (reading) => reading.batches(),
-      ({ nextOffset }) => nextOffset,
+      (batch) => batch,
     );
     return { [Symbol.asyncIterator]: () => iterator };
   }
@@ -119,13 +125,13 @@ export class CursorReading<T> implements Reading<T> {
 
   #iterate<I>(
     itemsOf: (reading: Reading<T>) => AsyncIterable<I>,
-    endOf: (item: I) => number,
+    rangeOf: (item: I) => InputRange,
   ): AsyncIterator<I, undefined> {
     if (this.#isTaken) {
       throw new CommitlogError('INVALID_ARGUMENT', 'a read can be iterated only once: start another one');
     }
     this.#isTaken = true;
-    const items = this.#items(itemsOf, endOf);
+    const items = this.#items(itemsOf, rangeOf);
     return {
       next: () => {
         const next = items.next();
@@ -144,7 +150,7 @@ export class CursorReading<T> implements Reading<T> {
 
   async *#items<I>(
     itemsOf: (reading: Reading<T>) => AsyncIterable<I>,
-    endOf: (item: I) => number,
+    rangeOf: (item: I) => InputRange,
   ): AsyncGenerator<I, undefined, undefined> {
     try {
       await this.#join();
@@ -160,8 +166,9 @@ export class CursorReading<T> implements Reading<T> {
             this.#isWithholding = false;
             yield item;
             // The loop asks for the next item, so it is done with this one.
-            remaining -= endOf(item) - this.#place!.cursor;
-            this.#place!.cursor = endOf(item);
+            const { firstOffset, nextOffset } = rangeOf(item);
+            remaining -= nextOffset - firstOffset;
+            this.#place!.cursor = nextOffset;
           }
         } catch (error) {
           isSkipping = this.#skips(error as CommitlogError);

@@ -180,6 +180,8 @@ class IterationProcessor<T> implements Processor {
   readonly #lettersBefore = new WeakMap<LogRecord<unknown>, ConsumedRecord<T>>();
   /** The newest record that the loop has got since the start or the last seek. */
   #last: LogRecord<unknown> | undefined;
+  /** The offset after it. A replayed letter shows another one. */
+  #givenOffset = 0;
   #batch: StoredBatch | undefined;
   #views: Iterator<RecordView> | undefined;
   /** Offset of the record of this log with which the loop is busy. */
@@ -245,6 +247,7 @@ class IterationProcessor<T> implements Processor {
       // Calls of `next` may overlap.
       this.#call ??= this.#worker.beginCall(record.offset);
       this.#last = record;
+      this.#givenOffset = next.value.offset + 1;
       this.#noteLetter(record);
       return record;
     } catch (error) {
@@ -285,9 +288,10 @@ class IterationProcessor<T> implements Processor {
     const isGivenUp = await this.#attempts.giveUp(this.#worker, view, { log, offset: view.offset, error, attempts: 1 });
     this.#undecodable = undefined;
     if (!isGivenUp) this.#views = undefined;
-    else if (this.#worker.cursor >= view.offset) this.#worker.processed(view.offset + 1);
+    else if (this.#last === undefined || this.#worker.cursor >= this.#givenOffset)
+      this.#worker.processed(view.offset + 1);
     // The record before it is not acknowledged yet.
-    else if (this.#last !== undefined) this.#offsetsAfterDead.set(this.#last, view.offset + 1);
+    else this.#offsetsAfterDead.set(this.#last, view.offset + 1);
     this.#loop.ready(this);
   }
 }

@@ -1,6 +1,7 @@
 import { Backoff } from '../backoff.js';
 import { Changes } from '../changes.js';
 import type { CommitlogError } from '../errors.js';
+import { pause } from '../pause.js';
 import type { StoredBatch } from '../read/stream.js';
 import type { ReadTurn, ReadTurns } from './read-turns.js';
 import type { BatchSource, GroupWorld } from './world.js';
@@ -162,14 +163,6 @@ export class ReadAhead {
       for (let count = 0; count < 2 && !this.#isOver; count += 1) await this.#confirmations.next();
       return;
     }
-    await new Promise<void>((resolve) => {
-      const timer = world.clock.after(this.#backoff.nextMs(), done);
-      signal.addEventListener('abort', done, { once: true });
-      function done(): void {
-        timer.cancel();
-        signal.removeEventListener('abort', done);
-        resolve();
-      }
-    });
+    await pause(this.#backoff.nextMs(), world.clock, signal);
   }
 }

@@ -1,4 +1,4 @@
-import { ApiError, type groupsV1 } from '@commitlog/api/client';
+import { ApiError, type groupsV1, type logsV1 } from '@commitlog/api/client';
 import { type RecordInput, type RecordView, records } from '@commitlog/record';
 import type { Clock, Random } from '@commitlog/runtime';
 import { askAnyServer } from '../any-server.js';
@@ -66,6 +66,10 @@ export class SessionWorld implements GroupWorld {
   }
 
   async append(log: string, record: RecordInput): Promise<void> {
+    if ((await this.#find(log))?.compaction !== undefined) {
+      const message = `deadLetterLog: "${log}" is compacted, so a dead letter would replace others with its key. Use another log`;
+      throw new CommitlogError('INVALID_ARGUMENT', message);
+    }
     await this.#session.of(log).appends.append(record);
   }
 
@@ -79,7 +83,8 @@ export class SessionWorld implements GroupWorld {
     try {
       await sender.open();
       // A log that gets the name after this check does not know the producer.
-      if (logId !== undefined && logId !== (sender.identity?.logId ?? (await this.#idOf(log)))) throw nameLost(logId);
+      if (logId !== undefined && logId !== (sender.identity?.logId ?? (await this.#find(log))?.id))
+        throw nameLost(logId);
     } catch (error) {
       close();
       throw error;
@@ -102,18 +107,20 @@ export class SessionWorld implements GroupWorld {
 
   async get(log: string, offset: number, id?: string): Promise<Pick<RecordView, 'headers'>> {
     const { signal } = new AbortController();
-    const logId = id ?? (await this.#idOf(log));
-    for await (const { bytes } of this.#read(log, { logId, signal, from: { offset }, follow: false, limit: 1 })) {
+    const logId = id ?? (await this.#find(log))?.id;
+    // Of a replaced result, compaction keeps the header in a stub.
+    const how = { logId, signal, from: { offset }, follow: false, limit: 1, withStubs: true };
+    for await (const { bytes } of this.#read(log, how)) {
       for (const view of records(bytes)) if (view.offset === offset) return view;
     }
     throw new CommitlogError('OFFSET_OUT_OF_RANGE', `there is no record at offset ${offset} of ${log}`, { offset });
   }
 
   /**
-   * The id of the log that has this name now. Without it, a server with an outdated catalog would
+   * The log that has this name now. Without its id, a server with an outdated catalog would
    * read an earlier log. `DescribeLog` would need the permission `admin`.
    */
-  async #idOf(name: string): Promise<string | undefined> {
+  async #find(name: string): Promise<logsV1.LogDescription | undefined> {
     const session = this.#session;
     // The log with exactly this name comes first. With a higher limit, the server would search all
     // logs with the prefix for further ones that the caller may use.
@@ -121,7 +128,7 @@ export class SessionWorld implements GroupWorld {
     const { logs } = await askAnyServer(session, (how) => session.logs.listLogs(request, how), {
       feature: 'list logs',
     });
-    return logs.find(({ log }) => log === name)?.id;
+    return logs.find(({ log }) => log === name);
   }
 
   /**
@@ -177,7 +184,10 @@ export class SessionWorld implements GroupWorld {
     }
   }
 
-  #read(log: string, how: Pick<BatchStreamInit, 'logId' | 'signal' | 'from' | 'follow' | 'limit'>): BatchStream {
+  #read(
+    log: string,
+    how: Pick<BatchStreamInit, 'logId' | 'signal' | 'from' | 'follow' | 'limit' | 'withStubs'>,
+  ): BatchStream {
     const { readComponents, init } = this.#session.of(log);
     return new BatchStream(
       { ...how, log, isLinearizable: false, confirmsEnd: false, deadlineMs: init.deadlineMs },

@@ -6,6 +6,12 @@ export interface InputRange {
   readonly nextOffset: number;
 }
 
+/** The input of a step. */
+export interface HandledRange extends InputRange {
+  /** The first offset in it without a record, for example after compaction. */
+  readonly gapOffset?: number;
+}
+
 /** Where a result goes. */
 export interface Route {
   /** Offset of its input record. */
@@ -15,6 +21,8 @@ export interface Route {
 
 /** A step that has reached only some of its partitions. */
 type InterruptedStep = InputRange & ResultStep;
+
+const noGap = Number.POSITIVE_INFINITY;
 
 /**
  * What the former owners of an input log have written, according to the last result in each
@@ -28,7 +36,7 @@ export class StepHistory {
   readonly #sources: ResultSource[] = [];
   #interrupted: InterruptedStep | undefined;
   /** The records that this owner has handled since the last one that it has skipped. */
-  #handled = { firstOffset: 0, nextOffset: 0, checksum: 0 };
+  #handled = { firstOffset: 0, nextOffset: 0, checksum: 0, gapOffset: noGap };
 
   /** @param restored the offsets that a restore has found, because it keeps no producers */
   constructor(restored: readonly number[]) {
@@ -76,14 +84,22 @@ export class StepHistory {
    *
    * @returns the interrupted step, if its results have other partitions now
    */
-  compare({ firstOffset, nextOffset }: InputRange, routes: readonly Route[]): InputRange | undefined {
-    const before = this.#handled.nextOffset === firstOffset ? this.#handled : { firstOffset, checksum: 0 };
-    this.#handled = { firstOffset: before.firstOffset, nextOffset, checksum: checksumOf(routes, before.checksum) };
+  compare(
+    { firstOffset, nextOffset, gapOffset = noGap }: HandledRange,
+    routes: readonly Route[],
+  ): InputRange | undefined {
+    const before = this.#handled.nextOffset === firstOffset ? this.#handled : { firstOffset, checksum: 0, gapOffset };
+    this.#handled = {
+      firstOffset: before.firstOffset,
+      nextOffset,
+      checksum: checksumOf(routes, before.checksum),
+      gapOffset: Math.min(before.gapOffset, gapOffset),
+    };
     const step = this.#interrupted;
     if (step === undefined || nextOffset < step.nextOffset) return undefined;
     this.#interrupted = undefined;
-    // The checksum covers the whole step.
-    if (before.firstOffset !== step.firstOffset) return undefined;
+    // The checksum covers the whole step, also records that were removed since.
+    if (before.firstOffset !== step.firstOffset || this.#handled.gapOffset < step.nextOffset) return undefined;
     // The step was found only afterwards, so it has a partition that this owner did not choose.
     if (firstOffset >= step.nextOffset) return step;
     const repeated = routes.filter(({ offset }) => offset < step.nextOffset);

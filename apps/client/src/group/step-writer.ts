@@ -5,7 +5,7 @@ import { CommitlogError } from '../errors.js';
 import { GroupOutput } from './group-output.js';
 import type { LogWorker } from './log-worker.js';
 import { callOutput, type OutputComponents } from './output-calls.js';
-import { checksumOf, type InputRange, type Route, StepHistory } from './step-history.js';
+import { checksumOf, type HandledRange, type InputRange, type Route, StepHistory } from './step-history.js';
 import type { OutputLogs } from './world.js';
 
 export interface StepWriterInit {
@@ -27,7 +27,7 @@ export interface Result {
 }
 
 /** The results of consecutive input records, none of which became a dead letter. */
-export interface Step extends InputRange {
+export interface Step extends HandledRange {
   readonly results: readonly Result[];
 }
 

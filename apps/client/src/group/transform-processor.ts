@@ -3,12 +3,12 @@ import { inspect } from 'node:util';
 import type { RecordInput, RecordView } from '@commitlog/record';
 import type { Clock } from '@commitlog/runtime';
 import { Changes } from '../changes.js';
-import { type Codec, encodeValue } from '../codec.js';
+import type { Codec } from '../codec.js';
 import { CommitlogError } from '../errors.js';
 import type { HandlerContext, Output, OutputRecord } from '../handler.js';
 import { decode, wantedOf } from '../read/log-reading.js';
 import type { StoredBatch } from '../read/stream.js';
-import { type LogRecord, recordOf } from '../record.js';
+import { encodeRecord, type LogRecord, type Tombstone } from '../record.js';
 import type { Attempts } from './attempts.js';
 import type { LogWorker } from './log-worker.js';
 import type { Result, Step, StepWriter } from './step-writer.js';
@@ -34,6 +34,7 @@ interface OpenStep extends Step {
   bytes: number;
   /** The next input offset to process. */
   nextOffset: number;
+  gapOffset?: number;
 }
 
 /** Maximum size of a step with several records, in bytes. They must fit into one batch. */
@@ -144,7 +145,7 @@ export class TransformProcessor<T, U> implements Processor {
       const message = `result of the handler: expected { value }, a list of them, or undefined, got ${found}`;
       throw new CommitlogError('INVALID_ARGUMENT', message);
     }
-    return records.map((record) => copyOf(recordOf(encodeValue(outputCodec, record.value), record, nowMs)));
+    return records.map((record) => copyOf(encodeRecord(outputCodec, record, nowMs)));
   }
 
   /** @returns false if the results cannot be written */
@@ -155,13 +156,14 @@ export class TransformProcessor<T, U> implements Processor {
       this.#with.fail(new CommitlogError('TOO_LARGE', message, { offset }));
       return false;
     }
-    while (!this.#isOver && this.#next !== undefined && !fitsInto(this.#next, offset, records, bytes)) {
+    while (!this.#isOver && this.#next !== undefined && !fitsInto(this.#next, records, bytes)) {
       await this.#changes.next();
     }
     if (this.#isOver) return false;
     this.#next ??= { results: [], bytes: 0, firstOffset: offset, nextOffset: offset };
     for (const record of records) this.#next.results.push({ offset, record });
     this.#next.bytes += bytes;
+    if (offset > this.#next.nextOffset) this.#next.gapOffset ??= this.#next.nextOffset;
     this.#next.nextOffset = offset + 1;
     if (!this.#isWriting) void this.#write();
     return true;
@@ -186,16 +188,16 @@ export class TransformProcessor<T, U> implements Processor {
  * A batch stores each time as its difference from the first one, which must be a safe integer. Any
  * result may be the first of its partition, so each gets half of that range.
  */
-function fitsInto(step: OpenStep, offset: number, records: readonly RecordInput[], bytes: number): boolean {
+function fitsInto(step: OpenStep, records: readonly RecordInput[], bytes: number): boolean {
   // A program without types may give a time that is no number. The producer refuses such a record.
   const baseTime = step.results[0]?.record.time;
   const isNear =
     typeof baseTime !== 'number' ||
     records.every(({ time }) => typeof time === 'number' && Number.isSafeInteger(2 * (time - baseTime)));
-  return isNear && offset === step.nextOffset && step.bytes + bytes <= stepBytesMax;
+  return isNear && step.bytes + bytes <= stepBytesMax;
 }
 
-function isList<U>(output: NonNullable<Output<U>>): output is readonly OutputRecord<U>[] {
+function isList<U>(output: NonNullable<Output<U>>): output is readonly (OutputRecord<U> | Tombstone)[] {
   return Array.isArray(output);
 }
 

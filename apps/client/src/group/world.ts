@@ -32,7 +32,7 @@ export interface GroupWorld {
     how: { readonly logId: string; readonly offset: number; readonly signal: AbortSignal },
   ): BatchSource;
 
-  /** Appends one record to any log. */
+  /** Appends a dead letter to a log of the program's choice. Refuses a compacted log. */
   append(log: string, record: RecordInput): Promise<void>;
 
   /**

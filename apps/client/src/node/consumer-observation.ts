@@ -3,7 +3,7 @@ import type { ConsumerObserver, Handler, HandlerInput, Transformer } from '../co
 import type { CommitlogError } from '../errors.js';
 import { describeThrown } from '../failures.js';
 import type { HandlerContext } from '../handler.js';
-import { headersOf, type LogRecord, type NewRecord } from '../record.js';
+import { headersOf, type LogRecord, type NewRecord, type Tombstone } from '../record.js';
 import { activeTrace, detached, originOf, tracer, withTraceHeaders } from './trace-context.js';
 
 /** OpenTelemetry's default limit for the links of a span. */
@@ -104,9 +104,8 @@ function runIn<Result>(span: Span, work: () => Result): Result {
 }
 
 /** Leaves a missing result unchanged. */
-function withTrace<U>(result: NewRecord<U>): NewRecord<U> {
+function withTrace<U>(result: NewRecord<U> | Tombstone): NewRecord<U> | Tombstone {
   const active = activeTrace();
   if (active === undefined || !result) return result;
-  const { value, key, producerTimeMs, headers = [] } = result;
-  return { value, key, producerTimeMs, headers: withTraceHeaders(headersOf(headers), active) };
+  return { ...result, headers: withTraceHeaders(headersOf(result.headers ?? []), active) };
 }

@@ -1,4 +1,4 @@
-import { isCompressed, type RecordView, records } from '@commitlog/record';
+import { type CompactionView, isCompressed, type RecordView, records } from '@commitlog/record';
 import type { Codec } from '../codec.js';
 import { CommitlogError } from '../errors.js';
 import { aborted, closed, describeThrown } from '../failures.js';
@@ -54,6 +54,10 @@ export class LogReading<T> implements Reading<T> {
 
   get logId(): string | undefined {
     return this.#stream.logId;
+  }
+
+  get compaction(): CompactionView | undefined {
+    return this.#stream.compaction;
   }
 
   get logClosed(): boolean {

@@ -5,6 +5,7 @@ import {
   baseOffsetOf,
   batchBytesMaxDefault,
   batches,
+  type CompactionView,
   nextOffsetOf,
   termOf,
 } from '@commitlog/record';
@@ -13,6 +14,7 @@ import { Backoff } from '../backoff.js';
 import type { Directory } from '../cluster/directory.js';
 import { CommitlogError } from '../errors.js';
 import { isPassing, toCommitlogError } from '../failures.js';
+import { pause } from '../pause.js';
 import type { ReadFrom } from '../reading.js';
 import type { BatchPlace } from '../record.js';
 import type { LogCalls } from '../shared/shared-calls.js';
@@ -25,6 +27,8 @@ export interface BatchStreamInit {
   readonly logId?: string | undefined;
   /** Whether the log may be deleted, and kept for its forks. Default: false. */
   readonly isForkSource?: boolean;
+  /** Whether a compacted log also returns its stubs. Default: false. */
+  readonly withStubs?: boolean;
   readonly from: ReadFrom;
   readonly follow: boolean;
   readonly limit: number;
@@ -86,6 +90,8 @@ export class BatchStream {
   isLogClosed = false;
   /** Once a server has named the log, the read continues in no other one with its name. */
   logId: string | undefined;
+  /** The state of a compacted log by the last response. */
+  compaction: CompactionView | undefined;
   readonly #init: BatchStreamInit;
   readonly #with: ReadComponents;
   readonly #backoff: Backoff;
@@ -94,7 +100,8 @@ export class BatchStream {
   #movingTo: string | undefined;
   /** Time of the first attempt since the last response. */
   #silentSinceMs: number | undefined;
-  #untilOffset = Number.POSITIVE_INFINITY;
+  /** Number of records that the read may still return. */
+  #left: number;
   /** The last error since the last success. */
   #trouble: ApiError | undefined;
   /** Whether the next request asks the leader for the end of the log. */
@@ -109,6 +116,7 @@ export class BatchStream {
     this.#init = init;
     this.#with = components;
     this.logId = init.logId;
+    this.#left = init.limit;
     this.#backoff = new Backoff(components.random);
     const { from, follow, isLinearizable, confirmsEnd } = init;
     // Each new stream of a linearizable read needs a quorum.
@@ -141,7 +149,7 @@ export class BatchStream {
           for (const batch of this.#batchesOf(response)) {
             term = batch.term;
             yield batch;
-            if (batch.nextOffset >= this.#untilOffset) return;
+            if (this.#left === 0) return;
           }
           if (this.#isOwing(response)) timer = this.#with.clock.after(this.#patienceMs(), abort);
           else if (term !== undefined) this.#movingTo = this.#preference?.caughtUp(term);
@@ -170,7 +178,7 @@ export class BatchStream {
   }
 
   #request(isFirst: boolean): logV1.ReadRequest {
-    const { log, isForkSource = false, from, follow, limit, confirmsEnd } = this.#init;
+    const { log, isForkSource = false, withStubs = false, from, follow, limit, confirmsEnd } = this.#init;
     // If the end is not confirmed, a resumed read must not end early on a server that is behind the
     // previous one.
     const isResumed = !isFirst && !follow && !confirmsEnd && this.nextOffset !== undefined;
@@ -183,6 +191,8 @@ export class BatchStream {
       follow,
       ...(follow && { stallTimeoutMs: this.#stallTimeoutMs }),
       acceptsLz4: true,
+      acceptsGaps: true,
+      ...(withStubs && { withStubs }),
       responseBytesMax: limit === 1 ? 1 : responseBytes,
     };
   }
@@ -228,7 +238,8 @@ export class BatchStream {
     this.#failuresSinceStall = undefined;
     this.logId ??= response.logId;
     if (response.isClosed) this.isLogClosed = true;
-    const { from, limit } = this.#init;
+    this.compaction = response.compaction && compactionViewOf(response.compaction);
+    const { from } = this.#init;
     const notBefore = typeof from === 'object' && 'time' in from ? from.time : Number.NEGATIVE_INFINITY;
     const stored = bufferOf(bytes);
     for (const batch of batches(stored, { batchBytesMax: Math.max(batchBytesMaxDefault, stored.length) })) {
@@ -236,8 +247,8 @@ export class BatchStream {
       const firstOffset = this.#continued(batch);
       // Only before the first record: the time may go back where a fork leaves its source.
       if (firstOffset === undefined || (this.nextOffset === undefined && timeMs < notBefore)) continue;
-      if (this.#untilOffset === Number.POSITIVE_INFINITY) this.#untilOffset = firstOffset + limit;
-      const nextOffset = Math.min(nextOffsetOf(batch), this.#untilOffset);
+      const nextOffset = Math.min(nextOffsetOf(batch), firstOffset + this.#left);
+      this.#left -= nextOffset - firstOffset;
       this.nextOffset = nextOffset;
       this.#silentSinceMs = undefined;
       this.#trouble = undefined;
@@ -269,12 +280,12 @@ export class BatchStream {
    * The first offset that the read needs from a batch; `undefined` if it has the whole batch
    * already.
    *
-   * @throws CommitlogError if there is a gap, which no server may leave
+   * @throws CommitlogError if there is a gap, which only a compacted log may have
    */
   #continued(batch: Buffer): number | undefined {
     const [base, end] = [baseOffsetOf(batch), nextOffsetOf(batch)];
     const { nextOffset: next = base } = this;
-    if (base > next) {
+    if (base > next && this.compaction === undefined) {
       throw new CommitlogError('DAMAGED', `the server continued at offset ${base}, expected ${next}`, {
         offset: next,
       });
@@ -314,17 +325,17 @@ export class BatchStream {
     const delayMs = Math.min(this.#backoff.nextMs(), leftMs);
     observer?.resuming?.(failure, nextOffset, delayMs);
     void directory.refresh();
-    await new Promise<void>((resolve) => {
-      const { signal } = this.#init;
-      const done = (): void => {
-        timer.cancel();
-        signal.removeEventListener('abort', done);
-        resolve();
-      };
-      const timer = clock.after(delayMs, done);
-      signal.addEventListener('abort', done, { once: true });
-    });
+    await pause(delayMs, clock, this.#init.signal);
   }
+}
+
+function compactionViewOf({ generation, firstOffset, historyEnd, purgedOffset }: logV1.CompactionView): CompactionView {
+  return {
+    generation: Number(generation),
+    firstOffset: requireOffset(firstOffset),
+    historyEnd: requireOffset(historyEnd),
+    purgedOffset: requireOffset(purgedOffset),
+  };
 }
 
 function endUnconfirmed(nextOffset: number | undefined, cause: ApiError): CommitlogError {

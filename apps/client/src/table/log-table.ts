@@ -1,0 +1,286 @@
+import { Buffer } from 'node:buffer';
+import { inspect } from 'node:util';
+import type { RecordInput } from '@commitlog/record';
+import type { Clock, Random } from '@commitlog/runtime';
+import { Backoff } from '../backoff.js';
+import { Changes } from '../changes.js';
+import type { Codec } from '../codec.js';
+import { CommitlogError } from '../errors.js';
+import { aborted, closed, describeThrown } from '../failures.js';
+import { requireOptions, requireSignal } from '../options.js';
+import { pause } from '../pause.js';
+import { recordOf, tombstoneOf } from '../record.js';
+import { ChangeFeed, type RowChange } from './change-feed.js';
+import { bytesOfKey, bytesOfRow, type Row } from './rows.js';
+import type { Table, TableChange } from './table.js';
+import type { TableLogs } from './table-logs.js';
+import { TableSource } from './table-source.js';
+
+export interface LogTableSettings<T> {
+  readonly name: string;
+  readonly codec: Codec<T>;
+  readonly maxBytes: number;
+  readonly deadlineMs: number;
+}
+
+export interface LogTableComponents {
+  readonly logs: TableLogs;
+  readonly clock: Clock;
+  readonly random: Random;
+}
+
+/** Room for waiting changes besides those of loading again, which can replace every row. */
+const spareChangeBytes = 16 * 1024 * 1024;
+
+/** Shows the rows of a log, writes to it, and moves to a new log that has taken its name. */
+export class LogTable<T> implements Table<T> {
+  readonly name: string;
+  readonly #settings: LogTableSettings<T>;
+  readonly #with: LogTableComponents;
+  readonly #feeds = new Set<ChangeFeed<T>>();
+  readonly #progress = new Changes();
+  readonly #stop = new AbortController();
+  readonly #backoff: Backoff;
+  /** The logs that were opened last. They get the writes. */
+  #newest: TableSource | undefined;
+  /** The last source that has loaded. */
+  #shown: TableSource | undefined;
+  /** Why the log of `#shown` is not followed any more. */
+  #lost: CommitlogError | undefined;
+  #end: CommitlogError | undefined;
+  #closing: Promise<void> | undefined;
+
+  constructor(settings: LogTableSettings<T>, components: LogTableComponents) {
+    this.name = settings.name;
+    this.#settings = settings;
+    this.#with = components;
+    this.#backoff = new Backoff(components.random);
+  }
+
+  /** Resolves when the table has caught up. @throws CommitlogError the first failure */
+  async load(signal: AbortSignal | undefined): Promise<void> {
+    if (signal?.aborted) throw aborted(signal);
+    const abort = (): void => this.#finish(aborted(signal));
+    signal?.addEventListener('abort', abort, { once: true });
+    this.#with.logs.onDisconnected(() => this.#finish(closed('the client')));
+    void this.#open();
+    while (this.#shown === undefined && this.#end === undefined) await this.#progress.next();
+    signal?.removeEventListener('abort', abort);
+    if (this.#end !== undefined) throw this.#end;
+  }
+
+  get size(): number {
+    return this.#rows.size;
+  }
+
+  get problem(): CommitlogError | undefined {
+    return this.#end ?? this.#lost ?? this.#shown?.problem;
+  }
+
+  get(key: string): T | undefined {
+    return this.#decode(key, this.#rows.get(requireKey(key)));
+  }
+
+  has(key: string): boolean {
+    return this.#rows.has(requireKey(key));
+  }
+
+  keys(): IterableIterator<string> {
+    return this.#rows.keys();
+  }
+
+  *values(): IterableIterator<T> {
+    for (const [, value] of this) yield value;
+  }
+
+  *entries(): IterableIterator<[string, T]> {
+    for (const [key, row] of this.#rows) yield [key, this.#decode(key, row) as T];
+  }
+
+  [Symbol.iterator](): IterableIterator<[string, T]> {
+    return this.entries();
+  }
+
+  set(key: string, value: T): Promise<void> {
+    const { codec, maxBytes } = this.#settings;
+    return this.#write(key, (bytes, nowMs) => {
+      const record = recordOf(codec, value, { key: bytes }, nowMs);
+      if (!(record.value instanceof Uint8Array)) {
+        throw invalid(`value: expected bytes, or a codec such as json(), got ${inspect(value, { depth: 0 })}`);
+      }
+      // The record would end this table, and all others with the same limit.
+      const addedBytes = bytesOfRow(key, record) - bytesOfRow(key, this.#rows.get(key));
+      if (this.#shown!.bytes + addedBytes > maxBytes) throw this.#tooLarge({ outcome: 'not-applied' });
+      return record;
+    });
+  }
+
+  delete(key: string): Promise<void> {
+    return this.#write(key, (bytes, nowMs) => tombstoneOf({ key: bytes }, nowMs));
+  }
+
+  changes(options: { readonly signal?: AbortSignal | undefined } = {}): AsyncIterableIterator<TableChange<T>> {
+    requireOptions(options);
+    requireSignal(options.signal);
+    if (this.#end !== undefined) throw this.#end;
+    const feed: ChangeFeed<T> = new ChangeFeed(
+      { bytesMax: 2 * this.#settings.maxBytes + spareChangeBytes, signal: options.signal },
+      { decode: (key, row) => this.#decode(key, row), onEnded: () => this.#feeds.delete(feed) },
+    );
+    this.#feeds.add(feed);
+    return feed;
+  }
+
+  async close(): Promise<void> {
+    this.#finish(closed('the table'));
+    await this.#closing;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  get #rows(): ReadonlyMap<string, Row> {
+    if (this.#end !== undefined) throw this.#end;
+    return this.#shown!.shown!.byKey;
+  }
+
+  #decode(key: string, row: Row | undefined): T | undefined {
+    try {
+      return row && this.#settings.codec.decode(Buffer.from(row.value, 'latin1'));
+    } catch (cause) {
+      const why = cause instanceof Error ? cause.message : describeThrown(cause);
+      const message = `cannot decode the value of the key ${shownKey(key)} in "${this.name}": ${why}. Set or delete the key, or use another codec`;
+      throw new CommitlogError('DAMAGED', message, { offset: row!.offset, cause });
+    }
+  }
+
+  /** Never rejects. */
+  async #open(): Promise<void> {
+    const { logs, clock, random } = this.#with;
+    try {
+      const opened = await logs.open();
+      if (this.#end !== undefined) return;
+      const source: TableSource = new TableSource(opened, {
+        ...{ clock, random },
+        onChange: (change) => this.#report(change),
+        onProgress: () => this.#progressed(source),
+        onError: (error) => {
+          // After other errors, a partition that is shown tries again by itself.
+          if (source !== this.#shown || error.code === 'LOG_NOT_FOUND') void this.#openAgain(error);
+        },
+      });
+      this.#newest = source;
+      source.start();
+    } catch (error) {
+      void this.#openAgain(error as CommitlogError);
+    }
+  }
+
+  async #openAgain(error: CommitlogError): Promise<void> {
+    if (this.#shown === undefined) return this.#finish(error);
+    this.#lost = error;
+    this.#newest!.stop();
+    await pause(this.#backoff.nextMs(), this.#with.clock, this.#stop.signal);
+    if (this.#end === undefined) await this.#open();
+  }
+
+  #progressed(source: TableSource): void {
+    if (source.bytes > this.#settings.maxBytes) this.#finish(this.#tooLarge());
+    if (this.#end === undefined && source !== this.#shown && source.shown !== undefined) this.#show(source);
+    this.#progress.notify();
+  }
+
+  #show(source: TableSource): void {
+    const before = this.#shown && this.#rows;
+    this.#shown = source;
+    this.#lost = undefined;
+    this.#backoff.reset();
+    if (before === undefined) return;
+    const rows = this.#rows;
+    for (const [key, previous] of before) if (!rows.has(key)) this.#report({ key, row: undefined, previous });
+    for (const [key, row] of rows) this.#report({ key, row, previous: before.get(key) });
+  }
+
+  #report(change: RowChange): void {
+    if (change.row?.value !== change.previous?.value) for (const feed of this.#feeds) feed.push(change);
+  }
+
+  #write(key: string, encode: (key: Buffer, nowMs: number) => RecordInput): Promise<void> {
+    const written = (async (): Promise<void> => {
+      if (this.#end !== undefined)
+        throw new CommitlogError(this.#end.code, this.#end.message, { outcome: 'not-applied' });
+      const bytes = bytesOfKey(requireKey(key));
+      if (bytes === undefined)
+        throw invalid(`key: ${shownKey(key)} has an unpaired surrogate, which UTF-8 cannot represent`);
+      const { clock } = this.#with;
+      const source = this.#newest!;
+      const home = source.logs.partitionOf(bytes);
+      await this.#append(home, encode(bytes, clock.wallMs()));
+      // A producer with another partitioner has written the key elsewhere. That value would hide
+      // this one if its leader's clock is ahead, and return when this one is deleted.
+      const others = (source.shown?.allOf(key) ?? []).filter(({ partition }) => partition !== home);
+      if (source !== this.#newest) return;
+      await Promise.all(
+        others.map(({ partition }) => this.#append(partition, tombstoneOf({ key: bytes }, clock.wallMs()))),
+      );
+    })();
+    // As for an append, a failure that the program does not await does not end the process.
+    written.catch(() => {});
+    return written;
+  }
+
+  /** Appends a record, and waits until the table has read it or is closed. */
+  async #append(partition: number, record: RecordInput): Promise<void> {
+    const { offset, logId } = await this.#newest!.logs.logs[partition]!.append(record);
+    const isRead = (): boolean => {
+      const shown = this.#shown!.partitions[partition];
+      // The append goes to a new log with the name even before the table knows of it.
+      return shown !== undefined && shown.logId === (logId ?? shown.logId) && shown.nextOffset > offset;
+    };
+    const { deadlineMs } = this.#settings;
+    let isLate = false;
+    const timer = this.#with.clock.after(deadlineMs, () => {
+      isLate = true;
+      this.#progress.notify();
+    });
+    while (this.#end === undefined && !isLate && !isRead()) await this.#progress.next();
+    timer.cancel();
+    if (this.#end?.code === 'TOO_LARGE') throw this.#end;
+    if (this.#end !== undefined || isRead()) return;
+    const { problem } = this;
+    const message = `the log "${this.name}" has the record, but the table has not read it within ${deadlineMs} ms${problem ? `: ${problem.message}` : ''}`;
+    throw new CommitlogError('DEADLINE_EXCEEDED', message, { offset, cause: problem });
+  }
+
+  #tooLarge(values: { readonly outcome?: 'not-applied' } = {}): CommitlogError {
+    const message = `the table "${this.name}" needs more than its ${this.#settings.maxBytes} bytes of memory: raise maxBytes, or read the log with a consumer group`;
+    return new CommitlogError('TOO_LARGE', message, values);
+  }
+
+  #finish(reason: CommitlogError): void {
+    if (this.#end !== undefined) return;
+    this.#end = reason;
+    this.#stop.abort();
+    this.#newest?.stop();
+    this.#newest = undefined;
+    this.#shown = undefined;
+    for (const feed of this.#feeds) feed.end(reason.code === 'CLOSED' ? undefined : reason);
+    this.#closing = this.#with.logs.close();
+    this.#progress.notify();
+  }
+}
+
+/** A number would never be found. */
+function requireKey(key: string): string {
+  if (typeof key === 'string') return key;
+  throw invalid(`key: expected text, got ${inspect(key, { depth: 0 })}`);
+}
+
+function shownKey(key: string): string {
+  return inspect(key, { maxStringLength: 100, breakLength: Number.POSITIVE_INFINITY });
+}
+
+function invalid(message: string): CommitlogError {
+  return new CommitlogError('INVALID_ARGUMENT', message, { outcome: 'not-applied' });
+}

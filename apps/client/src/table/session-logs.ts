@@ -1,0 +1,74 @@
+import { partitionOf } from '@commitlog/api/client';
+import { closed } from '../failures.js';
+import { PartitionsClient } from '../partitions-client.js';
+import { BatchStream } from '../read/stream.js';
+import type { OpenReading, Session } from '../session.js';
+import type { OpenLogs, TableLog, TableLogs } from './table-logs.js';
+
+/** The logs of one table, over the connections of its client. */
+export class SessionLogs implements TableLogs {
+  readonly #name: string;
+  readonly #client: Session;
+  #sessions: readonly Session[] = [];
+  #reading: OpenReading | undefined;
+  #isClosed = false;
+
+  constructor(name: string, client: Session) {
+    this.#name = name;
+    this.#client = client;
+  }
+
+  async open(): Promise<OpenLogs> {
+    const found = await new PartitionsClient(this.#client).find(this.#name);
+    if (this.#isClosed) throw closed('the table');
+    // With the same sender, appends keep their order.
+    const kept = found === undefined ? this.#sessions.find(({ init }) => init.log === this.#name) : undefined;
+    for (const session of this.#sessions) if (session !== kept) void session.close();
+    if (found === undefined) {
+      const session = kept ?? this.#client.open(this.#name);
+      this.#sessions = [session];
+      return { logs: [logOf(session, undefined)], partitionOf: () => 0 };
+    }
+    const partitioning = { count: found.logs.length, hash: found.hash };
+    this.#sessions = found.logs.map(({ log }) => this.#client.open(log));
+    for (const session of this.#sessions) session.useAsPartition(partitioning);
+    return {
+      // By id, because a new log with this name may divide keys in another way.
+      logs: this.#sessions.map((session, at) => logOf(session, found.logs[at]!.id)),
+      partitionOf: (key) => partitionOf(key, partitioning),
+    };
+  }
+
+  onDisconnected(end: () => void): void {
+    this.#reading = { end };
+    this.#client.addReading(this.#reading);
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    if (this.#reading !== undefined) this.#client.removeReading(this.#reading);
+    await Promise.all(this.#sessions.map((session) => session.close()));
+  }
+}
+
+function logOf(session: Session, id: string | undefined): TableLog {
+  const { log, deadlineMs } = session.init;
+  return {
+    read: ({ offset, logId = id, follow, signal }) =>
+      new BatchStream(
+        {
+          ...{ log, logId, follow, signal, deadlineMs },
+          from: offset === undefined ? 'start' : { offset },
+          limit: Number.POSITIVE_INFINITY,
+          isLinearizable: !follow,
+          confirmsEnd: false,
+        },
+        session.readComponents,
+      ),
+    async append(record) {
+      const sender = session.appends;
+      const { offset } = await sender.append(record);
+      return { offset, logId: sender.identity?.logId };
+    },
+  };
+}
