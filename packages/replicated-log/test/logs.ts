@@ -3,6 +3,7 @@ import { encodeBatch } from '@commitlog/record';
 import type { Clock } from '@commitlog/runtime';
 import { type Fault, SeededRandom, SimulatedClock, SimulatedDisk } from '@commitlog/simulation';
 import {
+  type AppendTurns,
   type LogMoves,
   type OpenedProducer,
   ReplicatedLog,
@@ -30,6 +31,7 @@ export class Logs {
   moves: LogMoves | undefined;
   /** Shared by all members. Set this before they start. */
   scrubPace: ScrubPace | undefined;
+  turns: AppendTurns | undefined;
   readonly #hosts: RaftHost[] = [];
   readonly #paused: Set<number> = new Set();
   readonly #settings: Partial<ReplicatedLogSettings>;
@@ -62,6 +64,7 @@ export class Logs {
       random: this.random.fork(`start ${this.#starts}`),
       ...(this.moves && { moves: this.moves }),
       ...(this.scrubPace && { scrubPace: this.scrubPace }),
+      ...(this.turns && { turns: this.turns }),
       onFailed: (error) => {
         if (this.logs[at] === opened) this.failures.push(error);
       },

@@ -15,6 +15,8 @@ const pauseMs = 0.5;
  * appends wait in their logs instead, where later ones join them and share their write.
  */
 export class AppendTurns {
+  /** Number of sets that these logs have proposed, and that are not committed yet. */
+  setsInFlight = 0;
   readonly #clock: Clock;
   readonly #waiting: { readonly weight: number; readonly resolve: () => void }[] = [];
   #left: number = setsPerTurn;

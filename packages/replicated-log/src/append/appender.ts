@@ -63,7 +63,10 @@ export interface AppenderComponents {
 
 /** Cost of a proposal in addition to its bytes. */
 const feeBytes = 64;
-/** While this many sets of proposals are in flight, small appends wait for each other. */
+/**
+ * While this many sets of proposals are in flight, small appends wait for each other. Logs that
+ * take turns count together, but each may have one set.
+ */
 const setsInFlightMax = 4;
 /** A set of this size does not wait for more appends. */
 const setBytesMin = 64 * 1024;
@@ -163,8 +166,11 @@ export class Appender {
   get #isSetReady(): boolean {
     if (this.#waiting.length === 0) return false;
     // In a new term, appends wait until it has begun, and not for earlier sets.
-    if (this.#leadership === undefined || this.#leadership.setsInFlight < setsInFlightMax) return true;
-    // With full disks, the sets in flight may wait for hours. Raft refuses new records at once.
+    if (this.#leadership === undefined || this.#leadership.setsInFlight === 0) return true;
+    if ((this.#with.turns ?? this.#leadership).setsInFlight < setsInFlightMax) return true;
+    // With full disks, the sets in flight may wait for hours, or for this trim. Raft refuses new
+    // records at once.
+    if (this.#waiting.at(-1)!.wanted.kind === 'trim') return true;
     return this.#waitingBytes >= setBytesMin || this.#with.group.status.isRefusingData;
   }
 
@@ -221,9 +227,12 @@ export class Appender {
     let outcome: Promise<unknown> | undefined;
     while (this.#waiting.length > 0) outcome = this.#proposePart(leadership) ?? outcome;
     if (outcome === undefined) return;
+    const { turns } = this.#with;
     leadership.setsInFlight += 1;
+    if (turns !== undefined) turns.setsInFlight += 1;
     const over = (): void => {
       leadership.setsInFlight -= 1;
+      if (turns !== undefined) turns.setsInFlight -= 1;
       this.#wake();
     };
     outcome.then(over, over);

@@ -1,6 +1,7 @@
 import type { Clock } from '@commitlog/runtime';
 import { expect, it } from 'vitest';
 import { AppendTurns } from '../../src/append/append-turns.js';
+import { batchOf, Logs, valuesIn } from '../logs.js';
 
 it.each([
   [32, 300],
@@ -29,4 +30,30 @@ it.each([
   expect(perTurn.map(({ length }) => length)).toEqual([count, count, 3]);
   expect(perTurn.flat()).toEqual(Array.from({ length: 2 * count + 3 }, (_, log) => log));
   expect(due).toEqual([]);
+});
+
+it.each([
+  [4, 0],
+  [2, 2],
+  [1, 100],
+])('lets a log propose %i sets while other logs have %i in flight', async (sets, ofOthers) => {
+  const logs = new Logs('sets');
+  logs.turns = new AppendTurns({ clock: logs.clock });
+  logs.turns.setsInFlight = ofOthers;
+  const leader = await (await logs.startAll()).leader();
+  const log = logs.logs[leader]!;
+  await logs.settled(log.append(batchOf(['first'])));
+  const { lastIndex } = log.member.status;
+  logs.cutOff(leader);
+  const appends = [];
+  for (const value of 'abcdef') {
+    appends.push(log.append(batchOf([value])));
+    await logs.pass(10);
+  }
+  expect(log.member.status.lastIndex).toBe(lastIndex + sets);
+  logs.heal();
+  await logs.settled(Promise.all(appends));
+  expect(await valuesIn(log)).toEqual(['0 first', '1 a', '2 b', '3 c', '4 d', '5 e', '6 f']);
+  expect(logs.turns.setsInFlight).toBe(ofOthers);
+  await logs.stop();
 });
