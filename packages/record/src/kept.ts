@@ -65,7 +65,7 @@ export function keptHeaderOf(entry: Buffer): KeptHeader {
 }
 
 /**
- * The batches of a kept entry, one after the other: a view of it, or new memory if it is compressed.
+ * The batches of a kept entry, in a row: a view of it, or new memory if it is compressed.
  *
  * @param entry has passed `checkBatch`
  * @throws BatchError `type` or `length` if it is not a kept entry; `record` if it cannot be

@@ -19,6 +19,14 @@ export { isNoSpace } from '@commitlog/log';
 export { AppendTurns } from './append/append-turns.js';
 export type { AppendResult } from './append/in-flight.js';
 export type { FrozenLog, MovedLog } from './carried/move-source.js';
+export type {
+  CompactionComponents,
+  CompactionProgress,
+  CompactionSettings,
+  CompactionStatus,
+} from './compaction/compactor.js';
+export { CompactionPace } from './compaction/pace.js';
+export type { CompactionPolicy } from './compaction/run.js';
 export { type MoveSettings, moveLog } from './copies/moved-log.js';
 export { RestoredCarrier, type RestoredRecords, type RestoreSettings, restoreLog } from './copies/restored-log.js';
 export {
@@ -36,6 +44,7 @@ export {
 } from './copies/stored-log.js';
 export { continueAlone, type SurvivingEnds, type SurvivorSettings } from './copies/survivor.js';
 export { BatchFormat, type BatchFormatComponents } from './entries/batch-format.js';
+export type { CompactionRun } from './entries/switch-batch.js';
 export { ReplicatedLogError, type ReplicatedLogErrorCode, type ReplicatedLogErrorFields } from './errors.js';
 export { encodeRequest, type LogRequest, type RequestChange, type RequestProducer } from './producers/log-request.js';
 export { producersMaxDefault } from './producers/producer-table.js';

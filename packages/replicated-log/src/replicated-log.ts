@@ -17,12 +17,18 @@ import type { AppendTurns } from './append/append-turns.js';
 import { Appender } from './append/appender.js';
 import type { AppendedLog } from './append/leadership.js';
 import { LogAppender } from './append/log-appender.js';
+import {
+  type CompactionComponents,
+  type CompactionSettings,
+  Compactor,
+  checkedCompaction,
+} from './compaction/compactor.js';
 import { type SurvivingEnds, survivingEnds } from './copies/survivor.js';
 import { carriedOverheadBytes, requireCarriedId } from './entries/carried-batch.js';
 import { closed, failed, ReplicatedLogError } from './errors.js';
 import { randomOpenedId } from './producers/producer-table.js';
 import { Reader } from './read/reader.js';
-import { Compaction } from './retention/compaction.js';
+import { CarrierCleaner } from './retention/carrier-cleaner.js';
 import { Retention, type RetentionSettings } from './retention/retention.js';
 import { TrimmedSpace } from './retention/trimmed-space.js';
 import { Administration } from './serving/administration.js';
@@ -35,7 +41,7 @@ import { Scrub, ScrubPace, type ScrubProblem, type ScrubProgress, type ScrubSett
 
 /**
  * Settings of a member of a replicated log. They should be the same on each member, except `dir`,
- * `node`, `storageId`, `retention`, `scrub` and `pendingBytesMax`.
+ * `node`, `storageId`, `retention`, `compaction`, `scrub` and `pendingBytesMax`.
  */
 export interface ReplicatedLogSettings extends Omit<LogStorageSettings, 'isSnapshotDerivable'> {
   /** The Raft group's id, which identifies the log on a host. */
@@ -49,6 +55,8 @@ export interface ReplicatedLogSettings extends Omit<LogStorageSettings, 'isSnaps
    * also keeps all if its policy is invalid, or if this function throws.
    */
   readonly carriedRetention?: (id: string) => RetentionPolicy;
+  /** Only with `isCompacted`. */
+  readonly compaction?: CompactionSettings;
   /** Search for damage that no reader has found. Default: no search. */
   readonly scrub?: ScrubSettings;
   /**
@@ -89,7 +97,9 @@ export interface ReplicatedLogComponents extends LogStorageComponents {
    * @param carriedId the log that the policy is for, if it shares this log's Raft group
    */
   readonly isRetentionCurrent?: (policy: RetentionPolicy, carriedId?: string) => Promise<boolean>;
-  /** While this returns false, retention removes nothing for its age. Default: always true. */
+  /** Needed with `isCompacted`. */
+  readonly compaction?: CompactionComponents;
+  /** While this returns false, nothing is removed for its age. Default: always true. */
   readonly isClockTrusted?: () => boolean;
   /** Called when a log that shares this log's Raft group has changed. It must not throw. */
   readonly onCarried?: (id: string) => void;
@@ -141,7 +151,8 @@ export class ReplicatedLog extends ServedLog {
   readonly #reader: Reader;
   readonly #retention: Retention;
   readonly #space: TrimmedSpace;
-  readonly #compaction: Compaction;
+  readonly #cleaner: CarrierCleaner;
+  readonly #compactor: Compactor | undefined;
   readonly #scrub: Scrub;
   readonly #committed: Watermark;
   /** The carried logs that are in use. */
@@ -168,14 +179,29 @@ export class ReplicatedLog extends ServedLog {
       return unreadable.length < reportedMax;
     };
     const committed = new Watermark(state.applied.index);
-    const own = { state, bytesMax: () => appendBytesMax(state.metadata) };
+    const { isCompacted = false } = settings;
+    // Such a batch must fit into another entry.
+    const wrappedBytesMax = (): number =>
+      Math.min(appendBytesMax(state.metadata), batchBytesMax - carriedOverheadBytes);
+    const own = { state, bytesMax: isCompacted ? wrappedBytesMax : () => appendBytesMax(state.metadata) };
     const newProducerId = (): number => (settings.producerIds === 'random' ? randomOpenedId(random) : 0);
     const ofAll = new Appender({ group, format, pendingBytesMax, newProducerId, turns });
     const appender = new LogAppender(ofAll, own);
-    const reader = new Reader({ log, state, group, committed, reportDamage });
+    const reader = new Reader({ log, state, group, committed, reportDamage, isCompacted });
     const requireTrimmable = (): void => requireNoCarried(storage);
     const administration = new Administration({ log, state, group, appender, requireTrimmable });
-    super({ state, group, appender, reader, administration });
+    // No record is too old at the time 0.
+    const nowMs = (): number => (isClockTrusted() ? clock.wallMs() : 0);
+    const compactor = isCompacted
+      ? new Compactor(settings, {
+          ...{ log, state, group, applied: committed, clock, random, nowMs, reportDamage },
+          node: components.compaction,
+          confirm: () => administration.confirm(),
+          freeBytes: async () => (await files.freeBytes?.(settings.dir)) ?? Number.POSITIVE_INFINITY,
+        })
+      : undefined;
+    super({ state, group, appender, reader, administration, compactor });
+    this.#compactor = compactor;
     this.#storage = storage;
     this.#host = host;
     this.#group = group;
@@ -185,21 +211,21 @@ export class ReplicatedLog extends ServedLog {
     this.#reader = reader;
     this.#ofCarried = {
       ...{ group, groupLog: log, applied: committed, appender: ofAll, reportDamage, moves },
-      bytesMax: () => Math.min(own.bytesMax(), batchBytesMax - carriedOverheadBytes),
+      bytesMax: wrappedBytesMax,
     };
     this.#onCarried = onCarried;
     const trim = appender.trim.bind(appender);
     const pace = scrubPace ?? new ScrubPace();
     this.#scrub = new Scrub(scrub, { log, state, group, clock, pace, reportDamage, onProblem });
     const { carried } = storage;
-    this.#compaction = new Compaction({ log, state, carried, group, format, clock, trim, reportDamage });
+    this.#cleaner = new CarrierCleaner({ log, state, carried, group, format, clock, trim, reportDamage });
     this.#space = new TrimmedSpace(settings, { log, state, group, files, pace, clock, onProblem });
-    // No record is too old at the time 0.
-    const nowMs = (): number => (isClockTrusted() ? clock.wallMs() : 0);
     this.#retention = new Retention(retention, {
       ...{ log, state, group, clock, nowMs, trim },
       firstNeeded: () => carried.firstNeeded,
       isCurrent: (policy) => isRetentionCurrent(policy).catch(() => false),
+      isPaused: () => compactor?.isRunning === true,
+      afterCheck: async () => await compactor?.check(),
       beforeCheck: async () => {
         this.#space.check();
         if (!group.isLeader) return;
@@ -209,7 +235,7 @@ export class ReplicatedLog extends ServedLog {
           policyOf: (id) => settings.carriedRetention?.(id) ?? {},
         });
         // Copying can take minutes, and must not delay the next check.
-        this.#compaction.start();
+        this.#cleaner.start();
       },
     });
     this.#scrub.start();
@@ -225,6 +251,7 @@ export class ReplicatedLog extends ServedLog {
     const { id, node, raft, ...others } = settings;
     const {
       retention: _retention,
+      compaction,
       scrub: _scrub,
       pendingBytesMax: _pending,
       appendBytesMax: _append,
@@ -232,6 +259,7 @@ export class ReplicatedLog extends ServedLog {
       ...ofStorage
     } = others;
     const { host, random, onRole, onFailed, onProblem, beforeJoining, trace } = components;
+    checkedCompaction(compaction);
     const storage = await LogStorage.open(ofStorage, components);
     let opened: ReplicatedLog | undefined;
     let group: RaftGroup | undefined;
@@ -289,12 +317,13 @@ export class ReplicatedLog extends ServedLog {
    * exists from its first append on; before that, it is empty.
    *
    * @param id 1 to 255 ASCII characters
-   * @throws TypeError for another id
+   * @throws TypeError for another id, or if this log is compacted
    */
   carried(id: string): CarriedLog {
     let log = this.#carried.get(id);
     if (log === undefined) {
       requireCarriedId(id);
+      if (this.#compactor !== undefined) throw new TypeError('no other log can share the group of a compacted log');
       const { carried, format } = this.#storage;
       log = new CarriedLog({
         ...{ ...this.#ofCarried, carried: carried.of(id) },
@@ -351,7 +380,7 @@ export class ReplicatedLog extends ServedLog {
    * @returns whether the group has decided to delete the files. Each member then does that
    */
   eraseRemoved(through: number): boolean {
-    return this.#compaction.erase(through);
+    return this.#cleaner.erase(through);
   }
 
   /**
@@ -420,6 +449,7 @@ export class ReplicatedLog extends ServedLog {
 
   #end(error: ReplicatedLogError): void {
     this.#retention.stop();
+    this.#compactor?.stop();
     this.#space.stop();
     void this.#scrub.stop();
     this.#ended ??= error;

@@ -4,6 +4,7 @@ import type { Clock } from '@commitlog/runtime';
 import { type Fault, SeededRandom, SimulatedClock, SimulatedDisk } from '@commitlog/simulation';
 import {
   type AppendTurns,
+  type CompactionComponents,
   type LogMoves,
   type OpenedProducer,
   ReplicatedLog,
@@ -32,6 +33,8 @@ export class Logs {
   /** Shared by all members. Set this before they start. */
   scrubPace: ScrubPace | undefined;
   turns: AppendTurns | undefined;
+  /** Set this before the members start. */
+  compaction: CompactionComponents | undefined;
   readonly #hosts: RaftHost[] = [];
   readonly #paused: Set<number> = new Set();
   readonly #settings: Partial<ReplicatedLogSettings>;
@@ -63,6 +66,7 @@ export class Logs {
       files: this.disks[at]!.files,
       random: this.random.fork(`start ${this.#starts}`),
       ...(this.moves && { moves: this.moves }),
+      ...(this.compaction && { compaction: this.compaction }),
       ...(this.scrubPace && { scrubPace: this.scrubPace }),
       ...(this.turns && { turns: this.turns }),
       onFailed: (error) => {

@@ -30,7 +30,15 @@ export interface BatchFormatComponents {
 }
 
 /** Types that may be proposed. Other code decides who may propose them. */
-const proposed = [batchTypes.data, batchTypes.trim, batchTypes.producer, batchTypes.metadata, batchTypes.closing];
+const proposed = [
+  batchTypes.data,
+  batchTypes.trim,
+  batchTypes.producer,
+  batchTypes.metadata,
+  batchTypes.closing,
+  batchTypes.kept,
+  batchTypes.switch,
+];
 const requestTypes = [batchTypes.data, batchTypes.closing];
 
 /**

@@ -4,6 +4,7 @@ import { batchTypes, encodeControlBatch, headerBytes, typeOf } from '@commitlog/
 import { changeOf, type RequestChange } from '../producers/log-request.js';
 import type { Registration } from '../producers/producer-table.js';
 import { type CarriedRecord, decodeCarried } from './carried-batch.js';
+import type { SwitchFields } from './switch-batch.js';
 
 /*
  * Control batches of the replicated log: registrations of producers, moves of the logical start,
@@ -20,7 +21,11 @@ export type ControlRecord =
   /** Closes the log. */
   | { readonly kind: 'closing'; readonly change: RequestChange }
   /** Changes a log that shares the Raft group. */
-  | { readonly kind: 'carried'; readonly record: CarriedRecord };
+  | { readonly kind: 'carried'; readonly record: CarriedRecord }
+  /** Has records that a compaction by key keeps. */
+  | { readonly kind: 'kept' }
+  /** Ends a compaction by key. */
+  | { readonly kind: 'switch'; readonly fields: SwitchFields };
 
 export function encodeRegistration({ id, epoch, subject, name, groupEpoch }: Registration): Buffer {
   return encodeControlBatch(batchTypes.producer, Buffer.from(JSON.stringify({ id, epoch, subject, name, groupEpoch })));
@@ -50,6 +55,10 @@ export function controlRecordOf(batch: Buffer): ControlRecord | undefined {
       return { kind: 'closing', change: changeOf(batch) ?? { close: true } };
     case batchTypes.carried:
       return { kind: 'carried', record: decodeCarried(batch) };
+    case batchTypes.kept:
+      return { kind: 'kept' };
+    case batchTypes.switch:
+      return { kind: 'switch', fields: bodyOf(batch) as SwitchFields };
     default:
       return undefined;
   }

@@ -20,9 +20,15 @@ export function entryTypeOf(batch: Buffer): EntryType {
 
 /**
  * Batches that a full disk must accept. With them a leader begins, members change, and the oldest
- * records are removed.
+ * or the replaced records are removed.
  */
-const essential: readonly number[] = [batchTypes.noop, batchTypes.configuration, batchTypes.trim, batchTypes.metadata];
+const essential: readonly number[] = [
+  batchTypes.noop,
+  batchTypes.configuration,
+  batchTypes.trim,
+  batchTypes.metadata,
+  batchTypes.switch,
+];
 /** Those of a log that shares the group. A log is closed before it is removed. */
 const essentialCarried: readonly number[] = [batchTypes.trim, batchTypes.closing, batchTypes.metadata];
 
@@ -36,7 +42,9 @@ export function isEssential(batch: Buffer): boolean {
 /** The index to which an entry moves the log's logical start; `undefined` for other entries. */
 export function trimmedThrough({ data }: Entry): number | undefined {
   const batch = bufferOf(data);
-  const record = typeOf(batch) === batchTypes.trim ? controlRecordOf(batch) : undefined;
+  const type = typeOf(batch);
+  const record = type === batchTypes.trim || type === batchTypes.switch ? controlRecordOf(batch) : undefined;
+  if (record?.kind === 'switch') return record.fields.boundary.index;
   return record?.kind === 'trim' ? record.start.index : undefined;
 }
 

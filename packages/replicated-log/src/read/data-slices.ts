@@ -1,4 +1,13 @@
-import { appendTimeOf, baseOffsetOf, batchTypes, lengthOf, nextOffsetOf, typeOf } from '@commitlog/record';
+import {
+  appendTimeOf,
+  baseOffsetOf,
+  batchTypes,
+  type CompactionView,
+  isStub,
+  lengthOf,
+  nextOffsetOf,
+  typeOf,
+} from '@commitlog/record';
 
 /** A slice of a log without control batches. */
 export interface DataSlice {
@@ -10,12 +19,16 @@ export interface DataSlice {
   readonly nextOffset: number;
   /** The log was closed, and ends here. Only with `tellsClosing`. */
   readonly isClosed?: boolean;
+  /** Only in a compacted log, whose offsets may have gaps: before and between its batches. */
+  readonly compaction?: CompactionView;
 }
 
 /** Batches to skip: those that end before an offset, or were appended before a time. */
 export interface Unwanted {
   readonly beforeOffset: number;
   readonly beforeTime: number;
+  /** Also the stubs of a compacted log. Default: false. */
+  readonly skipsStubs?: boolean;
 }
 
 /** Returns the offset after the last record of a slice, which has at least one batch. */
@@ -28,10 +41,13 @@ export function endOffsetOf(bytes: Buffer): number {
 /**
  * Splits a slice of a log at its control batches, and leaves them out. They are internal: they name
  * members and subjects, and contain no records.
+ *
+ * @param maxBytes also splits it where a slice of several batches would be longer
  */
 export function* dataSlices(
   bytes: Buffer,
-  { beforeOffset, beforeTime }: Unwanted,
+  { beforeOffset, beforeTime, skipsStubs = false }: Unwanted,
+  maxBytes: number = Number.POSITIVE_INFINITY,
 ): Generator<DataSlice, void, undefined> {
   let from = 0;
   let at = 0;
@@ -45,10 +61,11 @@ export function* dataSlices(
     const isWanted =
       typeOf(bytes, at) === batchTypes.data &&
       nextOffsetOf(bytes, at) > beforeOffset &&
-      appendTimeOf(bytes, at) >= beforeTime;
-    if (!isWanted) {
+      appendTimeOf(bytes, at) >= beforeTime &&
+      !(skipsStubs && isStub(bytes, at));
+    if (!isWanted || next - from > maxBytes) {
       if (from < at) yield slice(at, last);
-      from = next;
+      from = isWanted ? at : next;
     }
     last = at;
     at = next;

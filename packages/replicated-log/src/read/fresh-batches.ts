@@ -1,6 +1,8 @@
 import { Buffer } from 'node:buffer';
 import type { Slice } from '@commitlog/log';
 import type { Entry, Index } from '@commitlog/raft';
+import { batchTypes, typeOf } from '@commitlog/record';
+import { bufferOf } from '@commitlog/runtime';
 
 /** With more bytes than this, the fixed cost of a read from the disk does not matter. */
 const bytesMax = 256 * 1024;
@@ -29,16 +31,26 @@ export class FreshBatches {
     this.#restart(index);
   }
 
+  /** The reader continues elsewhere. */
+  drop(): void {
+    this.#restart(undefined);
+  }
+
   /** Copies entries that were just applied, if they are the reader's next ones and fit. */
   add(entries: readonly Entry[]): void {
     if (this.#next === undefined) return;
-    for (const { data } of entries) this.#bytes += data.length;
+    const batches: Uint8Array[] = [];
+    for (const { data } of entries) {
+      // The copies of a compaction would send every reader to the disk.
+      if (typeOf(bufferOf(data)) === batchTypes.kept) continue;
+      batches.push(data);
+      this.#bytes += data.length;
+    }
     this.#next += entries.length;
     // Raft's own entries and snapshots leave gaps.
     const isConsecutive = entries.at(-1)?.index === this.#next - 1;
-    if (isConsecutive && this.#bytes <= this.#bytesMax && this.#copies.length < copiesMax)
-      this.#copies.push(Buffer.concat(entries.map(({ data }) => data)));
-    else this.#restart(undefined);
+    if (!isConsecutive || this.#bytes > this.#bytesMax || this.#copies.length >= copiesMax) this.drop();
+    else if (batches.length > 0) this.#copies.push(Buffer.concat(batches));
   }
 
   /**

@@ -1,5 +1,5 @@
 import { inspect } from 'node:util';
-import { LogError, type Slice, type Watermark } from '@commitlog/log';
+import { LogError, type LogPosition, type Slice, type Watermark } from '@commitlog/log';
 import type { Entry, Index, RaftGroup } from '@commitlog/raft';
 import { baseOffsetOf, indexOf } from '@commitlog/record';
 import { untilAborted } from '@commitlog/runtime';
@@ -8,11 +8,13 @@ import { closed, ReplicatedLogError } from '../errors.js';
 import type { LogState } from '../state/log-state.js';
 import { type DataSlice, dataSlices, endOffsetOf, type Unwanted } from './data-slices.js';
 import { FreshBatches } from './fresh-batches.js';
+import { HistoryReader, offsetBeforeTime, viewOf } from './history-reader.js';
 
 /**
  * Where to begin: `start`: at the log's start. `end`: after its end. `offset`: at the record with
  * this offset, 0 to 2^53−1. `time`: at the first batch appended then or later, in ms since 1970 by
- * the leaders' clocks. `last`: at this many records before the end.
+ * the leaders' clocks. `last`: at this many records before the end. In a compacted log, a read from
+ * a removed record begins at the next one.
  */
 export type ReadFrom =
   | 'start'
@@ -42,6 +44,11 @@ export interface ReadOptions {
    * reader holds at most twice as many. Default: 1 MiB.
    */
   readonly maxBytes?: number;
+  /**
+   * Also return the stubs of a compacted log: records without key and value, in the place of a
+   * replaced record whose source header a consumer group still needs. Default: false.
+   */
+  readonly withStubs?: boolean;
   /** Ends the reading by throwing the signal's reason. */
   readonly signal?: AbortSignal;
 }
@@ -54,6 +61,8 @@ export interface ReaderComponents {
   readonly committed: Watermark;
   /** Requests known damaged batches from other members. */
   readonly reportDamage: () => void;
+  /** Default: false. */
+  readonly isCompacted?: boolean;
 }
 
 /** The start of a read in the log, and the batches to skip. */
@@ -76,10 +85,12 @@ export class Reader {
   readonly #with: ReaderComponents;
   /** One for each read that has waited at the end of the log. */
   readonly #following = new Set<FreshBatches>();
+  readonly #history: HistoryReader;
   #end: ReplicatedLogError | undefined;
 
   constructor(components: ReaderComponents) {
     this.#with = components;
+    this.#history = new HistoryReader(components);
   }
 
   /** Ends all waiting and future reads with an error. */
@@ -99,21 +110,30 @@ export class Reader {
     signal?.throwIfAborted();
     this.#requireOpen();
     if (linearizable) await this.#confirm(signal);
-    const { state, log, committed } = this.#with;
+    const { state, log, committed, isCompacted = false } = this.#with;
     const beginning = await this.#begin(from, follow, signal);
-    let wanted = Math.max(state.start.nextOffset, beginning.offset ?? beginning.beforeOffset);
+    let wanted = Math.max(state.firstOffset, beginning.offset ?? beginning.beforeOffset);
     let cursor: Beginning['from'] = beginning.from;
     const limits = { ...(maxBytes !== undefined && { maxBytes }), ...(signal !== undefined && { signal }) };
     let isToBeTold = tellsBeginning;
     if (isToBeTold && beginning.beforeOffset > 0) {
       isToBeTold = false;
-      yield emptyAt(beginning.beforeOffset);
+      yield this.#emptyAt(beginning.beforeOffset);
     }
     const fresh = new FreshBatches(maxBytes);
     try {
       for (;;) {
+        if (this.#isInHistory(wanted)) {
+          fresh.drop();
+          const { start, isEmpty } = yield* this.#ofHistory(wanted, beginning, options);
+          [wanted, cursor] = [start.nextOffset, { index: start.index + 1 }];
+          isToBeTold &&= isEmpty;
+          continue;
+        }
         const { index: throughIndex, nextOffset: endOffset } = state.applied;
         const { isClosed } = state;
+        // The entries of a compaction are large, and have no new record.
+        if (isCompacted && wanted === endOffset) cursor = { index: throughIndex + 1 };
         try {
           while (!('index' in cursor) || cursor.index <= throughIndex) {
             let emptySlices = 0;
@@ -124,12 +144,13 @@ export class Reader {
             for await (const { bytes, next } of slices) {
               this.#requireServed(indexOf(bytes), wanted, beginning);
               const wantedBefore = wanted;
+              const view = isCompacted ? { compaction: viewOf(state) } : undefined;
               for (const slice of dataSlices(bytes, beginning)) {
                 wanted = slice.nextOffset;
                 isToBeTold = false;
                 const isLast = isClosed && isClosingToBeTold && wanted === endOffset;
                 if (isLast) isClosingToBeTold = false;
-                yield isLast ? { ...slice, isClosed } : slice;
+                yield isLast || view ? { ...slice, ...view, ...(isLast && { isClosed }) } : slice;
               }
               // All batches were skipped, so a trim of them must not fail the read.
               if (wanted === wantedBefore) wanted = Math.max(wanted, endOffsetOf(bytes));
@@ -146,7 +167,7 @@ export class Reader {
           continue;
         }
         const isClosing = isClosed && isClosingToBeTold;
-        if (isToBeTold || isClosing) yield { ...emptyAt(endOffset), ...(isClosing && { isClosed }) };
+        if (isToBeTold || isClosing) yield { ...this.#emptyAt(endOffset), ...(isClosing && { isClosed }) };
         isToBeTold = false;
         if (isClosing) isClosingToBeTold = false;
         if (!follow) return;
@@ -163,6 +184,49 @@ export class Reader {
     }
   }
 
+  #isInHistory(offset: number): boolean {
+    const { history, start } = this.#with.state;
+    return history !== undefined && offset < start.nextOffset;
+  }
+
+  /**
+   * Reads the history of a compacted log from an offset on. After a compaction or trim, it finds
+   * its place again in the new history.
+   *
+   * @returns the start of Raft's log, which follows these records, and whether there were none
+   */
+  async *#ofHistory(
+    offset: number,
+    { beforeTime }: Unwanted,
+    { maxBytes, withStubs = false, signal }: ReadOptions,
+  ): AsyncGenerator<DataSlice, { readonly start: LogPosition; readonly isEmpty: boolean }, undefined> {
+    const { state } = this.#with;
+    let [wanted, isEmpty] = [offset, true];
+    while (wanted < state.start.nextOffset) {
+      signal?.throwIfAborted();
+      this.#requireOpen();
+      const unwanted = { beforeOffset: wanted, beforeTime, skipsStubs: !withStubs };
+      if (wanted < state.firstOffset && this.#mayHaveMissed(wanted, unwanted)) throw this.#outOfRange(wanted);
+      const [history, compaction] = [state.history!, viewOf(state)];
+      const step = await this.#history.step(history, unwanted, maxBytes).catch((error: unknown) => {
+        throw this.#translated(error, wanted);
+      });
+      for (const slice of step?.slices ?? []) {
+        if (state.history !== history) break;
+        [wanted, isEmpty] = [slice.nextOffset, false];
+        yield { ...slice, compaction };
+      }
+      if (step !== undefined && state.history === history) wanted = step.nextOffset;
+    }
+    return { start: state.start, isEmpty };
+  }
+
+  #emptyAt(offset: number): DataSlice {
+    const { state, isCompacted } = this.#with;
+    const slice = { bytes: Buffer.alloc(0), firstOffset: offset, nextOffset: offset };
+    return isCompacted ? { ...slice, compaction: viewOf(state) } : slice;
+  }
+
   /** Finds the batch with a committed record; `undefined` if the log has left its group. */
   async #locate(offset: number, limits: Pick<ReadOptions, 'signal'>): Promise<{ readonly index: Index } | undefined> {
     const { bytes } = await this.#with.log.read({ ...limits, from: { offset }, maxBytes: 1 });
@@ -177,10 +241,7 @@ export class Reader {
     if (typeof from === 'object' && from !== null) {
       if ('offset' in from) return await this.#atOffset(from.offset, follow, signal);
       if ('time' in from) return await this.#atTime(from.time);
-      if ('last' in from) {
-        requireInteger('last', from.last);
-        return this.#at(Math.max(state.start.nextOffset, state.applied.nextOffset - from.last));
-      }
+      if ('last' in from) return await this.#atLast(from.last);
     }
     const expected = `'start', 'end', { offset }, { time } or { last }`;
     throw new ReplicatedLogError('invalid', `from: expected ${expected}, got ${inspect(from)}`);
@@ -196,8 +257,24 @@ export class Reader {
     const { state } = this.#with;
     const isPast = (): boolean => offset > state.applied.nextOffset;
     if (isPast() || (offset === state.applied.nextOffset && !follow)) await this.#confirm(signal);
-    if (isPast() || offset < state.start.nextOffset) throw this.#outOfRange(offset);
+    if (isPast() || offset < state.firstOffset) throw this.#outOfRange(offset);
     return this.#at(offset);
+  }
+
+  /** Counts records, not the offsets of a compacted log. */
+  async #atLast(count: number): Promise<Beginning> {
+    requireInteger('last', count);
+    const { state } = this.#with;
+    for (;;) {
+      const { history, start, applied, firstOffset } = state;
+      const offset = Math.max(firstOffset, applied.nextOffset - count);
+      if (history === undefined || offset >= start.nextOffset) return this.#at(offset);
+      const missing = count - (applied.nextOffset - start.nextOffset);
+      const found = await this.#history.offsetOfLast(history, missing).catch((error: unknown) => {
+        throw this.#translated(error, offset);
+      });
+      if (found !== undefined) return this.#at(found);
+    }
   }
 
   /** @param offset from the log's start to its end */
@@ -216,9 +293,11 @@ export class Reader {
       throw this.#translated(error, state.start.nextOffset);
     });
     const first = bytes.length > 0 ? indexOf(bytes) : throughIndex + 1;
-    const offset = bytes.length > 0 ? baseOffsetOf(bytes) : nextOffset;
+    const { history, start } = state;
+    const ofTail = bytes.length > 0 ? baseOffsetOf(bytes) : nextOffset;
+    const offset = history !== undefined && start.appendTime >= time ? offsetBeforeTime(history, time) : ofTail;
     // Batches after the commit index may be replaced by others with an earlier time.
-    return { ...everything, beforeTime: time, from: { index: Math.max(first, state.start.index + 1) }, offset };
+    return { ...everything, beforeTime: time, from: { index: Math.max(first, start.index + 1) }, offset };
   }
 
   /** Waits until this member has everything that is committed now. */
@@ -256,7 +335,8 @@ export class Reader {
 
   /**
    * A reader that has read every record before the trimmed part continues at the new start, if the
-   * trimmed part contained no records for it. Otherwise it gets an error.
+   * trimmed part contained no records for it. One that a compaction has overtaken continues in the
+   * history. Otherwise it gets an error.
    */
   async #behindTrimmed(
     error: unknown,
@@ -274,6 +354,9 @@ export class Reader {
       if ('index' in cursor && cursor.index <= start.index && !this.#mayHaveMissed(wanted, unwanted))
         return { index: start.index + 1 };
     }
+    const isBehind =
+      (error instanceof LogError || error instanceof ReplicatedLogError) && error.code === 'out-of-range';
+    if (isBehind && this.#isInHistory(wanted)) return cursor;
     throw this.#translated(error, wanted);
   }
 
@@ -290,19 +373,15 @@ export class Reader {
       const message = `batches ${firstIndex} to ${lastIndex} cannot be read on this member, and are fetched from others: try again, or read elsewhere`;
       return new ReplicatedLogError('damaged', message, { cause: error });
     }
-    return error.code === 'out-of-range' && wanted < state.start.nextOffset ? this.#outOfRange(wanted) : error;
+    return error.code === 'out-of-range' && wanted < state.firstOffset ? this.#outOfRange(wanted) : error;
   }
 
   #outOfRange(requested: number): ReplicatedLogError {
-    const { start, applied } = this.#with.state;
-    const bounds = { first: start.nextOffset, end: applied.nextOffset };
+    const { firstOffset, applied } = this.#with.state;
+    const bounds = { first: firstOffset, end: applied.nextOffset };
     const message = `offset ${requested} is not in the log, which has ${bounds.first} to before ${bounds.end}`;
     return new ReplicatedLogError('out-of-range', message, { requested, ...bounds });
   }
-}
-
-function emptyAt(offset: number): DataSlice {
-  return { bytes: Buffer.alloc(0), firstOffset: offset, nextOffset: offset };
 }
 
 function requireInteger(name: string, value: number): void {

@@ -6,7 +6,7 @@ import type { LogState } from '../state/log-state.js';
 
 export interface RetainedStartComponents {
   readonly log: ReadableLog;
-  readonly state: Pick<LogState, 'start' | 'applied'>;
+  readonly state: Pick<LogState, 'start' | 'applied'> & Partial<Pick<LogState, 'copiedBytes'>>;
 }
 
 /**
@@ -68,8 +68,10 @@ export class RetainedStart {
    * batch with the newest record always stays. Later batches do not count: each trim appends one,
    * which would displace further records.
    */
-  async #lastBeyond(bytesMax: number, { nextOffset: endOffset }: LogPosition): Promise<Index> {
+  async #lastBeyond(limit: number, { nextOffset: endOffset }: LogPosition): Promise<Index> {
     const { log, state } = this.#with;
+    // The copies of a compaction are no new records, and must not displace any.
+    const bytesMax = limit + (state.copiedBytes ?? 0);
     if (log.segments.reduce((sum, { bytes }) => sum + bytes, 0) <= bytesMax) return 0;
     if (this.#excess?.endOffset === endOffset && this.#excess.bytesMax === bytesMax) return this.#excess.index;
     const newest = indexOf((await log.read({ from: { offset: endOffset - 1 }, maxBytes: 1 })).bytes);
@@ -81,7 +83,7 @@ export class RetainedStart {
     const edge = await firstWhere(1, edges.length - 1, (at) => fitsAfter(edges[at]!));
     const [low, high] = [edges[edge - 1]!, edges[edge]!];
     // A log of several segments loses whole ones. So its files fit too, and trims are rare.
-    const isWhole = log.segments.some(({ end, bytes }) => end.index === high && 2 * bytes <= bytesMax);
+    const isWhole = log.segments.some(({ end, bytes }) => end.index === high && 2 * bytes <= limit);
     try {
       const index = isWhole && !(await fitsAfter(low)) ? high : await firstWhere(low, high, fitsAfter);
       this.#excess = { endOffset, bytesMax, index };

@@ -2,6 +2,7 @@ import { checkRetention, type Log, type LogPosition, type RetentionPolicy, reten
 import type { Index, RaftGroup } from '@commitlog/raft';
 import type { Clock, Timer } from '@commitlog/runtime';
 import type { LogState } from '../state/log-state.js';
+import { RetainedHistory } from './retained-history.js';
 import { RetainedStart } from './retained-start.js';
 
 export interface RetentionComponents {
@@ -17,6 +18,10 @@ export interface RetentionComponents {
   readonly firstNeeded: () => Index;
   /** Awaited before each check. */
   readonly beforeCheck: () => Promise<void>;
+  /** Awaited after each check. */
+  readonly afterCheck: () => Promise<void>;
+  /** While this returns true, nothing is removed. A trim would end the compaction in progress. */
+  readonly isPaused: () => boolean;
   /** Whether a policy still holds. Asked before it removes records. */
   readonly isCurrent: (policy: RetentionPolicy) => Promise<boolean>;
 }
@@ -36,6 +41,7 @@ export class Retention {
   readonly #checkMs: number;
   readonly #with: RetentionComponents;
   readonly #retained: RetainedStart;
+  readonly #retainedHistory: RetainedHistory;
   #timer: Timer | undefined;
   #isChecking = false;
   /** Whether the policy has changed since the last check began. */
@@ -45,6 +51,7 @@ export class Retention {
   constructor({ checkMs = checkMsDefault, ...policy }: RetentionSettings, components: RetentionComponents) {
     this.#with = components;
     this.#retained = new RetainedStart(components);
+    this.#retainedHistory = new RetainedHistory(components);
     this.#policy = this.#checked(policy);
     this.#checkMs = checkMs;
     this.#arm();
@@ -91,6 +98,11 @@ export class Retention {
   async #check(): Promise<void> {
     // Leadership may change meanwhile. Then the new leader continues.
     await this.#with.beforeCheck().catch(() => {});
+    if (!this.#with.isPaused()) await this.#remove();
+    await this.#with.afterCheck().catch(() => {});
+  }
+
+  async #remove(): Promise<void> {
     const policy = this.#policy;
     // The log may be trimmed or closed during the search. The next check tries again.
     const start = await this.#decided(policy).catch(() => undefined);
@@ -103,8 +115,13 @@ export class Retention {
   async #decided(policy: RetentionPolicy): Promise<LogPosition | undefined> {
     const { log, state, group, nowMs, firstNeeded } = this.#with;
     if (!group.isLeader) return undefined;
-    const hasRecords = state.applied.nextOffset > state.start.nextOffset;
-    if (hasRecords && !Number.isFinite(firstNeeded())) return await this.#retained.find(policy, nowMs());
+    const hasRecords = state.applied.nextOffset > state.firstOffset;
+    if (hasRecords && !Number.isFinite(firstNeeded())) {
+      // A trim after the history removes that too.
+      return (await this.#retained.find(policy, nowMs())) ?? (await this.#retainedHistory.find(policy, nowMs()));
+    }
+    // The kept entries of a compaction have copies of the removed records.
+    if (state.copiedBytes > 0) return state.applied;
     // Other entries only take space, so they are removed in whole segments.
     const { segments } = log;
     const first = Math.min(retentionStart(segments, policy, nowMs()), firstNeeded());

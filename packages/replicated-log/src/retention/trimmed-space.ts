@@ -68,6 +68,7 @@ export class TrimmedSpace {
       .snapshot()
       .then(() => {
         this.#droppedMs = clock.monotonicMs();
+        if (this.#isErasing) this.#startShortening();
       })
       .catch((error: unknown) => {
         this.#postponed = index;
@@ -83,6 +84,20 @@ export class TrimmedSpace {
   check(): void {
     this.#postponed = undefined;
     this.drop();
+    this.#startShortening();
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+  }
+
+  /** Whether the disk may have values that a compaction has removed. They must go at once. */
+  get #isErasing(): boolean {
+    const { log, state } = this.#with;
+    return state.history !== undefined && log.firstOnDisk.index < state.history.generation;
+  }
+
+  #startShortening(): void {
     if (this.#isShortening) return;
     this.#isShortening = true;
     void this.#shorten()
@@ -93,13 +108,10 @@ export class TrimmedSpace {
       });
   }
 
-  stop(): void {
-    this.#isStopped = true;
-  }
-
   get #isSnapshotDue(): boolean {
     const { log, state, clock } = this.#with;
-    if (this.#init.carriesLogs || clock.monotonicMs() - this.#droppedMs >= largeStateEveryMs) return true;
+    if (this.#init.carriesLogs || this.#isErasing) return true;
+    if (clock.monotonicMs() - this.#droppedMs >= largeStateEveryMs) return true;
     const freed = log.segments.filter(({ end }) => end.index <= state.start.index);
     return state.encodedBytesMax <= freed.reduce((sum, { bytes }) => sum + bytes, smallStateBytes);
   }
@@ -113,12 +125,15 @@ export class TrimmedSpace {
     if (this.#partial?.id !== id) {
       // In a busy log, the next trim removes the whole segment.
       this.#partial = { id, sinceMs: clock.monotonicMs() };
-      return;
+      if (!this.#isErasing) return;
     }
-    if (this.#rest?.start !== start) this.#rest = { start, bytes: await log.sizeOf(start, end.index) };
+    // Damage among the removed batches may hide the size, and must not keep them on the disk.
+    if (this.#rest?.start !== start)
+      this.#rest = { start, bytes: await log.sizeOf(start, end.index).catch(() => bytes) };
     const restBytes = this.#rest.bytes;
     const isOld = clock.monotonicMs() - this.#partial.sinceMs >= shortenedAfterMs;
-    if (!this.#init.carriesLogs && !isOld && bytes - restBytes < gainMin * restBytes) return;
+    const isUrgent = this.#init.carriesLogs || this.#isErasing || isOld;
+    if (!isUrgent && bytes - restBytes < gainMin * restBytes) return;
     // One at a time, so that the copies of many logs cannot fill the disk.
     await pace.inTurn(() => this.#copy(id, restBytes));
   }

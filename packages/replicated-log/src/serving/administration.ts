@@ -5,6 +5,8 @@ import { indexOf } from '@commitlog/record';
 import type { LogAppender } from '../append/log-appender.js';
 import type { ReadableLog } from '../carried/carried-batches.js';
 import { ReplicatedLogError } from '../errors.js';
+import { HistoryReader } from '../read/history-reader.js';
+import { withinHistory } from '../state/history.js';
 import type { LogState } from '../state/log-state.js';
 
 /** The current state of the log on this member. */
@@ -80,29 +82,41 @@ export class Administration {
     requireTrimmable?.();
     const { applied } = state;
     if (beforeOffset > applied.nextOffset) {
-      const bounds = { first: state.start.nextOffset, end: applied.nextOffset };
+      const bounds = { first: state.firstOffset, end: applied.nextOffset };
       const message = `offset ${beforeOffset} is past the log's end, ${bounds.end}: nothing was trimmed`;
       throw new ReplicatedLogError('out-of-range', message, { requested: beforeOffset, ...bounds });
     }
-    if (beforeOffset > state.start.nextOffset) {
+    if (beforeOffset > state.firstOffset) {
       const start = await (beforeOffset === applied.nextOffset ? this.#end() : this.#startAt(beforeOffset));
       if (start !== undefined) await appender.trim(start);
       await this.confirm();
     }
-    return state.start.nextOffset;
+    return state.firstOffset;
   }
 
   /** The position before the batch with a record; `undefined` if that was trimmed meanwhile. */
   async #startAt(offset: number): Promise<LogPosition | undefined> {
     const { log, state } = this.#with;
+    if (offset <= state.start.nextOffset) return await this.#startInHistory(offset);
     try {
       return await positionBefore(log, offset);
     } catch (error) {
       // This throws if the log has moved to another group meanwhile.
       await this.confirm();
       if (offset > state.start.nextOffset) throw error;
-      return undefined;
+      return await this.#startInHistory(offset);
     }
+  }
+
+  /** The same for a record that is not after Raft's start. */
+  async #startInHistory(offset: number): Promise<LogPosition | undefined> {
+    const { state } = this.#with;
+    const reader = new HistoryReader(this.#with);
+    while (state.history !== undefined && offset > state.firstOffset) {
+      const batchStart = await reader.batchStartOf(state.history, offset);
+      if (batchStart !== undefined) return withinHistory(batchStart);
+    }
+    return undefined;
   }
 
   /**

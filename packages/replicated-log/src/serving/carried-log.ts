@@ -7,7 +7,7 @@ import { CarriedBatches } from '../carried/carried-batches.js';
 import type { CarriedLogState } from '../carried/carried-logs.js';
 import { type MovedLog, MoveSource } from '../carried/move-source.js';
 import type { CarriedStep } from '../entries/carried-batch.js';
-import { moved, notLeader, outcomeError, type ReplicatedLogError, removed } from '../errors.js';
+import { frozen, moved, notLeader, outcomeError, type ReplicatedLogError, removed } from '../errors.js';
 import { encodeRequest } from '../producers/log-request.js';
 import type { DataSlice } from '../read/data-slices.js';
 import { Reader, type ReadOptions } from '../read/reader.js';
@@ -183,6 +183,11 @@ export class CarriedLog extends ServedLog {
     if (!this.hasMoved) return;
     options.signal?.throwIfAborted();
     yield* (await this.#findSuccessor()).read({ ...options, ...rest });
+  }
+
+  /** Only a log with a group of its own is compacted. Its users move it first. */
+  override compact(): Promise<never> {
+    return Promise.reject(frozen());
   }
 
   override describe(): LogDescription {

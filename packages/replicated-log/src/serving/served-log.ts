@@ -5,6 +5,7 @@ import { appendTimeOf, countOf, type RecordView, recordsFrom } from '@commitlog/
 import type { AppendResult } from '../append/in-flight.js';
 import type { LogAppender } from '../append/log-appender.js';
 import { RequestRefusal } from '../append/reign.js';
+import type { CompactionProgress, CompactionStatus, Compactor } from '../compaction/compactor.js';
 import { ReplicatedLogError } from '../errors.js';
 import { changeOf } from '../producers/log-request.js';
 import type { ProducerOwner } from '../producers/producer-table.js';
@@ -94,6 +95,8 @@ export interface ServedLogComponents {
   readonly appender: LogAppender;
   readonly reader: Reader;
   readonly administration: Administration;
+  /** Only for a log that is compacted by key. */
+  readonly compactor?: Compactor | undefined;
 }
 
 const ownerBytesMax = 255;
@@ -116,9 +119,9 @@ export class ServedLog {
     return this.member;
   }
 
-  /** The offset of the first record that is served. */
+  /** The offset of the first record that is served. Compaction may have removed that record. */
   get firstOffset(): number {
-    return this.#with.state.start.nextOffset;
+    return this.#with.state.firstOffset;
   }
 
   /** The offset after the last record that this member knows to be committed. */
@@ -149,6 +152,11 @@ export class ServedLog {
     return this.#with.state.metadata;
   }
 
+  /** `undefined` unless the log is compacted by key. */
+  get compactionStatus(): CompactionStatus | undefined {
+    return this.#with.compactor?.status;
+  }
+
   /** Describes this member's log in numbers. */
   describe(): LogDescription {
     return this.#with.administration.describe();
@@ -166,8 +174,8 @@ export class ServedLog {
       for await (const { bytes } of this.read({ from: 'start', maxBytes: 1 })) return appendTimeOf(bytes);
     } catch (error) {
       // The batch is being fetched, or it was trimmed and another one is the first now.
-      const isPassing = error instanceof ReplicatedLogError && ['damaged', 'out-of-range'].includes(error.code);
-      if (!isPassing) throw error;
+      const passing = ['damaged', 'out-of-range', ...(this.#with.state.history ? ['unconfirmed'] : [])];
+      if (!(error instanceof ReplicatedLogError && passing.includes(error.code))) throw error;
     }
     return undefined;
   }
@@ -207,6 +215,23 @@ export class ServedLog {
    */
   trim(beforeOffset: number): Promise<number> {
     return this.#with.administration.trim(beforeOffset);
+  }
+
+  /**
+   * Begins a compaction of everything that is committed, and returns without waiting for it. Repeat
+   * the call with `since` until the answer has `isDone` or a `problem`. Works only on the leader,
+   * also on a later one.
+   *
+   * @param since from the first answer
+   * @throws ReplicatedLogError `not-leader`, `unconfirmed`; `invalid` if the log is not compacted
+   */
+  async compact(since?: number): Promise<CompactionProgress> {
+    const { compactor } = this.#with;
+    if (compactor !== undefined) return await compactor.request(since);
+    throw new ReplicatedLogError(
+      'invalid',
+      'this log keeps all records: only a log created as compacted can be compacted',
+    );
   }
 
   /**

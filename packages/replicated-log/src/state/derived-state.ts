@@ -1,6 +1,7 @@
 import { Buffer } from 'node:buffer';
 import type { LogPosition } from '@commitlog/log';
 import type { SavedRequests } from '../producers/request-table.js';
+import { type Copies, type History, hasCompaction } from './history.js';
 
 /*
  * The state that is derived from a log, as bytes: a u32 length, the JSON with that length, the
@@ -10,7 +11,7 @@ import type { SavedRequests } from '../producers/request-table.js';
 
 /** The state that a replica needs to continue after a point of a log. */
 export interface DerivedState {
-  /** The logical start. Earlier batches are not served. */
+  /** The logical start of Raft's log. Earlier batches are not served, except from `history`. */
   readonly start: LogPosition;
   /** The last committed batch that is known to be in this replica's log. */
   readonly applied: LogPosition;
@@ -27,13 +28,19 @@ export interface DerivedState {
   readonly producers: Buffer;
   /** The logs that share the Raft group (`carried-logs.ts`). Absent if there are none. */
   readonly carried?: Buffer | undefined;
+  /** Only after a compaction by key. It belongs to this `start`, and to no other. */
+  readonly history?: History | undefined;
+  /** Only after such a compaction has begun. */
+  readonly copies?: Copies | undefined;
 }
 
-const version = 1;
+/** Only a compacted log has the second one, which earlier releases refuse. */
+const versions = { plain: 1, compacted: 2 } as const;
 const points = ['start', 'applied', 'derived'] as const;
 const fields = ['index', 'term', 'nextOffset', 'appendTime'] as const;
 
 export function encodeState({ producers, carried, ...state }: DerivedState): Buffer {
+  const version = hasCompaction(state) ? versions.compacted : versions.plain;
   const json = Buffer.from(JSON.stringify({ version, ...state, carriedBytes: carried?.length }));
   const length = Buffer.alloc(4);
   length.writeUInt32LE(json.length);
@@ -48,8 +55,8 @@ export function stateFrom(start: LogPosition): DerivedState {
 /** @throws TypeError if the bytes are not such a state, or of a later version */
 export function decodeState(bytes: Buffer): DerivedState {
   const { state, rest } = parsed(bytes);
-  if (state.version !== version) {
-    throw new TypeError(`expected the derived state of a log in version ${version}, found ${String(state.version)}`);
+  if (state.version !== versions.plain && state.version !== versions.compacted) {
+    throw new TypeError(`expected the derived state of a log in version 1 or 2, found ${String(state.version)}`);
   }
   for (const point of points) {
     for (const field of fields) {
@@ -61,12 +68,14 @@ export function decodeState(bytes: Buffer): DerivedState {
   if (typeof state.metadata !== 'string') {
     throw new TypeError(`metadata of a log's derived state must be text, found ${String(state.metadata)}`);
   }
-  const { start, applied, derived, metadata, requests } = state as unknown as DerivedState;
+  const { start, applied, derived, metadata, requests, history, copies } = state as unknown as DerivedState;
   const { carriedBytes = 0 } = state as { readonly carriedBytes?: number };
   const producersEnd = rest.length - carriedBytes;
   return {
     ...{ start, applied, derived, metadata, producers: rest.subarray(0, producersEnd) },
     ...(requests && { requests }),
+    ...(history && { history }),
+    ...(copies && { copies }),
     ...(carriedBytes > 0 && { carried: rest.subarray(producersEnd) }),
   };
 }

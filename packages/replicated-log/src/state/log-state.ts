@@ -5,12 +5,23 @@ import { bufferOf } from '@commitlog/runtime';
 import type { CarriedRecord } from '../entries/carried-batch.js';
 import { controlRecordOf } from '../entries/control-batches.js';
 import { positionAfter } from '../entries/entries.js';
+import type { SwitchFields } from '../entries/switch-batch.js';
 import { jsonBytesOf } from '../json-bytes.js';
 import { changeOf } from '../producers/log-request.js';
 import { decodeProducers, encodeProducers } from '../producers/producer-codec.js';
 import { ProducerTable } from '../producers/producer-table.js';
 import { RequestTable } from '../producers/request-table.js';
 import { type DerivedState, decodeState, encodeState } from './derived-state.js';
+import {
+  afterKept,
+  afterSwitch,
+  afterTrim,
+  type Copies,
+  type History,
+  hasCompaction,
+  historyBytesMax,
+  type Switched,
+} from './history.js';
 
 /** Maximum encoded size of the positions of a state, and of the names of its fields. */
 const fixedBytesMax = 512;
@@ -29,8 +40,8 @@ export interface CarriedState {
 
 /**
  * The state derived from the committed batches of a log: the producers, the HTTP requests, the
- * metadata, the logical start, and the applied position. It is kept in memory, and saved when a
- * segment is full and with each snapshot.
+ * metadata, the logical start, the history of a compacted log, and the applied position. It is kept
+ * in memory, and saved when a segment is full and with each snapshot.
  */
 export class LogState {
   readonly #producersMax: number | undefined;
@@ -41,6 +52,8 @@ export class LogState {
   #applied: LogPosition = origin;
   #derived: LogPosition = origin;
   #metadata = '';
+  #history: History | undefined;
+  #copies: Copies | undefined;
 
   /** @param carried by default, batches of carried logs are ignored */
   constructor(producersMax?: number, carried?: CarriedState) {
@@ -50,9 +63,24 @@ export class LogState {
     this.#requests = new RequestTable(producersMax);
   }
 
-  /** The logical start. */
+  /** The logical start of Raft's log. A compacted log has earlier records in its `history`. */
   get start(): LogPosition {
     return this.#start;
+  }
+
+  /** The offset of the first record that is served. In a compacted log it may be in a gap. */
+  get firstOffset(): number {
+    return this.#history?.firstOffset ?? this.#start.nextOffset;
+  }
+
+  /** The records before `start` in a compacted log, as of the same point as `producers`. */
+  get history(): History | undefined {
+    return this.#history;
+  }
+
+  /** Size of the entries that compactions have added after `start`. */
+  get copiedBytes(): number {
+    return this.#copies?.bytes ?? 0;
   }
 
   /** The point after the last applied batch, up to which records are served. */
@@ -100,23 +128,38 @@ export class LogState {
     else if (record.kind === 'metadata') this.#metadata = record.metadata;
     else if (record.kind === 'closing') this.#requests.apply(record.change);
     else if (record.kind === 'carried') this.#carried?.apply(record.record, this.#applied);
+    else if (record.kind === 'kept') this.#copies = afterKept(this.#copies, batch);
+    else if (record.kind === 'switch') this.#applySwitch(record.fields, batch.length);
     else this.trimmed(record.start);
   }
 
   /**
-   * The log begins later now. A snapshot can say so before the trim is applied: a member with a
-   * full disk gets the snapshot first.
+   * The log begins later now.
    *
-   * @param start ignored if it is not applied yet: `restore` follows then
+   * @param start ignored if it is not applied yet
    */
   trimmed(start: LogPosition): void {
-    if (start.index > this.#start.index && start.index <= this.#applied.index) this.#start = start;
+    if (start.index <= this.#applied.index) this.#moveTo(afterTrim(this.#switched, start));
+  }
+
+  /**
+   * A snapshot was installed. It can move the start before the entry that does so is applied: a
+   * member with a full disk gets the snapshot first. If its start is not applied yet, `restore`
+   * follows.
+   */
+  installed(snapshot: DerivedState): void {
+    const { start } = snapshot;
+    if (start.index <= this.#start.index) return;
+    // The new start alone would make the records before it look trimmed.
+    if (!hasCompaction(snapshot)) this.trimmed(start);
+    else this.resume({ ...snapshot, applied: start.index > this.#applied.index ? start : this.#applied });
   }
 
   /** Upper bound for the size of what `encode` returns. It visits no producer, so it is cheap. */
   get encodedBytesMax(): number {
     const tableBytes = this.#producers.encodedBytesMax + this.#requests.encodedBytesMax;
-    return fixedBytesMax + jsonBytesOf(this.#metadata) + tableBytes + (this.#carried?.encodedBytesMax ?? 0);
+    const listBytes = (this.#carried?.encodedBytesMax ?? 0) + historyBytesMax(this.#switched);
+    return fixedBytesMax + jsonBytesOf(this.#metadata) + tableBytes + listBytes;
   }
 
   encode(): Buffer {
@@ -128,12 +171,14 @@ export class LogState {
       requests: this.#requests.saved,
       producers: encodeProducers(this.#producers),
       carried: this.#carried?.encode(),
+      history: this.#history,
+      copies: this.#copies,
     });
   }
 
   /** Restores the state that was saved on this disk. */
   resume(saved: DerivedState): void {
-    this.#start = saved.start;
+    this.#moveTo(saved);
     this.#applied = saved.applied;
     this.#derived = saved.derived;
     this.#metadata = saved.metadata;
@@ -153,6 +198,21 @@ export class LogState {
     // At a start, the state saved next to the log may belong to a later point.
     if (state.start.index <= this.#applied.index) return;
     this.resume({ ...state, applied: state.start });
+  }
+
+  get #switched(): Switched {
+    return { start: this.#start, history: this.#history, copies: this.#copies };
+  }
+
+  /** Start and history always change together. */
+  #moveTo({ start, history, copies }: Switched): void {
+    this.#start = start;
+    this.#history = history;
+    this.#copies = copies;
+  }
+
+  #applySwitch(fields: SwitchFields, bytes: number): void {
+    this.#moveTo(afterSwitch(this.#switched, fields, { ...this.#applied, bytes }));
   }
 
   #applyData(batch: Buffer): void {

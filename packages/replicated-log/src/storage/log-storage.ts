@@ -76,6 +76,12 @@ export interface LogStorageSettings extends Omit<LogSettings, 'checkpoint'> {
    * Must be the same on each member. Default: 1 MiB.
    */
   readonly carriedRangeBytes?: number;
+  /**
+   * Whether the log is compacted by key. Then its offsets may have gaps, no other log can share its
+   * group, and a member that has lost its snapshot usually cannot start. Must be the same on each
+   * member, and must never change back. Default: false.
+   */
+  readonly isCompacted?: boolean;
 }
 
 export interface LogStorageComponents extends Pick<BatchFormatComponents, 'isEssentialData'> {
@@ -182,7 +188,7 @@ export class LogStorage implements RaftStorage {
     checkSettings(settings);
     const { files, clock, newAppendClock, isEssentialData, reserve: shared } = components;
     const { dir, founders, firstOffset = 0, producersMax, isSnapshotDerivable = true, ...others } = settings;
-    const { carriesLogs = false, carriedRangeBytes, ...ofLog } = others;
+    const { carriesLogs = false, carriedRangeBytes, isCompacted = false, ...ofLog } = others;
     const { batchBytesMax = batchBytesMaxDefault, segmentBytes = roomBytesMax } = settings;
     const roomBytes = Math.min(segmentBytes, roomBytesMax);
     const first = founders === undefined ? undefined : foundingBatch(founders);
@@ -220,7 +226,7 @@ export class LogStorage implements RaftStorage {
         { clock: newAppendClock?.(tail) ?? clock, tail, isEssentialData },
       );
       const storage = new LogStorage(
-        { roomBytes, isDerivable: isSnapshotDerivable, carriesLogs },
+        { roomBytes, isDerivable: isSnapshotDerivable, carriesLogs, isCompacted },
         { log, format, state, carried, clock, configurations, file: snapshot, repairs, reserve, staged },
       );
       storage.#snapshotProblem = await storage.#snapshots.rederive();
@@ -478,6 +484,7 @@ function checkSettings(settings: LogStorageSettings): void {
   const invalid = (name: keyof LogStorageSettings, expected: string): LogError =>
     new LogError('settings', `setting ${name}: expected ${expected}, got ${inspect(settings[name])}`);
   if (typeof settings.dir !== 'string' || settings.dir === '') throw invalid('dir', 'the path of a directory');
+  if (settings.isCompacted && settings.carriesLogs) throw invalid('carriesLogs', 'false for a compacted log');
   const { firstOffset = 0 } = settings;
   if (!Number.isSafeInteger(firstOffset) || firstOffset < 0) throw invalid('firstOffset', 'a whole number from 0 up');
   for (const name of ['producersMax', 'carriedRangeBytes'] as const) {

@@ -10,10 +10,11 @@ import type { Snapshot, SnapshotFile } from './snapshot-file.js';
 import type { StagedSnapshot } from './staged-snapshot.js';
 import { mayContain, termRuns } from './term-runs.js';
 
-/** See `isSnapshotDerivable` and `carriesLogs` in `LogStorageSettings`. */
+/** See `isSnapshotDerivable`, `carriesLogs` and `isCompacted` in `LogStorageSettings`. */
 export interface SnapshotsSettings {
   readonly isDerivable: boolean;
   readonly carriesLogs: boolean;
+  readonly isCompacted: boolean;
 }
 
 export interface SnapshotsComponents {
@@ -74,7 +75,7 @@ export class Snapshots {
     const position = positionIn(snapshot);
     if (meta.index >= this.newestIndex) await this.#store(snapshot, { isUrgent: true });
     if (isReplaced) await this.#reserve.spend(() => replaceBy(snapshot, this.#log, this.#configurations));
-    this.#state.trimmed(position);
+    this.#state.installed(decodeState(snapshot.data));
     if (isReplaced) await this.#repairs.truncate(0);
     else if (meta.index > this.#log.start.index) await this.#trim(position);
   }
@@ -119,7 +120,7 @@ export class Snapshots {
       const message = `the snapshot of entry ${start.index} cannot be read, so the members at that entry are unknown. Nothing was changed. Rebuild this replica from its peers under a new storage id`;
       throw new RaftError('ERR_RAFT_STORAGE', message);
     }
-    const state = await stateAtStart(this.#log, this.newest?.data);
+    const state = await stateAtStart(this.#log, this.newest?.data, this.#settings.isCompacted);
     if (state === undefined) await this.#requireForgettable();
     const { index, term } = start;
     const { configuration, index: configurationIndex } = placed;
@@ -142,6 +143,11 @@ export class Snapshots {
     const remedy = 'Nothing was changed. Rebuild this replica from its peers under a new storage id';
     if (this.#settings.carriesLogs) {
       const message = `${path} cannot be read, and has the state of the logs that share this group. ${remedy}`;
+      throw new RaftError('ERR_RAFT_STORAGE', message);
+    }
+    if (this.#settings.isCompacted) {
+      const lastResort = 'If it is the last replica, restore the log from this directory or a backup';
+      const message = `${path} cannot be read, and locates the compacted records of the log. ${remedy}. ${lastResort}`;
       throw new RaftError('ERR_RAFT_STORAGE', message);
     }
     if (await this.#file.isDamaged()) {
@@ -167,8 +173,9 @@ export class Snapshots {
   }
 
   async #mayTrimFirst(start: Index): Promise<boolean> {
+    const { isDerivable, isCompacted } = this.#settings;
     const range = { start, committed: this.#state.applied.index };
-    return this.#settings.isDerivable && (await isStateSaved(this.#log, this.#file.stored?.data, range));
+    return isDerivable && !isCompacted && (await isStateSaved(this.#log, this.#file.stored?.data, range));
   }
 
   async #store(snapshot: Snapshot, { isUrgent = false } = {}): Promise<void> {

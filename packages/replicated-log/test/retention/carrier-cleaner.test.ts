@@ -1,7 +1,7 @@
 import { origin, type RetentionPolicy } from '@commitlog/log';
 import { expect, test, vi } from 'vitest';
 import type { CarriedLog } from '../../src/index.js';
-import { Compaction, type CompactionComponents } from '../../src/retention/compaction.js';
+import { CarrierCleaner, type CarrierCleanerComponents } from '../../src/retention/carrier-cleaner.js';
 import { batchOf, Logs, valuesIn } from '../logs.js';
 
 /** About 18 of the batches below fill a segment. */
@@ -164,18 +164,18 @@ test('finishes the daily erasing although more records are removed between its r
   const carried = Object.assign([], { lastDropped: 10, firstNeeded: Number.POSITIVE_INFINITY, neededBytes: 0 });
   const segments = [{ base: at(0) }];
   const trims: number[] = [];
-  const compaction = new Compaction({
+  const cleaner = new CarrierCleaner({
     ...{ state, carried, log: { segments } },
     group: { isLeader: true, read: async () => state.applied.index },
     clock: { wallMs: () => 2 * 86_400_000 },
     trim: async ({ index }: { index: number }) => void trims.push(index),
-  } as unknown as CompactionComponents);
+  } as unknown as CarrierCleanerComponents);
   // The first trim only begins a new segment, which this disk does not have yet.
-  await compaction.run();
+  await cleaner.run();
   segments.push({ base: at(10) });
   state.applied = at(12);
   carried.lastDropped = 12;
-  await compaction.run();
+  await cleaner.run();
   expect(trims).toEqual([0, 10]);
 });
 

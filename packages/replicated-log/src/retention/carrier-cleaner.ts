@@ -6,7 +6,7 @@ import { carriedEntries, PartSearch, placedBatch } from '../carried/part-search.
 import type { BatchFormat } from '../entries/batch-format.js';
 import type { LogState } from '../state/log-state.js';
 
-export interface CompactionComponents {
+export interface CarrierCleanerComponents {
   /** The log of the group. */
   readonly log: Pick<Log, 'slices' | 'segments'>;
   readonly state: LogState;
@@ -37,8 +37,8 @@ const restMsMin = 2000;
  * not needed, so that each copied byte frees at least another one. And once a day, everything is
  * copied if records were removed, so that they do not stay on the disks. `erase` does that at once.
  */
-export class Compaction {
-  readonly #with: CompactionComponents;
+export class CarrierCleaner {
+  readonly #with: CarrierCleanerComponents;
   /** All members have begun a new segment after this entry. */
   #sealedAfter: Index = 0;
   /** Records that the entries up to this one have removed must leave the disks now. */
@@ -46,7 +46,7 @@ export class Compaction {
   #isRunning = false;
   #restsUntilMs = 0;
 
-  constructor(components: CompactionComponents) {
+  constructor(components: CarrierCleanerComponents) {
     this.#with = components;
   }
 

@@ -1,0 +1,114 @@
+import type { Buffer } from 'node:buffer';
+import type { Log, LogPosition, ReadRequest } from '@commitlog/log';
+import { batchTypes, countOf, keptBatchesOf, lengthOf, nextOffsetOf, plainLengthOf, typeOf } from '@commitlog/record';
+import { type Clock, sleep } from '@commitlog/runtime';
+import { endOffsetOf } from '../read/data-slices.js';
+import type { Part } from '../state/history.js';
+import type { LogState } from '../state/log-state.js';
+
+/** The records that a run compacts. */
+export interface PassRange {
+  readonly firstOffset: number;
+  /** The kept entries of the previous run. */
+  readonly parts: readonly Part[];
+  /** The data batches after `start` and up to `boundary` follow them. */
+  readonly start: LogPosition;
+  readonly boundary: LogPosition;
+}
+
+export interface PassesComponents {
+  readonly log: Pick<Log, 'read'>;
+  readonly state: Pick<LogState, 'applied'>;
+  readonly clock: Clock;
+  /** Throws if the run must end. Called before each read. */
+  readonly requireCurrent: () => void;
+}
+
+const readBytes = 256 * 1024;
+/** Work between two pauses, in bytes without compression: about a millisecond. */
+const sliceBytes = 512 * 1024;
+/** The work for a record in addition to its bytes. */
+const recordFeeBytes = 128;
+
+/** Reads all records of a run, as often as needed, and leaves time for the log's appends. */
+export class Passes {
+  /** Size of the kept entries and data batches that the current pass has read. */
+  doneBytes = 0;
+  readonly #range: PassRange;
+  readonly #with: PassesComponents;
+  #sliceBeganMs = 0;
+  #endOffsetSeen: number;
+
+  constructor(range: PassRange, components: PassesComponents) {
+    this.#range = range;
+    this.#with = components;
+    this.#endOffsetSeen = range.boundary.nextOffset;
+  }
+
+  /**
+   * Visits each data batch with records from the first offset on, in their order.
+   *
+   * @param visit may return a promise, for which the pass waits
+   * @throws LogError for damage. A skipped batch would lose its keys on all members
+   */
+  async each(visit: (batch: Buffer) => Promise<void> | undefined): Promise<void> {
+    const { firstOffset, parts, start, boundary } = this.#range;
+    this.doneBytes = 0;
+    for (const [index, nextOffset] of parts) {
+      if (nextOffset <= firstOffset) continue;
+      const { bytes } = await this.#read({ from: { index }, maxBytes: 1, throughIndex: index });
+      await this.#visitAll(keptBatchesOf(bytes), visit);
+      this.doneBytes += bytes.length;
+    }
+    let from: ReadRequest['from'] = { offset: start.nextOffset };
+    for (let offset = start.nextOffset; offset < boundary.nextOffset; ) {
+      const { bytes, next } = await this.#read({ from, maxBytes: readBytes, throughIndex: boundary.index });
+      if (bytes.length === 0) {
+        throw new Error(`expected the records up to offset ${boundary.nextOffset}, found those up to ${offset}`);
+      }
+      const dataBytes = await this.#visitAll(bytes, visit);
+      this.doneBytes += dataBytes;
+      offset = endOffsetOf(bytes);
+      // The kept entries of the previous run are among these batches.
+      from = dataBytes > 0 ? next : { offset };
+    }
+  }
+
+  async #read(request: ReadRequest): ReturnType<Log['read']> {
+    const { log, clock, requireCurrent } = this.#with;
+    requireCurrent();
+    const slice = await log.read({ ...request, isBackground: true });
+    this.#sliceBeganMs = clock.monotonicMs();
+    return slice;
+  }
+
+  /** @returns the size of the visited batches */
+  async #visitAll(bytes: Buffer, visit: (batch: Buffer) => Promise<void> | undefined): Promise<number> {
+    let [visitedBytes, workBytes] = [0, 0];
+    for (let at = 0; at < bytes.length; at += lengthOf(bytes, at)) {
+      if (typeOf(bytes, at) !== batchTypes.data || nextOffsetOf(bytes, at) <= this.#range.firstOffset) continue;
+      if (workBytes >= sliceBytes) {
+        await this.#pause(true);
+        workBytes = 0;
+      }
+      const batch = bytes.subarray(at, at + lengthOf(bytes, at));
+      const waiting = visit(batch);
+      if (waiting !== undefined) await waiting;
+      visitedBytes += batch.length;
+      workBytes += plainLengthOf(batch) + recordFeeBytes * countOf(batch);
+    }
+    // The next read lets other work run.
+    await this.#pause(false);
+    return visitedBytes;
+  }
+
+  /** While records are appended, a run takes at most half of the time. */
+  async #pause(isNeeded: boolean): Promise<void> {
+    const { state, clock } = this.#with;
+    const isBusy = state.applied.nextOffset > this.#endOffsetSeen;
+    this.#endOffsetSeen = state.applied.nextOffset;
+    if (isBusy) await sleep(Math.min(Math.max(1, clock.monotonicMs() - this.#sliceBeganMs), 1000), clock);
+    else if (isNeeded) await sleep(0, clock);
+    this.#sliceBeganMs = clock.monotonicMs();
+  }
+}
