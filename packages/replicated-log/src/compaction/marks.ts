@@ -23,6 +23,7 @@ export function neededMarks(marks: readonly Mark[], expiredMs: number): readonly
   const lastExpired = marks.findLastIndex(({ timeMs }) => timeMs <= expiredMs);
   const needed = marks.slice(Math.max(0, lastExpired));
   if (needed.length < marksMax) return needed;
-  const distances = needed.slice(1).map(({ timeMs }, at) => timeMs - needed[at]!.timeMs);
-  return needed.toSpliced(distances.indexOf(Math.min(...distances)), 1);
+  // Drop the mark whose neighbours are closest in time, so that the marks stay evenly spread.
+  const gaps = needed.slice(2).map(({ timeMs }, at) => timeMs - needed[at]!.timeMs);
+  return needed.toSpliced(gaps.indexOf(Math.min(...gaps)) + 1, 1);
 }
