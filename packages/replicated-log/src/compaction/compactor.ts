@@ -1,6 +1,6 @@
 import { inspect, isDeepStrictEqual } from 'node:util';
 import { type Log, LogError } from '@commitlog/log';
-import type { Index, RaftGroup } from '@commitlog/raft';
+import type { Index, RaftGroup, Term } from '@commitlog/raft';
 import { appendTimeOf, batchBytesMaxDefault } from '@commitlog/record';
 import { untilAborted } from '@commitlog/runtime';
 import { carriedOverheadBytes } from '../entries/carried-batch.js';
@@ -25,7 +25,7 @@ export interface CompactionSettings {
   readonly spareBytes?: number;
 }
 
-/** What the compaction of a log needs from its node. Without it, this member begins no run. */
+/** What the compaction of a log needs from its node. `policy` and `onRun` must not throw. */
 export interface CompactionComponents {
   /** Pass the same one to all logs of a node. */
   readonly pace: CompactionPace;
@@ -61,7 +61,7 @@ export interface CompactionProgress extends CompactionStatus {
 export interface CompactorComponents
   extends Omit<RunComponents, 'log' | 'group' | 'pace' | 'signal' | 'isPolicyUnchanged'> {
   readonly log: Pick<Log, 'read' | 'sizeOf' | 'segments'>;
-  readonly group: RunComponents['group'] & Pick<RaftGroup, 'leader'>;
+  readonly group: RunComponents['group'] & Pick<RaftGroup, 'leader' | 'appliedIndex'>;
   readonly node: CompactionComponents | undefined;
   /** Waits until everything that is committed now is applied here. */
   readonly confirm: () => Promise<void>;
@@ -97,6 +97,8 @@ export class Compactor {
   /** A caller waits until Raft's start has reached this index. */
   #requested: Index = 0;
   #problem: string | undefined;
+  /** The end of the log when a run gave up waiting for its entry, which may still be committed. */
+  #abandoned: { readonly term: Term; readonly index: Index } | undefined;
   #failures = 0;
   #checksToSkip = 0;
   /** No run is due for its age before this time, because the last one found nothing to do. */
@@ -243,6 +245,10 @@ export class Compactor {
       () => false,
     );
     if (!isConfirmed || this.#isEmpty || state.history?.generation === 0) throw new RunInterrupted();
+    // After the boundary, that entry would keep its replaced values on the disks.
+    if (this.#abandoned?.term === term && group.appliedIndex < this.#abandoned.index) {
+      throw new Error('an entry of the previous compaction is not committed yet: check the other replicas');
+    }
     attempt.run = new Run(
       { ...this.#settings, policy, isOptional },
       {
@@ -265,10 +271,13 @@ export class Compactor {
   }
 
   #failed(error: unknown): void {
-    const { node, reportDamage } = this.#with;
+    const { node, group, reportDamage } = this.#with;
     if (error instanceof RunInterrupted || this.#stopping.signal.aborted) return;
     // Without a repair, each later run would stop at the same entry.
     if (error instanceof LogError && error.damage !== undefined) reportDamage();
+    if (error instanceof ReplicatedLogError && error.code === 'unknown') {
+      this.#abandoned = { term: group.status.term, index: group.status.lastIndex };
+    }
     this.#problem = error instanceof Error ? error.message : String(error);
     this.#failures += 1;
     this.#checksToSkip = Math.min(2 ** this.#failures, skippedChecksMax);

@@ -1,6 +1,5 @@
 import { randomBytes } from 'node:crypto';
 import { compressBatch, encodeBatch, mayHaveMissedDeletion, sourceHeaderOf } from '@commitlog/record';
-import type { Files } from '@commitlog/runtime';
 import { afterEach, expect, test } from 'vitest';
 import { CompactionPace, type DataSlice, type ReplicatedLogSettings } from '../../src/index.js';
 import { Logs } from '../logs.js';
@@ -26,15 +25,10 @@ async function everyMemberServes(expected: string): Promise<void> {
   for (const log of logs.logs) expect(await logs.settled(textOf(log!))).toBe(expected);
 }
 
-async function hasText(files: Files, dir: string, text: string): Promise<boolean> {
-  for (const name of await files.list(dir)) {
-    const file = await files.open(`${dir}/${name}`, 'read');
-    const bytes = Buffer.alloc(await file.size());
-    await file.read(bytes, 0);
-    await file.close();
-    if (bytes.includes(text)) return true;
-  }
-  return false;
+/** The files of a member that contain a text. */
+function filesWith(text: string, at = 0): string[] {
+  const disk = logs.disks[at]!;
+  return disk.paths().filter((path) => Buffer.from(disk.bytesOf(path)).includes(text));
 }
 
 test('keeps the last record of each key at its offset, on all members and after power cuts', async () => {
@@ -81,10 +75,10 @@ test('copies the largest batch that it accepts', async () => {
 test('removes replaced values from all disks at once', async () => {
   await start({ segmentBytes: 1024 * 1024 });
   await logs.write('a=secret', 'a=public');
-  expect(await hasText(logs.disks[0]!.files, '/member/log', 'secret')).toBe(true);
+  expect(filesWith('secret')).toHaveLength(1);
   await logs.compact();
   await logs.pass(200);
-  for (const { files } of logs.disks.slice(0, 3)) expect(await hasText(files, '/member/log', 'secret')).toBe(false);
+  for (const at of [0, 1, 2]) expect(filesWith('secret', at)).toEqual([]);
 });
 
 test('holds young records back, and counts the time of a tombstone from their removal', async () => {
@@ -259,7 +253,7 @@ test('retention by age removes old records of the history, and finally its copie
   expect(await logs.served()).toBe('2:c=secret');
   await logs.until('all records go', () => logs.logs[0]!.firstOffset === 3);
   await logs.pass(500);
-  expect(await hasText(logs.disks[0]!.files, '/member/log', 'secret')).toBe(false);
+  expect(filesWith('secret')).toEqual([]);
 });
 
 test('retention by size counts the history once, and keeps the newest record', async () => {
@@ -304,6 +298,37 @@ test('reports missing space, changes nothing, and waits before it tries again', 
   await logs.pass(1000);
   expect(logs.runs.length).toBeLessThan(5);
   expect(await logs.served()).toBe('0:a=1 1:a=2');
+});
+
+test('a run ends at damage, and the next leader keeps the record', async () => {
+  await start();
+  await logs.write('a=precious', ...round('1'), ...round('2'));
+  await logs.settle();
+  const disk = logs.disks[await logs.leader()]!;
+  const [segment] = filesWith('precious', await logs.leader());
+  disk.flipBit(segment!, 8 * Buffer.from(disk.bytesOf(segment!)).indexOf('precious'));
+  // A member with known damage does not lead.
+  expect(await logs.compact()).toMatchObject({ isDone: true });
+  expect(logs.runs).toEqual(['failed', 'done']);
+  await everyMemberServes(`0:a=precious ${numbered(21, round('2'))}`);
+});
+
+test('a run gives up on an entry that is not committed, and the next one waits for it', async () => {
+  await start();
+  await logs.write('a=1', 'a=2');
+  const leader = await logs.leading();
+  logs.network.onPacket = (packet) => {
+    const others = packet.filter(({ message }) => message.kind !== 'append-accepted');
+    (packet as unknown[]).splice(0, packet.length, ...others);
+  };
+  await logs.settled(leader.compact());
+  await logs.pass(31_000);
+  expect(leader.compactionStatus).toEqual({ problem: expect.stringContaining('not committed within') });
+  expect(await logs.compact()).toMatchObject({ problem: expect.stringContaining('previous compaction') });
+  logs.heal();
+  await logs.settle();
+  await logs.compact();
+  await everyMemberServes('1:a=2');
 });
 
 test('a member that has lost its snapshot does not start', async () => {
