@@ -192,3 +192,12 @@ export function outcomeError(outcome: Exclude<ProposalOutcome, { kind: 'committe
       );
   }
 }
+
+/** The caller must request the batches from other members. */
+export function damaged(
+  { firstIndex, lastIndex }: { readonly firstIndex: number; readonly lastIndex: number },
+  cause: unknown,
+): ReplicatedLogError {
+  const message = `batches ${firstIndex} to ${lastIndex} cannot be read on this member, and are fetched from others: try again, or read elsewhere`;
+  return new ReplicatedLogError('damaged', message, { cause });
+}

@@ -189,7 +189,7 @@ export class ReplicatedLog extends ServedLog {
     const appender = new LogAppender(ofAll, own);
     const reader = new Reader({ log, state, group, committed, reportDamage, isCompacted });
     const requireTrimmable = (): void => requireNoCarried(storage);
-    const administration = new Administration({ log, state, group, appender, requireTrimmable });
+    const administration = new Administration({ log, state, group, appender, reportDamage, requireTrimmable });
     // No record is too old at the time 0.
     const nowMs = (): number => (isClockTrusted() ? clock.wallMs() : 0);
     const compactor = isCompacted
@@ -219,7 +219,7 @@ export class ReplicatedLog extends ServedLog {
     this.#scrub = new Scrub(scrub, { log, state, group, clock, pace, reportDamage, onProblem });
     const { carried } = storage;
     this.#cleaner = new CarrierCleaner({ log, state, carried, group, format, clock, trim, reportDamage });
-    this.#space = new TrimmedSpace(settings, { log, state, group, files, pace, clock, onProblem });
+    this.#space = new TrimmedSpace(settings, { log, state, group, files, pace, clock, onProblem, reportDamage });
     this.#retention = new Retention(retention, {
       ...{ log, state, group, clock, nowMs, trim },
       firstNeeded: () => carried.firstNeeded,

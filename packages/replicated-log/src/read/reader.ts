@@ -4,7 +4,7 @@ import type { Entry, Index, RaftGroup } from '@commitlog/raft';
 import { baseOffsetOf, indexOf } from '@commitlog/record';
 import { untilAborted } from '@commitlog/runtime';
 import type { ReadableLog } from '../carried/carried-batches.js';
-import { closed, ReplicatedLogError } from '../errors.js';
+import { closed, damaged, ReplicatedLogError } from '../errors.js';
 import type { LogState } from '../state/log-state.js';
 import { type DataSlice, dataSlices, endOffsetOf, type Unwanted } from './data-slices.js';
 import { FreshBatches } from './fresh-batches.js';
@@ -112,7 +112,9 @@ export class Reader {
     if (linearizable) await this.#confirm(signal);
     const { state, log, committed, isCompacted = false } = this.#with;
     const beginning = await this.#begin(from, follow, signal);
-    let wanted = Math.max(state.firstOffset, beginning.offset ?? beginning.beforeOffset);
+    // A trim since the check of a requested offset must fail the read, not move it.
+    const isExact = typeof from === 'object' && 'offset' in from;
+    let wanted = isExact ? from.offset : Math.max(state.firstOffset, beginning.offset ?? beginning.beforeOffset);
     let cursor: Beginning['from'] = beginning.from;
     const limits = { ...(maxBytes !== undefined && { maxBytes }), ...(signal !== undefined && { signal }) };
     let isToBeTold = tellsBeginning;
@@ -366,12 +368,10 @@ export class Reader {
     const { state, reportDamage } = this.#with;
     if (error.code === 'closed') return this.#end ?? closed();
     if (error.damage !== undefined) {
-      const { firstIndex, lastIndex } = error.damage;
       // Report all damage, not only this batch: the segment is repaired as a whole, and the attempt
       // may have found more.
       reportDamage();
-      const message = `batches ${firstIndex} to ${lastIndex} cannot be read on this member, and are fetched from others: try again, or read elsewhere`;
-      return new ReplicatedLogError('damaged', message, { cause: error });
+      return damaged(error.damage, error);
     }
     return error.code === 'out-of-range' && wanted < state.firstOffset ? this.#outOfRange(wanted) : error;
   }

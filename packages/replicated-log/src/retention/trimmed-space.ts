@@ -18,6 +18,8 @@ export interface TrimmedSpaceComponents {
   readonly pace: Pick<ScrubPace, 'inTurn'>;
   readonly clock: Clock;
   readonly onProblem: ProblemSink;
+  /** Requests known damaged batches from other members. */
+  readonly reportDamage: () => void;
 }
 
 /** A state up to this size is saved after each trim. */
@@ -117,11 +119,13 @@ export class TrimmedSpace {
   }
 
   async #shorten(): Promise<void> {
-    const { log, clock, pace } = this.#with;
+    const { log, clock, pace, reportDamage } = this.#with;
     const start = log.start.index;
     if (start <= log.firstOnDisk.index) return;
     const { id, end, bytes } = log.segments[0]!;
-    if (start >= end.index || log.damage.some((hole) => hole.segmentId === id && hole.lastIndex > start)) return;
+    if (start >= end.index) return;
+    // A copy may have been the first to meet the damage. The repair shortens the segment too.
+    if (log.damage.some((hole) => hole.segmentId === id && hole.lastIndex > start)) return void reportDamage();
     if (this.#partial?.id !== id) {
       // In a busy log, the next trim removes the whole segment.
       this.#partial = { id, sinceMs: clock.monotonicMs() };

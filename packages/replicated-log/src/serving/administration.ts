@@ -1,10 +1,10 @@
 import { Buffer } from 'node:buffer';
-import { type LogPosition, origin } from '@commitlog/log';
+import { LogError, type LogPosition, origin } from '@commitlog/log';
 import type { RaftGroup } from '@commitlog/raft';
 import { indexOf } from '@commitlog/record';
 import type { LogAppender } from '../append/log-appender.js';
 import type { ReadableLog } from '../carried/carried-batches.js';
-import { ReplicatedLogError } from '../errors.js';
+import { damaged, ReplicatedLogError } from '../errors.js';
 import { HistoryReader } from '../read/history-reader.js';
 import { withinHistory } from '../state/history.js';
 import type { LogState } from '../state/log-state.js';
@@ -33,6 +33,8 @@ export interface AdministrationComponents {
   readonly state: LogState;
   readonly group: Pick<RaftGroup, 'read' | 'appliedIndex'>;
   readonly appender: LogAppender;
+  /** Requests known damaged batches from other members. */
+  readonly reportDamage: () => void;
   /** Throws if the applied entries forbid a trim. Default: they never do. */
   readonly requireTrimmable?: () => void;
 }
@@ -72,7 +74,7 @@ export class Administration {
   }
 
   async trim(beforeOffset: number): Promise<number> {
-    const { appender, state, requireTrimmable } = this.#with;
+    const { appender, state, reportDamage, requireTrimmable } = this.#with;
     if (!Number.isSafeInteger(beforeOffset) || beforeOffset < 0) {
       const message = `beforeOffset: expected a whole number from 0 to 2^53-1, got ${beforeOffset}`;
       throw new ReplicatedLogError('invalid', message);
@@ -87,7 +89,12 @@ export class Administration {
       throw new ReplicatedLogError('out-of-range', message, { requested: beforeOffset, ...bounds });
     }
     if (beforeOffset > state.firstOffset) {
-      const start = await (beforeOffset === applied.nextOffset ? this.#end() : this.#startAt(beforeOffset));
+      const finding = beforeOffset === applied.nextOffset ? this.#end() : this.#startAt(beforeOffset);
+      const start = await finding.catch((error: unknown) => {
+        if (!(error instanceof LogError) || error.damage === undefined) throw error;
+        reportDamage();
+        throw damaged(error.damage, error);
+      });
       if (start !== undefined) await appender.trim(start);
       await this.confirm();
     }

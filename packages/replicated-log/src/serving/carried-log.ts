@@ -98,7 +98,7 @@ export class CarriedLog extends ServedLog {
       },
     };
     const reader = new Reader({ log, state, group: ofState, committed, reportDamage });
-    const administration = new Administration({ log, state, group: ofState, appender });
+    const administration = new Administration({ log, state, group: ofState, appender, reportDamage });
     super({ state, group, appender, reader, administration });
     this.#with = components;
     this.#log = log;

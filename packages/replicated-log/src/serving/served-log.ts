@@ -211,7 +211,7 @@ export class ServedLog {
    * nothing changes
    * @returns the resulting start: the first record of the batch that contains `beforeOffset`,
    * because batches are kept whole
-   * @throws ReplicatedLogError as `append` does; `out-of-range` after the end, `invalid`
+   * @throws ReplicatedLogError as `append` does; `out-of-range` after the end, `damaged`, `invalid`
    */
   trim(beforeOffset: number): Promise<number> {
     return this.#with.administration.trim(beforeOffset);

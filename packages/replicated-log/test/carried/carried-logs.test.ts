@@ -270,6 +270,7 @@ async function trimDuring(change: (group: Group) => void): Promise<number> {
     state: tea.state,
     group: { read, appliedIndex: 3 },
     appender: {} as LogAppender,
+    reportDamage: () => {},
   }).trim(1);
   for (let turn = 0; turn < 10; turn += 1) await Promise.resolve();
   change(group);

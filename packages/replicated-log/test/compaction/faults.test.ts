@@ -1,0 +1,76 @@
+import { afterEach, expect, test } from 'vitest';
+import { KeyedLogs, textOf } from './keyed-logs.js';
+
+let logs: KeyedLogs;
+afterEach(async () => {
+  expect(logs.failures).toEqual([]);
+  await logs.stop();
+});
+
+function segmentWith(at: number, text: string): { readonly path: string; readonly position: number } | undefined {
+  const disk = logs.disks[at]!;
+  return disk
+    .paths()
+    .filter((path) => path.endsWith('.log'))
+    .map((path) => ({ path, position: Buffer.from(disk.bytesOf(path)).lastIndexOf(text) }))
+    .findLast(({ position }) => position >= 0);
+}
+
+function damage(at: number, text: string): void {
+  const { path, position } = segmentWith(at, text)!;
+  logs.disks[at]!.flipBit(path, 8 * position);
+}
+
+test('a read that begins during a trim of the history never skips its first record', async () => {
+  logs = await new KeyedLogs('race').startAll();
+  await logs.write('a=1', 'b=1', 'c=1');
+  await logs.compact();
+  const leader = await logs.leading();
+  const reads: Promise<string>[] = [];
+  void leader.trim(1);
+  while (leader.firstOffset === 0) {
+    logs.clock.advance(1);
+    for (let turn = 0; turn < 50; turn += 1) {
+      reads.push(textOf(leader, { from: { offset: 0 } }).catch(({ code }) => code));
+      await Promise.resolve();
+    }
+  }
+  const answers = new Set(await logs.settled(Promise.all(reads)));
+  expect(answers).toEqual(new Set(['0:a=1 1:b=1 2:c=1', 'out-of-range']));
+});
+
+test.each([
+  ['the history', true],
+  ['the new records', false],
+])('a trim that meets damage in %s says so, and succeeds after the repair', async (_, isInHistory) => {
+  logs = await new KeyedLogs('trim').startAll();
+  await logs.write('a=1', 'b=damaged', 'c=1');
+  if (isInHistory) await logs.compact();
+  await logs.pass(200);
+  const at = await logs.leader();
+  damage(at, 'damaged');
+  await expect(logs.settled(logs.logs[at]!.trim(1))).rejects.toMatchObject({
+    name: 'ReplicatedLogError',
+    code: 'damaged',
+  });
+  await logs.pass(1000);
+  expect(await logs.settled((await logs.leading()).trim(1))).toBe(1);
+});
+
+test('damage after the boundary does not keep replaced values on the disk of a follower', async () => {
+  logs = await new KeyedLogs('erasure', { retention: { checkMs: 100 } }).startAll();
+  await logs.write('a=secret', 'a=public');
+  const at = ((await logs.leader()) + 1) % 3;
+  logs.network.onPacket = () => {
+    const found = segmentWith(at, 'public');
+    if (found === undefined || logs.logs[at]!.describe().lastIndex <= lastIndex) return;
+    // The kept entry has arrived.
+    damage(at, 'public');
+    logs.network.onPacket = undefined;
+  };
+  const { lastIndex } = (await logs.leading()).describe();
+  await logs.compact();
+  expect(logs.network.onPacket).toBeUndefined();
+  await logs.pass(2000);
+  expect(segmentWith(at, 'secret')).toBeUndefined();
+});
