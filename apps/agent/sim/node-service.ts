@@ -72,7 +72,7 @@ export class NodeService implements Service {
         ...{ version: 'simulated', security: 'insecure', peers: insecurePeers(), keyring: undefined },
         datagrams: { bind: () => Promise.reject(new Error('simulated nodes have no sockets')) },
         tokens: new Tokens({ cluster: clusterName }, components),
-        metrics: { problem: () => {}, observeAppend: () => () => {} },
+        metrics: { problem: () => {}, observeAppend: () => () => {}, observeCompaction: () => {} },
         alarms: new Alarms(),
         retention: { checkMs: init.plan.retentionCheckMs },
       });

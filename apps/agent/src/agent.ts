@@ -259,6 +259,7 @@ export class Agent {
         underReplicatedLogs: () => this.#node?.logs.underReplicated,
         traceViewers: () => this.#trace.viewers,
         logs: () => activity.observe(this.#node?.logSamples() ?? []),
+        lastRuns: () => this.#node?.lastRuns() ?? [],
         pendingLetters: async () => (await this.#node?.pendingLetters()) ?? [],
         groupLags: async () => (await this.#node?.groupLags()) ?? [],
       },

@@ -13,7 +13,7 @@ import type { Call, Caller } from './calls/call.js';
 import { withCatalog } from './calls/catalog-errors.js';
 import { lastDeleted, namesWithDeadLetters, placeOf } from './calls/deleted-logs.js';
 import { anyAction, type Permissions } from './calls/permissions.js';
-import type { LogInfo } from './calls/read-types.js';
+import type { Compacting, CompactOptions, LogInfo } from './calls/read-types.js';
 import { deadLetterSourceOf, requireSource } from './calls/source-denials.js';
 import { type PageOptions, PartitionedAdministration, pageLogs } from './partitioned-administration.js';
 import { needsUpgrade, withApiErrors } from './routing/errors.js';
@@ -179,6 +179,29 @@ export class LogAdministration {
     });
   }
 
+  /**
+   * Asks the leader of a compacted log for a run, and returns at once. Repeat the call with `since`
+   * and `logId` of its answer until `isDone`. With `onlyStatus`, any permission is enough.
+   *
+   * @throws ApiError `FAILED_PRECONDITION` if the log was created without compaction
+   */
+  async compact(call: Omit<Call, 'entry'>, options: CompactOptions = {}): Promise<Compacting> {
+    const { since, onlyStatus = false } = options;
+    const log = onlyStatus ? this.#permissions.requireAny(call.log) : this.#permissions.require('admin', call.log);
+    if (!this.#with.features.has('compaction')) throw needsUpgrade('runs of compaction');
+    return await this.#with.router.lead<Compacting>(log, this.#caller, {
+      ...call,
+      here: async (replica, found) => {
+        const logId = compactedId(found);
+        if (onlyStatus) return { ...replica.compactionStatus, logId, since: 0, isDone: false };
+        this.#caller.signal.throwIfAborted();
+        return { ...(await withApiErrors(replica.compact(since))), logId };
+      },
+      there: (peer) => peer.compact({ ...call, log }, options),
+      empty: (found) => ({ logId: compactedId(found), since: 0, isDone: true }),
+    });
+  }
+
   async delete(log: string, condition: Condition = {}): Promise<DeletedLog> {
     const name = this.#permissions.require('admin', log);
     const options = { ...condition, signal: this.#caller.signal };
@@ -246,4 +269,11 @@ export class LogAdministration {
       }
     });
   }
+}
+
+/** @throws ApiError `FAILED_PRECONDITION` for a log without compaction */
+function compactedId({ id, name, settings }: CatalogLog): string {
+  if (settings.compaction !== undefined) return id;
+  const message = `log "${name}" was created without compaction, which cannot be added: use \`commitlog log create NAME --compact\`, or remove old records with \`commitlog log trim\``;
+  throw new ApiError('FAILED_PRECONDITION', message, { metadata: { log: name } });
 }

@@ -32,7 +32,7 @@ export class Session {
     this.#with = components;
   }
 
-  /** Creates, describes, lists, changes, trims and deletes logs. */
+  /** Creates, describes, lists, changes, trims, compacts and deletes logs. */
   get logs(): LogAdministration {
     return new LogAdministration(this.#caller, this.#permissions, this.#with);
   }
@@ -110,7 +110,8 @@ export class Session {
    * Reads committed batches. There is at least one slice, and the first tells where the read
    * begins. Leave the loop to end the read.
    *
-   * @throws ApiError `OFFSET_OUT_OF_RANGE`; `LOG_NOT_FOUND`, also if the log is deleted meanwhile
+   * @throws ApiError `OFFSET_OUT_OF_RANGE`; `LOG_NOT_FOUND`, also if the log is deleted meanwhile;
+   *   `FAILED_PRECONDITION` for a compacted log without `acceptsGaps`
    */
   read(call: Call, options: ReadOptions): AsyncIterable<Slice> {
     const log = this.#permissions.require('consume', call.log);

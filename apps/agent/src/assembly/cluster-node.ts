@@ -48,6 +48,7 @@ import { membershipService } from '../grpc/membership-service.js';
 import { inspectionService, replicasService } from '../grpc/replicas-service.js';
 import { requestService } from '../grpc/request-service.js';
 import { ClusterStreams } from '../http/cluster-streams.js';
+import type { LogRun } from '../observability/compaction-metrics.js';
 import { DiskGauge } from '../observability/disk-gauge.js';
 import type { LogSample } from '../observability/log-activity.js';
 import { Departure } from './departure.js';
@@ -282,6 +283,14 @@ export class ClusterNode implements ClientServices {
       // After a start, the node learns from the leader what is committed. Until then, the end is 0.
       if (appliedIndex === 0) continue;
       yield { id, name, createdMs, isLeader, endOffset: log.endOffset, bytes: log.describe().bytes };
+    }
+  }
+
+  /** The last runs of compaction on the logs that this node leads, for metrics. */
+  *lastRuns(): Generator<LogRun, void, undefined> {
+    for (const [{ name }, { member, compactionStatus }] of this.#parts.logs.replicas.groups()) {
+      const last = compactionStatus?.last;
+      if (last !== undefined && member.isLeader) yield { ...last, log: name };
     }
   }
 

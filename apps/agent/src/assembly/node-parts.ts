@@ -33,7 +33,7 @@ import {
 } from '@commitlog/cluster/internal';
 import { rewindCursors } from '@commitlog/groups/internal';
 import { memberId, membersOf, nodeOf, type Problem, type RaftHost } from '@commitlog/raft';
-import { ReplicatedLog, ScrubPace, type ScrubProblem } from '@commitlog/replicated-log';
+import { CompactionPace, ReplicatedLog, ScrubPace, type ScrubProblem } from '@commitlog/replicated-log';
 import { type Clock, type Datagrams, type Files, type Logger, type Random, Wakeup } from '@commitlog/runtime';
 import type { Configuration } from '../configuration/settings.js';
 import type { Metrics } from '../observability/metrics.js';
@@ -63,7 +63,7 @@ export interface ClusterNodeComponents {
   /** The access control of this node. */
   readonly security: Security;
   readonly keyring: KeyringFile | undefined;
-  readonly metrics: Pick<Metrics, 'problem' | 'observeAppend'>;
+  readonly metrics: Pick<Metrics, 'problem' | 'observeAppend' | 'observeCompaction'>;
   readonly alarms: Alarms;
   /** How often named logs apply their retention. Default: every 30 s. */
   readonly retention?: { readonly checkMs: number };
@@ -245,6 +245,11 @@ export async function openParts(
       ...components,
       ...{ host, log, system, features, scrubPace, onProblem, onLeader: () => wakeup.ring() },
       isClockTrusted,
+      nodeCompaction: {
+        pace: new CompactionPace({ bytesPerSecond: configuration['compaction.rate'] }),
+        features,
+        onRun: metrics.observeCompaction,
+      },
       rewindCursors: (ends) => rewindCursors(ends, { store: system.store, clock }),
       catalogClock: clocks.corrected,
       latestMs: () => clocks.latestMs,

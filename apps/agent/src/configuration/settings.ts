@@ -71,6 +71,7 @@ interface Settings {
   readonly 'retention.max-age': Setting<number>;
   readonly 'small-log.max-bytes': Defaulted<number>;
   readonly 'move.rate': Defaulted<number>;
+  readonly 'compaction.rate': Defaulted<number>;
   readonly 'scrub.rate': Defaulted<number>;
   readonly 'scrub.every': Defaulted<number>;
   readonly 'timeline.remote': Defaulted<boolean>;
@@ -239,6 +240,11 @@ export const settings: Settings = {
   'move.rate': {
     kind: bytes(2 ** 10, 2 ** 40),
     what: 'bytes per second that a new replica of a log copies, in addition to new records; not for "default"',
+    default: '32 MiB',
+  },
+  'compaction.rate': {
+    kind: bytes(2 ** 10, 2 ** 40),
+    what: 'bytes per second that compaction copies, for all logs that this node leads',
     default: '32 MiB',
   },
   'scrub.rate': {

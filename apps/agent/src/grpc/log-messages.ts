@@ -5,6 +5,7 @@ import type { RecordSession } from '@commitlog/broker/internal';
 import { batchBytesMaxDefault } from '@commitlog/record';
 import { producerBatchesMax, type ReadFrom } from '@commitlog/replicated-log';
 import { bufferOf } from '@commitlog/runtime';
+import { viewOf } from './compaction-messages.js';
 import { type AddressOf, callOf } from './listener.js';
 
 /* The messages that the services `Log` and `ManyLogs` share. */
@@ -76,14 +77,18 @@ export function readOptionsOf(
     maxBytes: Math.min(responseBytesMax || batchBytesMaxDefault, batchBytesMaxDefault),
     decompresses: !acceptsLz4,
     hasForksOnly: forkSource,
+    acceptsGaps: request.acceptsGaps,
+    withStubs: request.withStubs,
     // Backups and other nodes read each log by itself. A client may continue on any node, so all
     // must answer alike.
     inherited: !forkSource && timesForwarded === 0 && features.has('forkReads'),
   };
 }
 
-export function readResponseOf({ bytes, nextOffset, endOffset, isClosed, logId }: Slice): logV1.ReadResponse {
-  return { batches: bytes, nextOffset: BigInt(nextOffset), endOffset: BigInt(endOffset), isClosed, logId };
+export function readResponseOf(slice: Slice): logV1.ReadResponse {
+  const { bytes: batches, nextOffset, endOffset, isClosed, logId } = slice;
+  const compaction = slice.compaction && viewOf(slice.compaction);
+  return { batches, nextOffset: BigInt(nextOffset), endOffset: BigInt(endOffset), isClosed, logId, compaction };
 }
 
 function fromOf({ from }: logV1.ReadRequest): ReadFrom {

@@ -3,6 +3,7 @@ import { type LogAdministration, withAddress } from '@commitlog/broker';
 import type { CatalogLog, LogPurpose, LogSettings, PartitionedLog } from '@commitlog/catalog';
 import { contentTypeOf, isForksOnly, partitionedNameOf } from '@commitlog/catalog/internal';
 import { defaultContentType } from '@commitlog/runtime';
+import { statusOf } from './compaction-messages.js';
 import { type CreateTokenComponents, createToken } from './create-token.js';
 import { type AddressOf, guarded } from './listener.js';
 
@@ -14,6 +15,8 @@ const { LogState } = logsV1;
 
 /** Number of forks that a list names for each log, so that a page fits into a message. */
 const listedForksMax = 5;
+/** How long a description waits for the leader of a compacted log. */
+const statusMsMax = 1000;
 
 const stateOf = {
   created: LogState.CREATED,
@@ -54,7 +57,8 @@ export class LogsService implements Handlers<typeof logsV1.LogsDefinition> {
       .filter(({ state }) => state !== 'left')
       .map(({ node: nodeId, state }) => ({ nodeId, isLeaving: state !== 'wanted' }));
     const forks = await this.#logs(context).forksOf([log]);
-    return { log: { ...described(log), forks }, replicas: nodes, revision };
+    const compactionStatus = await this.#compactionStatusOf(log, context);
+    return { log: { ...described(log), forks }, replicas: nodes, revision, compactionStatus };
   }
 
   async changeLog(request: logsV1.ChangeLogRequest, context: CallContext): Promise<logsV1.ChangeLogResponse> {
@@ -86,8 +90,15 @@ export class LogsService implements Handlers<typeof logsV1.LogsDefinition> {
     }
   }
 
-  compactLog(): never {
-    throw new ApiError('UNIMPLEMENTED', 'this server does not compact logs yet');
+  async compactLog(request: logsV1.CompactLogRequest, context: CallContext): Promise<logsV1.CompactLogResponse> {
+    const { log, logId, onlyStatus } = request;
+    const since = request.since === undefined ? undefined : requireInteger('since', request.since);
+    try {
+      const answer = await this.#logs(context).compact({ log, logId }, { since, onlyStatus });
+      return { status: statusOf(answer), since: BigInt(answer.since), isDone: answer.isDone, logId: answer.logId };
+    } catch (error) {
+      throw withAddress(error, this.#with.addressOf);
+    }
   }
 
   async openPartitions(
@@ -178,6 +189,19 @@ export class LogsService implements Handlers<typeof logsV1.LogsDefinition> {
     return createToken(request, context, this.#with);
   }
 
+  /** A log without a leader still has a description. */
+  async #compactionStatusOf(log: CatalogLog, context: CallContext): Promise<logsV1.CompactionStatus | undefined> {
+    if (log.settings.compaction === undefined) return undefined;
+    const deadlineMs = Math.min(context.deadlineMs, this.#with.clock.wallMs() + statusMsMax);
+    try {
+      const logs = this.#logs({ ...context, deadlineMs });
+      return statusOf(await logs.compact({ log: log.name, logId: log.id }, { onlyStatus: true }));
+    } catch (error) {
+      if (error instanceof ApiError) return undefined;
+      throw error;
+    }
+  }
+
   #logs(context: CallContext): LogAdministration {
     return this.#with.broker.session(context, guarded).logs;
   }
@@ -257,14 +281,22 @@ function purposeOf({ contentType, ttlMs }: logsV1.CreateLogRequest): LogPurpose 
 function settingsOf({
   replicas,
   retention,
-}: Pick<logsV1.CreateLogRequest, 'replicas' | 'retention'>): Partial<LogSettings> {
+  compaction,
+}: Pick<logsV1.CreateLogRequest, 'replicas' | 'retention' | 'compaction'>): Partial<LogSettings> {
   const { maxAgeMs, maxBytes } = retention ?? {};
+  const { minAgeMs, tombstoneMs } = compaction ?? {};
   return {
     ...(replicas !== undefined && { replicas: replicas as LogSettings['replicas'] }),
     ...(retention !== undefined && {
       retention: {
         ...(maxAgeMs !== undefined && { maxAgeMs: requireInteger('retention.max_age_ms', maxAgeMs, 1) }),
         ...(maxBytes !== undefined && { maxBytes: requireInteger('retention.max_bytes', maxBytes, 1) }),
+      },
+    }),
+    ...(compaction !== undefined && {
+      compaction: {
+        ...(minAgeMs !== undefined && { minAgeMs: requireInteger('compaction.min_age_ms', minAgeMs) }),
+        ...(tombstoneMs !== undefined && { tombstoneMs: requireInteger('compaction.tombstone_ms', tombstoneMs) }),
       },
     }),
   };

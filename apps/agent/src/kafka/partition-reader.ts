@@ -42,6 +42,14 @@ interface Part {
 
 /** After this time without a leader, a replica refuses to wait: others may have new records. */
 const stallTimeoutMs = 3000;
+const readOptions = {
+  follow: true,
+  decompresses: true,
+  acceptsGaps: true,
+  inherited: false,
+  resumes: true,
+  stallTimeoutMs,
+};
 const closed = new ApiError('CANCELLED', 'the client reads elsewhere');
 
 /**
@@ -141,9 +149,9 @@ export class PartitionReader {
     const { broker, caller, readAhead } = this.#with;
     const { log, sliceBytes: maxBytes } = this.#settings;
     const from = { offset: this.#nextOffset };
-    const options = { follow: true, decompresses: true, inherited: false, resumes: true, stallTimeoutMs };
+    const options = { ...readOptions, from, maxBytes, linearizable };
     const call = { log, logId: this.#logId };
-    const slices = broker.session({ ...caller, signal }).read(call, { ...options, from, maxBytes, linearizable });
+    const slices = broker.session({ ...caller, signal }).read(call, options);
     for await (const slice of slices) {
       if (signal.aborted) return;
       this.#logId ??= slice.logId;

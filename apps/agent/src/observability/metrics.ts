@@ -8,6 +8,7 @@ import type { Member as GossipMember, Membership } from '@commitlog/membership';
 import type { ReplicatedLog, ScrubProgress } from '@commitlog/replicated-log';
 import type { Clock } from '@commitlog/runtime';
 import { Counter, Gauge, Registry } from 'prom-client';
+import { type CompactionObserver, type LogRun, registerCompactionMetrics } from './compaction-metrics.js';
 import type { LogValues } from './log-activity.js';
 import { registerLogMetrics } from './log-metrics.js';
 import { processMetrics } from './process-metrics.js';
@@ -44,6 +45,8 @@ export interface MetricsComponents {
   readonly traceViewers: () => number;
   /** The busiest logs of this node, and the others together. */
   readonly logs: () => readonly LogValues[];
+  /** The last runs of compaction on the logs that this node leads. */
+  readonly lastRuns: () => Iterable<LogRun>;
   /** How far consumer groups are behind in the logs that this node leads. */
   readonly groupLags: () => Promise<readonly GroupLag[]>;
   /** The dead letters from the logs that this node leads. */
@@ -63,6 +66,7 @@ export class Metrics {
   /** Counts the RPCs of a server. */
   readonly observer: CallObserver;
   readonly observeAppend: AppendObserver;
+  readonly observeCompaction: CompactionObserver;
   readonly observeHttp: (request: EndedRequest) => void;
   readonly #problems: Counter<'kind'>;
 
@@ -80,6 +84,7 @@ export class Metrics {
     build.set({ version, node }, 1);
     this.observer = registerCallMetrics(this.registry);
     this.observeAppend = registerAppendMetrics(this.registry, components.clock);
+    this.observeCompaction = registerCompactionMetrics(this.registry, components.lastRuns);
     this.observeHttp = registerHttpMetrics(this.registry);
     this.#problems = new Counter({
       name: 'commitlog_problems_total',

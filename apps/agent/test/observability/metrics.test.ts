@@ -17,6 +17,7 @@ const starting: MetricsComponents = {
   underReplicatedLogs: () => undefined,
   traceViewers: () => 0,
   logs: () => [],
+  lastRuns: () => [],
   groupLags: async () => [],
   pendingLetters: async () => [],
 };
@@ -104,6 +105,20 @@ it('has values of single logs, which are read once for each scrape', async () =>
   expect(values.get('commitlog_log_appended_records_total{log="orders"}')).toBe(5);
   expect(values.get('commitlog_log_stored_bytes{log="orders"}')).toBe(300);
   expect(reads).toBe(1);
+});
+
+it('has the last compaction of the 100 largest logs', async () => {
+  const runs = Array.from({ length: 101 }, (_, at) => ({
+    log: `l${at}`,
+    timeMs: 5000,
+    bytesBefore: 900,
+    bytesAfter: at,
+  }));
+  const values = await scraped({ lastRuns: () => runs });
+  expect(values.get('commitlog_compaction_last_run_timestamp_seconds{log="l100"}')).toBe(5);
+  expect(values.get('commitlog_compaction_before_bytes{log="l100"}')).toBe(900);
+  expect(values.get('commitlog_compaction_after_bytes{log="l1"}')).toBe(1);
+  expect(values.has('commitlog_compaction_after_bytes{log="l0"}')).toBe(false);
 });
 
 it('has metrics of the process, also for several agents in one process', async () => {

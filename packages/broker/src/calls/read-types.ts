@@ -1,5 +1,5 @@
 import type { CompactionView } from '@commitlog/record';
-import type { LogDescription, ReadFrom } from '@commitlog/replicated-log';
+import type { CompactionStatus, LogDescription, ReadFrom } from '@commitlog/replicated-log';
 
 export interface ReadOptions {
   readonly from: ReadFrom;
@@ -71,6 +71,22 @@ export interface LogLocation {
   readonly leader: string | undefined;
   /** Term of the leader. 0: the leader is a guess. */
   readonly term: number;
+}
+
+export interface CompactOptions {
+  /** From the first answer. Default: compact all records that the log has now. */
+  readonly since?: number | undefined;
+  /** Asks for no run. Then `since` and `isDone` of the answer have no meaning. Default: false. */
+  readonly onlyStatus?: boolean | undefined;
+}
+
+/** The compaction of a log, as its leader knows it. */
+export interface Compacting extends CompactionStatus {
+  readonly logId: string;
+  /** Pass it with `logId` to the next call. */
+  readonly since: number;
+  /** Whether a run has compacted all records that the log had at the first call. */
+  readonly isDone: boolean;
 }
 
 /** One replica of a log in numbers. */

@@ -1,4 +1,5 @@
 import { ApiError, defaultLog, offsetOutOfRange, type Security } from '@commitlog/api';
+import type { Features } from '@commitlog/api/peer';
 import type { CatalogLog, LogFork } from '@commitlog/catalog';
 import { startOf } from '@commitlog/catalog/internal';
 import type { ReadFrom, ServedLog } from '@commitlog/replicated-log';
@@ -20,6 +21,7 @@ export interface LogReaderComponents {
   /** The id of this node. */
   readonly self: string;
   readonly router: LogRouter;
+  readonly features: Features;
   readonly logs: () => Pick<Logs, 'catalog'> | undefined;
   /** This node's replica of the catalog. Called only after a log was found there. */
   readonly catalogReplica: () => Replica;
@@ -53,6 +55,7 @@ export class LogReader {
     const { log, replica } = found;
     const requirePermitted = mayHaveDeadLetters(log) ? await this.#sourceCheckOf(log, caller) : undefined;
     requirePermitted?.();
+    this.#requireReadable(log, options);
     const fork = inherited ? log.stream?.fork : undefined;
     if (fork !== undefined) return yield* this.#readFork(log, fork, options, caller);
     if (log.state === 'created') return yield* this.#readEmpty(log, options, caller);
@@ -73,6 +76,7 @@ export class LogReader {
         for await (const slice of slices) {
           // The policy may have changed.
           requirePermitted?.();
+          this.#requireReadable(log, options, slice);
           hasBegun = true;
           if (failed.length > 0 && slice.bytes.length > 0) failed = [];
           from = continuation(from, slice);
@@ -87,6 +91,17 @@ export class LogReader {
         failed.push(node);
       }
     }
+  }
+
+  /**
+   * Earlier SDKs would report a gap as damage, perhaps days later. During an upgrade no log has
+   * gaps, and older nodes pass on reads without `acceptsGaps`. A read from that time ends here.
+   */
+  #requireReadable({ name, settings }: CatalogLog, { acceptsGaps }: ReadOptions, slice?: Slice): void {
+    if (acceptsGaps || settings.compaction === undefined) return;
+    if (!this.#with.features.has('compaction') && !slice?.compaction?.generation) return;
+    const message = `log "${name}" is compacted, so its offsets have gaps, which this client does not accept: upgrade the SDK or the command line, or use the RPC Read with accepts_gaps`;
+    throw new ApiError('FAILED_PRECONDITION', message, { metadata: { log: name, problem: 'compacted' } });
   }
 
   /** Every read passes this check, on each node: also that of a fork, or one that was passed on. */
@@ -128,7 +143,8 @@ export class LogReader {
   /** Reads the records that a fork has from its sources, and then its own. */
   async *#readFork(log: CatalogLog, fork: LogFork, options: ReadOptions, caller: Caller): Slices {
     const { router, logs } = this.#with;
-    const own = { ...options, inherited: false };
+    // The slices of a fork cannot tell of gaps in its source.
+    const own = { ...options, inherited: false, acceptsGaps: false };
     const scope = new ReadScope(caller.signal, router.names.watch(log));
     const forkRead = new ForkRead(log, own, {
       logOf: async (id) => (await withCatalog(() => logs()!.catalog.findById(id)))?.log,

@@ -27,6 +27,7 @@ export async function* readReplica(
   components: ReplicaReadComponents,
 ): Slices {
   const { from, follow = false, linearizable = false, maxBytes = batchBytesMaxDefault, hasForksOnly = false } = options;
+  const { withStubs = false } = options;
   const { stalls, named } = components;
   const scope = new ReadScope(
     components.signal,
@@ -41,14 +42,15 @@ export async function* readReplica(
     await named?.names.confirm(named.log, replica, hasForksOnly);
   };
   // With the beginning, the client can resume even if the read breaks before the first batch.
-  const wanted = { from, follow, linearizable, maxBytes, signal, tellsBeginning: true, tellsClosing: true };
+  const wanted = { from, follow, linearizable, maxBytes, withStubs, signal, tellsBeginning: true, tellsClosing: true };
   try {
     for await (const slice of replica.read(wanted)) {
       if (mustConfirm) await confirmName();
+      const { compaction } = slice;
       for (const { bytes, nextOffset, isClosed } of options.decompresses ? plainSlices(slice, maxBytes) : [slice]) {
         signal.throwIfAborted();
         const endOffset = Math.max(nextOffset, replica.endOffset);
-        yield { bytes, nextOffset, endOffset, startOffset: replica.firstOffset, isClosed, logId };
+        yield { bytes, nextOffset, endOffset, startOffset: replica.firstOffset, isClosed, logId, compaction };
       }
     }
     if (scope.interruption !== undefined) signal.throwIfAborted();

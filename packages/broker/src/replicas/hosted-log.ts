@@ -30,6 +30,7 @@ import { deleteDirectory } from './delete-directory.js';
 import { Departures } from './departures.js';
 import { GroupChanges } from './group-changes.js';
 import { LeaderReturn } from './leader-return.js';
+import { type LogCompactionComponents, logCompaction } from './log-compaction.js';
 import { ReplicaFailures } from './replica-failures.js';
 import { hasRetention, replicaSettings, retentionOf } from './replica-settings.js';
 
@@ -52,7 +53,8 @@ export interface HostedLogInit {
 
 export interface HostedLogComponents
   extends Pick<ArrivalComponents, 'carrierOf' | 'currentEntry'>,
-    Pick<ContinuationComponents, 'rewindCursors'> {
+    Pick<ContinuationComponents, 'rewindCursors'>,
+    Pick<LogCompactionComponents, 'nodeCompaction'> {
   readonly host: RaftHost;
   readonly files: Files;
   /** Space for a full disk, which all replicas of this node share. */
@@ -285,6 +287,7 @@ export class HostedLog {
       {
         ...this.#with,
         ...(files && { files }),
+        ...logCompaction(() => this.#entry.log, this.#with),
         beforeJoining: async () => {
           if (!isNew) return;
           await files?.settle();

@@ -1,10 +1,13 @@
 import type { CatalogLog } from '@commitlog/catalog';
 import type { RetentionPolicy } from '@commitlog/log';
-import type { ReplicatedLogSettings } from '@commitlog/replicated-log';
+import type { CompactionPolicy, ReplicatedLogSettings } from '@commitlog/replicated-log';
 import type { CarriedIndex } from './carried-index.js';
 
 /** A carrier frees space in whole segments, and saves the state of all its logs with each. */
 export const carrierSegmentBytesMax: number = 16 * 1024 * 1024;
+/** After a run, the rest of the first segment is copied, so that replaced values leave the disk. */
+const compactedSegmentBytesMax = 16 * 1024 * 1024;
+const defaultCompaction: CompactionPolicy = { minAgeMs: 0, tombstoneMs: 86_400_000 };
 
 /**
  * The settings that all replicas of a log have in common.
@@ -19,6 +22,7 @@ export function replicaSettings(
   return {
     ...shared,
     ...(log.isCarrier && carrierSettings(shared, carried)),
+    ...(log.settings.compaction && compactedSettings(shared)),
     ...(log.stream?.fork && { firstOffset: log.stream.fork.offset }),
     id: log.group,
     retention: { ...shared.retention, ...retentionOf(log) },
@@ -43,6 +47,23 @@ export function retentionOf({ state, settings, isCarrier }: CatalogLog): Retenti
 export function hasRetention(log: CatalogLog, { ageMsMax, bytesMax }: RetentionPolicy): boolean {
   const own = retentionOf(log);
   return own.ageMsMax === ageMsMax && own.bytesMax === bytesMax;
+}
+
+/** `undefined` for a log without compaction, and for a deleted one, which may be undeleted. */
+export function compactionOf({ state, settings: { compaction } }: CatalogLog): CompactionPolicy | undefined {
+  return compaction === undefined || state !== 'active' ? undefined : { ...defaultCompaction, ...compaction };
+}
+
+/** Whether a log has this policy. */
+export function hasCompaction(log: CatalogLog, { minAgeMs, tombstoneMs }: CompactionPolicy): boolean {
+  const own = compactionOf(log);
+  return own?.minAgeMs === minAgeMs && own.tombstoneMs === tombstoneMs;
+}
+
+function compactedSettings({
+  segmentBytes = compactedSegmentBytesMax,
+}: Partial<ReplicatedLogSettings>): Partial<ReplicatedLogSettings> {
+  return { isCompacted: true, segmentBytes: Math.min(segmentBytes, compactedSegmentBytesMax) };
 }
 
 function carrierSettings(

@@ -34,6 +34,7 @@ export interface ReplicasComponents
     | 'quarantine'
     | 'rewindCursors'
     | 'scrubPace'
+    | 'nodeCompaction'
     | 'isClockTrusted'
     | 'store'
   > {

@@ -1,6 +1,6 @@
 import { ApiError } from '@commitlog/api';
 import type { CatalogLog } from '@commitlog/catalog';
-import { BatchError, type RecordView, records } from '@commitlog/record';
+import { BatchError, isTombstone, type RecordView, records } from '@commitlog/record';
 import { isJson } from '@commitlog/runtime';
 
 /**
@@ -19,15 +19,16 @@ export function requireKeys({ name, settings }: CatalogLog, batch: Buffer): void
 
 /**
  * HTTP clients get the records of such a log as one JSON array, which a single other record would
- * break.
+ * break. They cannot read a compacted log, so that one also takes tombstones.
  *
  * @throws ApiError `INVALID_REQUEST` if the log takes only JSON, and a value is something else
  */
-export function requireContentType({ name, stream }: CatalogLog, batch: Buffer): void {
+export function requireContentType({ name, stream, settings }: CatalogLog, batch: Buffer): void {
   if (stream === undefined || !isJson(stream.contentType)) return;
-  for (const { value } of recordsOf(batch)) {
+  for (const record of recordsOf(batch)) {
+    if (settings.compaction !== undefined && isTombstone(record)) continue;
     try {
-      JSON.parse(decoder.decode(value));
+      JSON.parse(decoder.decode(record.value));
     } catch (cause) {
       // Earlier SDKs recognize this error by the start of its message.
       const message = `log "${name}" takes only JSON, because it has the type ${stream.contentType}: ${(cause as Error).message}. No record of this batch was appended`;

@@ -242,7 +242,7 @@ export class Streams {
     const { reader, features } = this.#with;
     if (!features.has('seals')) return false;
     const call = { log: entry.log.name, logId: entry.log.id, entry };
-    const options = { from: 'end', linearizable: true, inherited: false } as const;
+    const options = { from: 'end', linearizable: true, inherited: false, acceptsGaps: true } as const;
     try {
       for await (const _ of reader.read(call, options, this.#caller)) return true;
     } catch (error) {

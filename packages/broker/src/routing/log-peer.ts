@@ -1,13 +1,22 @@
-import { adminV1, logV1, type ServiceClient } from '@commitlog/api';
+import { adminV1, logsV1, logV1, type ServiceClient } from '@commitlog/api';
 import { requestsV1 } from '@commitlog/api/peer';
 import type { ForwardedCall } from '@commitlog/cluster/internal';
-import type { ReadFrom } from '@commitlog/replicated-log';
+import type { CompactionView } from '@commitlog/record';
+import type { CompactionRun, CompactionStatus, ReadFrom } from '@commitlog/replicated-log';
 import { bufferOf } from '@commitlog/runtime';
 import type { ProducerAnswer, ProducerRequest } from '../calls/append-types.js';
 import type { Call } from '../calls/call.js';
-import type { LogBounds, LogInfo, LogLocation, ReadOptions, Slices } from '../calls/read-types.js';
+import type {
+  Compacting,
+  CompactOptions,
+  LogBounds,
+  LogInfo,
+  LogLocation,
+  ReadOptions,
+  Slices,
+} from '../calls/read-types.js';
 
-/** One call to the broker of another node, by the RPCs that all releases have. */
+/** One call to the broker of another node, by the RPCs of clients. */
 export class LogPeer {
   /** Call this when the call has ended. */
   readonly release: () => void;
@@ -53,6 +62,8 @@ export class LogPeer {
       consistency: linearizable ? logV1.Consistency.LINEARIZABLE : logV1.Consistency.UNSPECIFIED,
       acceptsLz4: !decompresses,
       forkSource: hasForksOnly,
+      acceptsGaps: options.acceptsGaps,
+      withStubs: options.withStubs,
     };
     this.#isReading = true;
     for await (const response of this.#log.read(request, this.#settings)) {
@@ -62,6 +73,7 @@ export class LogPeer {
         endOffset: Number(response.endOffset),
         isClosed: response.isClosed,
         logId: response.logId,
+        compaction: response.compaction && decodedView(response.compaction),
       };
     }
     this.#isReading = false;
@@ -98,6 +110,12 @@ export class LogPeer {
     return Number((await this.#admin.trimLog(request, this.#settings)).startOffset);
   }
 
+  async compact({ log, logId }: Call, { since, onlyStatus }: CompactOptions): Promise<Compacting> {
+    const request = { log, logId, since: toBigInt(since), onlyStatus };
+    const answer = await this.#channel.client(logsV1.LogsDefinition).compactLog(request, this.#settings);
+    return { ...decodedStatus(answer.status), logId: answer.logId, since: Number(answer.since), isDone: answer.isDone };
+  }
+
   get #log(): ServiceClient<typeof logV1.LogDefinition> {
     return this.#channel.client(logV1.LogDefinition);
   }
@@ -109,6 +127,42 @@ export class LogPeer {
 
 function toBigInt(value: number | undefined): bigint | undefined {
   return value === undefined ? undefined : BigInt(value);
+}
+
+function decodedView({ generation, firstOffset, historyEnd, purgedOffset }: logV1.CompactionView): CompactionView {
+  return {
+    generation: Number(generation),
+    firstOffset: Number(firstOffset),
+    historyEnd: Number(historyEnd),
+    purgedOffset: Number(purgedOffset),
+  };
+}
+
+function decodedStatus({ last, running, problem }: logsV1.CompactionStatus = {}): CompactionStatus {
+  return {
+    ...(last !== undefined && { last: decodedRun(last) }),
+    ...(running !== undefined && {
+      running: {
+        phase: running.phase as NonNullable<CompactionStatus['running']>['phase'],
+        doneBytes: Number(running.doneBytes),
+        totalBytes: Number(running.totalBytes),
+      },
+    }),
+    ...(problem !== undefined && { problem }),
+  };
+}
+
+function decodedRun(run: logsV1.CompactionRun): CompactionRun {
+  return {
+    timeMs: Number(run.timeMs),
+    durationMs: Number(run.durationMs),
+    recordsBefore: Number(run.recordsBefore),
+    recordsAfter: Number(run.recordsAfter),
+    bytesBefore: Number(run.bytesBefore),
+    bytesAfter: Number(run.bytesAfter),
+    heldBack: Number(run.heldBack),
+    tombstones: Number(run.tombstones),
+  };
 }
 
 function encodedFrom(from: ReadFrom): logV1.ReadRequest['from'] {

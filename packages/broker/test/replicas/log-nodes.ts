@@ -1,3 +1,4 @@
+import { featuresOf, peerProtocol } from '@commitlog/api/peer';
 import { type CatalogEntry, type CatalogLog, Placer } from '@commitlog/catalog';
 import type { NodeState } from '@commitlog/catalog/internal';
 import { defaultEntry, TestSystem } from '@commitlog/catalog/test/logs/test-system.js';
@@ -6,7 +7,7 @@ import { CommitFile, type Quarantine } from '@commitlog/cluster/internal';
 import type { Page, ReadOptions } from '@commitlog/kv';
 import { MemoryNetwork, RaftHost } from '@commitlog/raft';
 import { encodeBatch } from '@commitlog/record';
-import type { ServedLog } from '@commitlog/replicated-log';
+import { CompactionPace, type ServedLog } from '@commitlog/replicated-log';
 import { type Fault, SimulatedDisk } from '@commitlog/simulation';
 import { Replicas } from '../../src/replicas/replicas.js';
 
@@ -32,6 +33,9 @@ export class LogNodes {
   readonly placer: Placer;
   rewindCursors = async (_ends: ReadonlyMap<string, number>): Promise<void> => {};
   isClockTrusted = true;
+  protocol = peerProtocol.max;
+  /** The outcomes of all runs of compaction. */
+  readonly runs: string[] = [];
   /** By node, for its next start. Default: findings only go to `quarantined`. */
   readonly quarantines: Map<string, Quarantine> = new Map();
   readonly #violations: string[] = [];
@@ -87,6 +91,11 @@ export class LogNodes {
           add: ({ storageId }) => this.quarantined.add(storageId),
         },
         isClockTrusted: () => this.isClockTrusted,
+        nodeCompaction: {
+          pace: new CompactionPace(),
+          features: featuresOf(() => this.protocol),
+          onRun: (outcome) => this.runs.push(outcome),
+        },
         rewindCursors: (ends) => this.rewindCursors(ends),
         changes: { ring: (id) => this.rung.push(`${name} ${id}`) },
         defaultLog: { id: defaultEntry.log.id, log: undefined as never },

@@ -27,7 +27,11 @@ export async function readLetters(
 ): Promise<LetterPage> {
   const empty = { bytes: Buffer.alloc(0), records: [], next: first };
   if (first >= end) return empty;
-  const options = { from: { offset: first }, linearizable: true, maxBytes: pageBytesMax, decompresses: true };
+  const options = {
+    ...{ from: { offset: first }, linearizable: true, maxBytes: pageBytesMax, decompresses: true },
+    // A replay reads its own last record in the source, where compaction may have left a stub.
+    ...{ acceptsGaps: true, withStubs: true },
+  };
   try {
     for await (const { bytes, nextOffset } of session.read({ log, logId }, options)) {
       if (bytes.length === 0) continue;
