@@ -10,6 +10,7 @@ import { topicConfigsHandlers } from '../../src/kafka/topic-configs.js';
 import { Topics } from '../../src/kafka/topics.js';
 import { createTestCluster, type TestCluster } from '../../src/node/test-cluster.js';
 import { connected, kafkajs, sessionOn } from './clients.js';
+import { wireTo } from './wire.js';
 
 let cluster: TestCluster;
 beforeAll(async () => {
@@ -231,6 +232,54 @@ it('refuses a record without a key in a compacted topic, on every way in and eve
     await each.streams.append(log, { ...request, records: [{ key: value, value }] });
   }
   expect(await session().bounds({ log })).toMatchObject({ endOffset: 4 });
+});
+
+/** Sends each pair as a batch of its own, and compacts the topic. */
+async function compactAfter(topic: string, pairs: [string, string | null][]) {
+  const sender = await producer();
+  for (const [key, value] of pairs) await sender.send({ topic, messages: [{ key, value }] });
+  const [call, { logs }] = [{ log: `${topic}/0` }, session()];
+  const { since } = await logs.compact(call);
+  await expect.poll(async () => (await logs.compact(call, { since })).isDone).toBe(true);
+  return (await logs.compact(call, { onlyStatus: true })).last;
+}
+
+it('fetches and finds offsets across the gaps of a compacted topic', async () => {
+  await create('gaps', { 'cleanup.policy': 'compact' });
+  const last = await compactAfter('gaps', [
+    ['a', '0'],
+    ['b', '1'],
+    ['a', '2'],
+    ['c', '3'],
+    ['a', '4'],
+    ['c', null],
+  ]);
+  expect(last).toMatchObject({ recordsAfter: 3, tombstones: 1 });
+  for (const address of cluster.kafkaBrokers) {
+    const wire = await wireTo(address);
+    const offsets = await Promise.all([-2, -1, 0].map(async (time) => (await wire.offsetAt('gaps', time)).offset));
+    expect(offsets).toEqual([0, 6, 1]);
+    for (const [offset, values] of [
+      [0, ['1', '4', 'null']],
+      [2, ['4', 'null']],
+      [5, ['null']],
+    ] as const) {
+      expect(await wire.fetch('gaps', [offset])).toEqual([{ errorCode: 0, end: 6, stable: 6, values }]);
+    }
+  }
+});
+
+it('keeps records for min.compaction.lag.ms, and tombstones for delete.retention.ms', async () => {
+  const pairs: [string, string | null][] = [
+    ['a', '0'],
+    ['a', null],
+    ['b', '2'],
+  ];
+  await create('young', { 'cleanup.policy': 'compact', 'min.compaction.lag.ms': '3600000' });
+  expect(await compactAfter('young', pairs)).toMatchObject({ recordsAfter: 3, heldBack: 1 });
+  await create('brief', { 'cleanup.policy': 'compact', 'delete.retention.ms': '0' });
+  await compactAfter('brief', pairs);
+  expect(await compactAfter('brief', [['b', '3']])).toMatchObject({ recordsAfter: 1, tombstones: 0 });
 });
 
 it('enforces max.message.bytes and message.timestamp.type', async () => {

@@ -5,9 +5,10 @@
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { ApiError, logsV1, logV1 } from '@commitlog/api';
-import { encodeBatch } from '@commitlog/record';
+import { encodeBatch, nullHeader } from '@commitlog/record';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { Agent } from '../../src/index.js';
+import { sessionOn } from '../kafka/clients.js';
 import { type SecureCluster, secureCluster, until } from './secure-cluster.js';
 import { accepted, appends, HttpError, positionsOf, reads, type Target } from './ways.js';
 
@@ -185,6 +186,96 @@ describe.each(keysOf(table))('the %s log', (kind) => {
       const copies = [stored].flat().filter((each) => each === value).length;
       const expected = differenceOf(way, kind, role) ?? append;
       expect({ role, result, copies }).toEqual({ role, result: expected, copies: expected === 'appended' ? 1 : 0 });
+    }
+  });
+});
+
+describe('a compacted log', () => {
+  const log = 'state';
+  const logsOn = (agent: Agent) => cluster.client(agent.address, logsV1.LogsDefinition);
+  const set = (key: string, value: string, agent = founder) =>
+    resultOf(() => send('POST', log, { 'content-type': 'application/json', 'record-key': key }, value, agent));
+
+  async function compact(agent: Agent) {
+    let request: logsV1.CompactLogRequest = { log };
+    let status: logsV1.CompactionStatus | undefined;
+    await until(async () => {
+      const answer = await resultOf(() => logsOn(agent).compactLog(request));
+      if (typeof answer === 'string') throw new Error(answer);
+      [request, status] = [{ log, since: answer.since, logId: answer.logId }, answer.status];
+      return answer.isDone;
+    });
+    return status;
+  }
+
+  beforeAll(async () => {
+    const request = { log, retention: undefined, contentType: 'application/json', compaction: { tombstoneMs: 9000n } };
+    const created = (await asRoot().createLog(request)).log!;
+    expect(created.compaction).toEqual({ tombstoneMs: 9000n });
+    ids.set(log, created.id);
+  });
+
+  it('is compacted at once, and refuses older readers, while it is empty', async () => {
+    expect(await compact(founder)).toEqual({});
+    expect(await resultOf(() => reads.Read(targetOf(log)))).toBe('FAILED_PRECONDITION');
+  });
+
+  it('is compacted, described and read through every node', async () => {
+    await set('first', '10000');
+    await set('other', '10001');
+    for (const [at, agent] of cluster.agents.entries()) {
+      await set('other', `2000${at}`, agent);
+      const status = await compact(agent);
+      expect(status?.last).toMatchObject({ recordsBefore: 3n, recordsAfter: 2n });
+      await expect.poll(async () => (await logsOn(agent).describeLog({ log })).compactionStatus).toEqual(status);
+      for (const way of ['Read', 'ReadMany'] as const) {
+        expect(await reads[way]({ ...targetOf(log, agent), acceptsGaps: true })).toEqual(['10000', `2000${at}`]);
+      }
+      const request = logV1.ReadRequest.fromPartial({ log, acceptsGaps: true });
+      for await (const { compaction } of cluster.client(agent.address, logV1.LogDefinition).read(request)) {
+        expect(compaction).toMatchObject({ firstOffset: 0n, purgedOffset: 0n, historyEnd: expect.any(BigInt) });
+      }
+      expect(await resultOf(() => positionsOf(targetOf(log, agent)))).toEqual([0, 3 + at]);
+    }
+  });
+
+  it.each(keysOf(reads).filter((way) => way !== 'console'))('refuses a reader without gaps by %s', async (way) => {
+    const refusal = { message: expect.stringContaining('is compacted') };
+    const cause = way === 'GET' || way === 'events' ? { status: 400 } : { code: 'FAILED_PRECONDITION' };
+    for (const agent of cluster.agents) {
+      await expect(reads[way](targetOf(log, agent), 1)).rejects.toMatchObject({ ...refusal, ...cause });
+    }
+  });
+
+  it('refuses a fork, and an HTTP request without a key', async () => {
+    const json = { 'content-type': 'application/json' };
+    await expect(send('PUT', 'copy', { ...json, 'stream-forked-from': `/streams/${log}` })).rejects.toThrow(
+      'compacted',
+    );
+    await expect(send('POST', log, json, '1')).rejects.toThrow('only records with a key');
+  });
+
+  it('takes a tombstone although its type is JSON, unlike other logs', async () => {
+    const [key, value] = [Buffer.from('first'), Buffer.alloc(0)];
+    const batch = () => encodeBatch([{ key, value, headers: [{ key: nullHeader, value }] }]);
+    const session = sessionOn(founder);
+    await session.append({ log }, batch());
+    const notJson = { metadata: { problem: 'not-json' } };
+    await expect(session.append({ log: 'json' }, batch())).rejects.toMatchObject(notJson);
+    await expect(session.append({ log }, encodeBatch([{ key, value }]))).rejects.toMatchObject(notJson);
+  });
+
+  it.each([
+    ['small', {}, 'FAILED_PRECONDITION'],
+    ['empty', {}, 'FAILED_PRECONDITION'],
+    ['default', {}, 'FAILED_PRECONDITION'],
+    ['deleted', {}, 'LOG_NOT_FOUND'],
+    ['forbidden', { onlyStatus: true }, 'PERMISSION_DENIED'],
+    [log, { logId: 'another' }, 'LOG_NOT_FOUND'],
+    [log, { since: 2n ** 60n }, 'INVALID_REQUEST'],
+  ])('refuses CompactLog for %s (%#)', async (name, more, code) => {
+    for (const agent of cluster.agents) {
+      expect(await resultOf(() => logsOn(agent).compactLog({ log: name, ...more }))).toBe(code);
     }
   });
 });

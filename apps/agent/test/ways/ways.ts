@@ -14,6 +14,7 @@ export interface Target {
   readonly log: string;
   readonly logId: string;
   readonly contentType: string;
+  readonly acceptsGaps?: boolean;
 }
 
 export class HttpError extends Error {
@@ -37,7 +38,8 @@ const groupsOf = ({ cluster, agent }: Target) => cluster.client(agent.address, g
 const get = ({ cluster, agent }: Target, url: string) => accepted(cluster.http(agent, 'GET', url));
 const batchOf = (value: string) => encodeBatch([{ value: Buffer.from(value) }]);
 const recordOf = (value: string) => logV1.Record.fromPartial({ value: Buffer.from(value) });
-const readOf = ({ log }: Target) => logV1.ReadRequest.fromPartial({ log, consistency: logV1.Consistency.LINEARIZABLE });
+const readOf = ({ log, acceptsGaps }: Target) =>
+  logV1.ReadRequest.fromPartial({ log, acceptsGaps, consistency: logV1.Consistency.LINEARIZABLE });
 const valuesOf = ({ batches }: logV1.ReadResponse) =>
   Array.from(recordsFrom(Buffer.from(batches), 0), ({ value }) => String(value));
 
