@@ -79,7 +79,8 @@ async function compactLog(
     const { isDone } = response;
     const status = compactionStatusOf(response.status);
     onProgress?.(log, { ...status, isDone });
-    if (isDone) return { log, ...(status.last && { run: status.last }) };
+    // Only an empty log is done at once. Its last run is from before this call.
+    if (isDone) return { log, ...(since !== undefined && status.last && { run: status.last }) };
     if (status.problem !== undefined && status.running === undefined) {
       throw new CommitlogError('COMPACTION_FAILED', `cannot compact "${log}": ${status.problem}`, { retryable: true });
     }

@@ -65,7 +65,7 @@ export interface CompactOptions {
 /** A log or a partition that was just compacted. */
 export interface CompactedLog {
   readonly log: string;
-  /** Absent if it never had a record. */
+  /** Absent if it has no records. */
   readonly run?: CompactionRun;
 }
 

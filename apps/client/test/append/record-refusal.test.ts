@@ -1,5 +1,6 @@
 import { ApiError } from '@commitlog/api/client';
 import { expect, test } from 'vitest';
+import { tombstoneOf } from '../../src/record.js';
 import { openSender, outcomeOf } from './scripted-wire.js';
 
 const english = 'log "orders" takes only JSON, because it has the type application/json: unexpected token';
@@ -33,4 +34,21 @@ test('a refusal by a compacted log spares the records of its batch that have a k
   opened();
   expect(outcomes).toEqual([{ code: 'INVALID_ARGUMENT', outcome: 'not-applied' }, {}]);
   expect(wire.sent.slice(1).flatMap(({ values }) => values)).toEqual(['b']);
+});
+
+test.each([
+  { other: '{', refusedAt: 1 },
+  { other: '{}', refusedAt: 0 },
+])('a JSON log refuses a tombstone only if $other is not the cause', async ({ other, refusedAt }) => {
+  const { sender, clock, opened } = openSender();
+  const inputs = [tombstoneOf({ key: 'a' }, 0), { value: Buffer.from(other), time: 0 }];
+  const outcomes = inputs.map((input) => outcomeOf(sender.append(input)));
+  await clock.pass(0);
+  opened();
+  sender.answered(new ApiError('INVALID_REQUEST', english, { metadata: { field: 'batch', problem: 'not-json' } }));
+  await clock.pass(500);
+  expect([outcomes[refusedAt], outcomes[1 - refusedAt]]).toEqual([
+    { code: 'INVALID_ARGUMENT', outcome: 'not-applied' },
+    {},
+  ]);
 });

@@ -25,6 +25,8 @@ export class ModelWorld implements GroupWorld {
   readonly logs = new Map<string, RecordInput[]>();
   /** The first offset of each log that retention has left. Default: 0. */
   readonly starts = new Map<string, number>();
+  /** The offsets of each log that compaction has removed. The last one must stay. */
+  readonly removed = new Map<string, readonly number[]>();
   /** What the cluster says that the consumer has. Its ids are the names. */
   assigned: groupsV1.AssignedLog[] = [];
   /** The member that has them. Default: each. */
@@ -93,8 +95,9 @@ export class ModelWorld implements GroupWorld {
   read(log: string, { offset, signal }: Parameters<GroupWorld['read']>[1]): BatchSource {
     const endOffset = (): number => this.logs.get(log)?.length ?? 0;
     const start = (): number => this.starts.get(log) ?? 0;
-    const batchFrom = (firstOffset: number): Buffer => {
-      const batch = encodeBatch(this.logs.get(log)!.slice(firstOffset));
+    const removed = (): readonly number[] => this.removed.get(log) ?? [];
+    const batchOf = (firstOffset: number, nextOffset: number): Buffer => {
+      const batch = encodeBatch(this.logs.get(log)!.slice(firstOffset, nextOffset));
       stampBatch(batch, { index: 1, term: 1, baseOffset: firstOffset, appendTime: 1 });
       return batch;
     };
@@ -123,10 +126,11 @@ export class ModelWorld implements GroupWorld {
             throw new CommitlogError('OFFSET_OUT_OF_RANGE', 'trimmed', { start: start() });
           }
           if (next === endOffset()) await changed();
+          else if (removed().includes(next)) next += 1;
           else {
             const firstOffset = next;
-            next = endOffset();
-            yield { bytes: batchFrom(firstOffset), firstOffset, nextOffset: next, term: 1, timeMs: 1 };
+            next = Math.min(endOffset(), ...removed().filter((offset) => offset > firstOffset));
+            yield { bytes: batchOf(firstOffset, next), firstOffset, nextOffset: next, term: 1, timeMs: 1 };
           }
         }
         opened(-1);

@@ -1,0 +1,58 @@
+import { expect, test } from 'vitest';
+import { StepHistory } from '../../src/group/step-history.js';
+import { type Codec, text } from '../../src/index.js';
+import { ModelWorld } from './model.js';
+
+/** A log of 100 records, of which compaction has left those at odd offsets. */
+function sparse(): ModelWorld {
+  const world = new ModelWorld();
+  const offsets = Array.from({ length: 100 }, (_, offset) => offset);
+  world.put('in', ...offsets.map(String));
+  world.removed.set(
+    'in',
+    offsets.filter((offset) => offset % 2 === 0),
+  );
+  world.assign('in');
+  return world;
+}
+
+test('transform writes one batch for many gaps, and reports no record as skipped', async () => {
+  const world = sparse();
+  let skipped = 0;
+  const consumer = world.consumer({ logs: 'in', on: { skipped: (_, count) => (skipped += count) } });
+  const open = world.openProducer.bind(world);
+  let appends = 0;
+  world.openProducer = async (...args) => {
+    const producer = await open(...args);
+    const append: typeof producer.append = async (records) => {
+      appends += 1;
+      await new Promise<void>((resolve) => void world.clock.after(1, resolve));
+      return await producer.append(records);
+    };
+    return { ...producer, append };
+  };
+  void consumer.transform({ to: 'out', codec: text() }, ({ value }) => ({ value }));
+  await world.pass(3000);
+  expect([world.valuesOf('out').length, appends, world.cursors.get('in'), skipped]).toEqual([50, 2, 100, 0]);
+});
+
+test('the cursor of a loop passes a dead letter behind a gap', async () => {
+  const world = sparse();
+  const codec: Codec<string> = { ...text(), decode: (bytes) => (`${bytes}` === '99' ? JSON.parse('') : `${bytes}`) };
+  void (async () => {
+    for await (const record of world.consumer({ codec })) record.ack();
+  })();
+  await world.pass(3000);
+  expect([world.valuesOf('in.dead'), world.cursors.get('in')]).toEqual([['99'], 100]);
+});
+
+test.each([
+  { gapOffset: 1, isReported: false },
+  { gapOffset: 3, isReported: true },
+])('other keys count only if the interrupted step has no gap: $gapOffset', ({ gapOffset, isReported }) => {
+  const history = new StepHistory([]);
+  history.add(0, { nextOffset: 3, step: { firstOffset: 0, partitions: 2, checksum: 1 } } as never);
+  history.conclude();
+  const changed = history.compare({ firstOffset: 0, nextOffset: 5, gapOffset }, [{ offset: 0, partition: 0 }]);
+  expect(changed !== undefined).toBe(isReported);
+});

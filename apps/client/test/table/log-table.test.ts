@@ -1,0 +1,331 @@
+import { type CompactionView, encodeBatch, type RecordInput, stampBatch } from '@commitlog/record';
+import { describe, expect, test } from 'vitest';
+import { Changes } from '../../src/changes.js';
+import { type Codec, CommitlogError, json, type Table, text } from '../../src/index.js';
+import type { StoredBatch } from '../../src/read/stream.js';
+import { tombstoneOf } from '../../src/record.js';
+import { LogTable } from '../../src/table/log-table.js';
+import type { TableBatches, TableLog, TableRead } from '../../src/table/table-logs.js';
+import { ModelWorld } from '../group/model.js';
+
+/** A compacted log in memory, with one record in each batch. */
+class ModelLog {
+  records: { readonly offset: number; readonly timeMs: number; readonly record: RecordInput }[] = [];
+  view: CompactionView = { generation: 0, firstOffset: 0, historyEnd: 0, purgedOffset: 0 };
+  readonly id: string;
+  end = 0;
+  timeMs = 0;
+  /** Number of batches that reads get before they wait. */
+  allowed = Number.POSITIVE_INFINITY;
+  trouble: CommitlogError | undefined;
+  readonly #changes = new Changes();
+
+  constructor(id = 'first') {
+    this.id = id;
+  }
+
+  /** `a=1` sets a key, and `a` deletes it. */
+  put(...texts: string[]): this {
+    for (const [key, value] of texts.map((each) => each.split('=') as [string, string?])) {
+      this.add(value === undefined ? tombstoneOf({ key }, 0) : { key: Buffer.from(key), value: Buffer.from(value) });
+    }
+    return this;
+  }
+
+  add(record: RecordInput): number {
+    this.records.push({ offset: this.end, timeMs: this.timeMs, record });
+    this.#changes.notify();
+    return this.end++;
+  }
+
+  change(fields: Partial<ModelLog>): void {
+    Object.assign(this, fields);
+    this.#changes.notify();
+  }
+
+  /** Keeps the last record, and the newest value of each key. */
+  compact(): void {
+    const newest = new Map(this.records.map((each) => [`${each.record.key}`, each]));
+    const expired = [...newest.values()].filter(({ record, offset }) => record.headers && offset < this.end - 1);
+    const purgedOffset = Math.max(this.view.purgedOffset, ...expired.map(({ offset }) => offset + 1));
+    this.records = this.records.filter((each) => newest.get(`${each.record.key}`) === each && !expired.includes(each));
+    this.view = { ...this.view, generation: this.view.generation + 1, historyEnd: this.end, purgedOffset };
+  }
+
+  trim(firstOffset: number): void {
+    this.records = this.records.filter(({ offset }) => offset >= firstOffset);
+    this.view = { ...this.view, firstOffset };
+  }
+
+  read(how: TableRead): TableBatches {
+    const state = { logId: this.id, nextOffset: how.offset ?? this.view.firstOffset, compaction: this.view };
+    return Object.assign(state, { [Symbol.asyncIterator]: () => this.#batches(state, how) });
+  }
+
+  async *#batches(
+    state: { nextOffset: number; compaction: CompactionView },
+    how: TableRead,
+  ): AsyncGenerator<StoredBatch> {
+    const end = how.follow ? Number.POSITIVE_INFINITY : this.end;
+    while (state.nextOffset < end && !how.signal.aborted) {
+      if (this.trouble !== undefined) throw this.trouble;
+      const next = this.records.find(({ offset }) => offset >= state.nextOffset);
+      if (next === undefined || this.allowed === 0) {
+        await this.#changes.next();
+        continue;
+      }
+      if (state.nextOffset < this.view.firstOffset) throw new CommitlogError('OFFSET_OUT_OF_RANGE', 'trimmed');
+      const { offset, timeMs, record } = next;
+      const bytes = encodeBatch([record]);
+      stampBatch(bytes, { index: 1, term: 1, baseOffset: offset, appendTime: timeMs });
+      this.allowed -= 1;
+      Object.assign(state, { nextOffset: offset + 1, compaction: this.view });
+      yield { bytes, firstOffset: offset, nextOffset: offset + 1, term: 1, timeMs };
+    }
+  }
+}
+
+const notFound = new CommitlogError('LOG_NOT_FOUND', 'there is no such log');
+const all = Number.POSITIVE_INFINITY;
+
+/** The logs that have the name of a table. Each key belongs to the first of them. */
+class World extends ModelWorld {
+  partitions: ModelLog[];
+
+  constructor(...partitions: ModelLog[]) {
+    super();
+    this.partitions = partitions;
+  }
+
+  replace(...partitions: ModelLog[]): void {
+    for (const log of this.partitions) log.change({ trouble: notFound });
+    this.partitions = partitions;
+  }
+
+  table<T = string>({ maxBytes = 1e6, codec = text() as Codec<T> } = {}): LogTable<T> {
+    const logOf = (log: ModelLog, at: number): TableLog => ({
+      read: (how) => log.read(how),
+      append: async (record) => ({ offset: this.partitions[at]!.add(record), logId: this.partitions[at]!.id }),
+    });
+    const open = async () => {
+      if (this.partitions.length === 0) throw notFound;
+      return { logs: this.partitions.map(logOf), partitionOf: () => 0 };
+    };
+    const logs = { open, onDisconnected() {}, close: async () => {} };
+    return new LogTable(
+      { name: 'people', codec, maxBytes, deadlineMs: 5000 },
+      { logs, clock: this.clock, random: this.random },
+    );
+  }
+
+  async load<T = string>(options?: { maxBytes?: number; codec?: Codec<T> }): Promise<Table<T>> {
+    const table = this.table(options);
+    await table.load(undefined);
+    return table;
+  }
+}
+
+const contentOf = (table: Table<string>) => Object.fromEntries(table);
+
+/** Collects changes as `key: previous > value`, and then the code of an error or `end`. */
+function watch(table: Table<string>, options?: { signal: AbortSignal }): string[] {
+  const seen: string[] = [];
+  void (async () => {
+    for await (const { key, previous = '', value = '' } of table.changes(options))
+      seen.push(`${key}:${previous}>${value}`);
+    seen.push('end');
+  })().catch(({ code }) => seen.push(code));
+  return seen;
+}
+
+test('has the newest value of each key, and reports each change in order', async () => {
+  const log = new ModelLog().put('a=1', 'b=1', 'a=2', 'b', 'empty=');
+  log.add({ value: Buffer.from('no key') });
+  const world = new World(log);
+  const table = await world.load();
+  expect([[...table.keys()], [...table.values()], table.size, table.has('b')]).toEqual([
+    ['a', 'empty'],
+    ['2', ''],
+    2,
+    false,
+  ]);
+  const abort = new AbortController();
+  const [seen, aborted] = [watch(table), watch(table, abort)];
+  abort.abort();
+  log.put('a=3', 'a=3', 'c=1', 'a', 'never');
+  await world.pass(0);
+  await table.close();
+  await world.pass(0);
+  expect([seen, aborted]).toEqual([['a:2>3', 'c:>1', 'a:3>', 'end'], ['ABORTED']]);
+  expect(() => table.get('a')).toThrow('the table was closed');
+  await expect(table.set('a', '1')).rejects.toMatchObject({ code: 'CLOSED', outcome: 'not-applied' });
+  expect(world.clock.nextTimerMs()).toBeUndefined();
+});
+
+test('a set waits until the table has read it, and says so if that takes too long', async () => {
+  const log = new ModelLog();
+  const world = new World(log);
+  const table = await world.load();
+  log.change({ allowed: 0 });
+  const first = table.set('a', '1').then(() => table.get('a'));
+  const second = table.delete('b').catch((error: unknown) => error);
+  await world.pass(1000);
+  log.change({ allowed: 1 });
+  await world.pass(5000);
+  expect(await first).toBe('1');
+  expect(await second).toMatchObject({ code: 'DEADLINE_EXCEEDED', message: expect.stringContaining('has the record') });
+});
+
+describe('while compaction overtakes it', () => {
+  test('it has loaded only when it has the keys that were replaced meanwhile', async () => {
+    const log = new ModelLog().put('a=1', 'b=1', 'c=1');
+    const world = new World(log);
+    log.change({ allowed: 1 });
+    const table = world.table();
+    const loaded = table.load(undefined).then(() => contentOf(table));
+    await world.pass(0);
+    log.put('b=2').compact();
+    log.change({ allowed: all });
+    await world.pass(100);
+    expect(await loaded).toEqual({ a: '1', b: '2', c: '1' });
+  });
+
+  test('it loads again after a missed tombstone, and shows its old values until then', async () => {
+    const log = new ModelLog().put('a=1', 'b=1', 'c=1');
+    const world = new World(log);
+    const table = await world.load();
+    const seen = watch(table);
+    log.change({ allowed: 0 });
+    log.put('a', 'b=2', 'd=1').compact();
+    log.change({ allowed: 3 });
+    await world.pass(100);
+    expect(contentOf(table)).toEqual({ a: '1', b: '1', c: '1' });
+    log.change({ allowed: all });
+    await world.pass(100);
+    expect([contentOf(table), seen]).toEqual([{ b: '2', c: '1', d: '1' }, ['a:1>', 'b:1>2', 'd:>1']]);
+  });
+});
+
+test.each([
+  ['that it has read', 1, { b: '1', c: '1' }],
+  ['that it has not read', 3, { c: '1' }],
+])('drops the keys of trimmed records %s', async (_, firstOffset, content) => {
+  const log = new ModelLog().put('a=1', 'b=1');
+  const world = new World(log);
+  const table = await world.load();
+  log.put('x', 'c=1').trim(firstOffset);
+  await world.pass(100);
+  expect([contentOf(table), table.problem]).toEqual([content, undefined]);
+});
+
+test('keeps its values during an outage, names the problem, and then continues', async () => {
+  const log = new ModelLog().put('a=1');
+  const world = new World(log);
+  const table = await world.load();
+  log.put('a=2').change({ trouble: new CommitlogError('UNAVAILABLE', 'no server') });
+  await world.pass(60_000);
+  expect([table.get('a'), table.problem?.code]).toEqual(['1', 'UNAVAILABLE']);
+  await expect(world.load()).rejects.toMatchObject({ code: 'UNAVAILABLE' });
+  log.change({ trouble: undefined });
+  await world.pass(1000);
+  expect([table.get('a'), table.problem]).toEqual(['2', undefined]);
+});
+
+describe('with a new log that has its name', () => {
+  test('it shows the old values until all partitions have loaded', async () => {
+    const world = new World(new ModelLog().put('a=1', 'b=1', 'c=1'));
+    const table = await world.load();
+    const seen = watch(table);
+    world.replace();
+    await world.pass(10_000);
+    expect([table.size, table.problem]).toEqual([3, notFound]);
+    const slow = new ModelLog('third').put('c=2');
+    slow.change({ allowed: 0 });
+    world.replace(new ModelLog('second').put('b=1'), slow);
+    await world.pass(2000);
+    expect(seen).toEqual([]);
+    slow.change({ allowed: all });
+    await world.pass(0);
+    expect([contentOf(table), seen, table.problem]).toEqual([{ b: '1', c: '2' }, ['a:1>', 'c:1>2'], undefined]);
+  });
+
+  test('a set does not mistake an offset of the old log for its own', async () => {
+    const world = new World(new ModelLog().put('a=1', 'b=1'));
+    const table = await world.load();
+    world.replace(new ModelLog('second'));
+    const written = table.set('c', '1').then(() => contentOf(table));
+    await world.pass(1000);
+    expect(await written).toEqual({ c: '1' });
+  });
+});
+
+describe('with a key in two partitions', () => {
+  test('the newest value counts, for a table that follows and for a new one', async () => {
+    const [home, other] = [new ModelLog(), new ModelLog('other')];
+    const world = new World(home, other);
+    const table = await world.load();
+    const steps = [
+      [other, 5, 'a=1', '1'],
+      [home, 4, 'a=2', '1'],
+      [home, 6, 'a=3', '3'],
+      [home, 7, 'a', '1'],
+      [other, 8, 'a', undefined],
+    ] as const;
+    for (const [log, timeMs, record, shown] of steps) {
+      log.change({ timeMs });
+      log.put(record);
+      await world.pass(0);
+      expect([table.get('a'), (await world.load()).get('a')]).toEqual([shown, shown]);
+    }
+  });
+
+  test('set and delete remove the value of the other partition', async () => {
+    const [home, other] = [new ModelLog().put('a=1', 'b=1'), new ModelLog('other')];
+    other.change({ timeMs: 1e9 });
+    const world = new World(home, other.put('a=2', 'b=2'));
+    const table = await world.load();
+    await Promise.all([table.set('a', '3'), table.delete('b')]);
+    expect([contentOf(table), contentOf(await world.load())]).toEqual([{ a: '3' }, { a: '3' }]);
+  });
+});
+
+test('refuses a set beyond its size, and ends if others exceed it', async () => {
+  const log = new ModelLog().put('a=1', 'a=2', 'a=3', 'b=1');
+  const world = new World(log);
+  const table = await world.load({ maxBytes: 500 });
+  const seen = watch(table);
+  await expect(table.set('c', '1')).rejects.toMatchObject({ code: 'TOO_LARGE', outcome: 'not-applied' });
+  await table.set('a', '4');
+  log.put('c=1');
+  await world.pass(0);
+  expect(() => table.get('a')).toThrow('more than its 500 bytes of memory: raise maxBytes');
+  expect(seen.at(-1)).toBe('TOO_LARGE');
+  await expect(world.load({ maxBytes: 500 })).rejects.toMatchObject({ code: 'TOO_LARGE' });
+});
+
+test('a loop that falls too far behind ends, and the table continues', async () => {
+  const table = await new World(new ModelLog()).load();
+  const changes = table.changes();
+  for (let count = 0; count < 20; count += 1) await table.set('a', `${count}`.padEnd(900_000));
+  await expect(changes.next()).rejects.toMatchObject({ code: 'OVERLOADED' });
+  expect(table.get('a')?.trim()).toBe('19');
+});
+
+test('a value that the codec cannot decode affects only its key', async () => {
+  const table = await new World(new ModelLog().put('a={', 'b=null')).load({ codec: json() });
+  expect([table.get('b'), table.has('b')]).toEqual([null, true]);
+  expect(() => table.get('a')).toThrow(`cannot decode the value of the key 'a' in "people"`);
+  await table.set('a', 1);
+  expect(table.get('a')).toBe(1);
+});
+
+test('keys that are not UTF-8 stay apart, and can be deleted', async () => {
+  const log = new ModelLog().put('\uFFFD=text', '😀=text');
+  for (const byte of [0xfe, 0xff]) log.add({ key: Buffer.of(0, byte), value: Buffer.from(`${byte}`) });
+  const table = await new World(log).load();
+  await Promise.all([table.delete('\0\uDCFE'), table.delete('😀')]);
+  expect(contentOf(table)).toEqual({ '\uFFFD': 'text', '\0\uDCFF': '255' });
+  for (const key of ['\uD800', '\uDCC3\uDCA9', 7 as never]) {
+    await expect(table.set(key, '1')).rejects.toMatchObject({ code: 'INVALID_ARGUMENT', outcome: 'not-applied' });
+  }
+});
