@@ -134,8 +134,9 @@ export class LogAdministration {
     const name = this.#permissions.requireAny(call.log);
     return await this.#with.router.read<LogInfo>(name, this.#caller, {
       ...call,
-      here: async (replica, { id }) => ({
+      here: async (replica, { id, settings }) => ({
         ...replica.describe(),
+        ...(settings.compaction && { isCompacted: true }),
         logId: name === defaultLog ? undefined : id,
         firstAppendTimeMs: await withApiErrors(replica.firstAppendTimeMs()),
         startOffset: replica.firstOffset,

@@ -234,6 +234,7 @@ export class AdminService implements Handlers<Definition> {
     return {
       log,
       logId: info.logId,
+      isCompacted: info.isCompacted,
       startOffset: BigInt(info.startOffset),
       endOffset: BigInt(info.endOffset),
       startIndex: BigInt(firstIndex),

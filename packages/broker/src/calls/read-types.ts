@@ -95,6 +95,8 @@ export interface LogInfo
     Pick<LogDescription, 'firstIndex' | 'commitIndex' | 'lastIndex' | 'bytes' | 'segments' | 'producers'> {
   /** Absent for `default`. */
   readonly logId: string | undefined;
+  /** Whether it may have fewer records than offsets. Default: false. */
+  readonly isCompacted?: boolean | undefined;
   readonly firstAppendTimeMs?: number | undefined;
   readonly lastAppendTimeMs?: number | undefined;
 }

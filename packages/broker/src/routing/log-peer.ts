@@ -94,6 +94,7 @@ export class LogPeer {
     const { logId, segments, producers, firstAppendTimeMs, lastAppendTimeMs } = info;
     return {
       ...{ logId, segments, producers, bytes: Number(info.bytes) },
+      ...(info.isCompacted && { isCompacted: true }),
       startOffset: Number(info.startOffset),
       endOffset: Number(info.endOffset),
       firstIndex: Number(info.startIndex),

@@ -305,7 +305,11 @@ export interface GetLogInfoResponse {
     | bigint
     | undefined;
   /** The id of the log, for TrimLog. Absent for `default`, and from servers of earlier releases. */
-  logId?: string | undefined;
+  logId?:
+    | string
+    | undefined;
+  /** Only for a compacted log, which may have fewer records than offsets. */
+  isCompacted?: boolean | undefined;
 }
 
 export interface TrimLogRequest {
@@ -2196,6 +2200,7 @@ function createBaseGetLogInfoResponse(): GetLogInfoResponse {
     firstAppendTimeMs: undefined,
     lastAppendTimeMs: undefined,
     logId: undefined,
+    isCompacted: undefined,
   };
 }
 
@@ -2260,6 +2265,9 @@ export const GetLogInfoResponse: MessageFns<GetLogInfoResponse> = {
     }
     if (message.logId !== undefined) {
       writer.uint32(98).string(message.logId);
+    }
+    if (message.isCompacted !== undefined) {
+      writer.uint32(104).bool(message.isCompacted);
     }
     return writer;
   },
@@ -2373,6 +2381,14 @@ export const GetLogInfoResponse: MessageFns<GetLogInfoResponse> = {
             message.logId = reader.string();
             continue;
           }
+          case 13: {
+            if (tag !== 104) {
+              break;
+            }
+
+            message.isCompacted = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2412,6 +2428,7 @@ export const GetLogInfoResponse: MessageFns<GetLogInfoResponse> = {
       ? BigInt(object.lastAppendTimeMs)
       : undefined;
     message.logId = object.logId ?? undefined;
+    message.isCompacted = object.isCompacted ?? undefined;
     return message;
   },
 };
