@@ -17,6 +17,8 @@ export interface ShownLog {
   /** Offsets of the oldest record, and of the next one. Absent if the log cannot be reached. */
   readonly start?: number;
   readonly end?: number;
+  /** Whether compaction removes records between these offsets. Default: false. */
+  readonly isCompacted?: boolean;
   /** Size on one node. */
   readonly bytes?: number;
   /** In ms since 1970. Absent for an empty log. */
@@ -43,6 +45,8 @@ export interface LogAnswer extends ShownLog {
   readonly groups: readonly { readonly name: string; readonly lag?: number }[];
   /** Absent if the visitor may not administer the log. */
   readonly settings?: ShownSettings;
+  /** Only for an administrator of a compacted log. */
+  readonly compaction?: ShownCompaction;
   /** As `log-id` of an append, it protects a new log with the same name. */
   readonly logId?: string;
   /** The partitioned log that this log is a partition of. */
@@ -72,6 +76,25 @@ export interface ShownSettings {
   readonly ttl?: string;
   /** How a key chooses its partition. Absent unless the log is partitioned. */
   readonly hash?: string;
+}
+
+/** Ages have the form that the command line takes. They are absent if they are the defaults. */
+export interface ShownCompaction {
+  readonly minAge?: string;
+  readonly tombstoneAge?: string;
+  /** Whether all leaders have answered. */
+  readonly isKnown: boolean;
+  readonly isRunning: boolean;
+  /** The last run. Of partitions: the sums of their last runs, and the time of the oldest. */
+  readonly last?: {
+    readonly timeMs: number;
+    readonly recordsBefore: number;
+    readonly recordsAfter: number;
+    readonly bytesBefore: number;
+    readonly bytesAfter: number;
+  };
+  /** Why the last attempt has failed. */
+  readonly problem?: string;
 }
 
 /** Response to `console/records`: some records of a log. */
@@ -114,6 +137,8 @@ export interface ShownRecord {
   readonly timeMs: number;
   readonly key?: ShownBytes;
   readonly value: ShownBytes;
+  /** Whether it deletes its key. Default: false. */
+  readonly isTombstone?: boolean;
   readonly headers: readonly { readonly name: string; readonly value?: ShownBytes }[];
 }
 

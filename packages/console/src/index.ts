@@ -15,6 +15,7 @@ export type {
   SearchAnswer,
   SearchedRange,
   ShownBytes,
+  ShownCompaction,
   ShownCursor,
   ShownGroup,
   ShownLog,

@@ -44,7 +44,14 @@ async function ofLog(entry: CatalogEntry, cursors: readonly GroupCursor[], reque
     ...(end !== undefined && { lag: Math.max(end - Math.max(cursor, start), 0) }),
   }));
   const risk = request.riskOf(entry);
-  const shown = { name, ...state, ...(risk && { risk }), ...(deadLetters.length > 0 && { deadLetters }) };
+  const isCompacted = entry.log.settings.compaction !== undefined;
+  const shown = {
+    name,
+    ...state,
+    ...(isCompacted && { isCompacted }),
+    ...(risk && { risk }),
+    ...(deadLetters.length > 0 && { deadLetters }),
+  };
   return { shown: { ...shown, ...highestLag(groups) }, groups };
 }
 
@@ -63,6 +70,7 @@ function summed(name: string, parts: readonly Figures[]): Figures {
   const shown = {
     ...{ name, partitions, ...highestLag(groups) },
     ...(isKnown && { start: sum('start'), end: sum('end'), bytes: sum('bytes') }),
+    ...(partitions.some(({ isCompacted }) => isCompacted) && { isCompacted: true }),
     ...(lastAppendMs > 0 && { lastAppendMs }),
     ...(risk && { risk }),
   };

@@ -24,7 +24,7 @@ export class LogScan {
   #start: number;
   /** The border between the records that are covered and the others. */
   #at: number;
-  /** Number of records in the next step back. */
+  /** Number of offsets in the next step back. In a compacted log, many may have no record. */
   #width = step.recordsMax;
 
   private constructor(
@@ -73,12 +73,12 @@ export class LogScan {
     else this.#at = this.#isBackward ? last.offset : last.offset + 1;
     // A read returns more bytes than the step needs, so only its records tell their size.
     const valueBytes = records.reduce((sum, { value }) => sum + value.length, 0);
-    if (valueBytes < step.bytesMax / 4) this.#width = Math.min(2 * this.#width, step.recordsMax);
+    if (valueBytes < step.bytesMax / 4 && records.length <= step.recordsMax / 2) this.#width *= 2;
     return bytes;
   }
 
   #after(): Promise<Stretch> {
-    return this.#read(this.#at, Math.min(this.#at + step.recordsMax, this.#end));
+    return this.#read(this.#at, this.#end);
   }
 
   /** A log can only be read forward, so this reads a stretch that ends at the border. */
@@ -89,7 +89,7 @@ export class LogScan {
         const read = await this.#read(first, this.#at);
         bytes += read.bytes;
         if (read.border === this.#at) return { records: read.records.reverse(), border: first, bytes };
-        // The records are too large for one step.
+        // The records are too large or too many for one step.
         this.#width = Math.min(read.border - first, Math.ceil((this.#at - first) / 2));
       } catch (error) {
         const isTrimmed =
@@ -102,7 +102,7 @@ export class LogScan {
   }
 
   async #read(offset: number, end: number): Promise<Stretch> {
-    const limits = { ...step, recordsMax: end - offset };
+    const limits = { ...step, recordsMax: Math.min(end - offset, step.recordsMax), before: end };
     const { records, next, bytes } = await readSome(this.#session, this.call, { from: { offset } }, limits);
     if (next <= offset) {
       const message = `expected records of "${this.call.log}" before offset ${end}, but its replica ends at ${next}: try again`;

@@ -4,6 +4,7 @@ import type { CatalogEntry, CatalogLog, PartitionedLog } from '@commitlog/catalo
 import { contentTypeOf } from '@commitlog/catalog/internal';
 import type { LogAnswer, LogsAnswer, ShownSettings } from '@commitlog/console';
 import { byteUnits, defaultContentType, exactText, timeUnits, untilAborted } from '@commitlog/runtime';
+import { compactionOf } from './compaction.js';
 import { figuresOf, type LogRow } from './log-figures.js';
 import { findPartition, findPartitioned, inTurns, namesIn, partitionedNameOf } from './named-log.js';
 import type { ConsoleRequest } from './request.js';
@@ -111,15 +112,24 @@ export async function logOf(request: ConsoleRequest): Promise<LogAnswer> {
       hash,
       contentType,
     };
-    return { ...(await answerOf(row)), logId, ...(may('admin') && { settings }) };
+    const [answer, compaction] = await Promise.all([
+      answerOf(row),
+      may('admin') && compactionOf(partitioned.settings, row, request),
+    ]);
+    return { ...answer, logId, ...compaction, ...(may('admin') && { settings }) };
   }
   const known = await withCatalog(() => findLog(name));
   const described = descriptionOf(name, known, request);
   const row = { logs: [{ name, entry: known ?? (await described) }] };
-  const [{ log, replicas }, answer] = await Promise.all([described, answerOf(row)]);
+  const [{ log, replicas }, answer, compaction] = await Promise.all([
+    described,
+    answerOf(row),
+    may('admin') && compactionOf(row.logs[0]!.entry.log.settings, row, request),
+  ]);
   const partitionOf = partitionedNameOf(log);
   return {
     ...answer,
+    ...compaction,
     ...(name !== defaultLog && { logId: log.id }),
     ...(partitionOf !== undefined && { partitionOf }),
     ...(may('admin') && { settings: { ...settingsOf(log, replicas), contentType: contentTypeOf(log) } }),

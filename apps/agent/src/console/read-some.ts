@@ -5,6 +5,8 @@ export interface ReadLimits {
   readonly recordsMax: number;
   /** A single batch may be larger. */
   readonly bytesMax: number;
+  /** The read ends with the slice that reaches this offset. Default: the end of the log. */
+  readonly before?: number;
 }
 
 export interface SomeRecords {
@@ -24,14 +26,19 @@ export async function readSome(
   session: Pick<Session, 'read'>,
   call: Call,
   options: Pick<ReadOptions, 'from' | 'linearizable'>,
-  { recordsMax, bytesMax }: ReadLimits,
+  { recordsMax, bytesMax, before = Number.POSITIVE_INFINITY }: ReadLimits,
 ): Promise<SomeRecords> {
   const records: RecordView[] = [];
   let [next, end, bytes] = [0, 0, 0];
   if (typeof options.from === 'object' && 'offset' in options.from) next = options.from.offset;
   let logId: string | undefined;
   // The limit is for the decompressed size.
-  for await (const slice of session.read(call, { ...options, maxBytes: bytesMax, decompresses: true })) {
+  for await (const slice of session.read(call, {
+    ...options,
+    maxBytes: bytesMax,
+    decompresses: true,
+    acceptsGaps: true,
+  })) {
     logId ??= slice.logId;
     // A batch may begin before the requested offset.
     for (const record of recordsFrom(slice.bytes, next)) {
@@ -41,7 +48,7 @@ export async function readSome(
     const isFull = records.length === recordsMax;
     next = isFull ? records.at(-1)!.offset + 1 : slice.nextOffset;
     end = slice.endOffset;
-    if (isFull || bytes >= bytesMax) break;
+    if (isFull || bytes >= bytesMax || next >= before) break;
   }
   return { records, next, end, bytes, ...(logId !== undefined && { logId }) };
 }

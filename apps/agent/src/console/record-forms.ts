@@ -1,6 +1,6 @@
 import { type Buffer, isUtf8 } from 'node:buffer';
 import type { ShownBytes, ShownRecord } from '@commitlog/console';
-import type { RecordView } from '@commitlog/record';
+import { isTombstone, type RecordView } from '@commitlog/record';
 
 const shownBytesMax = 64 * 1024;
 
@@ -15,6 +15,7 @@ export function shownRecord(
     timeMs: appendTime,
     value: shown(value),
     ...(key && { key: shown(key) }),
+    ...(isTombstone({ value, headers }) && { isTombstone: true }),
     headers: headers.map((header) => ({ name: header.key, ...(header.value && { value: shown(header.value) }) })),
   };
 }
@@ -28,6 +29,7 @@ export function wholeRecord({ offset, term, appendTime, time, key, value, header
     ...field('key', key),
     ...(headers.length > 0 && { headers: headers.map((each) => ({ key: each.key, ...field('value', each.value) })) }),
     ...field('value', value),
+    ...(isTombstone({ value, headers }) && { tombstone: true }),
   };
 }
 

@@ -15,6 +15,8 @@ const batchRecords = 7;
 /** A partitioned log in memory. Each step of a search takes 700 ms of virtual time. */
 class Partitions {
   start = 0;
+  /** Compaction has left only each of this number of batches, and the last one. */
+  keptEvery = 1;
   onStep = (): void => {};
   readonly #values: readonly string[][];
   #nowMs = 0;
@@ -50,6 +52,7 @@ class Partitions {
     while (nextOffset < endOffset) {
       const baseOffset = nextOffset - (nextOffset % batchRecords);
       nextOffset = Math.min(baseOffset + batchRecords, endOffset);
+      if ((baseOffset / batchRecords) % this.keptEvery !== 0 && nextOffset < endOffset) continue;
       const bytes = encodeBatch(values.slice(baseOffset, nextOffset).map((value) => ({ value: Buffer.from(value) })));
       // All partitions cover the same time.
       stampBatch(bytes, { baseOffset, index: 1, term: 1, appendTime: Math.floor((1e6 * baseOffset) / endOffset) });
@@ -85,6 +88,17 @@ it.each(['backward', 'forward'])('a %s search finds exactly the matches in its r
   expect(searched).toBe(9340);
   expect(requests).toBeGreaterThan(1);
 });
+
+it.each([{}, { offset: 'start' }])(
+  'a search from %j crosses the gaps of a compacted log in few steps',
+  async (place) => {
+    const log = new Partitions(valuesOf(35_000, 7));
+    log.keptEvery = 1000;
+    const { records, ranges } = await searchOf(log.request({ text: 'tea', ...place } as Parameters));
+    expect(offsetsIn(records, 0)).toEqual([0, 7000, 14_000, 21_000, 28_000, 34_993]);
+    expect(ranges).toEqual([{ start: 0, from: 0, to: 35_000, end: 35_000 }]);
+  },
+);
 
 it('a search without matches stops when its time is over', async () => {
   const { ranges } = await searchOf(new Partitions(valuesOf(20_000, 1)).request({ text: 'coffee' }));

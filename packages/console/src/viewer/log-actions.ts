@@ -101,7 +101,15 @@ export function deleteLog(log: string, settings: ShownSettings): Action {
     subject: log,
     label: 'Delete',
     warning: async ({ server, signal }) => {
-      const { start = 0, end, bytes = 0, groups, partitions, forks } = await server.get('log', { log }, signal);
+      const {
+        start = 0,
+        end,
+        bytes = 0,
+        groups,
+        partitions,
+        forks,
+        isCompacted,
+      } = await server.get('log', { log }, signal);
       const readers = groups.length === 0 ? '' : ` Groups that read it: ${groups.map(({ name }) => name).join(', ')}.`;
       const kept =
         forks === undefined
@@ -111,7 +119,7 @@ export function deleteLog(log: string, settings: ShownSettings): Action {
       if (end === undefined) {
         return `The log with all its ${parts}records will be deleted. Its size is unknown: no node with the log answers.${readers}${kept}`;
       }
-      return `The log with its ${parts}${recordsText(end - start)} (${sizeText(bytes)}) will be deleted.${readers}${kept}`;
+      return `The log with its ${parts}${isCompacted ? 'records' : recordsText(end - start)} (${sizeText(bytes)}) will be deleted.${readers}${kept}`;
     },
     run: async ({ parameters, server, signal }) => {
       const { isPending } = await server.act('delete-log', withLogId(parameters, settings.logId), signal);

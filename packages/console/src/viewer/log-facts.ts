@@ -1,14 +1,14 @@
-import type { LogAnswer } from '../answers.js';
+import type { LogAnswer, ShownCompaction } from '../answers.js';
 import type { Action } from './action.js';
 import { type ActionDialogComponents, actionButton } from './action-dialog.js';
 import { addressOf } from './address.js';
 import { element, fill } from './dom.js';
 import { changeLog, deleteLog, trimLog } from './log-actions.js';
-import { deadLettersOf, logColumns, logLink, logRow } from './log-rows.js';
+import { deadLettersOf, logColumns, logLink, logRow, recordCountOf } from './log-rows.js';
 import { appendRecord, downloadRecords } from './record-actions.js';
 import type { RecordList } from './record-list.js';
 import { RequestError } from './server.js';
-import { countText, sizeText } from './shown.js';
+import { countText, recordsText, sizeText, timeText } from './shown.js';
 import { type Cell, Table } from './table.js';
 import { lagTrend, rateTrend } from './trends.js';
 import { Polling } from './view.js';
@@ -98,9 +98,10 @@ export class LogFacts {
   }
 }
 
-function figuresOf({ name, start, end, bytes, lag }: LogAnswer): Cell[] {
+function figuresOf(log: LogAnswer): Cell[] {
+  const { name, end, bytes, lag } = log;
   return [
-    fact('Records', start === undefined || end === undefined ? '' : countText(end - start)),
+    fact('Records', recordCountOf(log)),
     fact('Size', bytes === undefined ? '' : sizeText(bytes)),
     fact('Per second', end === undefined ? '' : rateTrend(name, end) || '…'),
     fact('Lag', lagTrend(`log ${name}`, lag)),
@@ -108,7 +109,7 @@ function figuresOf({ name, start, end, bytes, lag }: LogAnswer): Cell[] {
 }
 
 function factsOf(log: LogAnswer): Cell[] {
-  const { settings, groups, partitionOf, forks } = log;
+  const { settings, compaction, groups, partitionOf, forks } = log;
   const forkLinks = forks?.names.flatMap((name, at) => [at === 0 ? '' : ', ', logLink(name)]) ?? [];
   const relations = [
     fact('Partition of', partitionOf === undefined ? '' : logLink(partitionOf)),
@@ -118,14 +119,38 @@ function factsOf(log: LogAnswer): Cell[] {
   ];
   if (settings === undefined) return relations;
   const { retention, maxBytes, ttl = '', hash = '', nodes, contentType } = settings;
-  const limits = [retention && `for ${retention}`, maxBytes && `up to ${maxBytes}`].filter(Boolean);
+  const limits = [
+    compaction && 'the newest record of each key',
+    retention && `for ${retention}`,
+    maxBytes && `up to ${maxBytes}`,
+  ].filter(Boolean);
   return [
     ...relations,
     fact('Kept', limits.join(', ') || 'all'),
+    ...(compaction === undefined ? [] : compactionFactsOf(compaction)),
     fact('Deleted when unused for', ttl),
     fact('Stored by', nodes.join(', ') || 'no node yet'),
     fact('Type', contentType),
     fact('Hash', hash),
+  ];
+}
+
+function compactionFactsOf({
+  minAge = '',
+  tombstoneAge = '',
+  isKnown,
+  isRunning,
+  last,
+  problem = '',
+}: ShownCompaction): Cell[] {
+  const gain =
+    last &&
+    `${timeText(last.timeMs)}: kept ${countText(last.recordsAfter)} of ${recordsText(last.recordsBefore)}, ${sizeText(last.bytesAfter)} of ${sizeText(last.bytesBefore)}`;
+  return [
+    fact('Compacted after', minAge),
+    fact('Tombstones kept for', tombstoneAge),
+    fact('Last compaction', isKnown ? (gain ?? 'none yet') : 'unknown', isRunning ? '; one is running now' : ''),
+    fact('Compaction failed', problem),
   ];
 }
 

@@ -16,7 +16,7 @@ export const logColumns: readonly Column[] = [
 ];
 
 export function logRow(log: ShownLog): Row {
-  const { name, start, end, bytes, lag, lastAppendMs, partitions } = log;
+  const { name, end, bytes, lag, lastAppendMs, partitions } = log;
   const problem = problemOf(log);
   return {
     key: name,
@@ -24,7 +24,7 @@ export function logRow(log: ShownLog): Row {
       problem === ''
         ? logLink(name)
         : element('span', {}, logLink(name), ' ', element('span', { class: 'problem' }, problem)),
-      start === undefined || end === undefined ? '' : countText(end - start),
+      recordCountOf(log),
       bytes === undefined ? '' : sizeText(bytes),
       rateTrend(name, end),
       lagTrend(`log ${name}`, lag),
@@ -33,6 +33,12 @@ export function logRow(log: ShownLog): Row {
     ],
     partitions: partitions?.map(logRow),
   };
+}
+
+/** The number of records. Of a compacted log, only the number of its offsets is known. */
+export function recordCountOf({ start, end, isCompacted }: ShownLog): string {
+  if (start === undefined || end === undefined) return '';
+  return `${isCompacted && end > start ? '≤ ' : ''}${countText(end - start)}`;
 }
 
 function problemOf({ risk, isMissing, partitions }: ShownLog): string {

@@ -10,15 +10,16 @@ import { countText, recordsText, sizeText } from './shown.js';
 /** The browser keeps a download in its memory until it is complete. */
 const downloadBytesMax = 256 * 1024 * 1024;
 
-export function appendRecord({ name: log, partitions, logId }: LogAnswer): Action {
+export function appendRecord({ name: log, partitions, logId, isCompacted = false }: LogAnswer): Action {
   const text = element('textarea', { rows: 5, required: true, spellcheck: 'false' });
-  const isKeyed = partitions !== undefined;
+  const isKeyed = partitions !== undefined || isCompacted;
+  const keyHint = isCompacted ? 'replaces the value of this key' : 'chooses the partition';
   return {
     name: 'append-log',
     title: `Append a record to ${log}`,
     subject: log,
     fields: [
-      textField('key', 'Key', { required: isKeyed, placeholder: isKeyed ? 'chooses the partition' : 'none' }),
+      textField('key', 'Key', { required: isKeyed, placeholder: isKeyed ? keyHint : 'none' }),
       { option: 'value', label: 'Value', controls: [text], value: () => text.value },
     ],
     label: 'Append',

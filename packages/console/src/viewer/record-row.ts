@@ -6,7 +6,7 @@ import { bytesText, foldedOut, sizeText, timeText } from './shown.js';
 
 /** A record on one line, which opens to the whole record. */
 export function recordRow(record: ShownRecord, name: string): HTMLElement {
-  const { offset, timeMs, key, value, partition } = record;
+  const { offset, timeMs, key, value, partition, isTombstone } = record;
   const log = partition === undefined ? name : `${name}/${partition}`;
   const details = element(
     'details',
@@ -20,7 +20,9 @@ export function recordRow(record: ShownRecord, name: string): HTMLElement {
       element('span', { class: 'offset', title: 'Offset' }, String(offset)),
       element('time', {}, timeText(timeMs)),
       ...(key === undefined ? [] : [element('b', {}, bytesText(key).slice(0, 100))]),
-      element('span', { class: 'value' }, bytesText(value).slice(0, 500)),
+      isTombstone
+        ? element('span', { class: 'badge', title: 'This record deletes its key' }, 'tombstone')
+        : element('span', { class: 'value' }, bytesText(value).slice(0, 500)),
     ),
   );
   details.addEventListener('toggle', () => details.append(contentOf(record, log)), { once: true });

@@ -593,6 +593,28 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
     await page.close();
   });
 
+  test('marks a tombstone, and shows the last compaction of its log', async () => {
+    const page = await open();
+    const bytes = (text: string) => ({ text, bytes: text.length, isCut: false });
+    const record = { offset: 8, timeMs, key: bytes(markup), value: bytes(''), headers: [], isTombstone: true };
+    const last = { timeMs, recordsBefore: 9, recordsAfter: 1, bytesBefore: 900, bytesAfter: 100 };
+    const answer: LogAnswer = {
+      ...{ name: 'chat/42', start: 0, end: 9, isCompacted: true, groups: [] },
+      settings: { isFixed: false, replicas: 1, nodes: ['n1'], contentType: 'text/plain' },
+      compaction: { isKnown: true, isRunning: false, last },
+    };
+    await page.route('**/console/records?*', (route) =>
+      route.fulfill({ json: { records: [record], next: 9, end: 9 } }),
+    );
+    await page.route('**/console/log?*', (route) => route.fulfill({ json: answer }));
+    await page.goto(`${url}#/log/chat%2F42?live=no`);
+    await page.getByText('kept 1 of 9 records, 100 B of 900 B').waitFor();
+    expect(await page.locator('.figures').textContent()).toContain('≤ 9');
+    expect(await page.locator('.records summary').textContent()).toContain(`${markup}tombstone`);
+    await picture(page, 'console-compacted');
+    await page.close();
+  });
+
   test('fits long keys, header names and messages on a phone', async () => {
     const page = await open();
     await page.setViewportSize({ width: 360, height: 700 });
