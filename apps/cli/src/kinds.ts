@@ -20,6 +20,11 @@ export function duration(text: string): number {
   return quantity(text, { units: timeUnits, min: 1, example: '10s' });
 }
 
+/** As {@link duration}, but it may be 0. */
+export function durationOrZero(text: string): number {
+  return quantity(text, { units: timeUnits, min: 0, example: '1h' });
+}
+
 /** A number of bytes, at least 1: `64KiB`, `1MB`. */
 export function bytes(text: string): number {
   return quantity(text, { units: byteUnits, min: 1, example: '64KiB' });

@@ -10,7 +10,7 @@ import { delay } from './presentation/quantity.js';
  */
 export function warnOfMissingUnit(command: Command, option: string, { world }: Pick<Invocation, 'world'>): Command {
   return command.on(`option:${option}`, (value: string | null) => {
-    if (value === null || !/^\d+(\.\d+)?$/.test(value.trim())) return;
+    if (value === null || !/^\d+(\.\d+)?$/.test(value.trim()) || Number(value) === 0) return;
     const meant = `${value.trim()} is taken as milliseconds, which is about ${delay(Number(value))}`;
     world.err.write(`commitlog: warning: --${option} has no unit: ${meant}. Write the unit\n`);
   });

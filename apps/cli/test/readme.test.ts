@@ -31,6 +31,7 @@ describe.each([
   'docs/README.md',
   'docs/architecture.md',
   'docs/benchmarks.md',
+  'docs/compaction.md',
   'docs/concepts.md',
   'docs/start.md',
   'docs/internals/log-format.md',

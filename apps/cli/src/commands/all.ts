@@ -19,6 +19,7 @@ import { healthCommand } from './health.js';
 import { importCommand } from './import.js';
 import { inspectCommand } from './inspect.js';
 import { keyringCommands } from './keyring.js';
+import { logCompactCommand } from './log-compact.js';
 import { logInfoCommand, logTrimCommand } from './log-online.js';
 import { logPurgeCommand } from './log-purge.js';
 import { logRecoverCommand } from './log-recover.js';
@@ -56,6 +57,7 @@ export function addCommands(program: Command, invocation: Invocation): void {
   logPurgeCommand(log, invocation);
   logInfoCommand(log, invocation);
   logTrimCommand(log, invocation);
+  logCompactCommand(log, invocation);
   logRecoverCommand(log, invocation);
   inspectCommand(log, invocation);
   verifyCommand(log, invocation);

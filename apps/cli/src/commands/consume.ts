@@ -43,7 +43,7 @@ interface NamedBatches {
 
 const footer = `
 With --output ndjson, each record is a line { offset, term, timeMs, producerTimeMs, key, headers, value }. Bytes that are not valid UTF-8
-are in valueBase64 and keyBase64, as base64. With --json, the output is one object { records: […], nextOffset }.
+are in valueBase64 and keyBase64, as base64. A tombstone has tombstone: true. With --json, the output is one object { records: […], nextOffset }.
 
 For a partitioned log, each record also has log, the name of its partition, and --last counts in each partition.
 

@@ -56,7 +56,9 @@ function printInfo(info: Info, invocation: Invocation): void {
     ['log', info.log],
     [
       'records',
-      records === 0 ? `none; the next offset is ${count(end)}` : `${count(records)}, offsets ${range(start, end - 1)}`,
+      records === 0
+        ? `none; the next offset is ${count(end)}`
+        : `${atMost(info)}${count(records)}, offsets ${range(start, end - 1)}`,
     ],
     ['appended', info.firstAppend === null ? 'never' : `${info.firstAppend} to ${info.lastAppend ?? 'now'}`],
     ['batches', `committed up to index ${count(info.commitIndex)}, from ${count(info.startIndex)} on`],
@@ -64,6 +66,11 @@ function printInfo(info: Info, invocation: Invocation): void {
     ['producers', count(info.producers)],
   ]);
   invocation.print({ json: info, text: told });
+}
+
+/** Of a compacted log, only the number of offsets is known. */
+function atMost({ isCompacted }: { readonly isCompacted?: boolean | undefined }): string {
+  return isCompacted ? 'at most ' : '';
 }
 
 function printPartitions(log: string, partitions: readonly Info[], { print }: Invocation): void {
@@ -76,7 +83,8 @@ function printPartitions(log: string, partitions: readonly Info[], { print }: In
     size(each.bytes),
     each.lastAppend ?? 'never',
   ]);
-  const sentence = `"${log}" has ${some(records, 'record')} in ${some(partitions.length, 'partition')}, ${size(bytes)} on disk`;
+  const isCompacted = partitions.some((each) => each.isCompacted);
+  const sentence = `"${log}" has ${atMost({ isCompacted })}${some(records, 'record')} in ${some(partitions.length, 'partition')}, ${size(bytes)} on disk`;
   const text = `${sentence}\n\n${table([{ heading: 'partition' }, ...numbers, { heading: 'last append' }], rows)}`;
   print({ json: { log, records, bytes, partitions }, lines: partitions, text });
 }
@@ -101,7 +109,7 @@ async function trim(
   { log, before, dryRun = false }: TrimOptions & { readonly log: string },
   { print }: Invocation,
 ): Promise<void> {
-  const { logId, startOffset, endOffset } = await admin.leader((client, timeoutMs) =>
+  const { logId, startOffset, endOffset, isCompacted } = await admin.leader((client, timeoutMs) =>
     client.getLogInfo({ log }, { timeoutMs }),
   );
   const startBefore = Number(startOffset);
@@ -120,7 +128,7 @@ async function trim(
   const answer = await admin.leader((client, timeoutMs) => client.trimLog(request, { timeoutMs }));
   const start = Number(answer.startOffset);
   const removed = Math.max(start - startBefore, 0);
-  const text = `deleted ${some(removed, 'record')}: the log now starts at offset ${count(start)}\n`;
+  const text = `deleted ${atMost({ isCompacted })}${some(removed, 'record')}: the log now starts at offset ${count(start)}\n`;
   print({ json: { log, isDryRun: false, startBefore, start, removed }, text });
 }
 
@@ -142,6 +150,7 @@ function shown(info: adminV1.GetLogInfoResponse) {
     start: Number(startOffset),
     end: Number(endOffset),
     records: Number(endOffset - startOffset),
+    ...(info.isCompacted && { isCompacted: true }),
     startIndex: Number(startIndex),
     commitIndex: Number(commitIndex),
     lastIndex: Number(lastIndex),

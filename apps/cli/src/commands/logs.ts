@@ -3,25 +3,27 @@ import type {
   AdoptOptions,
   Commitlog,
   LogDescription,
+  LogDetails,
   LogSettings,
   Logs,
   NameOptions,
   PartitionedLogSettings,
   PartitionHash,
-  Retention,
 } from '@commitlog/client';
 import { type Command, InvalidArgumentError, Option } from 'commander';
+import { mapAtOnce } from '../backup/at-once.js';
 import { confirmName } from '../confirmation.js';
 import type { ConnectionOptions } from '../connection.js';
 import { withConnection } from '../connection.js';
 import { deletedSources } from '../deleted-logs.js';
 import { CommandError } from '../errors.js';
 import type { Invocation } from '../invocation.js';
-import { bytes, duration, integer, nonEmpty } from '../kinds.js';
+import { bytes, duration, durationOrZero, integer, nonEmpty } from '../kinds.js';
 import { withChange, withClient, withRequests } from '../log-client.js';
 import { warnOfMissingUnit } from '../missing-unit.js';
 import { findPartitioned, folded, listPartitioned } from '../partitioned-logs.js';
 import { awaitChange } from '../pause.js';
+import type { CompactionOfLog } from '../presentation/compaction.js';
 import { described, forksText, kept, logTable, shown } from '../presentation/log-descriptions.js';
 import { moment, some } from '../presentation/quantity.js';
 
@@ -31,9 +33,14 @@ interface SettingsOptions extends ConnectionOptions {
   readonly retention?: number;
   /** `Infinity` without a limit. */
   readonly maxBytes?: number;
+  /** In ms. */
+  readonly minAge?: number;
+  /** In ms. */
+  readonly tombstoneAge?: number;
 }
 
 interface CreateOptions extends SettingsOptions, NameOptions {
+  readonly compact?: boolean;
   readonly contentType?: string;
   /** In ms. */
   readonly ttl?: number;
@@ -53,15 +60,29 @@ interface UndeleteOptions extends ConnectionOptions, NameOptions {
   readonly as?: string;
 }
 
+/** Number of partitions that are asked at a time. */
+const askedMax = 32;
+
 const forceHelp =
   'take the name of a deleted log that has no quorum; if its nodes return, it may get appends that are meant for this log';
 
 export function logsCommands(parent: Command, invocation: Invocation): void {
   const { print } = invocation;
-  const defaults = { replicas: '; default: 3', limit: ' (default: unlimited)' };
+  const defaults = {
+    replicas: '; default: 3',
+    limit: ' (default: unlimited)',
+    minAge: ' (default: 0)',
+    tombstoneAge: ' (default: 1d)',
+  };
   warnOfMissingUnit(withSettings(parent.command('create'), defaults, invocation), 'ttl', invocation)
     .description('create a log; succeeds if it exists with the same settings')
     .argument('<name>', 'name of the log; it may have parts, such as shops/orders', nonEmpty)
+    .addOption(
+      new Option(
+        '--compact',
+        'keep the newest record of each key, and remove older ones; each record needs a key',
+      ).conflicts('ttl'),
+    )
     .option(
       '--content-type <type>',
       'MIME type of the values, for HTTP clients; with application/json, the log accepts only JSON (default: application/octet-stream)',
@@ -85,23 +106,28 @@ Examples:
   commitlog log create orders
   commitlog log create orders --retention 30d
   commitlog log create orders --partitions 8
+  commitlog log create customers --compact
   commitlog log create chat/42 --content-type application/json --ttl 7d`,
     )
     .action((name: string, { contentType, ttl, partitions, hash, force = false, ...options }: CreateOptions) =>
       withChange(options, invocation, async (client) => {
         const settings = {
-          ...settingsOf(options, {}),
+          ...settingsOf(options),
           force,
           ...(contentType && { contentType }),
           ...(hash && { hash }),
         };
+        if (settings.compact && !options.compact) {
+          throw new CommandError('usage', '--min-age and --tombstone-age need --compact');
+        }
+        if (options.compact) settings.compact ??= true;
         if (partitions !== undefined) return await createPartitions(client, { name, partitions, settings }, invocation);
         if (hash !== undefined) throw new CommandError('usage', '--hash needs --partitions');
         const log = await client.logs.create(name, {
           ...settings,
           ...(ttl !== undefined && ({ ttl: `${ttl}ms` } as const)),
         });
-        const text = `created the log "${name}". To append to it: commitlog produce --log ${name}\n`;
+        const text = `created the log "${name}". To append to it: commitlog produce --log ${name}${log.compaction ? ' --key KEY' : ''}\n`;
         print({ json: shown(log), text });
       }),
     );
@@ -134,21 +160,28 @@ Examples:
     .action((name: string, options: ConnectionOptions) =>
       withRequests(options, invocation, async ({ logs }) => {
         const log = await logs.describe(name);
-        const partitions = log.logs && { logs: log.logs.map(shown), missing: log.missing };
-        print({ json: { ...shown(log), servers: log.servers, ...partitions }, text: described(log) });
+        const parts = await compactedPartsOf(log, logs);
+        const { servers, missing } = log;
+        const shownPart = (part: LogDescription, at: number): object => ({ ...shown(part), ...statusOf(parts[at]) });
+        const partitions = log.logs && { logs: log.logs.map(shownPart), missing };
+        print({ json: { ...shown(log), servers, ...statusOf(log), ...partitions }, text: described(log, parts) });
       }),
     );
-  withSettings(parent.command('change'), { replicas: '', limit: ', or unlimited' }, invocation)
+  withSettings(
+    parent.command('change'),
+    { replicas: '', limit: ', or unlimited', minAge: '', tombstoneAge: '' },
+    invocation,
+  )
     .description('change the given settings of a log, and keep the others')
     .argument('<name>', 'name of the log', nonEmpty)
     .addHelpText('after', '\nExample:\n  commitlog log change orders --retention 7d --max-bytes unlimited')
     .action((name: string, options: SettingsOptions) =>
       withChange(options, invocation, async ({ logs }) => {
-        if (Object.keys(settingsOf(options, {})).length === 0) {
-          const text = 'nothing was changed: give --replicas, --retention or --max-bytes\n';
+        if (Object.keys(settingsOf(options)).length === 0) {
+          const text = 'nothing was changed: give --replicas, --retention, --max-bytes, --min-age or --tombstone-age\n';
           return print({ json: shown(await logs.describe(name)), text });
         }
-        const log = await logs.change(name, ({ retention }) => settingsOf(options, retention));
+        const log = await logs.change(name, (before) => settingsOf(options, before));
         print({
           json: shown(log),
           text: `changed the log "${name}": ${some(log.replicas, 'replica')}, ${kept(log)}\n`,
@@ -187,6 +220,16 @@ Examples:
         print({ json: shown(log), text: `the log "${log.name}" is back\n` });
       }),
     );
+}
+
+/** A compacted log, or its partitions, with what their leaders say about compaction. */
+async function compactedPartsOf(log: LogDetails, logs: Logs): Promise<readonly CompactionOfLog[]> {
+  if (log.compaction === undefined) return [];
+  return log.logs === undefined ? [log] : await mapAtOnce(log.logs, askedMax, ({ name }) => logs.describe(name));
+}
+
+function statusOf(log: CompactionOfLog | undefined): object | undefined {
+  return log?.compactionStatus && { compactionStatus: log.compactionStatus };
 }
 
 function hashOption(): Option {
@@ -232,17 +275,24 @@ async function createPartitions(
 /** @param defaults what the help says about a setting that is not given */
 function withSettings(
   command: Command,
-  defaults: { readonly replicas: string; readonly limit: string },
+  defaults: Readonly<Record<'replicas' | 'limit' | 'minAge' | 'tombstoneAge', string>>,
   invocation: Invocation,
 ): Command {
-  return warnOfMissingUnit(withConnection(command), 'retention', invocation)
+  for (const option of ['retention', 'min-age', 'tombstone-age']) warnOfMissingUnit(command, option, invocation);
+  return withConnection(command)
     .option(
       '--replicas <number>',
       `number of nodes that store the log (choices: 1, 3, 5${defaults.replicas})`,
       replicas,
     )
     .option('--retention <age>', `maximum age of a record, such as 30d${defaults.limit}`, limit(duration))
-    .option('--max-bytes <size>', `maximum size of the log on each node${defaults.limit}`, limit(bytes));
+    .option('--max-bytes <size>', `maximum size of the log on each node${defaults.limit}`, limit(bytes))
+    .option('--min-age <age>', `a compacted log keeps each record at least this long${defaults.minAge}`, durationOrZero)
+    .option(
+      '--tombstone-age <age>',
+      `a compacted log keeps the record that deletes a key at least this long${defaults.tombstoneAge}`,
+      durationOrZero,
+    );
 }
 
 function replicas(text: string): 1 | 3 | 5 {
@@ -256,18 +306,23 @@ function limit(parse: (text: string) => number): (text: string) => number {
   return (text) => (text === 'unlimited' ? Number.POSITIVE_INFINITY : parse(text));
 }
 
-/** @param before the limits that stay if no option changes them */
-function settingsOf({ replicas, retention, maxBytes }: SettingsOptions, before: Retention): LogSettings {
-  const wanted = replicas === undefined ? {} : { replicas };
-  if (retention === undefined && maxBytes === undefined) return wanted;
-  const maxAgeMs = retention ?? before.maxAgeMs ?? Number.POSITIVE_INFINITY;
-  const size = maxBytes ?? before.maxBytes ?? Number.POSITIVE_INFINITY;
+/** @param before has the limits and ages that stay if no option changes them */
+function settingsOf(options: SettingsOptions, before?: LogDescription): LogSettings {
+  const { replicas, retention, maxBytes, minAge, tombstoneAge } = options;
+  const maxAgeMs = retention ?? before?.retention.maxAgeMs ?? Number.POSITIVE_INFINITY;
+  const size = maxBytes ?? before?.retention.maxBytes ?? Number.POSITIVE_INFINITY;
+  const limits = {
+    ...(maxAgeMs !== Number.POSITIVE_INFINITY && { maxAgeMs }),
+    ...(size !== Number.POSITIVE_INFINITY && { maxBytes: size }),
+  };
+  const ages = {
+    ...(minAge !== undefined && { minAgeMs: minAge }),
+    ...(tombstoneAge !== undefined && { tombstoneMs: tombstoneAge }),
+  };
   return {
-    ...wanted,
-    retention: {
-      ...(maxAgeMs !== Number.POSITIVE_INFINITY && { maxAgeMs }),
-      ...(size !== Number.POSITIVE_INFINITY && { maxBytes: size }),
-    },
+    ...(replicas !== undefined && { replicas }),
+    ...((retention ?? maxBytes) !== undefined && { retention: limits }),
+    ...((minAge ?? tombstoneAge) !== undefined && { compact: { ...before?.compaction, ...ages } }),
   };
 }
 

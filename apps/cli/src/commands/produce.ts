@@ -1,5 +1,6 @@
 import type { Buffer } from 'node:buffer';
 import type { Appended, Commitlog, RecordOptions } from '@commitlog/client';
+import { nullHeader } from '@commitlog/record';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { CommandError, exitStatus } from '../errors.js';
 import { formatNamed, type Invocation } from '../invocation.js';
@@ -23,6 +24,7 @@ interface ProduceOptions extends LogClientOptions {
   readonly format: 'value' | 'ndjson';
   readonly key?: string;
   readonly keyField?: string;
+  readonly tombstone?: boolean;
   readonly header?: readonly Header[];
   readonly name?: string;
 }
@@ -58,6 +60,12 @@ export function produceCommand(parent: Command, invocation: Invocation): void {
         .argParser(nonEmpty)
         .conflicts('key'),
     )
+    .addOption(
+      new Option(
+        '--tombstone',
+        'read no input, and append one record that deletes the --key from a compacted log',
+      ).conflicts(['file', 'keyField', 'format']),
+    )
     .option('--header <name=value>', 'header of every record; may be repeated', listOf(header))
     .option('--name <name>', 'producer name; an earlier producer with the same name is stopped')
     .addOption(
@@ -77,19 +85,20 @@ Examples:
   echo hello | commitlog produce
   commitlog produce lines.txt
   commitlog produce orders.jsonl --log orders --key-field customer.id
+  commitlog produce --log customers --key ada --tombstone
   tail -f app.log | commitlog produce --header host=$(hostname)
   find . -print0 | commitlog produce --delimiter '\\0'
   commitlog consume --output ndjson | commitlog produce --format ndjson --servers other:7654`,
     )
     .action(async (named: string | undefined, given: ProduceOptions) => {
-      const { world, pathOf } = invocation;
+      const { world } = invocation;
       const unknownFields = new UnknownFields((message) => world.err.write(`commitlog: warning: ${message}\n`));
       const options = { ...given, unknownFields };
       if (named !== undefined && options.file !== undefined && named !== options.file) {
         throw new CommandError('usage', `two files are named, ${named} and ${options.file}: append them one by one`);
       }
       const file = named ?? options.file ?? '-';
-      const input = file === '-' ? withReadErrors(world.in, 'standard input') : await inputOf(pathOf(file), world);
+      const input = options.tombstone ? tombstoneInput(named, options) : await openInput(file, invocation);
       if (input.isTerminal) world.err.write('Type one record per line. Ctrl-D ends the input.\n');
       const keylessLine = await check(input, options, invocation);
       await withTarget(options, invocation, (target, signal) => {
@@ -99,6 +108,22 @@ Examples:
         return produce(target, { ...options, input }, signal, invocation);
       });
     });
+}
+
+async function openInput(file: string, { world, pathOf }: Invocation): Promise<Input> {
+  return file === '-' ? withReadErrors(world.in, 'standard input') : await inputOf(pathOf(file), world);
+}
+
+/** An input with one empty value. @throws CommandError `usage` */
+function tombstoneInput(file: string | undefined, { key, delimiter }: ProduceOptions): Input {
+  if (key === undefined) throw new CommandError('usage', '--tombstone needs --key, the key to delete');
+  if (file !== undefined) throw new CommandError('usage', `--tombstone reads no input, but the file ${file} is named`);
+  return {
+    isTerminal: false,
+    async *chunks() {
+      yield delimiter;
+    },
+  };
 }
 
 /**
@@ -134,7 +159,7 @@ async function produce(
   invocation: Invocation,
 ): Promise<void> {
   const { world, format, print } = invocation;
-  const { input, key, header: headers = [], name } = options;
+  const { input, key, header: headers = [], name, tombstone = false } = options;
   const shared = { ...(key !== undefined && { key }), ...(headers.length > 0 && { headers }) };
   const progress = new Progress(world.err, world.clock);
   const appended: InputReport = isPartitioned(target)
@@ -161,13 +186,15 @@ async function produce(
     if (name !== undefined && isPartitioned(target)) await unlessAborted(producers.open(target.partitions), signal);
     const records = recordsIn(until(input.chunks(), ended), options, () => ended.aborted);
     let record = 0;
-    for await (const { value, options: own, line } of records) {
+    for await (const { value, options: own, line, isTombstone = tombstone } of records) {
       const log = logOf(target, key ?? own.key, line);
       await producers.ready(log);
       if (failure.signal.aborted) break;
       record += 1;
       const at = { record, line, log: log.name };
-      producers.append(log, value, { ...own, ...shared }).then(
+      // The headers of the command replace those of a line, but a tombstone stays one.
+      const mark = isTombstone && (tombstone || headers.length > 0) && { headers: [...headers, { key: nullHeader }] };
+      producers.append(log, value, { ...own, ...shared, ...mark }).then(
         (place) => acknowledged(place, at),
         (error: unknown) => failed(error, at),
       );

@@ -20,6 +20,7 @@ const named: Readonly<Record<string, keyof Names>> = {
   ...{ 'cluster add': 'nodes', 'cluster remove': 'nodes', 'cluster transfer': 'nodes' },
   'cluster drain': 'nodes',
   ...{ 'log info': 'logs', 'log trim': 'logs', 'log describe': 'logs', 'log change': 'logs', 'log delete': 'logs' },
+  'log compact': 'logs',
   ...{ 'group describe': 'groups', 'group reset': 'groups', 'group delete': 'groups' },
   ...{ 'group replay': 'groups' },
 };

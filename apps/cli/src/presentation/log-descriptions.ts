@@ -1,5 +1,6 @@
 import { partitionName } from '@commitlog/api';
 import type { LogDescription, LogDetails } from '@commitlog/client';
+import { type CompactionOfLog, compactionFacts } from './compaction.js';
 import { facts } from './facts.js';
 import { age, count, moment, size, some } from './quantity.js';
 import { table } from './table.js';
@@ -20,15 +21,16 @@ export function shown({ createTimeMs, expireTimeMs, deleteTimeMs, ...log }: LogD
   };
 }
 
-export function described(log: LogDetails): string {
-  if (log.partitions !== undefined) return describedPartitioned(log, log.partitions);
+/** @param parts of a compacted log: itself, or its partitions */
+export function described(log: LogDetails, parts: readonly CompactionOfLog[]): string {
+  if (log.partitions !== undefined) return describedPartitioned(log, log.partitions, parts);
   const { name, id, state, replicas, servers, createTimeMs, contentType, ttlMs, expireTimeMs } = log;
   return facts([
     ['log', log.partition === undefined ? name : `${name}, a partition of ${log.partition.name}`],
     ['state', state === 'created' ? 'created; nothing was appended yet' : state],
     ['replicas', `${servers.join(', ') || 'none until the first append'}; ${replicas} wanted`],
     ['records', kept(log)],
-    ...topicFacts(log),
+    ...topicFacts(log, parts),
     ['type', contentType],
     ['ttl', ttlMs === undefined ? 'none' : `${age(ttlMs)} without appends and HTTP reads`],
     ...(expireTimeMs === undefined ? [] : [['expires', moment(expireTimeMs)] as const]),
@@ -46,27 +48,32 @@ function forksFact(log: LogDescription): readonly (readonly [string, string])[] 
   return log.forks === undefined ? [] : [['forks', forksText(log)]];
 }
 
-function topicFacts({ compaction, kafka = {} }: LogDescription): readonly (readonly [string, string])[] {
+function topicFacts(
+  { compaction, kafka = {} }: LogDescription,
+  parts: readonly CompactionOfLog[],
+): readonly (readonly [string, string])[] {
   const settings = Object.entries(kafka).map(([name, value]) => ['kafka', `${name}=${value}`] as const);
   if (compaction === undefined) return settings;
   const { minAgeMs, tombstoneMs } = compaction;
   const rules = [
     'by key',
-    ...(minAgeMs === undefined ? [] : [`after ${age(minAgeMs)}`]),
+    ...(!minAgeMs ? [] : [`after ${age(minAgeMs)}`]),
     ...(tombstoneMs === undefined ? [] : [`tombstones are kept for ${age(tombstoneMs)}`]),
   ];
-  return [['compaction', rules.join(', ')], ...settings];
+  return [['compaction', rules.join(', ')], ...compactionFacts(parts), ...settings];
 }
 
-export function kept({ retention: { maxAgeMs, maxBytes } }: Pick<LogDescription, 'retention'>): string {
+export function kept({ retention, compaction }: Pick<LogDescription, 'retention' | 'compaction'>): string {
+  const { maxAgeMs, maxBytes } = retention;
   const limits = [
     ...(maxAgeMs === undefined ? [] : [`for ${age(maxAgeMs)}`]),
     ...(maxBytes === undefined ? [] : [`up to ${size(maxBytes)}`]),
   ];
+  if (compaction !== undefined) return ['the newest of each key', ...limits].join(', ');
   return limits.length === 0 ? 'all are kept' : `kept ${limits.join(', ')}`;
 }
 
-function describedPartitioned(log: LogDetails, partitions: number): string {
+function describedPartitioned(log: LogDetails, partitions: number, parts: readonly CompactionOfLog[]): string {
   const { name, id, hash, replicas, contentType, createTimeMs, logs = [], missing = [] } = log;
   const different = logs.filter((each) => each.replicas !== replicas || kept(each) !== kept(log));
   return facts([
@@ -77,7 +84,7 @@ function describedPartitioned(log: LogDetails, partitions: number): string {
     ['replicas', `${replicas} of each partition`],
     ['records', kept(log)],
     ...different.map((each) => ['except', `${each.name}: ${some(each.replicas, 'replica')}, ${kept(each)}`] as const),
-    ...topicFacts(log),
+    ...topicFacts(log, parts),
     ['type', contentType],
     ...forksFact(log),
     ['created', moment(createTimeMs)],

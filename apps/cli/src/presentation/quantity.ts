@@ -33,6 +33,7 @@ export function delay(ms: number): string {
 
 /** A long duration in its largest whole unit: `30 d`, `36 h`. */
 export function age(ms: number): string {
+  if (ms === 0) return '0 s';
   const units = { d: 86_400_000, h: 3_600_000, min: 60_000, s: 1000 };
   const found = Object.entries(units).find(([, unit]) => ms % unit === 0);
   return found === undefined ? `${count(ms)} ms` : `${count(ms / found[1])} ${found[0]}`;

@@ -1,5 +1,6 @@
 import { Buffer, isUtf8 } from 'node:buffer';
 import type { LogRecord, RecordOptions } from '@commitlog/client';
+import { nullHeader } from '@commitlog/record';
 import { bufferOf } from '@commitlog/runtime';
 import { CommandError } from '../errors.js';
 import type { UnknownFields } from './unknown-fields.js';
@@ -15,6 +16,7 @@ export type RecordJson = Bytes<'value'> &
     readonly term?: number;
     readonly timeMs?: number;
     readonly producerTimeMs?: number;
+    readonly tombstone?: true;
   };
 
 export function recordJson({
@@ -25,6 +27,7 @@ export function recordJson({
   key,
   headers,
   value,
+  isTombstone,
 }: LogRecord<Uint8Array>): RecordJson {
   return {
     ...{ offset, term, timeMs, producerTimeMs },
@@ -36,6 +39,7 @@ export function recordJson({
       })),
     }),
     ...bytesJson('value', value),
+    ...(isTombstone && { tombstone: true }),
   };
 }
 
@@ -51,17 +55,22 @@ export function recordOfJson(
   line: Buffer,
   number: number,
   unknown?: UnknownFields,
-): { readonly value: Buffer; readonly options: RecordOptions } | undefined {
+): { readonly value: Buffer; readonly options: RecordOptions; readonly isTombstone?: true } | undefined {
   try {
     const text = textOf(line);
     if (text.trim() === '') return undefined;
     const json = objectOf(text);
-    const value = bytesOf(json, 'value');
+    const isDeletion = saysTombstone(json);
+    const value = bytesOf(json, 'value') ?? (isDeletion ? Buffer.alloc(0) : undefined);
     if (value === undefined) throw new WrongLine('expected "value" or "valueBase64", found neither');
     unknown?.check(json, number);
+    const headers = headersOf(json);
+    const isMarked = headers.some(({ key }) => key === nullHeader);
+    if (isDeletion && !isMarked) headers.push({ key: nullHeader });
     return {
       value,
-      options: { key: bytesOf(json, 'key'), headers: headersOf(json), producerTimeMs: producerTimeOf(json) },
+      options: { key: bytesOf(json, 'key'), headers, producerTimeMs: producerTimeOf(json) },
+      ...(value.length === 0 && (isDeletion || isMarked) && { isTombstone: true }),
     };
   } catch (error) {
     if (!(error instanceof WrongLine)) throw error;
@@ -93,7 +102,15 @@ function objectOf(text: string): Fields {
   throw new WrongLine('expected a JSON object such as { "value": "…" }');
 }
 
-function headersOf({ headers }: Fields): NonNullable<Exclude<RecordOptions['headers'], Fields>> {
+function saysTombstone(json: Fields): boolean {
+  const tombstone = json.tombstone ?? false;
+  if (typeof tombstone !== 'boolean') throw new WrongLine('expected "tombstone" to be true or false');
+  if (tombstone && bytesOf(json, 'value')?.length)
+    throw new WrongLine('expected a tombstone without a value, found one');
+  return tombstone;
+}
+
+function headersOf({ headers }: Fields): { readonly key: string; readonly value?: Buffer | undefined }[] {
   if (headers === undefined || headers === null) return [];
   if (!Array.isArray(headers)) throw new WrongLine('expected "headers" to be a list of { "key", "value" }');
   return headers.map((header: Fields | null) => {

@@ -26,6 +26,8 @@ export interface RecordFormat {
 export interface InputRecord {
   readonly value: Buffer;
   readonly options: RecordOptions;
+  /** Whether its headers make it a tombstone. Default: false. */
+  readonly isTombstone?: boolean;
   /** The line of the input that it stands on, from 1. */
   readonly line: number;
 }
@@ -46,14 +48,13 @@ export async function* recordsIn(
   const splitter = new Splitter({ delimiter, pieceBytesMax: isJson ? jsonLineBytesMax : recordBytesMax });
   const recordOf = ({ bytes, line }: Piece): InputRecord | undefined => {
     if (!isJson && keyField === undefined) return { value: bytes, options: {}, line };
-    const record = isJson ? recordOfJson(bytes, line, unknownFields) : recordOfJsonValue(bytes);
+    const record: Omit<InputRecord, 'line'> | undefined = isJson
+      ? recordOfJson(bytes, line, unknownFields)
+      : recordOfJsonValue(bytes);
     if (record === undefined) return undefined;
-    const { value, options } = record;
-    return {
-      value,
-      line,
-      options: keyField === undefined ? options : { ...options, key: keyIn(value, keyField, line) },
-    };
+    // A tombstone has no value to take the key from.
+    if (keyField === undefined || record.isTombstone) return { ...record, line };
+    return { ...record, line, options: { ...record.options, key: keyIn(record.value, keyField, line) } };
   };
   for await (const chunk of isJson || keyField !== undefined ? utf8Of(chunks) : chunks) {
     for (const piece of splitter.push(chunk)) {

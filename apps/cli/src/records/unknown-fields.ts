@@ -1,7 +1,7 @@
 import { visible } from '../presentation/invisible.js';
 
 const headerFields = ['key', 'value', 'valueBase64'];
-const recordFields = [...headerFields, 'keyBase64', 'headers', 'producerTimeMs'];
+const recordFields = [...headerFields, 'keyBase64', 'headers', 'producerTimeMs', 'tombstone'];
 /** `consume` also prints where a record was. The log assigns a new place. */
 const lineFields = [...recordFields, 'log', 'partition', 'offset', 'term', 'timeMs'];
 const warningsMax = 10;

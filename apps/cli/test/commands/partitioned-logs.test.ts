@@ -136,7 +136,7 @@ it('keeps the name and the settings of a Kafka topic through backup and restore'
   await first.client.logs.change(name, { retention: { maxAge: '1d' } });
   const { environment } = first;
   expect((await typed(['log', 'describe', name], { environment })).out).toMatch(
-    /compaction +by key, tombstones are kept for 1 h\n +kafka +max\.message\.bytes=200\n/,
+    /compaction +by key, tombstones are kept for 1 h\n +last run +none yet\n +kafka +max\.message\.bytes=200\n/,
   );
   expect(await typed(['backup', join(dir, 'backup')], { environment })).toMatchObject({ status: 0 });
   await first.stop();

@@ -1,0 +1,75 @@
+import type { CompactedLog, CompactOptions, LogDetails } from '@commitlog/client';
+import type { Command } from 'commander';
+import { type ConnectionOptions, withConnection } from '../connection.js';
+import type { Invocation } from '../invocation.js';
+import { nonEmpty } from '../kinds.js';
+import { withClient } from '../log-client.js';
+import { awaitChange } from '../pause.js';
+import { type Gain, gainOf, gainText, runningText } from '../presentation/compaction.js';
+import { Progress } from '../presentation/progress.js';
+import { age, count, some } from '../presentation/quantity.js';
+
+/** Time in which a node removes the files with replaced values, once it has applied a run. */
+const erasedWithinMs = 2 * 60_000;
+const tombstoneMsDefault = 24 * 3_600_000;
+
+export function logCompactCommand(parent: Command, invocation: Invocation): void {
+  const { world, print } = invocation;
+  withConnection(parent.command('compact'))
+    .description('remove the replaced and deleted values of a compacted log now, and wait for that')
+    .argument('<name>', 'name of a log that was created with --compact', nonEmpty)
+    .addHelpText(
+      'after',
+      `
+The nodes also compact by themselves, at least every 12 hours. --deadline limits each request, not the whole run. Ctrl-C ends only the wait.
+
+Example, which erases one customer:
+  commitlog produce --log customers --key ada --tombstone
+  commitlog log compact customers`,
+    )
+    .action((name: string, options: ConnectionOptions) =>
+      withClient(options, invocation, async ({ logs }, signal) => {
+        const log = await awaitChange(logs.describe(name), signal, 'nothing was compacted');
+        const progress = new Progress(world.err, world.clock);
+        const compacting = logs.compact(name, { signal, onProgress: showOn(progress, log) });
+        const outcome = `runs that have begun continue. To finish, run again: commitlog log compact ${name}`;
+        const compacted = await awaitChange(compacting, signal, outcome).finally(() => progress.end());
+        const gain = gainOf(compacted.flatMap(({ run }) => run ?? []));
+        const partitions = log.partitions !== undefined && { partitions: compacted.map(shownPartition) };
+        print({ json: { log: name, ...gain, erasedWithinMs, ...partitions }, text: reportOf(log, gain) });
+      }),
+    );
+}
+
+function showOn(progress: Progress, { partitions }: LogDetails): NonNullable<CompactOptions['onProgress']> {
+  let done = 0;
+  return (log, { running, isDone }) => {
+    if (isDone) done += 1;
+    const share = partitions === undefined ? '' : ` (${count(done)} of ${some(partitions, 'partition')} done)`;
+    progress.show(() => `compacting ${log}${running === undefined ? '' : `: ${runningText(running)}`}${share}`);
+  };
+}
+
+function shownPartition({ log, run }: CompactedLog): object {
+  return { log, ...gainOf(run === undefined ? [] : [run]) };
+}
+
+function reportOf({ name, compaction = {} }: LogDetails, gain: Gain): string {
+  if (gain.recordsBefore === 0) return `the log "${name}" has no records to compact\n`;
+  const { minAgeMs = 0, tombstoneMs = tombstoneMsDefault } = compaction;
+  const { heldBack, tombstones } = gain;
+  const lines = [`compacted the log "${name}": ${gainText(gain)}`];
+  if (heldBack > 0) {
+    lines.push(
+      `The minimum age of ${age(minAgeMs)} holds back ${some(heldBack, 'replaced record')}, which can still be read.`,
+      `For no minimum age: commitlog log change ${name} --min-age 0, then compact again.`,
+    );
+  }
+  lines.push(
+    `Removed values leave the disks of running nodes within ${age(erasedWithinMs)}, and of others after their return.`,
+  );
+  if (tombstones > 0) {
+    lines.push(`The log keeps ${some(tombstones, 'tombstone')}. Each shows its key for at least ${age(tombstoneMs)}.`);
+  }
+  return `${lines.join('\n')}\n`;
+}

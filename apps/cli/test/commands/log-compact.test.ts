@@ -1,0 +1,66 @@
+import { expect, it } from 'vitest';
+import { lastLine, type TypedOptions, typed } from '../command-line.js';
+import { oneNode } from '../one-node.js';
+
+const node = oneNode({ 'http.addr': '127.0.0.1:0' });
+const run = (command: string, options: TypedOptions = {}) =>
+  typed(command.split(' '), { environment: { ...node.environment, COMMITLOG_DEADLINE: '60s' }, ...options });
+const lines = (...records: object[]) => ({ input: records.map((each) => Buffer.from(`${JSON.stringify(each)}\n`)) });
+const people = lines({ key: 'ada', value: '1' }, { key: 'bob', value: '2' }, { key: 'bob', value: '3' });
+
+it('erases one key, and says what stays', async () => {
+  await run('log create customers --compact --content-type application/json');
+  expect((await run('log compact customers')).out).toBe('the log "customers" has no records to compact\n');
+  await run('produce --log customers --format ndjson', people);
+  expect((await run('log describe customers')).out).toMatch(/last run +none yet/);
+  expect((await run('produce --log customers --key ada --tombstone')).out).toBe('appended 1 record, offset 3\n');
+  expect((await run('log compact customers')).out).toMatch(
+    /^compacted the log "customers": kept 2 of 4 records, \d+ B of \d+ B\n.* within 2 min.*\n.* 1 tombstone.* 1 d\.\n$/,
+  );
+  expect((await run('tail --log customers')).out).toMatch(/^2 .* bob {2}3\n3 .* ada {2}\(tombstone\)\n$/);
+  expect((await run('log describe customers')).out).toMatch(
+    /records +the newest of each key\n.*\n +last run .*kept 2 of 4/,
+  );
+  expect((await run('log info customers')).out).toMatch(/records +at most 4, offsets 0 to 3/);
+
+  const shown = async (path: string) => (await fetch(`${node.url()}/console/${path}`)).json();
+  expect(await shown('log?log=customers')).toMatchObject({
+    isCompacted: true,
+    compaction: { isKnown: true, last: { recordsBefore: 4, recordsAfter: 2 } },
+  });
+  for (const path of ['records?log=customers&offset=0', 'search?log=customers']) {
+    expect(await shown(path)).toMatchObject({ records: [{ offset: 2 }, { offset: 3, isTombstone: true }] });
+  }
+});
+
+it('reports what the minimum age holds back in all partitions, until it is changed', async () => {
+  await run('log create aged --compact --partitions 2 --min-age 1h --tombstone-age 2d');
+  await run('produce --log aged --format ndjson', people);
+  expect((await run('log compact aged')).out).toContain('The minimum age of 1 h holds back 1 replaced record');
+  expect(await run('log change aged --min-age 0')).toMatchObject({ status: 0, err: '' });
+  expect(lastLine((await run('log compact aged --json')).out)).toMatchObject({
+    ...{ log: 'aged', recordsBefore: 3, recordsAfter: 2, heldBack: 0, erasedWithinMs: 120_000 },
+    partitions: [{ log: 'aged/0' }, { log: 'aged/1' }],
+  });
+  expect((await run('log describe aged')).out).toMatch(/tombstones are kept for 2 d\n +last run .*kept 2 of 3/);
+});
+
+it('a tombstone stays one on its way through consume and produce', async () => {
+  await run('produce --format ndjson', lines({ key: 'a', tombstone: true }, { key: 'b', value: '' }));
+  const { out } = await run('consume --output ndjson');
+  await run('produce --format ndjson --header by=copy', { input: [Buffer.from(out)] });
+  const { records } = lastLine((await run('consume --json')).out) as { records: { tombstone?: true }[] };
+  expect(records.map(({ tombstone }) => tombstone)).toEqual([true, undefined, true, undefined]);
+});
+
+it.each([
+  ['log create x --min-age 1h', 'need --compact'],
+  ['log create x --compact --ttl 1h', 'cannot be used with'],
+  ['log compact default', 'created without compaction'],
+  ['produce --tombstone', '--tombstone needs --key'],
+  ['produce --tombstone --key a keys.txt', '--tombstone reads no input'],
+  ['produce --format ndjson', 'expected a tombstone without a value'],
+])('refuses %s', async (command, message) => {
+  const result = await run(command, lines({ key: 'a', value: '1', tombstone: true }));
+  expect(result).toMatchObject({ status: 2, err: expect.stringContaining(message) });
+});
