@@ -6,6 +6,7 @@ const valuesMax = 100_000;
 
 /** Some editors save it at the beginning of a file. RFC 8259 section 8.1 allows to ignore it. */
 const byteOrderMark = Buffer.from('\uFEFF');
+const jsonNull = Buffer.from('null');
 const [quote, backslash, comma, space] = [0x22, 0x5c, 0x2c, 0x20];
 const [openBracket, closeBracket, openBrace, closeBrace] = [0x5b, 0x5d, 0x7b, 0x7d];
 
@@ -72,8 +73,9 @@ function trimmed(body: Buffer, from: number, to: number): Buffer {
   return body.subarray(start, end);
 }
 
-/** Joins records to a JSON array. */
-export function jsonArray(values: readonly Uint8Array[]): Buffer {
+/** Joins records to a JSON array. Only a tombstone has an empty value, and it becomes `null`. */
+export function jsonArray(records: readonly Uint8Array[]): Buffer {
+  const values = records.map((value) => (value.length === 0 ? jsonNull : value));
   const length = values.reduce((sum, value) => sum + value.length, values.length + 1);
   const array = Buffer.allocUnsafe(Math.max(length, 2));
   array[0] = openBracket;

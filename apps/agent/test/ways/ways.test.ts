@@ -3,6 +3,7 @@
  * files test failing nodes: `http/silent-replica` a stalled replica, `node/full-disk` a full disk,
  * and the broker's `requests/silent-leader` a node that stops.
  */
+import { text } from 'node:stream/consumers';
 import { setTimeout as pause } from 'node:timers/promises';
 import { ApiError, logsV1, logV1 } from '@commitlog/api';
 import { encodeBatch, nullHeader } from '@commitlog/record';
@@ -255,14 +256,17 @@ describe('a compacted log', () => {
     await expect(send('POST', log, json, '1')).rejects.toThrow('only records with a key');
   });
 
-  it('takes a tombstone although its type is JSON, unlike other logs', async () => {
+  it('takes a tombstone although its type is JSON, as its dead-letter log does', async () => {
     const [key, value] = [Buffer.from('first'), Buffer.alloc(0)];
-    const batch = () => encodeBatch([{ key, value, headers: [{ key: nullHeader, value }] }]);
     const session = sessionOn(founder);
-    await session.append({ log }, batch());
-    const notJson = { metadata: { problem: 'not-json' } };
-    await expect(session.append({ log: 'json' }, batch())).rejects.toMatchObject(notJson);
-    await expect(session.append({ log }, encodeBatch([{ key, value }]))).rejects.toMatchObject(notJson);
+    const letters = await founder.node.logs.catalog.openDeadLetters(ids.get(log)!);
+    for (const each of [log, letters.name]) {
+      const tombstone = () => encodeBatch([{ key, value, headers: [{ key: nullHeader, value }] }]);
+      expect(await resultOf(() => session.append({ log: each }, tombstone()))).toHaveProperty('baseOffset');
+      const empty = session.append({ log: each }, encodeBatch([{ key, value }]));
+      await expect(empty).rejects.toMatchObject({ metadata: { problem: 'not-json' } });
+    }
+    expect(await text(await accepted(cluster.http(founder, 'GET', `/streams/${letters.name}`)))).toBe('[null]');
   });
 
   it.each([

@@ -52,10 +52,10 @@ function brokenRulesOf(error: ApiError): readonly Rule[] {
   const { problem = isUnmarkedJsonRefusal(error) ? 'not-json' : undefined } = error.metadata;
   if (problem === 'no-key') return [({ key }) => (key === undefined ? new Error('the key is missing') : undefined)];
   if (problem !== 'not-json') return [];
-  // A JSON log takes tombstones if it is compacted, which the refusal does not say.
+  // Only the JSON logs of earlier releases refuse tombstones, and the refusal does not say so.
   return [
     (record) => (isTombstone(record) ? undefined : jsonProblemOf(record)),
-    (record) => (isTombstone(record) ? new Error('a tombstone has no value, and the log is not compacted') : undefined),
+    (record) => (isTombstone(record) ? new Error('a tombstone needs all nodes to run a newer release') : undefined),
   ];
 }
 

@@ -121,8 +121,8 @@ export class Appends {
     { group, expectedOffset, registersProducer }: AppendOptions,
     signal?: AbortSignal,
   ): Promise<Appended> {
-    const { uses, leaders } = this.#with;
-    requireContentType(log, batch);
+    const { uses, leaders, features } = this.#with;
+    requireContentType(log, batch, features);
     requireKeys(log, batch);
     uses.use(log);
     const subject = ownerOf(this.#caller.principal, group);

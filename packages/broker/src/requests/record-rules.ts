@@ -1,4 +1,5 @@
 import { ApiError } from '@commitlog/api';
+import type { Features } from '@commitlog/api/peer';
 import type { CatalogLog } from '@commitlog/catalog';
 import { BatchError, isTombstone, type RecordView, records } from '@commitlog/record';
 import { isJson } from '@commitlog/runtime';
@@ -19,14 +20,14 @@ export function requireKeys({ name, settings }: CatalogLog, batch: Buffer): void
 
 /**
  * HTTP clients get the records of such a log as one JSON array, which a single other record would
- * break. They cannot read a compacted log, so that one also takes tombstones.
+ * break. They get a tombstone as `null`, but not from the nodes of earlier releases.
  *
  * @throws ApiError `INVALID_REQUEST` if the log takes only JSON, and a value is something else
  */
-export function requireContentType({ name, stream, settings }: CatalogLog, batch: Buffer): void {
+export function requireContentType({ name, stream }: CatalogLog, batch: Buffer, features: Features): void {
   if (stream === undefined || !isJson(stream.contentType)) return;
   for (const record of recordsOf(batch)) {
-    if (settings.compaction !== undefined && isTombstone(record)) continue;
+    if (isTombstone(record) && features.has('compaction')) continue;
     try {
       JSON.parse(decoder.decode(record.value));
     } catch (cause) {
