@@ -19,7 +19,7 @@ export interface CompactionSettings {
   readonly everyMs?: number;
   /** Memory for keys. A run with more keys reads the log several times. Default: 64 MiB. */
   readonly keyBytesMax?: number;
-  /** Size of the entries in which a run copies records. Default: 256 KiB. */
+  /** Size of the entries with copied records. Appends wait behind one. Default: 128 KiB. */
   readonly entryBytes?: number;
   /** Disk space that a run needs besides twice the size of its copy. Default: 64 MiB. */
   readonly spareBytes?: number;
@@ -81,7 +81,7 @@ const defaults: Required<CompactionSettings> = {
   newBytesMin: 16 * mib,
   everyMs: 12 * 3_600_000,
   keyBytesMax: 64 * mib,
-  entryBytes: mib / 4,
+  entryBytes: mib / 8,
   spareBytes: 64 * mib,
 };
 /** Each failed run may leave a copy on the disks. So the pauses double, up to this many checks. */

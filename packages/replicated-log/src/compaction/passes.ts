@@ -25,8 +25,13 @@ export interface PassesComponents {
 }
 
 const readBytes = 256 * 1024;
-/** Work between two pauses, in bytes without compression: about a millisecond. */
-const sliceBytes = 512 * 1024;
+/**
+ * Work between two pauses, in bytes without compression. An append may wait for one slice at each
+ * of its steps, so a busy log has short ones.
+ */
+const sliceBytes = { busy: 128 * 1024, idle: 512 * 1024 } as const;
+/** A log counts as busy for this long after an append, because the next one is not seen coming. */
+const busyMs = 1000;
 /** The work for a record in addition to its bytes. */
 const recordFeeBytes = 128;
 
@@ -38,6 +43,8 @@ export class Passes {
   readonly #with: PassesComponents;
   #sliceBeganMs = 0;
   #endOffsetSeen: number;
+  #busyUntilMs = Number.NEGATIVE_INFINITY;
+  #sliceBytes: number = sliceBytes.busy;
 
   constructor(range: PassRange, components: PassesComponents) {
     this.#range = range;
@@ -87,7 +94,7 @@ export class Passes {
     let [visitedBytes, workBytes] = [0, 0];
     for (let at = 0; at < bytes.length; at += lengthOf(bytes, at)) {
       if (typeOf(bytes, at) !== batchTypes.data || nextOffsetOf(bytes, at) <= this.#range.firstOffset) continue;
-      if (workBytes >= sliceBytes) {
+      if (workBytes >= this.#sliceBytes) {
         await this.#pause(true);
         workBytes = 0;
       }
@@ -105,9 +112,12 @@ export class Passes {
   /** While records are appended, a run takes at most half of the time. */
   async #pause(isNeeded: boolean): Promise<void> {
     const { state, clock } = this.#with;
-    const isBusy = state.applied.nextOffset > this.#endOffsetSeen;
+    const nowMs = clock.monotonicMs();
+    if (state.applied.nextOffset > this.#endOffsetSeen) this.#busyUntilMs = nowMs + busyMs;
     this.#endOffsetSeen = state.applied.nextOffset;
-    if (isBusy) await sleep(Math.min(Math.max(1, clock.monotonicMs() - this.#sliceBeganMs), 1000), clock);
+    const isBusy = nowMs < this.#busyUntilMs;
+    this.#sliceBytes = isBusy ? sliceBytes.busy : sliceBytes.idle;
+    if (isBusy) await sleep(Math.min(Math.max(1, nowMs - this.#sliceBeganMs), busyMs), clock);
     else if (isNeeded) await sleep(0, clock);
     this.#sliceBeganMs = clock.monotonicMs();
   }
