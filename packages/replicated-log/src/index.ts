@@ -38,6 +38,8 @@ export {
   type StoredCopy,
   type StoredEnd,
   type StoredExtent,
+  type StoredHistory,
+  savedHistory,
   storedCarriedLogs,
   storedCopy,
   storedExtent,

@@ -8,6 +8,8 @@ import {
   compressBatch,
   encodeBatch,
   isCompressed,
+  KeptWriter,
+  nextOffsetOf,
   records,
   type Stamp,
   stampBatch,
@@ -16,7 +18,10 @@ import {
 import { encodeCarried } from '../entries/carried-batch.js';
 import { encodeTrim } from '../entries/control-batches.js';
 import { entryOf, positionAfter } from '../entries/entries.js';
+import { encodeSwitch } from '../entries/switch-batch.js';
 import { encodeRequest } from '../producers/log-request.js';
+import { stateFrom } from '../state/derived-state.js';
+import { awaitedHistory, type History } from '../state/history.js';
 import { beginAfter, laterTerms } from '../storage/beginning.js';
 import { LogStorage, type LogStorageComponents, type LogStorageSettings } from '../storage/log-storage.js';
 
@@ -28,10 +33,15 @@ interface MemberSettings extends Omit<LogStorageSettings, 'founders' | 'firstOff
 /** The content of a log from a former cluster. */
 export interface RestoredRecords {
   /**
-   * Stamped data batches without gaps in their offsets. Their own indexes and producers are
-   * ignored.
+   * Stamped data batches, whose offsets have gaps only with `compacted`. Their own indexes and
+   * producers are ignored.
    */
   readonly batches: AsyncIterable<Buffer>;
+  /**
+   * The range of a compacted log with batches. `end` has the offset after the last one, and at
+   * least its term and time. Such a log cannot share a group.
+   */
+  readonly compacted?: { readonly firstOffset: number; readonly end: Omit<LogPosition, 'index'> } | undefined;
   /**
    * Offset and term at which a log without batches continues. Default: such a log is not created.
    */
@@ -53,12 +63,13 @@ const groupBytesMax = 4 * 1024 * 1024;
  * @throws LogError, BatchError for invalid batches, or a directory that contains other files
  */
 export async function restoreLog(
-  { batches, emptyAt, isClosed = false, ...settings }: RestoreSettings,
+  { batches, compacted, emptyAt, isClosed = false, ...settings }: RestoreSettings,
   components: LogStorageComponents,
 ): Promise<LogPosition | undefined> {
   const member = new FirstMember(settings, components);
   try {
-    for await (const source of batches) await member.append(withoutProducer(source), placeOf(source));
+    if (compacted !== undefined) await writeHistory(member, batches, compacted);
+    else for await (const source of batches) await member.append(withoutProducer(source), placeOf(source));
     if (member.end === undefined && emptyAt !== undefined)
       await member.begin(placeAfter({ ...emptyAt, appendTime: 0 }));
     if (member.end !== undefined && isClosed)
@@ -68,6 +79,39 @@ export async function restoreLog(
   } finally {
     await member.close();
   }
+}
+
+/** Only a history can have gaps. So the log begins at its end, as after a compaction. */
+async function writeHistory(
+  member: FirstMember,
+  batches: AsyncIterable<Buffer>,
+  { firstOffset, end }: NonNullable<RestoredRecords['compacted']>,
+): Promise<void> {
+  const boundary = await member.begin(placeAfter(end), awaitedHistory(firstOffset));
+  const writer = new KeptWriter({ run: boundary.index });
+  let parts = 0;
+  const append = async (entry: Buffer | undefined): Promise<void> => {
+    if (entry === undefined) return;
+    parts += 1;
+    await member.append(entry, placeAfter(boundary));
+  };
+  let nextOffset = 0;
+  for await (const source of batches) {
+    if (baseOffsetOf(source) < nextOffset) {
+      const message = `expected a batch from offset ${nextOffset} on, found ${baseOffsetOf(source)}`;
+      throw new LogError('not-contiguous', message);
+    }
+    const batch = withoutProducer(source);
+    stampBatch(batch, { ...placeOf(source), index: boundary.index });
+    nextOffset = nextOffsetOf(batch);
+    await append(writer.add(batch));
+  }
+  // Readers find the end of a history by its last record.
+  if (nextOffset !== end.nextOffset) {
+    throw new LogError('not-contiguous', `expected batches up to offset ${end.nextOffset}, found ${nextOffset}`);
+  }
+  await append(writer.finish());
+  await member.append(encodeSwitch({ boundary, parts, copiedFrom: firstOffset }), placeAfter(boundary));
 }
 
 /**
@@ -141,13 +185,14 @@ class FirstMember {
    * time in µs, above those of any earlier group: otherwise a new producer could get the id of an
    * old one, and a program that still uses the old one could append in its name.
    */
-  async begin({ term, baseOffset, appendTime }: Place): Promise<LogPosition> {
+  async begin({ term, baseOffset, appendTime }: Place, history?: History): Promise<LogPosition> {
     const { node, ...settings } = this.#settings;
     const index = this.#with.clock.wallMs() * 1000;
     this.end = { index, term, nextOffset: baseOffset, appendTime: Math.max(appendTime, 0) };
     this.#storage = await LogStorage.open(settings, this.#with);
     const voters = [memberId(node, this.#storage.storageId)];
-    await beginAfter(this.#storage, this.end, { voters, outgoing: [], learners: [] });
+    const state = { ...stateFrom(this.end), ...(history && { history }) };
+    await beginAfter(this.#storage, this.end, { voters, outgoing: [], learners: [] }, state);
     return this.end;
   }
 

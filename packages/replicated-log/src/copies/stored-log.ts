@@ -1,19 +1,20 @@
 import { Buffer } from 'node:buffer';
-import { type Log, type LogPosition, openLog } from '@commitlog/log';
+import { type Log, LogError, type LogPosition, openLog } from '@commitlog/log';
 import { batchBytesMaxLargest, batchTypes, typeOf } from '@commitlog/record';
 import { type CarriedLogState, CarriedLogs } from '../carried/carried-logs.js';
 import type { CarriedPart } from '../carried/carried-part.js';
 import { type CarriedEntry, PartSearch, placedBatch } from '../carried/part-search.js';
 import { decodeCarried } from '../entries/carried-batch.js';
 import { salvagedEntries } from '../entries/damaged-entries.js';
-import { encodeState } from '../state/derived-state.js';
+import { type DerivedState, decodeState, encodeState, stateFrom } from '../state/derived-state.js';
+import { awaitedHistory, servedParts } from '../state/history.js';
 import { LogState } from '../state/log-state.js';
 import type { LogStorageComponents, LogStorageSettings } from '../storage/log-storage.js';
 import { newestState, stateAtStart } from '../storage/saved-state.js';
 import { SnapshotFile } from '../storage/snapshot-file.js';
 
 /** The directory of a member that is not running. */
-export interface StoredMember extends Pick<LogStorageSettings, 'dir' | 'cluster'> {
+export interface StoredMember extends Pick<LogStorageSettings, 'dir' | 'cluster' | 'isCompacted'> {
   /**
    * Leaves out damaged batches instead of failing. `ids` are those of all logs that the group may
    * carry. They must be random, because they identify the log of a damaged entry.
@@ -50,6 +51,17 @@ export interface StoredExtent extends Omit<StoredCopy, 'term'> {
   readonly last: Pick<LogPosition, 'term' | 'index'>;
   /** Whether a damaged entry may have closed or trimmed the log. */
   readonly isDamaged: boolean;
+  /** Of a compacted log: its first records, which are not in data batches. */
+  readonly history?: StoredHistory;
+}
+
+/** Where a member has the records that compaction has kept. */
+export interface StoredHistory {
+  readonly endOffset: number;
+  /** The same on members with the same parts. */
+  readonly generation: number;
+  /** Each kept entry, with the offsets of which it has all remaining records. */
+  readonly parts: readonly { readonly index: number; readonly firstOffset: number; readonly nextOffset: number }[];
 }
 
 /** A log in the stored log of a carrier. */
@@ -107,17 +119,48 @@ export async function storedCopy(member: StoredMember, components: LogStorageCom
 /**
  * Like {@link storedCopy}, with more details.
  *
- * @throws LogError if the log cannot be read
+ * @throws LogError if the log cannot be read; `damaged` if it lacks a part of its history
  */
 export async function storedExtent(member: StoredMember, components: LogStorageComponents): Promise<StoredExtent> {
   const { log, state, isPartial, isStateLost } = await openStored(member, components);
   const { start, tail, damage } = log;
   await log.close();
+  const history = storedHistoryOf(state, tail, member.dir);
+  const firstOffset = state.history === undefined ? start.nextOffset : Math.min(state.firstOffset, tail.nextOffset);
   return {
-    ...{ firstOffset: start.nextOffset, nextOffset: tail.nextOffset, known: tail, last: tail },
+    ...{ firstOffset, nextOffset: tail.nextOffset, known: tail, last: tail },
     ...{ isClosed: state.requests.isClosed, isPartial, isDamaged: damage.length > 0 },
     ...(isStateLost && { isStateLost }),
+    ...(history && { history }),
   };
+}
+
+/**
+ * The history of a compacted log as of its last snapshot. Changes no file.
+ *
+ * @returns `undefined` without one
+ */
+export async function savedHistory(
+  dir: string,
+  { files }: Pick<LogStorageComponents, 'files'>,
+): Promise<{ readonly firstOffset: number; readonly nextOffset: number } | undefined> {
+  const { newest } = await SnapshotFile.open(dir, files);
+  if (newest === null) return undefined;
+  const { history, start } = decodeState(newest.data);
+  return history && { firstOffset: history.firstOffset, nextOffset: start.nextOffset };
+}
+
+/** Without its history, a copy would pass for a trimmed log. */
+function storedHistoryOf({ history, start }: LogState, tail: LogPosition, dir: string): StoredHistory | undefined {
+  if (history === undefined || history.firstOffset >= start.nextOffset) return undefined;
+  const { generation } = history;
+  if (generation === 0 || generation > tail.index) {
+    throw new LogError('damaged', `${dir} has only a part of the records that compaction has kept`, { path: dir });
+  }
+  const parts = servedParts(history).map(([index, nextOffset], at, all) => {
+    return { index, firstOffset: all[at - 1]?.[1] ?? history.firstOffset, nextOffset };
+  });
+  return { endOffset: start.nextOffset, generation, parts };
 }
 
 /**
@@ -333,18 +376,31 @@ async function openStored(member: StoredMember, components: LogStorageComponents
   try {
     const carried = new CarriedLogs();
     const state = new LogState(undefined, carried);
-    const { newest } = await SnapshotFile.open(member.dir, components.files);
-    const isSnapshotOld = (newest?.meta.index ?? 0) < log.start.index;
-    const derived = isSnapshotOld ? await stateAtStart(log, newest?.data) : undefined;
-    const saved = await newestState(log, derived === undefined ? newest?.data : encodeState(derived));
+    const { saved, isStateLost } = await savedState(log, member, components);
     state.resume(saved);
     const damage = await replay(log, state, member, components);
     const isPartial = log.tail.index === 0 || log.tail.index < saved.derived.index;
-    return { ...damage, log, state, carried, isPartial, isStateLost: saved.derived.index < log.start.index };
+    return { ...damage, log, state, carried, isPartial, isStateLost };
   } catch (error) {
     await log.close();
     throw error;
   }
+}
+
+async function savedState(
+  log: Log,
+  { dir, isCompacted = false }: StoredMember,
+  { files }: LogStorageComponents,
+): Promise<{ readonly saved: DerivedState; readonly isStateLost: boolean }> {
+  const { newest } = await SnapshotFile.open(dir, files);
+  const isSnapshotOld = (newest?.meta.index ?? 0) < log.start.index;
+  const derived = isSnapshotOld ? await stateAtStart(log, newest?.data, isCompacted) : undefined;
+  if (isCompacted && isSnapshotOld && derived === undefined) {
+    // The entry that has moved the start follows it: a switch with its kept entries, or a trim.
+    return { saved: { ...stateFrom(log.start), history: awaitedHistory(0) }, isStateLost: true };
+  }
+  const saved = await newestState(log, derived === undefined ? newest?.data : encodeState(derived));
+  return { saved, isStateLost: saved.derived.index < log.start.index };
 }
 
 /** Applies the entries that a saved state lacks. */

@@ -49,7 +49,7 @@ export async function continueAlone(
 ): Promise<SurvivingEnds> {
   const storage = await LogStorage.open({ ...settings, create: false }, components);
   try {
-    requireWhole(storage);
+    await requireWhole(storage);
     const final = await finalState(storage, settings.producersMax);
     const { log, format } = storage;
     const term = log.hardState.term + laterTerms;
@@ -86,19 +86,22 @@ export async function continueAlone(
  * @throws ReplicatedLogError `damaged` if the member lacks entries; LogError
  */
 export async function survivingEnds(storage: LogStorage, carriesLogs: boolean): Promise<SurvivingEnds> {
-  requireWhole(storage);
+  await requireWhole(storage);
   // No header has the offsets of carried logs.
   const carried = carriesLogs ? endsOf((await finalState(storage)).carried) : new Map();
   return { own: storage.log.durable, carried };
 }
 
 /** No other member is left from which missing entries could be fetched. */
-function requireWhole(storage: LogStorage): void {
+async function requireWhole(storage: LogStorage): Promise<void> {
   const [unreadable] = storage.unreadable(1);
   if (unreadable !== undefined) throw new ReplicatedLogError('damaged', `its entry ${unreadable} is damaged`);
   // The state would ignore new entries up to that index.
   if (decodeState(storage.state.encode()).derived.index > storage.log.durable.index) {
     throw new ReplicatedLogError('damaged', 'it has received only a part of the log after a snapshot');
+  }
+  if (storage.state.history?.generation === 0 && (await finalState(storage)).state.history?.generation === 0) {
+    throw new ReplicatedLogError('damaged', 'it has received only a part of the restored records');
   }
 }
 
