@@ -5,7 +5,7 @@ import type { inspectionV1 } from '@commitlog/api/peer';
 /** The batches of one replica from an offset on. None: the replica ends there. */
 export interface Reading {
   readonly node: string;
-  readonly batches: readonly inspectionV1.BatchChecksum[];
+  readonly batches: readonly Pick<inspectionV1.BatchChecksum, 'nextOffset' | 'checksum'>[];
 }
 
 /** Maximum number of ranges for one log. */

@@ -6,7 +6,7 @@ import { isPlaced, readEntry } from '@commitlog/catalog/internal';
 import type { SystemStore } from '@commitlog/cluster';
 import { LogError } from '@commitlog/log';
 import { storageOf } from '@commitlog/raft';
-import { headerBytes, lengthOf, nextOffsetOf } from '@commitlog/record';
+import { baseOffsetOf, headerBytes, lengthOf, nextOffsetOf } from '@commitlog/record';
 import { ReplicatedLog, ReplicatedLogError, type ServedLog } from '@commitlog/replicated-log';
 import { type Clock, untilAborted } from '@commitlog/runtime';
 import { endsById } from '../replicas/group-logs.js';
@@ -51,8 +51,9 @@ export class Inspection implements Inspector {
     const isEmpty = startOffset >= endOffset;
     const isConfirmed = (isEmpty || endOffset > replica.endOffset) && (await this.#isConfirmed(replica));
     const end = replica.endOffset;
-    const read = isEmpty || startOffset >= end ? { batches: [], bytes: 0 } : await checksumsOf(replica, request);
-    return { ...read, startOffset: replica.firstOffset, endOffset: end, isConfirmed, generation: 0 };
+    const read =
+      isEmpty || startOffset >= end ? { batches: [], bytes: 0, generation: 0 } : await checksumsOf(replica, request);
+    return { ...read, startOffset: replica.firstOffset, endOffset: end, isConfirmed };
   }
 
   async getMember({ logId }: inspectionV1.GetMemberRequest): Promise<inspectionV1.GetMemberResponse> {
@@ -116,14 +117,22 @@ export class Inspection implements Inspector {
 async function checksumsOf(
   replica: ServedLog,
   { startOffset, endOffset, bytesMax }: inspectionV1.GetChecksumsRequest,
-): Promise<Pick<inspectionV1.GetChecksumsResponse, 'batches' | 'bytes'>> {
+): Promise<Pick<inspectionV1.GetChecksumsResponse, 'batches' | 'bytes' | 'generation'>> {
   const maxBytes = Math.max(1, Math.min(bytesMax, checksumBytesMax));
-  const read = { batches: [] as inspectionV1.BatchChecksum[], bytes: 0 };
+  const read = { batches: [] as inspectionV1.BatchChecksum[], bytes: 0, generation: 0 };
+  const options = { from: { offset: startOffset }, maxBytes, withStubs: true };
   try {
-    for await (const { bytes } of replica.read({ from: { offset: startOffset }, maxBytes })) {
+    for await (const { bytes, compaction } of replica.read(options)) {
+      if (bytes.length === 0) continue;
+      // The batches after the history are the same in all generations.
+      const generation =
+        compaction !== undefined && baseOffsetOf(bytes) < compaction.historyEnd ? compaction.generation : 0;
+      if (read.bytes > 0 && generation !== read.generation) break;
+      read.generation = generation;
       for (let at = 0; at < bytes.length; at += lengthOf(bytes, at)) {
         const nextOffset = nextOffsetOf(bytes, at);
-        read.batches.push({ nextOffset, checksum: crc32(bytes.subarray(at + termAt, at + headerBytes)) });
+        const removed = Math.max(0, baseOffsetOf(bytes, at) - (read.batches.at(-1)?.nextOffset ?? startOffset));
+        read.batches.push({ nextOffset, removed, checksum: crc32(bytes.subarray(at + termAt, at + headerBytes)) });
         read.bytes += lengthOf(bytes, at);
         if (nextOffset >= endOffset || read.bytes >= maxBytes) return read;
       }

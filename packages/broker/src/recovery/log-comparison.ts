@@ -72,7 +72,7 @@ export class LogComparison {
   /** @returns whether the comparison can go on */
   async #step(endOffset: number): Promise<boolean> {
     const from = this.#offset;
-    const answers = await this.#askAll(endOffset);
+    const answers = await this.#askForOneGeneration(endOffset);
     const bytes = Math.max(0, ...answers.map((answer) => answer.bytes));
     // A trim that one replica has applied is committed, so the others will apply it too.
     this.#offset = Math.max(from, ...answers.map(({ startOffset }) => startOffset));
@@ -86,8 +86,26 @@ export class LogComparison {
       return false;
     }
     this.#offset = this.#differences.compare(from, answers);
-    await this.#with.onStep(this.#offset - from, bytes);
+    const { batches } = answers.find((answer) => answer.bytes > 0)!;
+    const removed = batches.reduce((sum, batch) => sum + (batch.nextOffset <= this.#offset ? batch.removed : 0), 0);
+    await this.#with.onStep(this.#offset - from - removed, bytes);
     return !this.#differences.isFull;
+  }
+
+  /**
+   * Replicas of a compacted log have different batches until all have applied the last compaction.
+   *
+   * @returns as {@link #askAll} does
+   */
+  async #askForOneGeneration(endOffset: number): Promise<readonly Answer[]> {
+    for (let attempt = 1; attempt <= attemptsMax; attempt += 1) {
+      if (attempt > 1) await sleep(askAgainMs, this.#with.clock);
+      const answers = await this.#askAll(endOffset);
+      const generations = answers.filter(({ bytes }) => bytes > 0).map(({ generation }) => generation);
+      if (new Set(generations).size <= 1) return answers;
+    }
+    this.#omit('', 'the replicas have not applied the same compaction');
+    return [];
   }
 
   /**

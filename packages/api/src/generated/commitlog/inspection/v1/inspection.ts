@@ -31,7 +31,7 @@ export interface GetChecksumsResponse {
   bytes: number;
   /**
    * Of a compacted log: the run after which the batches were read. Batches are comparable only
-   * within one generation, and may have gaps between them.
+   * within one generation, and may have gaps between them. 0 for batches that no run has reached.
    */
   generation: number;
 }
@@ -40,6 +40,8 @@ export interface BatchChecksum {
   /** The offset after the last record of the batch. */
   nextOffset: number;
   checksum: number;
+  /** Number of offsets before the batch whose records compaction has removed. */
+  removed: number;
 }
 
 export interface GetMemberRequest {
@@ -277,7 +279,7 @@ export const GetChecksumsResponse: MessageFns<GetChecksumsResponse> = {
 };
 
 function createBaseBatchChecksum(): BatchChecksum {
-  return { nextOffset: 0, checksum: 0 };
+  return { nextOffset: 0, checksum: 0, removed: 0 };
 }
 
 export const BatchChecksum: MessageFns<BatchChecksum> = {
@@ -287,6 +289,9 @@ export const BatchChecksum: MessageFns<BatchChecksum> = {
     }
     if (message.checksum !== 0) {
       writer.uint32(21).fixed32(message.checksum);
+    }
+    if (message.removed !== 0) {
+      writer.uint32(24).uint64(message.removed);
     }
     return writer;
   },
@@ -320,6 +325,14 @@ export const BatchChecksum: MessageFns<BatchChecksum> = {
             message.checksum = reader.fixed32();
             continue;
           }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.removed = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -339,6 +352,7 @@ export const BatchChecksum: MessageFns<BatchChecksum> = {
     const message = createBaseBatchChecksum();
     message.nextOffset = object.nextOffset ?? 0;
     message.checksum = object.checksum ?? 0;
+    message.removed = object.removed ?? 0;
     return message;
   },
 };
