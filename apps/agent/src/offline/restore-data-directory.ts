@@ -13,6 +13,7 @@ import {
   RestoredCursors,
 } from '@commitlog/groups/internal';
 import type { LogPosition } from '@commitlog/log';
+import type { RestoredRecords } from '@commitlog/replicated-log';
 import type { Clock, Files, Random } from '@commitlog/runtime';
 import { RestoredPartitions } from './restored-partitions.js';
 import { RestoredReplicas } from './restored-replicas.js';
@@ -20,8 +21,10 @@ import { restoreStore, type StoreContent } from './restored-store.js';
 
 /** The records of a log. */
 export interface RecordsToRestore {
-  /** Stamped data batches without gaps in their offsets, which they keep. */
+  /** Stamped data batches, which keep their offsets. These have gaps only with `compacted`. */
   readonly batches: AsyncIterable<Buffer>;
+  /** The range of a compacted log with batches. Its settings must have `compaction`. */
+  readonly compacted?: RestoredRecords['compacted'];
   /** Offset and term at which the log continues if it has no records. */
   readonly emptyAt?: { readonly nextOffset: number; readonly term: number };
   /** Whether nothing can be appended to the log. Default: false. */
@@ -139,9 +142,10 @@ async function restoreLogs(
   const cursors = new RestoredCursors(groups);
   const observed = (
     name: string,
-    { batches, emptyAt, isClosed = false, mayLackResults }: RecordsToRestore,
+    { batches, compacted, emptyAt, isClosed = false, mayLackResults }: RecordsToRestore,
   ): RecordsToRestore => {
-    return { batches: cursors.observe({ name, mayLackResults }, batches), isClosed, ...(emptyAt && { emptyAt }) };
+    const observing = cursors.observe({ name, mayLackResults }, batches);
+    return { batches: observing, compacted, isClosed, ...(emptyAt && { emptyAt }) };
   };
   const firstEnd = await replicas.addDefault(observed(defaultLog, first));
   if (firstEnd === undefined) return undefined;

@@ -1,6 +1,6 @@
 import type { Identity } from '@commitlog/cluster';
 import type { GroupToRestore } from '@commitlog/groups/internal';
-import type { StoredCopy } from '@commitlog/replicated-log';
+import type { StoredExtent } from '@commitlog/replicated-log';
 import type { Clock, Files } from '@commitlog/runtime';
 import type { RecordsToRestore } from './restore-data-directory.js';
 import { type ListedLog, readStoredNodes, type StoredCopies } from './stored-nodes.js';
@@ -15,7 +15,7 @@ export interface StoredLog extends ListedLog {
   readonly records: 'created' | 'elsewhere' | OwnRecords | RecordsToRestore;
 }
 
-interface OwnRecords extends Pick<StoredCopy, 'isClosed' | 'isStateLost'> {
+interface OwnRecords extends Pick<StoredExtent, 'isClosed' | 'isStateLost' | 'history'> {
   readonly dir: string;
 }
 
@@ -60,8 +60,8 @@ export async function readStoredCluster(
 
 function recordsOf({ copies: [newest], isUnused, isOutdated }: StoredCopies): StoredLog['records'] {
   if (newest === undefined || isOutdated) return isUnused ? 'created' : 'elsewhere';
-  const { dir, carried, nextOffset, known, isClosed, isStateLost } = newest;
-  if (carried === undefined) return { dir, isClosed, ...(isStateLost && { isStateLost }) };
+  const { dir, carried, nextOffset, known, isClosed, isStateLost, history } = newest;
+  if (carried === undefined) return { dir, isClosed, ...(isStateLost && { isStateLost }), ...(history && { history }) };
   if (nextOffset === 0 && !isClosed) return 'created';
   return { batches: carried.batches, emptyAt: { nextOffset, term: Math.max(known.term, 1) }, isClosed };
 }

@@ -49,6 +49,8 @@ interface Components {
   readonly clock: Clock;
 }
 
+type SoughtLog = Pick<CatalogLog, 'id' | 'state' | 'carrier' | 'founders'> & Partial<Pick<CatalogLog, 'settings'>>;
+
 /** The directory of a replica. */
 interface FoundReplica extends Pick<ReplicaCopy, 'standing'> {
   readonly dir: string;
@@ -87,9 +89,10 @@ export async function readStoredNodes(
       await openEach(replicas.get(id), (member) => StoredCarrier.read({ ...member, salvage }, components)),
     );
   }
-  const copiesOf = async (log: Pick<CatalogLog, 'id' | 'state' | 'carrier' | 'founders'>): Promise<StoredCopies> => {
+  const copiesOf = async (log: SoughtLog): Promise<StoredCopies> => {
+    const isCompacted = log.settings?.compaction !== undefined;
     const own = await openEach(replicas.get(log.id), (member) =>
-      storedExtent({ ...member, salvage: salvage && { ids: [] } }, components),
+      storedExtent({ ...member, isCompacted, salvage: salvage && { ids: [] } }, components),
     );
     const found = [
       ...own.opened.map(({ dir, standing, content }) => ({ ...content, dir: `${dir}/log`, standing })),

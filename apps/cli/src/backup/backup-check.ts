@@ -1,20 +1,23 @@
-import { type Finding, inspectLog, type Verification } from '@commitlog/log';
+import type { Finding, Verification } from '@commitlog/log';
 import { CommandError } from '../errors.js';
 import type { World } from '../world.js';
 import { type BackedUpLog, type BackupContents, directoryOf } from './backup-contents.js';
+import { copyInBackup } from './log-copy.js';
 
 /**
  * Compares BACKUP.json with the directories of a backup.
  *
  * @param verified the result for each existing directory, by its path
- * @returns damage for each log whose records are missing, and for each conflict between entries
+ * @returns damage for each log whose records are missing, and for each conflict between entries;
+ *   and the number of records in compacted logs, which `verified` lacks
  */
-export async function damageOfContents(
+export async function checkContents(
   { dir, logs, damage }: Pick<BackupContents, 'logs'> & { readonly dir: string; readonly damage?: Error },
   verified: ReadonlyMap<string, Verification>,
   components: Pick<World, 'files'>,
-): Promise<Finding[]> {
+): Promise<{ readonly findings: readonly Finding[]; readonly records: number }> {
   const findings: Finding[] = [];
+  let records = 0;
   const report = (file: string, message: string): void => void findings.push({ severity: 'damage', file, message });
   if (damage !== undefined) report('BACKUP.json', damage.message);
   else if (logs.length === 0) {
@@ -28,13 +31,13 @@ export async function damageOfContents(
     if (found === undefined) report(file, `the directory of the log "${log.name}" is missing`);
     // A damaged log has its own findings. A directory without records does not store the offset at
     // which its log continues.
-    if (found === undefined || !found.isSound || found.records === 0) continue;
-    const { start } = await inspectLog({ dir: path }, components);
-    const end = start.nextOffset + found.records;
+    if (found === undefined || !found.isSound || found.batches === 0) continue;
+    const { nextOffset: end, summary } = await copyInBackup(path, components);
+    records += summary?.records ?? 0;
     // An interrupted run leaves more records than BACKUP.json states.
     if (end < log.nextOffset) report(file, endsEarly(log, end));
   }
-  return findings;
+  return { findings, records };
 }
 
 /** Adds the name of its log to each finding in a directory of the backup. */

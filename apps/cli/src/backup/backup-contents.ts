@@ -59,7 +59,7 @@ export interface BackupContents {
   readonly groups: readonly BackedUpGroup[];
   /** The settings of partitioned logs. Each partition has their number and hash too. */
   readonly partitioned?: readonly LogDescription[] | undefined;
-  /** Set if the backup has only the partitioned log with this name. */
+  /** Set if the backup has only the partitioned or compacted log with this name. */
   readonly only?: string | undefined;
 }
 

@@ -17,7 +17,7 @@ type Components = Pick<World, 'files' | 'clock'>;
 
 const logSettings = { batchBytesMax: batchBytesMaxLargest };
 /** Maximum size of one write, in bytes. */
-const groupBytesMax = 4 * 1024 * 1024;
+export const groupBytesMax: number = 4 * 1024 * 1024;
 /** The storage id of a backup that has no id of its source. */
 const unknownSource = '0'.repeat(32);
 
@@ -46,8 +46,11 @@ export interface Repair {
 export interface Update extends Repair {
   /** Number of added records. */
   readonly added: number;
-  /** The end of the log. */
-  readonly end: number;
+  /** Number of all records in the backup. */
+  readonly records: number;
+  /** Their range. Without records, both are the end of the log. */
+  readonly firstOffset: number;
+  readonly nextOffset: number;
   /** Whether nothing can be appended to the log. */
   readonly isClosed: boolean;
 }
@@ -151,7 +154,9 @@ export class BackupLog {
     signal.throwIfAborted();
     const added = await this.#verifiedFrom(before ?? this.firstOffset);
     const isClosed = reading.logClosed && reading.caughtUp;
-    return { ...repair, added, end: reading.nextOffset ?? this.nextOffset, isClosed };
+    const end = reading.nextOffset ?? this.nextOffset;
+    const [firstOffset, nextOffset] = this.isEmpty ? [end, end] : [this.firstOffset, this.nextOffset];
+    return { ...repair, added, records: nextOffset - firstOffset, firstOffset, nextOffset, isClosed };
   }
 
   /** Replaces damaged batches, as far as the cluster still has their records. */
@@ -289,7 +294,7 @@ export class BackupLog {
 }
 
 /** The same records always give the same bytes, which a repair relies on. */
-function storedBatch(
+export function storedBatch(
   { records, firstOffset, term, timeMs, isCompressed }: RecordBatch<Uint8Array>,
   index: number,
 ): Buffer {

@@ -9,7 +9,7 @@ import { mapAtOnce } from './at-once.js';
 import { endsEarly, requireDistinct } from './backup-check.js';
 import { type BackedUpLog, directoriesIn, directoryOf, salvageContents } from './backup-contents.js';
 import type { FoundCluster, FoundRecords } from './found-cluster.js';
-import { copyIn, isDamage } from './log-copy.js';
+import { copyIn, copyInBackup, isDamage } from './log-copy.js';
 
 type Components = Pick<World, 'files'>;
 
@@ -112,7 +112,12 @@ async function recordsOf(log: BackedUpLog, backup: string, components: Component
     return { copies: [], unreadable: [new CommandError('wrong-file', message, { path })] };
   }
   try {
-    const copy = { ...(await copyIn(path, components)), isClosed };
+    const { summary, ...copy } = { ...(await copyInBackup(path, components)), isClosed };
+    if (summary !== undefined) {
+      // Missing offsets count as damage: their records may be the only ones of their keys.
+      const isEndLost = summary.isEndLost && copy.nextOffset >= nextOffset;
+      return { copies: [{ ...copy, nextOffset: Math.max(copy.nextOffset, nextOffset) }], isEndLost };
+    }
     // A directory without records ends at 0, wherever its log continues.
     if (copy.nextOffset === 0) return { copies: [{ ...copy, firstOffset: nextOffset, nextOffset, term }] };
     if (copy.nextOffset >= nextOffset) return { copies: [copy] };

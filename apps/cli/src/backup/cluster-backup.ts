@@ -41,7 +41,7 @@ export interface UpdatedBackup extends Pick<BackupContents, 'only'> {
 }
 
 interface Options {
-  /** Copies only the partitioned log with this name, and no groups. Later runs keep to that. */
+  /** Copies only this partitioned or compacted log, and no groups. Later runs keep to that. */
   readonly only?: string | undefined;
   /** Whether to check all earlier records, and to replace what cannot be read or continued. */
   readonly repairs: boolean;
@@ -76,12 +76,14 @@ export async function updateBackup(
   // Before the records, so that the backup has all records that the groups have processed.
   let groups = only !== undefined ? [] : await answerTo(groupsOf(client));
   const isWanted = (name: string | undefined): boolean => only === undefined || name === only;
-  const listed = (await answerTo(logsOf(client))).filter(({ partition }) => isWanted(partition?.name));
+  const listed = (await answerTo(logsOf(client))).filter(
+    ({ name, partition, compaction }) => isWanted(partition?.name) || (compaction !== undefined && isWanted(name)),
+  );
   const hasPartitions = listed.some(({ partition }) => partition !== undefined);
-  if (only !== undefined && !hasPartitions) {
+  if (only !== undefined && listed.length === 0) {
     throw new ApiError(
       'LOG_NOT_FOUND',
-      `${dir} is the backup of "${only}", but this client finds no such partitioned log`,
+      `${dir} is the backup of "${only}", but this client finds no such partitioned or compacted log`,
     );
   }
   const partitioned = hasPartitions

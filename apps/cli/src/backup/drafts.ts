@@ -11,6 +11,8 @@ export interface Draft {
   settle(): Promise<void>;
   /** Gives the directory its final name. Settle it and close its log first. */
   publish(): Promise<void>;
+  /** Removes the directory instead. Close its log first. */
+  discard(): Promise<void>;
 }
 
 /** The lock of the backup covers its drafts. */
@@ -47,9 +49,7 @@ export class Drafts {
       for (const name of await files.list(this.#dir)) {
         // The user may have named a directory that has other content.
         if (!/^(default|[0-9a-f]{32})(\.\d+)?$/.test(name)) continue;
-        const draft = join(this.#dir, name);
-        for (const file of await files.list(draft)) await files.remove(join(draft, file));
-        await files.removeDirectory?.(draft);
+        await this.#remove(join(this.#dir, name));
       }
     });
   }
@@ -64,7 +64,13 @@ export class Drafts {
       await this.#files.rename(dir, directoryOf(this.#backup, directory));
       this.#existing.add(directory);
     };
-    return { dir, files, settle: () => this.#writing(() => files.settle()), publish: () => this.#writing(publish) };
+    return {
+      dir,
+      files,
+      settle: () => this.#writing(() => files.settle()),
+      publish: () => this.#writing(publish),
+      discard: () => this.#writing(() => this.#remove(dir)),
+    };
   }
 
   /** Call this when a directory has left `logs`. */
@@ -77,6 +83,12 @@ export class Drafts {
     await this.#writing(() => this.#files.syncDirectory(directoryOf(this.#backup, '')));
     // It stays if it has other content.
     await this.#files.removeDirectory?.(this.#dir).catch(() => {});
+  }
+
+  async #remove(draft: string): Promise<void> {
+    const files = this.#files;
+    for (const file of await files.list(draft)) await files.remove(join(draft, file));
+    await files.removeDirectory?.(draft);
   }
 
   async #writing(write: () => Promise<void>): Promise<void> {

@@ -1,37 +1,45 @@
 import type { RecordsToRestore } from '@commitlog/agent';
-import { baseOffsetOf, nextOffsetOf, termOf } from '@commitlog/record';
+import { appendTimeOf, baseOffsetOf, nextOffsetOf, termOf } from '@commitlog/record';
+import type { HistoryPart, OffsetRange } from './history-parts.js';
 import { changedError, isDamage, type LogCopy } from './log-copy.js';
 
-/** Offsets have no gaps, so a damaged log keeps the records on one side of its damage. */
+/**
+ * Offsets have no gaps, so a damaged log keeps the records on one side of its damage. With
+ * `oldest`, a compacted log keeps both sides.
+ */
 export type Side = 'oldest' | 'newest';
 
-export interface OffsetRange {
-  readonly firstOffset: number;
-  readonly nextOffset: number;
+/** Offsets that are left out. */
+interface LostRange extends OffsetRange {
+  /** Those of them that no copy can read. The others are on the side that is not kept. */
+  readonly damaged: readonly OffsetRange[];
 }
 
 /** What can be restored of a log. */
 export interface IntactRecords {
   readonly records: RecordsToRestore;
-  /** The records that no copy can read. */
-  readonly damaged: readonly OffsetRange[];
-  /** These, and the intact records on the side that is not kept. */
-  readonly lost?: OffsetRange;
+  readonly losses: readonly LostRange[];
 }
 
-/** Consecutive readable records of a copy. */
+/** A range in which a copy can read all records. */
 interface Run extends OffsetRange {
   readonly copy: LogCopy;
+  readonly isHistory: boolean;
 }
 
 interface Survey {
+  readonly copy: LogCopy;
   readonly runs: readonly Run[];
   /** The offset after the last readable entry of each term. */
   readonly termEnds: ReadonlyMap<number, number>;
+  /** The latest one, in ms since 1970. */
+  readonly appendTime: number;
 }
 
 interface Options {
   readonly keep: Side;
+  /** Default: false. */
+  readonly isCompacted?: boolean;
   readonly signal: AbortSignal;
 }
 
@@ -43,47 +51,98 @@ interface Options {
 export async function intactRecords(
   newest: LogCopy,
   others: readonly LogCopy[],
-  { keep, signal }: Options,
+  { keep, isCompacted = false, signal }: Options,
 ): Promise<IntactRecords> {
-  const surveyed = await survey(newest, signal);
-  let { runs } = surveyed;
-  for (const other of others) {
-    const gaps = gapsIn(newest, runs);
-    if (gaps.length === 0) break;
-    const found = await survey(other, signal);
-    const common = within({ firstOffset: 0, nextOffset: commonEnd(surveyed, found) }, found.runs);
-    runs = [...runs, ...gaps.flatMap((gap) => within(gap, common))].sort(
-      (one, next) => one.firstOffset - next.firstOffset,
-    );
-  }
+  const { runs, appendTime } = await readableRuns(newest, others, signal);
   const damaged = gapsIn(newest, runs);
-  const border =
-    keep === 'oldest'
-      ? (damaged[0]?.firstOffset ?? newest.nextOffset)
-      : (damaged.at(-1)?.nextOffset ?? newest.firstOffset);
-  const before = { firstOffset: newest.firstOffset, nextOffset: border };
-  const after = { firstOffset: border, nextOffset: newest.nextOffset };
-  const [kept, lost] = keep === 'oldest' ? [before, after] : [after, before];
-  const isCut = kept.nextOffset < newest.nextOffset;
+  const { kept, losses } =
+    isCompacted && keep === 'oldest'
+      ? { kept: newest, losses: damaged.map((range) => ({ ...range, damaged: [range] })) }
+      : oneSideOf(newest, damaged, keep);
+  const keptRuns = within(kept, runs);
+  const nextOffset = keptRuns.at(-1)?.nextOffset ?? kept.nextOffset;
+  const term = Math.max(newest.term, 1);
+  const isCut = nextOffset < newest.nextOffset;
+  const compacted = { firstOffset: kept.firstOffset, end: { nextOffset, term, appendTime } };
   const records = {
-    batches: batchesOf(within(kept, runs)),
-    emptyAt: { nextOffset: kept.nextOffset, term: Math.max(newest.term, 1) },
+    batches: batchesOf(keptRuns),
+    emptyAt: { nextOffset, term },
     isClosed: newest.isClosed && !isCut,
     mayLackResults: isCut,
+    ...(isCompacted && keptRuns.length > 0 && { compacted }),
   };
-  return { records, damaged, ...(damaged.length > 0 && { lost }) };
+  return { records, losses };
+}
+
+function oneSideOf(
+  { firstOffset, nextOffset }: OffsetRange,
+  damaged: readonly OffsetRange[],
+  keep: Side,
+): { readonly kept: OffsetRange; readonly losses: readonly LostRange[] } {
+  const border =
+    keep === 'oldest' ? (damaged[0]?.firstOffset ?? nextOffset) : (damaged.at(-1)?.nextOffset ?? firstOffset);
+  const before = { firstOffset, nextOffset: border };
+  const after = { firstOffset: border, nextOffset };
+  const [kept, lost] = keep === 'oldest' ? [before, after] : [after, before];
+  return { kept, losses: damaged.length === 0 ? [] : [{ ...lost, damaged }] };
+}
+
+/** Reads one copy after the other, until they have all offsets of the newest one together. */
+async function readableRuns(
+  newest: LogCopy,
+  others: readonly LogCopy[],
+  signal: AbortSignal,
+): Promise<Pick<Survey, 'runs' | 'appendTime'>> {
+  const first = await survey(newest, signal);
+  const surveys = [first];
+  const isWhole = (runs: readonly Run[]): boolean => gapsIn(newest, runs).length === 0;
+  let runs = joined(newest, newest, surveys);
+  for (const other of others) {
+    if (isWhole(runs)) break;
+    const found = await survey(other, signal);
+    surveys.push({ ...found, runs: within({ firstOffset: 0, nextOffset: commonEnd(first, found) }, found.runs) });
+    const choices = surveys.map(({ copy }) => joined(newest, copy, surveys));
+    runs = choices.find(isWhole) ?? choices[0]!;
+  }
+  return { runs, appendTime: Math.max(...surveys.map(({ appendTime }) => appendTime)) };
+}
+
+/**
+ * The history of one copy, and the later records of all. Histories of different compactions must
+ * not mix: one may have a value whose tombstone the other has removed.
+ */
+function joined(range: OffsetRange, { history }: LogCopy, surveys: readonly Survey[]): readonly Run[] {
+  const { endOffset = 0, generation } = history ?? {};
+  const isSameHistory = ({ history: other }: LogCopy): boolean =>
+    other === history ||
+    (generation !== undefined && other?.generation === generation && other.endOffset === endOffset);
+  let runs: Run[] = [];
+  for (const { copy, runs: all } of surveys) {
+    const later = within({ firstOffset: endOffset, nextOffset: range.nextOffset }, all);
+    const usable = [
+      ...all.filter(({ isHistory }) => isHistory && isSameHistory(copy)),
+      ...later.filter(({ isHistory }) => !isHistory),
+    ];
+    const added = gapsIn(range, runs).flatMap((gap) => within(gap, usable));
+    runs = [...runs, ...added].sort((one, next) => one.firstOffset - next.firstOffset);
+  }
+  return runs;
 }
 
 async function survey(copy: LogCopy, signal: AbortSignal): Promise<Survey> {
   const runs: Run[] = [];
   const termEnds = new Map<number, number>();
+  let appendTime = 0;
   try {
-    for await (const batch of copy.batches) {
-      signal.throwIfAborted();
-      const [baseOffset, nextOffset] = [baseOffsetOf(batch), nextOffsetOf(batch)];
-      const continued = runs.at(-1)?.nextOffset === baseOffset ? runs.pop() : undefined;
-      runs.push({ copy, firstOffset: continued?.firstOffset ?? baseOffset, nextOffset });
-      termEnds.set(termOf(batch), nextOffset);
+    for (const isHistory of [true, false]) {
+      for await (const { firstOffset, nextOffset, batches } of partsOf(copy, isHistory)) {
+        signal.throwIfAborted();
+        const last = runs.at(-1);
+        const continued = last?.nextOffset === firstOffset && last.isHistory === isHistory ? runs.pop() : undefined;
+        runs.push({ copy, isHistory, firstOffset: continued?.firstOffset ?? firstOffset, nextOffset });
+        for (const batch of batches) termEnds.set(termOf(batch), nextOffsetOf(batch));
+        appendTime = Math.max(appendTime, appendTimeOf(batches.at(-1)!));
+      }
     }
   } catch (error) {
     if (!isDamage(error)) throw error;
@@ -91,7 +150,15 @@ async function survey(copy: LogCopy, signal: AbortSignal): Promise<Survey> {
     runs.length = 0;
     termEnds.clear();
   }
-  return { runs: within(copy, runs), termEnds: termEnds.set(copy.term, copy.nextOffset) };
+  return { copy, runs: within(copy, runs), termEnds: termEnds.set(copy.term, copy.nextOffset), appendTime };
+}
+
+/** The parts of a copy's history, or its data batches as parts. */
+async function* partsOf(copy: LogCopy, isHistory: boolean): AsyncGenerator<HistoryPart, void, undefined> {
+  if (isHistory) return yield* copy.history?.parts ?? [];
+  for await (const batch of copy.batches) {
+    yield { firstOffset: baseOffsetOf(batch), nextOffset: nextOffsetOf(batch), batches: [batch] };
+  }
 }
 
 /**
@@ -112,8 +179,8 @@ function gapsIn({ firstOffset, nextOffset }: OffsetRange, runs: readonly Run[]):
 }
 
 function within(range: OffsetRange, runs: readonly Run[]): Run[] {
-  const cut = runs.map(({ copy, firstOffset, nextOffset }) => ({
-    copy,
+  const cut = runs.map(({ firstOffset, nextOffset, ...source }) => ({
+    ...source,
     firstOffset: Math.max(firstOffset, range.firstOffset),
     nextOffset: Math.min(nextOffset, range.nextOffset),
   }));
@@ -126,12 +193,14 @@ function hasRecords({ firstOffset, nextOffset }: OffsetRange): boolean {
 
 /** @throws LogError `locked` if a copy no longer has a run */
 async function* batchesOf(runs: readonly Run[]): AsyncGenerator<Buffer, void, undefined> {
-  for (const { copy, firstOffset, nextOffset } of runs) {
+  for (const { copy, isHistory, firstOffset, nextOffset } of runs) {
     let expected = firstOffset;
-    for await (const batch of copy.batches) {
-      if (baseOffsetOf(batch) !== expected) continue;
-      expected = nextOffsetOf(batch);
-      yield batch;
+    for await (const part of partsOf(copy, isHistory)) {
+      // Only in a history can a run begin within a part.
+      const isNext = isHistory ? part.firstOffset <= expected : part.firstOffset === expected;
+      if (!isNext || part.nextOffset <= expected) continue;
+      yield* part.batches.filter((batch) => nextOffsetOf(batch) > expected && baseOffsetOf(batch) < nextOffset);
+      expected = isHistory ? Math.min(part.nextOffset, nextOffset) : part.nextOffset;
       if (expected >= nextOffset) break;
     }
     if (expected !== nextOffset) throw changedError(copy.dir);

@@ -1,7 +1,10 @@
 import { isDeepStrictEqual } from 'node:util';
 import { LogError, type ReadOnlyLog, readLog } from '@commitlog/log';
 import { batchBytesMaxLargest, batches, batchTypes, typeOf } from '@commitlog/record';
+import { CommandError } from '../errors.js';
 import type { World } from '../world.js';
+import { type CopySummary, endOf, isCompactedBackup, partsOf, summaryOf } from './compacted-copy.js';
+import type { CopiedHistory } from './history-parts.js';
 
 type Components = Pick<World, 'files'>;
 
@@ -15,6 +18,14 @@ export interface LogCopy {
   readonly isClosed: boolean;
   /** The readable data batches. Damage leaves gaps. Each iteration reads them again. */
   readonly batches: AsyncIterable<Buffer>;
+  /** Of a compacted log. It replaces the `batches` before its end. */
+  readonly history?: CopiedHistory | undefined;
+}
+
+/** A log in the backup of a cluster. */
+export interface BackedUpCopy extends LogCopy {
+  /** Present if the log is compacted. */
+  readonly summary?: CopySummary;
 }
 
 interface LogPlace {
@@ -22,21 +33,63 @@ interface LogPlace {
   readonly cluster?: string;
 }
 
-/** @throws LogError if the directory of a backup cannot be read */
-export async function copyIn(dir: string, components: Components): Promise<LogCopy> {
+/**
+ * Opens a directory below `logs` in the backup of a cluster. A compacted log is read to its end.
+ *
+ * @throws LogError if it cannot be read
+ */
+export async function copyInBackup(dir: string, components: Components): Promise<BackedUpCopy> {
   const log = await readLog({ dir }, components);
-  const { start, end } = log;
-  const extent = { firstOffset: start.nextOffset, nextOffset: end.nextOffset, term: end.term };
-  return { dir, ...extent, isClosed: false, batches: batchesIn({ dir }, components, log) };
+  if (!isCompactedBackup(log)) return plainCopyOf(log, dir, components);
+  const entries = { start: log.start, end: log.end, entries: entriesIn({ dir }, components, log) };
+  const summary = await summaryOf(entries);
+  const [firstOffset, nextOffset] = [summary.head?.firstOffset ?? 0, endOf(summary)];
+  return {
+    ...{ dir, firstOffset, nextOffset, term: summary.last?.term ?? 1, isClosed: false, summary },
+    batches: { async *[Symbol.asyncIterator]() {} },
+    history: { endOffset: nextOffset, parts: { [Symbol.asyncIterator]: () => partsOf(entries, firstOffset) } },
+  };
 }
 
-/** Reads the intact data batches of a log, without changing its files. */
-export function batchesIn(place: LogPlace, components: Components, found?: ReadOnlyLog): AsyncIterable<Buffer> {
+/**
+ * Opens the directory of a single log, which must not be compacted.
+ *
+ * @throws LogError if it cannot be read
+ */
+export async function copyIn(dir: string, components: Components): Promise<LogCopy> {
+  return plainCopyOf(await readLog({ dir }, components), dir, components);
+}
+
+function plainCopyOf(log: ReadOnlyLog, dir: string, components: Components): LogCopy {
+  const { start, end } = log;
+  const entries = async function* (): AsyncGenerator<Buffer> {
+    for await (const entry of entriesIn({ dir }, components, log)) {
+      if (typeOf(entry) === batchTypes.kept || typeOf(entry) === batchTypes.switch) {
+        const message = `${dir} has a compacted log, which cannot become "default": name the whole backup or data directory, and add --log NAME`;
+        throw new CommandError('wrong-file', message, { path: dir });
+      }
+      yield entry;
+    }
+  };
+  const extent = { firstOffset: start.nextOffset, nextOffset: end.nextOffset, term: end.term };
+  return { dir, ...extent, isClosed: false, batches: dataIn({ [Symbol.asyncIterator]: entries }) };
+}
+
+/** Reads the intact entries of a log, without changing its files. */
+export function entriesIn(place: LogPlace, components: Components, found?: ReadOnlyLog): AsyncIterable<Buffer> {
   let log = found;
   return {
     async *[Symbol.asyncIterator]() {
       log ??= await readLog(place, components);
-      yield* readBatches(log, place, components);
+      yield* readEntries(log, place, components);
+    },
+  };
+}
+
+export function dataIn(entries: AsyncIterable<Buffer>): AsyncIterable<Buffer> {
+  return {
+    async *[Symbol.asyncIterator]() {
+      for await (const entry of entries) if (typeOf(entry) === batchTypes.data) yield entry;
     },
   };
 }
@@ -46,7 +99,7 @@ export function isDamage(error: unknown): error is LogError {
   return error instanceof LogError && ['corrupt', 'damaged', 'wrong-directory'].includes(error.code);
 }
 
-async function* readBatches(
+async function* readEntries(
   log: ReadOnlyLog,
   place: LogPlace,
   components: Components,
@@ -56,7 +109,7 @@ async function* readBatches(
     for await (const bytes of log.slices({ skipsDamage: true })) {
       for (const batch of batches(bytes, { isChecked: true, batchBytesMax: batchBytesMaxLargest })) {
         index += 1;
-        if (typeOf(batch) === batchTypes.data) yield batch;
+        yield batch;
       }
     }
   } catch (error) {

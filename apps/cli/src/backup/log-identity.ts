@@ -3,14 +3,17 @@ import type { BackedUpGroup, BackedUpLog, BackupContents } from './backup-conten
 import { BrokenOff } from './backup-log.js';
 
 /**
- * Gets the id of a log from a read. Listing or describing it would need a majority of the catalog.
+ * Learns about a log from a read. Listing or describing it would need a majority of the catalog.
  *
- * @returns `undefined` for `default`, and from a server of an earlier release
+ * @returns no id for `default`, and from a server of an earlier release
  */
-export async function logIdOf(log: Commitlog, signal: AbortSignal): Promise<string | undefined> {
+export async function identify(
+  log: Commitlog,
+  signal: AbortSignal,
+): Promise<{ readonly logId?: string | undefined; readonly isCompacted: boolean }> {
   const reading = log.read({ from: 'end', consistency: 'committed', forkSource: true, signal });
   for await (const _ of reading.batches()) break;
-  return reading.logId;
+  return { logId: reading.logId, isCompacted: reading.compaction !== undefined };
 }
 
 /**

@@ -3,6 +3,7 @@ import { CommandError } from '../errors.js';
 import type { World } from '../world.js';
 import { type BackedUpLog, directoryOf, setAside } from './backup-contents.js';
 import { BackupLog, BrokenOff, type Repair, type UpdateOptions } from './backup-log.js';
+import { CompactedBackup } from './compacted-backup.js';
 import type { Drafts } from './drafts.js';
 import { isDamage } from './log-copy.js';
 
@@ -11,6 +12,7 @@ export interface UpdatedLog extends Repair {
   /** Its entry in the list of logs. */
   readonly entry: BackedUpLog;
   readonly added: number;
+  readonly records: number;
   readonly firstOffset: number;
 }
 
@@ -44,21 +46,17 @@ export async function updateLog(toUpdate: LogToUpdate, components: LogUpdateComp
   const { log, old, owned } = toUpdate;
   const settings = settingsOf(log);
   if (log.state === 'created') {
-    return { entry: { ...settings, nextOffset: 0, term: 1 }, added: 0, firstOffset: 0, repaired: 0, damage: [] };
+    const entry = { ...settings, nextOffset: 0, term: 1 };
+    return { entry, added: 0, records: 0, firstOffset: 0, repaired: 0, damage: [] };
   }
   const source = components.client.log(log.name);
   try {
     for (const directory of directoriesFor(log.id, old?.directory, owned)) {
       const backup = await open(directory, toUpdate, components);
       try {
-        const { end, isClosed, ...update } = await backup.update(source, { ...toUpdate, logId: log.id });
-        const [firstOffset, nextOffset] = backup.isEmpty ? [end, end] : [backup.firstOffset, backup.nextOffset];
+        const { nextOffset, isClosed, ...update } = await backup.update(source, { ...toUpdate, logId: log.id });
         const term = Math.max(source.cluster.term, 1);
-        return {
-          ...update,
-          firstOffset,
-          entry: { ...settings, directory, nextOffset, term, ...(isClosed && { isClosed }) },
-        };
+        return { ...update, entry: { ...settings, directory, nextOffset, term, ...(isClosed && { isClosed }) } };
       } catch (error) {
         if (!(error instanceof BrokenOff)) throw error;
         requireNewStart(error, directory, toUpdate, components);
@@ -82,10 +80,11 @@ async function open(
   directory: string,
   { dir, log, repairs }: LogToUpdate,
   { world, drafts, onWarning }: LogUpdateComponents,
-): Promise<BackupLog> {
+): Promise<BackupLog | CompactedBackup> {
   const path = directoryOf(dir, directory);
+  const format = log.compaction === undefined ? BackupLog : CompactedBackup;
   try {
-    return await BackupLog.open(path, world, drafts.of(directory));
+    return await format.open(path, world, drafts.of(directory));
   } catch (cause) {
     if (!isDamage(cause)) throw cause;
     if (!repairs) {
@@ -95,7 +94,7 @@ async function open(
     onWarning(`the log "${log.name}" is copied again. Its damaged files are in ${await setAside(dir, path, world)}`);
     // If the copy fails, an empty directory would pass for a log whose records were all trimmed.
     drafts.forget(directory);
-    return await BackupLog.open(path, world, drafts.of(directory));
+    return await format.open(path, world, drafts.of(directory));
   }
 }
 

@@ -4,7 +4,8 @@ import { CommandError } from '../errors.js';
 import { unreadable } from '../small-file.js';
 import type { World } from '../world.js';
 import type { FoundCluster, FoundRecords } from './found-cluster.js';
-import { batchesIn } from './log-copy.js';
+import { historyOfReplica } from './history-parts.js';
+import { dataIn, entriesIn } from './log-copy.js';
 
 type Components = Pick<World, 'files' | 'clock'>;
 
@@ -48,9 +49,13 @@ export async function clusterInNodes(paths: readonly string[], components: Compo
   );
   const recordsOf = (name: string, stored: StoredCopies): FoundRecords => ({
     ...stored,
-    copies: stored.copies.map(({ dir, firstOffset, nextOffset, known, isClosed, carried }) => {
-      const batches = carried?.batches ?? batchesIn({ dir, cluster: clusterId }, components);
-      return { dir, firstOffset, nextOffset, term: known.term, isClosed, batches };
+    copies: stored.copies.map(({ dir, firstOffset, nextOffset, known, isClosed, carried, history }) => {
+      const entries = entriesIn({ dir, cluster: clusterId }, components);
+      return {
+        ...{ dir, firstOffset, nextOffset, term: known.term, isClosed },
+        batches: carried?.batches ?? dataIn(entries),
+        history: history && historyOfReplica(history, entries),
+      };
     }),
     mayLackResults: true,
     warnings: warningsOf(name, stored),

@@ -1,6 +1,7 @@
 import type { LogToRestore, RecordsToRestore } from '@commitlog/agent';
 import type { FoundRecords } from './found-cluster.js';
-import { intactRecords, type OffsetRange, type Side } from './intact-records.js';
+import type { OffsetRange } from './history-parts.js';
+import { intactRecords, type Side } from './intact-records.js';
 import { restorableLogs } from './restorable-logs.js';
 import type { RestoreSource } from './restore-source.js';
 
@@ -33,6 +34,7 @@ interface Options {
   readonly onProgress: (log: string) => void;
 }
 
+const lostKeys = ', so keys that were last set or deleted there are missing or have earlier values';
 const noRecords: RecordsToRestore = { batches: { async *[Symbol.asyncIterator]() {} } };
 
 /**
@@ -44,7 +46,7 @@ export async function planRestore(source: RestoreSource, options: Options): Prom
   const missing: string[] = [];
   const lost: Loss[] = [];
   const warnings = new Set(source.warnings);
-  const plan = async (log: string, found: FoundRecords): Promise<RecordsToRestore | undefined> => {
+  const plan = async (log: string, found: FoundRecords, isCompacted = false): Promise<RecordsToRestore | undefined> => {
     options.signal.throwIfAborted();
     options.onProgress(log);
     const { copies, unreadable = [], isUnused, isEndLost, mayLackResults } = found;
@@ -57,8 +59,9 @@ export async function planRestore(source: RestoreSource, options: Options): Prom
     }
     for (const warning of found.warnings ?? []) warnings.add(warning);
     for (const { message } of unreadable) warnings.add(`a copy is not used, and may have newer records: ${message}`);
-    const { records, damaged, lost: range } = await intactRecords(newest, older, options);
-    if (range !== undefined) lost.push({ log, ...range, damaged, reason: `cannot read the batches in ${newest.dir}` });
+    const { records, losses } = await intactRecords(newest, older, { ...options, isCompacted });
+    const reason = `cannot read the batches in ${newest.dir}${isCompacted ? lostKeys : ''}`;
+    for (const loss of losses) lost.push({ log, ...loss, reason });
     if (isEndLost)
       lost.push({ log, firstOffset: newest.nextOffset, reason: 'a damaged entry hides the end of the log' });
     return { ...records, ...(mayLackResults && { mayLackResults }) };
@@ -66,8 +69,11 @@ export async function planRestore(source: RestoreSource, options: Options): Prom
   const { emptyAt = { nextOffset: 0, term: 1 }, ...first } = (await plan('default', source.first)) ?? noRecords;
   const others: LogToRestore[] = [];
   for (const { log, found } of source.others) {
-    const records = await plan(log.name, found);
-    if (records !== undefined) others.push({ ...log, ...records });
+    // A backup whose list is lost has no settings.
+    const compaction = log.settings.compaction ?? (found.copies[0]?.history && {});
+    const records = await plan(log.name, found, compaction !== undefined);
+    const settings = { ...log.settings, ...(compaction && { compaction }) };
+    if (records !== undefined) others.push({ ...log, settings, ...records });
   }
   // Earlier releases did not store the end of a fully trimmed log in its backup, and a restore at 0
   // would use its offsets again.

@@ -1,7 +1,7 @@
 import type { RestoredDirectory } from '@commitlog/agent';
 import { count, moment, range, some } from '../presentation/quantity.js';
 import { table } from '../presentation/table.js';
-import type { OffsetRange } from './intact-records.js';
+import type { OffsetRange } from './history-parts.js';
 import type { Loss, RestorePlan } from './restore-plan.js';
 import type { RestoreSource } from './restore-source.js';
 
@@ -38,12 +38,13 @@ export function restoreReport({ sources, dataDir, nodeId, source, plan, restored
     const unused = { nextOffset: stream?.fork?.offset ?? 0, lastTerm: 0, lastAppendTimeMs: 0 };
     return [name, restored.others.get(name) ?? unused] as const;
   });
+  const firstOffsets = new Map(plan.others.map(({ name, compacted }) => [name, compacted?.firstOffset]));
   const logs = [['default', restored] as const, ...ends].map(([log, { nextOffset, lastTerm, lastAppendTimeMs }]) => {
     const records = counts.get(log) ?? 0;
     return {
       log,
       records,
-      firstOffset: nextOffset - records,
+      firstOffset: firstOffsets.get(log) ?? nextOffset - records,
       nextOffset,
       lastTerm,
       lastAppend: moment(lastAppendTimeMs),

@@ -81,5 +81,6 @@ function combined(inNodes: FoundRecords, inBackup: FoundRecords = { copies: [] }
   const laterTerms = replica === undefined || copy.firstOffset === copy.nextOffset ? 0 : copy.term - replica.term;
   const isNewer = replica === undefined || (laterTerms || copy.nextOffset - replica.nextOffset) > 0;
   if (!isNewer) return { ...found, copies: [...inNodes.copies, copy] };
-  return { ...found, copies: [copy, ...inNodes.copies], warnings: inBackup.warnings ?? [] };
+  const isEndLost = inNodes.isEndLost === true || inBackup.isEndLost === true;
+  return { ...found, copies: [copy, ...inNodes.copies], isEndLost, warnings: inBackup.warnings ?? [] };
 }

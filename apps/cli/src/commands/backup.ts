@@ -3,7 +3,7 @@ import { untilAborted } from '@commitlog/runtime';
 import type { Command } from 'commander';
 import { BackupLog, type Repair } from '../backup/backup-log.js';
 import { type UpdatedBackup, updateBackup } from '../backup/cluster-backup.js';
-import { logIdOf } from '../backup/log-identity.js';
+import { identify } from '../backup/log-identity.js';
 import { type ConnectionOptions, withConnection } from '../connection.js';
 import { whileLocked } from '../directory-lock.js';
 import { CommandError, exitStatus, statusOf } from '../errors.js';
@@ -18,6 +18,13 @@ import { withAdmin } from './cluster.js';
 interface BackupOptions extends ConnectionOptions {
   readonly log?: string;
   readonly repair?: boolean;
+}
+
+interface OneLogOptions extends BackupOptions {
+  readonly dir: string;
+  readonly hint: string;
+  readonly logId: string | undefined;
+  readonly signal: AbortSignal;
 }
 
 const onlyOne = (log: string): string =>
@@ -35,7 +42,7 @@ export function backupCommand(parent: Command, invocation: Invocation): void {
       'copy the logs and consumer groups of a running cluster to a directory; later runs add only what is new',
     )
     .argument('<dir>', 'directory of the backup; the first run creates it', nonEmpty)
-    .option('--log <name>', 'copy only the records of this log, or only this partitioned log', nonEmpty)
+    .option('--log <name>', 'copy only the records of this log, or only this partitioned or compacted log', nonEmpty)
     .option('--repair', 'also check all earlier records, and copy damaged ones again')
     .addHelpText(
       'after',
@@ -63,11 +70,16 @@ Examples:
       const hint = log === undefined ? onlyOne('default') : '';
       const chosen = { ...options, log: log ?? 'default' };
       await withTarget(chosen, invocation, async (target, signal) => {
-        if (!isPartitioned(target)) return await backUpLog(target, { ...chosen, dir, hint, signal }, invocation);
+        if (!isPartitioned(target)) {
+          // `default` has the same id in every cluster.
+          const { logId, isCompacted = false } = chosen.log === 'default' ? {} : await identify(target, signal);
+          if (!isCompacted) return await backUpLog(target, { ...chosen, dir, hint, logId, signal }, invocation);
+        }
         if (names.includes('MANIFEST')) {
+          const why = isPartitioned(target) ? 'has partitions' : 'is compacted';
           throw new CommandError(
             'wrong-file',
-            `${dir} is the backup of one log, but "${log}" has partitions: name an empty directory`,
+            `${dir} is the backup of one log, but "${log}" ${why}: name an empty directory`,
             { path: dir },
           );
         }
@@ -116,12 +128,12 @@ async function backUpCluster(dir: string, options: BackupOptions, invocation: In
       damage: updated.logs.flatMap(({ entry, damage }) => damage.map((each) => `the log "${entry.name}": ${each}`)),
     };
     const added = logs.reduce((sum, log) => sum + log.added, 0);
-    const records = logs.reduce((sum, { firstOffset, nextOffset }) => sum + nextOffset - firstOffset, 0);
-    const rows = logs.map(({ name, added: its, firstOffset, nextOffset }) => [
-      name,
-      count(its),
-      count(nextOffset - firstOffset),
-      range(firstOffset, nextOffset - 1),
+    const records = updated.logs.reduce((sum, log) => sum + log.records, 0);
+    const rows = updated.logs.map((log) => [
+      log.entry.name,
+      count(log.added),
+      count(log.records),
+      range(log.firstOffset, log.entry.nextOffset - 1),
     ]);
     const columns = [
       { heading: 'log' },
@@ -199,26 +211,18 @@ No records were removed. If this is the wrong cluster, copy ${keptPath} over BAC
 
 async function backUpLog(
   log: Commitlog,
-  {
-    dir,
-    hint,
-    signal,
-    ...options
-  }: BackupOptions & { readonly dir: string; readonly hint: string; readonly signal: AbortSignal },
+  { dir, hint, logId, signal, ...options }: OneLogOptions,
   invocation: Invocation,
 ): Promise<void> {
   const { world, print } = invocation;
   const progress = new Progress(world.err, world.clock);
   const onBatch = (_: unknown, left: number): void => progress.show(() => `backing up: ${some(left, 'record')} left`);
-  // `default` has the same id in every cluster.
-  const isDefault = options.log === 'default';
-  const logId = isDefault ? undefined : await logIdOf(log, signal);
-  const sourceId = isDefault ? await clusterIdOf(options, invocation, signal) : logId;
+  const sourceId = options.log === 'default' ? await clusterIdOf(options, invocation, signal) : logId;
   const backup = await BackupLog.open(dir, world);
   try {
     const update = await backup.update(log, { logId, sourceId, repairs: options.repair === true, signal, onBatch });
-    const { added, end, repaired, damage } = update;
-    await backup.saveEnd(end, Math.max(log.cluster.term, 1));
+    const { added, repaired, damage } = update;
+    await backup.saveEnd(update.nextOffset, Math.max(log.cluster.term, 1));
     const { firstOffset, nextOffset } = backup;
     const whole = `${dir} has ${some(nextOffset - firstOffset, 'record')}, offsets ${range(firstOffset, nextOffset - 1)}`;
     print({

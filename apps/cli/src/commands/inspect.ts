@@ -1,10 +1,15 @@
+import { basename, dirname } from 'node:path';
 import { inspectLog, type LogDescription, LogError } from '@commitlog/log';
 import type { Command } from 'commander';
 import { directoryOf, readContents } from '../backup/backup-contents.js';
+import { isCompactedBackup } from '../backup/compacted-copy.js';
+import type { OffsetRange } from '../backup/history-parts.js';
+import { copyInBackup } from '../backup/log-copy.js';
 import type { Invocation } from '../invocation.js';
 import { logDirectoryIn } from '../log-directory.js';
 import { filesTable, segmentsTable } from '../presentation/log-files.js';
-import { count } from '../presentation/quantity.js';
+import { count, range } from '../presentation/quantity.js';
+import type { World } from '../world.js';
 
 export function inspectCommand(parent: Command, { world, pathOf, print }: Invocation): void {
   parent
@@ -19,16 +24,39 @@ export function inspectCommand(parent: Command, { world, pathOf, print }: Invoca
         const message = `${dir} is the backup of a cluster: name the directory of one log in ${directoryOf(dir, '')}. BACKUP.json lists the directory of each log`;
         throw new LogError('wrong-directory', message, { path: dir, cause });
       });
-      print({ json: description, text: inWords(description) });
+      const compacted = await compactedRange(description, world);
+      print({ json: { ...description, compacted }, text: inWords(description, compacted) });
     });
 }
 
-function inWords({ dir, identity, start, segments, hardState, synced, checkpoints, files }: LogDescription): string {
+/** Compacted records are in entries that use no offset, so the start and end do not show them. */
+async function compactedRange(
+  { dir, start, segments }: LogDescription,
+  world: World,
+): Promise<OffsetRange | undefined> {
+  if (basename(dir) === 'log') {
+    if (start.index === 0) return undefined;
+    // Loaded on demand, because it contains a whole server.
+    const { savedHistory } = await import('@commitlog/agent');
+    return await savedHistory(dirname(dir), world);
+  }
+  if (!isCompactedBackup({ start, end: segments.at(-1)!.end })) return undefined;
+  const { firstOffset, nextOffset, summary } = await copyInBackup(dir, world);
+  return summary?.last && { firstOffset, nextOffset };
+}
+
+function inWords(
+  { dir, identity, start, segments, hardState, synced, checkpoints, files }: LogDescription,
+  compacted: OffsetRange | undefined,
+): string {
   const { end } = segments.at(-1)!;
   const facts = [
     ['directory', dir],
     ['log', `${identity.log} of cluster ${identity.cluster}`],
     ['start', `index ${count(start.index + 1)}, offset ${count(start.nextOffset)}`],
+    ...(compacted
+      ? [['compacted', `offsets ${range(compacted.firstOffset, compacted.nextOffset - 1)}, with gaps`]]
+      : []),
     ['end', `index ${count(end.index)}, next offset ${count(end.nextOffset)}, term ${end.term}; there may be more`],
     [
       'synced',

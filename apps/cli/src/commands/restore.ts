@@ -1,7 +1,7 @@
 import { join } from 'node:path';
-import type { RestoredDirectory, RestoreInit } from '@commitlog/agent';
+import type { RecordsToRestore, RestoredDirectory, RestoreInit } from '@commitlog/agent';
 import { isNoSpace, LogError } from '@commitlog/log';
-import { countOf } from '@commitlog/record';
+import { countOf, isStub } from '@commitlog/record';
 import { hasErrorCode } from '@commitlog/runtime';
 import { type Command, Option } from 'commander';
 import { requireValidSetting } from '../agent-settings.js';
@@ -126,10 +126,10 @@ async function write(
   const { dir } = init;
   const progress = new Progress(world.err, world.clock);
   const counts = new Map<string, number>();
-  const counted = async function* (name: string, batches: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+  const counted = async function* (name: string, { batches, compacted }: RecordsToRestore): AsyncGenerator<Buffer> {
     for await (const batch of batches) {
       signal.throwIfAborted();
-      const records = (counts.get(name) ?? 0) + countOf(batch);
+      const records = (counts.get(name) ?? 0) + (compacted && isStub(batch) ? 0 : countOf(batch));
       counts.set(name, records);
       progress.show(() => `restoring ${name}: ${some(records, 'record')}`);
       yield batch;
@@ -137,12 +137,9 @@ async function write(
   };
   // Loaded on demand, because it contains a whole server.
   const { restoreDataDirectory } = await import('@commitlog/agent');
-  const logs = others.map((log) => ({ ...log, batches: counted(log.name, log.batches) }));
+  const logs = others.map((log) => ({ ...log, batches: counted(log.name, log) }));
   try {
-    const restored = await restoreDataDirectory(
-      { ...init, ...first, batches: counted('default', first.batches), logs },
-      world,
-    );
+    const restored = await restoreDataDirectory({ ...init, ...first, batches: counted('default', first), logs }, world);
     return { restored, counts };
   } catch (cause) {
     if (signal.aborted) {

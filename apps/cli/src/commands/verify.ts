@@ -1,7 +1,7 @@
 import { type Finding, LogError, type Verification, type VerifySettings, verifyLog } from '@commitlog/log';
 import type { Files } from '@commitlog/runtime';
 import type { Command } from 'commander';
-import { damageOfContents, withLogNames } from '../backup/backup-check.js';
+import { checkContents, withLogNames } from '../backup/backup-check.js';
 import { directoriesIn, directoryOf, salvageContents } from '../backup/backup-contents.js';
 import { exitStatus } from '../errors.js';
 import type { Invocation } from '../invocation.js';
@@ -33,12 +33,11 @@ export function verifyCommand(parent: Command, invocation: Invocation): void {
         ? (await directoriesIn(dir, world)).map((name) => ({ dir: directoryOf(dir, name), path: `logs/${name}/` }))
         : [{ dir: checked, path: '' }, ...(isOfAgent ? await otherLogsIn(dir, world) : [])];
       const { sum: log, byDir } = await verifyEach(places, onProgress, world).finally(() => progress.end());
-      const damaged = [
-        ...(isOfAgent ? await damagedFiles(dir, world) : []),
-        ...(isBackup ? await damageOfContents({ ...contents, dir }, byDir, world) : []),
-      ];
+      const listed = isBackup ? await checkContents({ ...contents, dir }, byDir, world) : { findings: [], records: 0 };
+      const damaged = [...(isOfAgent ? await damagedFiles(dir, world) : []), ...listed.findings];
       const verification = {
         ...log,
+        records: log.records + listed.records,
         isSound: log.isSound && damaged.length === 0,
         findings: [...damaged, ...(isBackup ? withLogNames(log.findings, contents) : log.findings)],
       };

@@ -32,3 +32,39 @@ it.each([
   for await (const batch of records.batches) found = `${found.padEnd(baseOffsetOf(batch), '_')}${termOf(batch)}`;
   expect([found, records.emptyAt?.nextOffset]).toEqual([expected, expected.length]);
 });
+
+/** Before `|` is the history: `.` is a removed record, and `_` a damaged one. All have term 1. */
+function compactedCopyOf(written: string, generation: number): LogCopy {
+  const [history = '', tail] = written.split('|');
+  const all = copyOf(`${history.replaceAll('.', '_')}${tail} 1`);
+  const parts = async function* () {
+    for await (const batch of all.batches) {
+      const nextOffset = baseOffsetOf(batch) + 1;
+      const firstOffset = history.slice(0, nextOffset - 1).replace(/\.+$/, '').length;
+      if (nextOffset <= history.length) yield { firstOffset, nextOffset, batches: [batch] };
+    }
+  };
+  return {
+    ...copyOf(`${'_'.repeat(history.length)}${tail} 1`),
+    history: { endOffset: history.length, generation, parts: { [Symbol.asyncIterator]: parts } },
+  };
+}
+
+it.each([
+  ['takes no gap of a history for damage', { 2: ['.1.1|11'] }, '_1_111', 0],
+  ['joins the parts of one compaction', { 2: ['._.1|11', '.1._|1'] }, '_1_111', 0],
+  ['takes an older history whole, with the records after it', { 2: ['._.1|11'], 1: ['11|11'] }, '111111', 0],
+  ['never joins the parts of two compactions', { 2: ['._.1|11'], 1: ['11|_1'] }, '___111', 1],
+  ['keeps both sides of damage in a compacted log', { 2: ['1_.1|_1'] }, '1__1_1', 2],
+] as const)('%s', async (_, written, expected, losses) => {
+  const [newest, ...others] = Object.entries(written)
+    .reverse()
+    .flatMap(([generation, copies]) =>
+      (copies as readonly string[]).map((copy) => compactedCopyOf(copy, Number(generation))),
+    );
+  const options = { keep: 'oldest', isCompacted: true, signal: new AbortController().signal } as const;
+  const intact = await intactRecords(newest!, others, options);
+  let found = '';
+  for await (const batch of intact.records.batches) found = `${found.padEnd(baseOffsetOf(batch), '_')}1`;
+  expect([found, intact.losses.length]).toEqual([expected, losses]);
+});
