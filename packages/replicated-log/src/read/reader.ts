@@ -242,7 +242,7 @@ export class Reader {
     if (from === 'end') return { ...everything, from: { index: index + 1 }, offset: nextOffset };
     if (typeof from === 'object' && from !== null) {
       if ('offset' in from) return await this.#atOffset(from.offset, follow, signal);
-      if ('time' in from) return await this.#atTime(from.time);
+      if ('time' in from) return await this.#atTime(from.time, signal);
       if ('last' in from) return await this.#atLast(from.last);
     }
     const expected = `'start', 'end', { offset }, { time } or { last }`;
@@ -287,13 +287,19 @@ export class Reader {
   }
 
   /** Append times never decrease along a log, so no batch after the first match is older. */
-  async #atTime(time: number): Promise<Beginning> {
+  async #atTime(time: number, signal: AbortSignal | undefined): Promise<Beginning> {
     if (!Number.isFinite(time)) throw new ReplicatedLogError('invalid', `time: expected ms since 1970, got ${time}`);
-    const { log, state } = this.#with;
+    const { log, state, committed } = this.#with;
+    const searched = log.start.index;
+    // A snapshot replaces the log a moment before its content is known here.
+    if (searched > state.applied.index) await committed.reached(searched, signal);
     const { index: throughIndex, nextOffset } = state.applied;
-    const { bytes } = await log.read({ from: { time }, maxBytes: 1, throughIndex }).catch((error: unknown) => {
-      throw this.#translated(error, state.start.nextOffset);
+    const found = await log.read({ from: { time }, maxBytes: 1, throughIndex }).catch((error: unknown) => {
+      if (log.start.index === searched) throw this.#translated(error, state.start.nextOffset);
     });
+    // The search may have missed batches that were removed meanwhile, and are in the history now.
+    if (!found || log.start.index !== searched) return await this.#atTime(time, signal);
+    const { bytes } = found;
     const first = bytes.length > 0 ? indexOf(bytes) : throughIndex + 1;
     const { history, start } = state;
     const ofTail = bytes.length > 0 ? baseOffsetOf(bytes) : nextOffset;

@@ -1,3 +1,4 @@
+import { sleep } from '@commitlog/runtime';
 import { afterEach, expect, test } from 'vitest';
 import { KeyedLogs, textOf } from './keyed-logs.js';
 
@@ -37,6 +38,35 @@ test('a read that begins during a trim of the history never skips its first reco
   }
   const answers = new Set(await logs.settled(Promise.all(reads)));
   expect(answers).toEqual(new Set(['0:a=1 1:b=1 2:c=1', 'out-of-range']));
+});
+
+test('a read from a time continues if a run removes the segment that it searches', async () => {
+  logs = new KeyedLogs('time');
+  let stall: Promise<void> | undefined;
+  for (const { files } of logs.disks) {
+    const open = files.open.bind(files);
+    files.open = async (...args) => {
+      const file = await open(...args);
+      const read = file.read.bind(file);
+      file.read = async (...range) => {
+        const waiting = stall;
+        stall = undefined;
+        await waiting;
+        return await read(...range);
+      };
+      return file;
+    };
+  }
+  await logs.startAll();
+  await logs.write('a=1', 'a=2');
+  await logs.compact();
+  await logs.pass(200);
+  const leader = await logs.leading();
+  stall = sleep(1000, logs.clock);
+  const reading = textOf(leader, { from: { time: 0 } });
+  await logs.write('b=1');
+  await logs.compact();
+  expect(await logs.settled(reading)).toBe('1:a=2 2:b=1');
 });
 
 test.each([
