@@ -20,5 +20,5 @@ export { carrierSegmentBytesMax } from './replicas/replica-settings.js';
 export { SealDelivery } from './replicas/seal-delivery.js';
 export { sealSender } from './replicas/send-seal.js';
 export { batchOf } from './requests/replica-appends.js';
-export { needsUpgrade, toApiError } from './routing/errors.js';
+export { gapsRefused, needsUpgrade, toApiError } from './routing/errors.js';
 export type { Logs } from './routing/routes.js';

@@ -1,12 +1,13 @@
 import { ApiError, type groupsV1, type Principal, requireLogName, type Security, toStatus } from '@commitlog/api';
 import { subjectOf } from '@commitlog/auth/server';
+import { gapsRefused } from '@commitlog/broker/internal';
 import type { SystemStore } from '@commitlog/cluster';
 import { replayGroupOf } from '@commitlog/record';
 import type { Clock, Logger } from '@commitlog/runtime';
 import { GroupAdministration, requireNoKafkaMembers } from './administration.js';
 import { reportedDeaths } from './crashes.js';
 import { DueTimes } from './due-times.js';
-import type { Group, MemberReport, WantedStart } from './group.js';
+import type { Group, MemberReport, Selection, WantedStart } from './group.js';
 import { GroupAccess } from './group-access.js';
 import type { StoredCursor } from './group-records.js';
 import { KafkaExpiry } from './kafka-expiry.js';
@@ -26,7 +27,7 @@ import {
 } from './requests.js';
 import { reportedResults } from './restored-cursors.js';
 import { type FindGroup, Rounds } from './rounds.js';
-import { isPrefix, Selections } from './selections.js';
+import { isPrefix, Selections, type Wish } from './selections.js';
 import { StreamedMembers } from './streamed-members.js';
 import { isNewer } from './subscriptions.js';
 
@@ -41,6 +42,8 @@ export interface GroupCoordinatorComponents {
   readonly isUpgraded?: () => boolean;
   /** Whether all nodes can read the names of Kafka's groups. Default: true. */
   readonly hasKafka?: () => boolean;
+  /** Whether all nodes know compaction. Before that, no log has gaps. Default: true. */
+  readonly hasCompaction?: () => boolean;
   /** Whether calls go to this coordinator. Only then it acts without a call. Default: true. */
   readonly isLeading?: () => boolean;
   /** How long a silent member with an open connection keeps its logs, in ms. Default: 15,000. */
@@ -213,11 +216,13 @@ export class GroupCoordinator {
     // Of a pattern, the member gets the logs that it may consume.
     for (const log of wish.patterns) if (!isPrefix(log)) this.#access.requireConsumer(principal, log, this.#index);
     const from = requireFrom(member.from);
+    const selection = this.#selections.of(wish, principal);
+    if (!member.acceptsGaps && !member.isLeaving) this.#requireNoGaps(wish, selection);
     const request: MemberRequest = {
       group,
       report: {
         id: requireMemberId(member.memberId),
-        selection: this.#selections.of(wish, principal),
+        selection,
         from,
         held,
         connection,
@@ -230,6 +235,19 @@ export class GroupCoordinator {
     };
     this.#checked.set(member, request);
     return request;
+  }
+
+  /**
+   * Earlier SDKs repeat a refused read without end, but stop after this error. A member whose
+   * patterns also match other logs continues with those, and reports the refused reads.
+   */
+  #requireNoGaps({ patterns }: Wish, { logs }: Selection): void {
+    if (this.#with.hasCompaction?.() === false) return;
+    const named = patterns.flatMap((name) => this.#index.named(name)).find(({ isCompacted }) => isCompacted);
+    if (named !== undefined) throw gapsRefused(named.name);
+    for (const id of logs) if (!this.#index.get(id)?.isCompacted) return;
+    const [first] = logs;
+    if (first !== undefined) throw gapsRefused(this.#index.get(first)!.name);
   }
 
   #stateOf(heard: ApiError | Heard, nowMs: number, { arrivedMs, dueMs }: RequestTimes): groupsV1.MemberState {

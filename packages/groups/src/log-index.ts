@@ -24,6 +24,7 @@ export interface IndexedLog {
   /** The name of the partitioned log that it belongs to, and the number of its partitions. */
   readonly partitioned?: string | undefined;
   readonly partitions?: number | undefined;
+  readonly isCompacted?: boolean;
   /** Changes when the log is recovered. */
   readonly recovery?: string | undefined;
 }
@@ -177,6 +178,7 @@ export class LogIndex {
         deadLettersOf,
         partitioned: partitionedNameOf(log),
         partitions: log.partition?.count,
+        isCompacted: log.settings.compaction !== undefined,
         recovery,
       });
     }

@@ -147,6 +147,7 @@ export class ClusterNode implements ClientServices {
       ...{ store: system.store, security, clock, logger },
       isUpgraded: () => features.has('latestCursors'),
       hasKafka: () => features.has('kafka'),
+      hasCompaction: () => features.has('compaction'),
       isLeading: () => system.opened?.member.isLeader === true,
       memberTimeoutMs: configuration['group-member-timeout'],
       positions: new RoutedPositions({ broker, principal, clock }),

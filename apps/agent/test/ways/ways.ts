@@ -66,7 +66,7 @@ async function ownerOf(target: Target) {
   const { log, logId } = target;
   const group = `of-${log}`;
   const ask = async (one: groupsV1.GroupMember) => (await groupsOf(target).sync({ members: [one] })).members[0]!;
-  const member = members.get(log) ?? new TestMember('only', { ask, pause }, { group, logs: [log] });
+  const member = members.get(log) ?? new TestMember('only', { ask, pause }, { group, logs: [log], acceptsGaps: true });
   members.set(log, member);
   const { error } = await member.sync({ ask, pause });
   if (error !== undefined) throw fromStatus(error);

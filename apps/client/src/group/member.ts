@@ -126,6 +126,7 @@ export class Member implements SyncedMember {
     this.#isLeavingSent = this.#isLeaving;
     return {
       ...{ group, memberId, logs: [...logs], from, held, matchesDeadLetters, outputLog, takesReplays },
+      acceptsGaps: true,
       ...{ isLeaving: this.#isLeaving, host: this.#with.world.host },
     };
   }

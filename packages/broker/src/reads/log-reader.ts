@@ -9,7 +9,7 @@ import { withCatalog } from '../calls/catalog-errors.js';
 import { ReadScope } from '../calls/read-scope.js';
 import type { ReadOptions, Slice, Slices } from '../calls/read-types.js';
 import { deadLetterSourceOf, mayHaveDeadLetters, requireSource } from '../calls/source-denials.js';
-import { isNoAnswer, unstored } from '../routing/errors.js';
+import { gapsRefused, isNoAnswer, unstored } from '../routing/errors.js';
 import type { LogPeer } from '../routing/log-peer.js';
 import type { LogRouter } from '../routing/log-router.js';
 import type { LocatedLog, Logs } from '../routing/routes.js';
@@ -99,9 +99,7 @@ export class LogReader {
    */
   #requireReadable({ name, settings }: CatalogLog, { acceptsGaps }: ReadOptions, slice?: Slice): void {
     if (acceptsGaps || settings.compaction === undefined) return;
-    if (!this.#with.features.has('compaction') && !slice?.compaction?.generation) return;
-    const message = `log "${name}" is compacted, so its offsets have gaps, which this client does not accept: upgrade the SDK or the command line, or use the RPC Read with accepts_gaps`;
-    throw new ApiError('FAILED_PRECONDITION', message, { metadata: { log: name, problem: 'compacted' } });
+    if (this.#with.features.has('compaction') || slice?.compaction?.generation) throw gapsRefused(name);
   }
 
   /** Every read passes this check, on each node: also that of a fork, or one that was passed on. */

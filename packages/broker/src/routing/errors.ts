@@ -99,6 +99,12 @@ export function needsUpgrade(feature: string): ApiError {
   return new ApiError('FAILED_PRECONDITION', message);
 }
 
+/** The error for a client that cannot read a compacted log. */
+export function gapsRefused(log: string): ApiError {
+  const message = `log "${log}" is compacted, so its offsets have gaps, which this client does not accept: upgrade the SDK or the command line, or set accepts_gaps in gRPC's Read and Sync`;
+  return new ApiError('FAILED_PRECONDITION', message, { metadata: { log, problem: 'compacted' } });
+}
+
 /** The error for a log without a replica that can answer. */
 export function unstored(name: string): ApiError {
   return new ApiError('UNAVAILABLE', `no node stores log "${name}" at present: try again`, { retryAfterMs });

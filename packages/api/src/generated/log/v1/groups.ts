@@ -54,7 +54,14 @@ export interface GroupMember {
     | string
     | undefined;
   /** The member understands `AssignedLog.replay`. */
-  takesReplays?: boolean | undefined;
+  takesReplays?:
+    | boolean
+    | undefined;
+  /**
+   * The member reads with `ReadRequest.accepts_gaps`. Absent: it gets FAILED_PRECONDITION if it
+   * names a compacted log, or if its patterns match only such logs.
+   */
+  acceptsGaps?: boolean | undefined;
 }
 
 export interface HeldLog {
@@ -561,6 +568,7 @@ function createBaseGroupMember(): GroupMember {
     matchesDeadLetters: false,
     outputLog: undefined,
     takesReplays: undefined,
+    acceptsGaps: undefined,
   };
 }
 
@@ -612,6 +620,9 @@ export const GroupMember: MessageFns<GroupMember> = {
     }
     if (message.takesReplays !== undefined) {
       writer.uint32(320).bool(message.takesReplays);
+    }
+    if (message.acceptsGaps !== undefined) {
+      writer.uint32(328).bool(message.acceptsGaps);
     }
     return writer;
   },
@@ -733,6 +744,14 @@ export const GroupMember: MessageFns<GroupMember> = {
             message.takesReplays = reader.bool();
             continue;
           }
+          case 41: {
+            if (tag !== 328) {
+              break;
+            }
+
+            message.acceptsGaps = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -785,6 +804,7 @@ export const GroupMember: MessageFns<GroupMember> = {
     message.matchesDeadLetters = object.matchesDeadLetters ?? false;
     message.outputLog = object.outputLog ?? undefined;
     message.takesReplays = object.takesReplays ?? undefined;
+    message.acceptsGaps = object.acceptsGaps ?? undefined;
     return message;
   },
 };
