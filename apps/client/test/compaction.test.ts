@@ -101,6 +101,7 @@ test('a table writes to the partition of a key, and follows a new log with its n
 
   await client.logs.delete('people');
   await expect.poll(() => table.problem?.code, patiently).toBe('LOG_NOT_FOUND');
+  await expect(table.set('flo', 0)).rejects.toMatchObject({ code: 'LOG_NOT_FOUND', outcome: 'not-applied' });
   await client.logs.create('people', { compact: true });
   await expect.poll(() => table.size, patiently).toBe(0);
   // The table has appends and reads of its own.

@@ -1,10 +1,10 @@
-import { ApiError, type groupsV1, type logsV1 } from '@commitlog/api/client';
+import { ApiError, type groupsV1 } from '@commitlog/api/client';
 import { type RecordInput, type RecordView, records } from '@commitlog/record';
 import type { Clock, Random } from '@commitlog/runtime';
-import { askAnyServer } from '../any-server.js';
 import { groupsMissing, isOfEarlierRelease } from '../earlier-releases.js';
 import { CommitlogError } from '../errors.js';
 import { isPassing, toCommitlogError } from '../failures.js';
+import { findLog } from '../log-lookup.js';
 import { PartitionsClient } from '../partitions-client.js';
 import { BatchStream, type BatchStreamInit } from '../read/stream.js';
 import type { Session } from '../session.js';
@@ -66,7 +66,7 @@ export class SessionWorld implements GroupWorld {
   }
 
   async append(log: string, record: RecordInput): Promise<void> {
-    if ((await this.#find(log))?.compaction !== undefined) {
+    if ((await findLog(this.#session, log))?.compaction !== undefined) {
       const message = `deadLetterLog: "${log}" is compacted, so a dead letter would replace others with its key. Use another log`;
       throw new CommitlogError('INVALID_ARGUMENT', message);
     }
@@ -83,8 +83,7 @@ export class SessionWorld implements GroupWorld {
     try {
       await sender.open();
       // A log that gets the name after this check does not know the producer.
-      if (logId !== undefined && logId !== (sender.identity?.logId ?? (await this.#find(log))?.id))
-        throw nameLost(logId);
+      if (logId !== undefined && logId !== (sender.identity?.logId ?? (await this.#idOf(log)))) throw nameLost(logId);
     } catch (error) {
       close();
       throw error;
@@ -107,7 +106,7 @@ export class SessionWorld implements GroupWorld {
 
   async get(log: string, offset: number, id?: string): Promise<Pick<RecordView, 'headers'>> {
     const { signal } = new AbortController();
-    const logId = id ?? (await this.#find(log))?.id;
+    const logId = id ?? (await this.#idOf(log));
     // Of a replaced result, compaction keeps the header in a stub.
     const how = { logId, signal, from: { offset }, follow: false, limit: 1, withStubs: true };
     for await (const { bytes } of this.#read(log, how)) {
@@ -116,19 +115,9 @@ export class SessionWorld implements GroupWorld {
     throw new CommitlogError('OFFSET_OUT_OF_RANGE', `there is no record at offset ${offset} of ${log}`, { offset });
   }
 
-  /**
-   * The log that has this name now. Without its id, a server with an outdated catalog would
-   * read an earlier log. `DescribeLog` would need the permission `admin`.
-   */
-  async #find(name: string): Promise<logsV1.LogDescription | undefined> {
-    const session = this.#session;
-    // The log with exactly this name comes first. With a higher limit, the server would search all
-    // logs with the prefix for further ones that the caller may use.
-    const request = { prefix: name, deleted: false, after: '', limit: 1 };
-    const { logs } = await askAnyServer(session, (how) => session.logs.listLogs(request, how), {
-      feature: 'list logs',
-    });
-    return logs.find(({ log }) => log === name);
+  /** Without the id, a server with an outdated catalog would read an earlier log. */
+  async #idOf(name: string): Promise<string | undefined> {
+    return (await findLog(this.#session, name))?.id;
   }
 
   /**

@@ -1,5 +1,7 @@
 import { partitionOf } from '@commitlog/api/client';
+import { CommitlogError } from '../errors.js';
 import { closed } from '../failures.js';
+import { findLog } from '../log-lookup.js';
 import { PartitionsClient } from '../partitions-client.js';
 import { BatchStream } from '../read/stream.js';
 import type { OpenReading, Session } from '../session.js';
@@ -20,6 +22,11 @@ export class SessionLogs implements TableLogs {
 
   async open(): Promise<OpenLogs> {
     const found = await new PartitionsClient(this.#client).find(this.#name);
+    // Otherwise a `set` could create a plain log with the name, if the servers have `auto-create`.
+    const wasPartitioned = this.#sessions.some(({ init }) => init.log !== this.#name);
+    if (found === undefined && wasPartitioned && (await findLog(this.#client, this.#name)) === undefined) {
+      throw new CommitlogError('LOG_NOT_FOUND', `the log "${this.#name}" was deleted`, { retryable: true });
+    }
     if (this.#isClosed) throw closed('the table');
     // With the same sender, appends keep their order.
     const kept = found === undefined ? this.#sessions.find(({ init }) => init.log === this.#name) : undefined;
@@ -67,7 +74,12 @@ function logOf(session: Session, id: string | undefined): TableLog {
       ),
     async append(record) {
       const sender = session.appends;
-      const { offset } = await sender.append(record);
+      const { offset } = await sender.append(record).catch((cause: CommitlogError) => {
+        if (id === undefined || cause.code !== 'LOG_NOT_FOUND') throw cause;
+        // The server's advice is for a `PartitionedLog`.
+        const message = `the partition "${log}" was deleted, or its log was created again: try again when the table has no \`problem\``;
+        throw new CommitlogError(cause.code, message, { outcome: cause.outcome, cause });
+      });
       return { offset, logId: sender.identity?.logId };
     },
   };
