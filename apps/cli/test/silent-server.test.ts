@@ -109,6 +109,16 @@ describe('a signal during a request that the server never answers', () => {
     });
   });
 
+  it('says whether log compact has begun', async () => {
+    const describeLog = { log: { log: 'orders', compaction: {} } };
+    const answers = { describeLog: logsV1.DescribeLogResponse.fromPartial(describeLog) };
+    expect((await interrupted('log compact orders')).err).toBe('commitlog: interrupted: nothing was compacted\n');
+    expect(await interrupted('log compact orders', answers)).toMatchObject({
+      status: 130,
+      err: expect.stringContaining('runs that have begun continue'),
+    });
+  });
+
   it('ends backup while it lists the logs', async () => {
     const listGroups = groupsV1.ListGroupsResponse.fromPartial({});
     expect(await interrupted('backup backup', { listGroups })).toMatchObject(ended);

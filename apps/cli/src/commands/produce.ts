@@ -101,11 +101,13 @@ Examples:
       const input = options.tombstone ? tombstoneInput(named, options) : await openInput(file, invocation);
       if (input.isTerminal) world.err.write('Type one record per line. Ctrl-D ends the input.\n');
       const keylessLine = await check(input, options, invocation);
-      await withTarget(options, invocation, (target, signal) => {
+      await withTarget(options, invocation, async (target, signal) => {
         if (isPartitioned(target) && options.key === undefined && options.keyField === undefined) {
           if (options.format === 'value' || keylessLine !== undefined) throw missingKey(target, keylessLine);
         }
-        return produce(target, { ...options, input }, signal, invocation);
+        await produce(target, { ...options, input }, signal, invocation);
+        if (options.tombstone)
+          await unlessAborted(warnIfUncompacted(logOf(target, options.key, 1), invocation), signal);
       });
     });
 }
@@ -124,6 +126,22 @@ function tombstoneInput(file: string | undefined, { key, delimiter }: ProduceOpt
       yield delimiter;
     },
   };
+}
+
+/** The user may believe that the values of the key will be erased. Never throws. */
+async function warnIfUncompacted({ name, logs }: Commitlog, { world }: Invocation): Promise<void> {
+  try {
+    // The log with exactly this name comes first.
+    for await (const first of logs.list({ prefix: name })) {
+      if (first.name !== name || first.compaction !== undefined) return;
+      world.err.write(
+        `commitlog: warning: the log "${name}" is not compacted, so it keeps the earlier values of the key\n`,
+      );
+      return;
+    }
+  } catch {
+    // The tombstone is in the log, also if the catalog does not answer.
+  }
 }
 
 /**

@@ -13,7 +13,10 @@ it('erases one key, and says what stays', async () => {
   expect((await run('log compact customers')).out).toBe('the log "customers" has no records to compact\n');
   await run('produce --log customers --format ndjson', people);
   expect((await run('log describe customers')).out).toMatch(/last run +none yet/);
-  expect((await run('produce --log customers --key ada --tombstone')).out).toBe('appended 1 record, offset 3\n');
+  expect(await run('produce --log customers --key ada --tombstone')).toMatchObject({
+    out: 'appended 1 record, offset 3\n',
+    err: '',
+  });
   expect((await run('log compact customers')).out).toMatch(
     /^compacted the log "customers": kept 2 of 4 records, \d+ B of \d+ B\n.* within 2 min.*\n.* 1 tombstone.* 1 d\.\n$/,
   );
@@ -51,6 +54,7 @@ it('a tombstone stays one on its way through consume and produce', async () => {
   await run('produce --format ndjson --header by=copy', { input: [Buffer.from(out)] });
   const { records } = lastLine((await run('consume --json')).out) as { records: { tombstone?: true }[] };
   expect(records.map(({ tombstone }) => tombstone)).toEqual([true, undefined, true, undefined]);
+  expect((await run('produce --key a --tombstone')).err).toContain('"default" is not compacted');
 });
 
 it.each([
