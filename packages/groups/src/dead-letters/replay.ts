@@ -72,7 +72,7 @@ export class Replay {
 
   /** @param knownEnd where the replay ends, if this call continues one to the source */
   async #replay(of: GroupLetters, wantsSource: boolean, knownEnd: number | undefined): Promise<Response> {
-    const { access, session, hasGroupReplays } = this.#with;
+    const { access, session, catalog, hasGroupReplays } = this.#with;
     const { principal } = this.#caller;
     const { group, source, letters } = of;
     const progress = await this.#progressOf(of);
@@ -94,9 +94,16 @@ export class Replay {
     const { startOffset, endOffset } = await session.bounds({ log: letters.name, logId: letters.id });
     const end = knownEnd ?? endOffset;
     if (progress.cursor >= end) return { ...nothing, isToSource };
+    const isOverwriting = isToSource && (await catalog.find(source.name))?.log.settings.compaction !== undefined;
+    const effect = `"${source.name}" is compacted, so appended dead letters replace newer values, and bring deleted keys back`;
+    if (isOverwriting && !wantsSource && knownEnd === undefined) {
+      const warning = `${effect}. They stay pending: start a consumer of "${group}" with this release and replay again, or use --to-source`;
+      return { ...nothing, warnings: [warning] };
+    }
     const skipped = BigInt(Math.max(Math.min(startOffset, end) - progress.givenEnd, 0));
     const result = isToSource ? await this.#toSource(of, end) : await this.#toGroup(of, progress, startOffset, end);
     const warnings = isToSource && result.replayed > 0n ? await this.#warningsOf(of, wantsSource) : [];
+    if (isOverwriting && result.replayed > 0n) warnings.push(effect);
     return { ...result, isToSource, skipped, warnings };
   }
 
