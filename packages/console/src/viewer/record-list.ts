@@ -165,6 +165,8 @@ export class RecordList {
     let place = from;
     /** Offset of the first record that was not shown. */
     let missing: number | undefined;
+    /** End of the requested last records. In a compacted log, they span any number of offsets. */
+    let lastEnd: number | undefined;
     for (let shown = 0; ; ) {
       const answer = await this.#server.get('records', { log: this.#log, ...place }, signal);
       const { records, next, end, logId, offsets } = answer;
@@ -172,8 +174,9 @@ export class RecordList {
       if (skipped > 0) this.#records.append(gapOf(skipped));
       this.#show(records);
       shown += records.length;
+      if (place.last !== undefined) lastEnd = end;
       // A busy log has more new records than a person can read, so only some of them are shown.
-      const isBehind = isLive && isNewest && end - next > rowsMax;
+      const isBehind = isLive && isNewest && end - Math.max(next, lastEnd ?? 0) > rowsMax;
       missing = isBehind ? next : undefined;
       place = withLogId({ offset: String(offsets ?? next), ...(isBehind && { last: String(pageRecords) }) }, logId);
       this.#next = place;

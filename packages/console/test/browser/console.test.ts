@@ -615,6 +615,23 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
     await page.close();
   });
 
+  test('shows all of the newest records if large gaps are between them', async () => {
+    const page = await open();
+    const value = { text: 'large', bytes: 5, isCut: false };
+    await page.route('**/console/records?*', (route) => {
+      const parameters = new URL(route.request().url()).searchParams;
+      const first = Number(parameters.get('offset') ?? 0);
+      // One record fills a response. With `last`, the server begins at the first one again.
+      const offset = parameters.has('last') ? 0 : 5000;
+      const records = offset >= first ? [{ offset, timeMs, value, headers: [] }] : [];
+      return route.fulfill({ json: { records, next: Math.max(offset + 1, first), end: 5001 } });
+    });
+    await page.goto(`${url}#/log/chat%2F42`);
+    await page.getByText('2 records; the log ends at 5,001').waitFor();
+    expect(await page.locator('.records .offset').allTextContents()).toEqual(['0', '5000']);
+    await page.close();
+  });
+
   test('fits long keys, header names and messages on a phone', async () => {
     const page = await open();
     await page.setViewportSize({ width: 360, height: 700 });
