@@ -1,10 +1,10 @@
 import type { CommitlogError } from './errors.js';
-import type { HandlerContext, Output } from './handler.js';
+import type { HandlerContext, TransformOutput } from './handler.js';
 import type { LogRecord, RecordBatch } from './record.js';
 
 export type HandlerInput = LogRecord<unknown> | RecordBatch<unknown>;
 export type Handler<Input, Result> = (input: Input, context: HandlerContext) => Result;
-export type Transformer<T, U> = Handler<LogRecord<T>, Output<U> | Promise<Output<U>>>;
+export type Transformer<T, U> = Handler<LogRecord<T>, TransformOutput<U> | Promise<TransformOutput<U>>>;
 
 /** Traces and warnings of one consumer. */
 export interface ConsumerObserver {

@@ -20,4 +20,7 @@ export interface HandlerContext {
 export interface OutputRecord<U> extends NewRecord<U> {}
 
 /** The results for one record: none, one, or several that are written together. */
-export type Output<U> = OutputRecord<U> | Tombstone | readonly (OutputRecord<U> | Tombstone)[] | undefined;
+export type Output<U> = OutputRecord<U> | readonly OutputRecord<U>[] | undefined;
+
+/** As {@link Output}, but results may be tombstones, which have no `value`. */
+export type TransformOutput<U> = OutputRecord<U> | Tombstone | readonly (OutputRecord<U> | Tombstone)[] | undefined;

@@ -44,7 +44,7 @@ export type {
   ReplayStep,
   ResetOptions,
 } from './groups.js';
-export type { HandlerContext, Output, OutputRecord } from './handler.js';
+export type { HandlerContext, Output, OutputRecord, TransformOutput } from './handler.js';
 export type {
   AdoptOptions,
   CompactedLog,

@@ -2,7 +2,7 @@ import { createTestCluster, type TestCluster } from '@commitlog/agent';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { timeLimit } from '../../../scripts/time-limit.js';
 import { SessionWorld } from '../src/group/session-world.js';
-import { type Commitlog, type CommitlogError, connect, json, type ReadOptions } from '../src/index.js';
+import { type Commitlog, type CommitlogError, connect, json, type Output, type ReadOptions } from '../src/index.js';
 
 let cluster: TestCluster;
 let client: Commitlog<unknown>;
@@ -74,6 +74,11 @@ test('transform passes tombstones on, and finds its last result after compaction
   expect(await recordsOf('copy')).toEqual(['0 b=1', '1 a=4', '3 c=7', '4 b']);
 });
 
+test('each result of the type Output has a value, as released programs expect', () => {
+  const valuesOf = (output: Output<string>) => [output ?? []].flat().map(({ value }) => value);
+  expect(valuesOf({ value: 'a' }) satisfies string[]).toEqual(['a']);
+});
+
 test('a group writes no dead letter into a compacted log', async () => {
   await client.logs.create('letters', { compact: true });
   await client.append(1, { key: 'a' });
@@ -84,6 +89,28 @@ test('a group writes no dead letter into a compacted log', async () => {
   void group.run(() => JSON.parse(''));
   await expect.poll(() => errors.map(({ message }) => message).join(), patiently).toContain('"letters" is compacted');
   expect(await recordsOf('letters')).toEqual([]);
+});
+
+test('a replay overwrites the keys of a compacted log only on request, and says so', async () => {
+  await client.logs.create('erased', { compact: true });
+  const log = client.log('erased');
+  await log.append(1, { key: 'ada' });
+  const group = client.consumer({ group: 'mailer', logs: 'erased', maxAttempts: 1 });
+  void group.run(() => JSON.parse(''));
+  await expect.poll(() => group.logs[0]?.cursor, patiently).toBe(1);
+  await group.close();
+  await log.delete('ada');
+  // A read with a cursor takes no replays.
+  expect(await recordsOf('erased', { cursor: 'mailer' })).toEqual(['1 ada']);
+  const warningsOf = async (toSource: boolean): Promise<string[]> => {
+    const warnings: string[] = [];
+    for await (const step of client.groups.replay('mailer', { toSource })) warnings.push(...step.warnings);
+    return warnings;
+  };
+  expect(await warningsOf(false)).toEqual([expect.stringContaining('stay pending')]);
+  expect(await recordsOf('erased')).toEqual(['0 ada=1', '1 ada']);
+  expect(await warningsOf(true)).toEqual([expect.stringContaining('replace newer values')]);
+  expect(await recordsOf('erased')).toEqual(['0 ada=1', '1 ada', '2 ada=1']);
 });
 
 test('a table writes to the partition of a key, and follows a new log with its name', async () => {

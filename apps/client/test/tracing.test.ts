@@ -87,7 +87,12 @@ test('each attempt runs in a linked span, whose context its results carry', asyn
     void consumer.transform({ to: 'default', codec: text() }, async ({ value }, { attempt }) => {
       active.push(trace.getActiveSpan() as unknown as RecordedSpan);
       if (attempt === 1) throw new RangeError('no cups');
-      return { value };
+      // Getters of a class are no own properties.
+      return new (class {
+        get value() {
+          return value;
+        }
+      })();
     });
   });
   await until('the result is written', () => consumer.logs[0]?.cursor === 1);

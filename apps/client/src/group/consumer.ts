@@ -1,6 +1,6 @@
 import type { Codec } from '../codec.js';
 import type { CommitlogError } from '../errors.js';
-import type { HandlerContext, Output } from '../handler.js';
+import type { HandlerContext, TransformOutput } from '../handler.js';
 import type { LogRecord, RecordBatch } from '../record.js';
 import type { FailedRecord } from './attempts.js';
 import type { ConsumedRecord } from './iteration.js';
@@ -191,7 +191,7 @@ export interface Consumer<T> extends AsyncIterable<ConsumedRecord<T>> {
    */
   transform<U>(
     target: TransformTarget<U>,
-    handler: (record: LogRecord<T>, context: HandlerContext) => Output<U> | Promise<Output<U>>,
+    handler: (record: LogRecord<T>, context: HandlerContext) => TransformOutput<U> | Promise<TransformOutput<U>>,
   ): Promise<void>;
 
   /**

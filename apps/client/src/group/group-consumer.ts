@@ -7,7 +7,7 @@ import { Changes } from '../changes.js';
 import { type ConsumerObserver, unobserved } from '../consumer-observer.js';
 import { CommitlogError } from '../errors.js';
 import { closed, describeThrown } from '../failures.js';
-import type { HandlerContext, Output } from '../handler.js';
+import type { HandlerContext, TransformOutput } from '../handler.js';
 import { decode } from '../read/log-reading.js';
 import type { StoredBatch } from '../read/stream.js';
 import type { LogRecord, RecordBatch } from '../record.js';
@@ -118,7 +118,7 @@ export class GroupConsumer<T> implements Consumer<T> {
 
   transform<U>(
     target: TransformTarget<U>,
-    handler: (record: LogRecord<T>, context: HandlerContext) => Output<U> | Promise<Output<U>>,
+    handler: (record: LogRecord<T>, context: HandlerContext) => TransformOutput<U> | Promise<TransformOutput<U>>,
   ): Promise<void> {
     const { codec, group } = this.#settings;
     const { world } = this.#with;

@@ -5,7 +5,7 @@ import type { Clock } from '@commitlog/runtime';
 import { Changes } from '../changes.js';
 import type { Codec } from '../codec.js';
 import { CommitlogError } from '../errors.js';
-import type { HandlerContext, Output, OutputRecord } from '../handler.js';
+import type { HandlerContext, OutputRecord, TransformOutput } from '../handler.js';
 import { decode, wantedOf } from '../read/log-reading.js';
 import type { StoredBatch } from '../read/stream.js';
 import { encodeRecord, type LogRecord, type Tombstone } from '../record.js';
@@ -17,7 +17,7 @@ import type { Processor } from './worker-control.js';
 export interface TransformProcessorInit<T, U> {
   readonly codec: Codec<T>;
   readonly outputCodec: Codec<U>;
-  readonly handler: (record: LogRecord<T>, context: HandlerContext) => Output<U> | Promise<Output<U>>;
+  readonly handler: (record: LogRecord<T>, context: HandlerContext) => TransformOutput<U> | Promise<TransformOutput<U>>;
 }
 
 export interface TransformProcessorComponents {
@@ -135,7 +135,7 @@ export class TransformProcessor<T, U> implements Processor {
     }
   }
 
-  #encoded(output: Output<U>): readonly RecordInput[] {
+  #encoded(output: TransformOutput<U>): readonly RecordInput[] {
     if (output === undefined) return [];
     const { outputCodec } = this.#init;
     const nowMs = this.#with.clock.wallMs();
@@ -197,7 +197,7 @@ function fitsInto(step: OpenStep, records: readonly RecordInput[], bytes: number
   return isNear && step.bytes + bytes <= stepBytesMax;
 }
 
-function isList<U>(output: NonNullable<Output<U>>): output is readonly (OutputRecord<U> | Tombstone)[] {
+function isList<U>(output: NonNullable<TransformOutput<U>>): output is readonly (OutputRecord<U> | Tombstone)[] {
   return Array.isArray(output);
 }
 

@@ -107,5 +107,10 @@ function runIn<Result>(span: Span, work: () => Result): Result {
 function withTrace<U>(result: NewRecord<U> | Tombstone): NewRecord<U> | Tombstone {
   const active = activeTrace();
   if (active === undefined || !result) return result;
-  return { ...result, headers: withTraceHeaders(headersOf(result.headers ?? []), active) };
+  // A spread would lose the getters of a class.
+  const { value, tombstone, key, producerTimeMs, headers = [] } = result as NewRecord<U> & Partial<Tombstone>;
+  return {
+    ...{ value, key, producerTimeMs, headers: withTraceHeaders(headersOf(headers), active) },
+    ...(tombstone !== undefined && { tombstone }),
+  };
 }
