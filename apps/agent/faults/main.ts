@@ -9,8 +9,9 @@
  *
  * With --json, the last line of standard output is `{ "scenarios": [{ "name", "cycles",
  * "acknowledged", "lost", "duplicated", "passed", "recoveryMs": { "p50", "p99", "max" } }…],
- * "skipped": [{ "name", "why" }…] }`. The exit status is 0 if at least one scenario ran and all
- * that ran have passed. The history of a failed scenario is kept for `pnpm cluster:judge`.
+ * "skipped": [{ "name", "why" }…] }`. `compaction` also has `"revived"`. The exit status is 0 if at
+ * least one scenario ran and all that ran have passed. The history of a failed scenario is kept for
+ * `pnpm cluster:judge`.
  */
 import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -69,9 +70,10 @@ function failed({ name }: Scenario, error: unknown): Outcome {
   return { name, cycles: 0, acknowledged: 0, lost: 0, duplicated: 0, passed: false, recoveryMs };
 }
 
-function summaryOf({ name, cycles, acknowledged, lost, duplicated, passed, recoveryMs }: Outcome): string {
+function summaryOf({ name, cycles, acknowledged, lost, duplicated, revived, passed, recoveryMs }: Outcome): string {
   const { p50, p99, max } = recoveryMs;
-  const counts = `${cycles} cycles, ${acknowledged} acknowledged, ${lost} lost, ${duplicated} duplicated`;
+  const ofKeys = revived === undefined ? '' : `, ${revived} revived`;
+  const counts = `${cycles} cycles, ${acknowledged} acknowledged, ${lost} lost, ${duplicated} duplicated${ofKeys}`;
   return `${passed ? 'passed' : 'FAILED'} ${name}: ${counts}; recovery took ${p50} ms (p50), ${p99} ms (p99), ${max} ms (max)`;
 }
 

@@ -2,6 +2,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { installedProgram, ProcessCluster } from './cluster.js';
+import { CompactedLoad } from './compaction/compacted-load.js';
 import { LoopDisks } from './disk.js';
 import type { HistoryEvent } from './history.js';
 import { isIsolated } from './isolation.js';
@@ -19,7 +20,7 @@ const writersDefault = 8;
 const recordsPerBatch = 10;
 /** Acknowledged before each cycle, and after each disturbance. */
 const recordsBetween = 100;
-const diskMebibytes = 96;
+const diskMebibytesDefault = 96;
 /** Small segments, so that each node has sealed ones. */
 const agentFlags = ['--segment-max-bytes', '1 MiB'];
 
@@ -38,6 +39,8 @@ export interface Outcome {
   readonly acknowledged: number;
   readonly lost: number;
   readonly duplicated: number;
+  /** Deleted keys that a node or a table had again. Only with a compacted log. */
+  readonly revived?: number;
   readonly passed: boolean;
   /** See `Stage.disturb`. */
   readonly recoveryMs: { readonly p50: number; readonly p99: number; readonly max: number };
@@ -83,6 +86,7 @@ export async function runScenario(scenario: Scenario, options: RunOptions): Prom
     const load = await Load.start(cluster, { writers, recordsPerBatch, isSdk, hasReaders });
     const manyLogs = scenario.logs === undefined ? undefined : await startManyLogs(cluster, scenario.logs);
     const kafka = scenario.hasKafka && (await startKafka(cluster));
+    const compacted = scenario.hasCompaction && (await startCompacted(cluster));
     const recoveries: number[] = [];
     const disturb: Stage['disturb'] = async (change) => {
       const beganMs = performance.now();
@@ -117,18 +121,20 @@ export async function runScenario(scenario: Scenario, options: RunOptions): Prom
         disturbAppends,
         ...(manyLogs && { manyLogs }),
         ...(kafka && { kafka }),
+        ...(compacted && { compacted }),
         ...(disks && { disks }),
         ...(network && { network }),
       });
     }
-    const missingRecords = options.recordsMin - load.acknowledged;
+    const missingRecords = options.recordsMin - load.acknowledged - (compacted?.acknowledged ?? 0);
     if (missingRecords > 0) await load.acknowledge(missingRecords, 600_000);
     await Promise.all([load.stop(), manyLogs?.stop(), kafka?.stop()]);
     await load.collect();
     await manyLogs?.collect();
     await kafka?.collect();
     const histories = new Map([['default', load.history], ...(manyLogs?.histories ?? []), ...(kafka?.histories ?? [])]);
-    const total = await judgeAll(histories, dir, options.keep);
+    const ofHistories = await judgeAll(histories, dir, options.keep);
+    const total = compacted === undefined ? ofHistories : await compacted.finish(ofHistories);
     isKept ||= !total.passed;
     if (!total.passed) console.log(await recorder.leave(name, join(dir, 'timeline.html')));
     return { name, cycles, ...total, recoveryMs: quantilesOf(recoveries) };
@@ -161,6 +167,13 @@ async function startKafka(cluster: ProcessCluster): Promise<KafkaLoad> {
   return load;
 }
 
+async function startCompacted(cluster: ProcessCluster): Promise<CompactedLoad> {
+  const load = await CompactedLoad.create(cluster);
+  cleanups.push(() => load.stop());
+  await load.start();
+  return load;
+}
+
 /** Judges each log. The histories of those that fail, or all with `keep`, are written to `dir`. */
 async function judgeAll(histories: ReadonlyMap<string, readonly HistoryEvent[]>, dir: string, keep: boolean) {
   const total = { acknowledged: 0, lost: 0, duplicated: 0, passed: true };
@@ -180,7 +193,7 @@ async function judgeAll(histories: ReadonlyMap<string, readonly HistoryEvent[]>,
 
 /** Nodes that do not run yet, on disks of their own if the scenario needs them. */
 async function createCluster(scenario: Scenario, dir: string) {
-  const { logs, release, hasKafka, flags = [] } = scenario;
+  const { logs, release, hasKafka, flags = [], diskMebibytes = diskMebibytesDefault } = scenario;
   const nodeNames = logs === undefined ? ['n1', 'n2', 'n3'] : ['n1', 'n2', 'n3', 'n4', 'n5'];
   const program = release === undefined ? installedProgram : programOf(await runnableRelease(release));
   const disks = needsOf(scenario).includes('disks')

@@ -1,7 +1,7 @@
 import type { ProcessCluster } from './cluster.js';
 
 /** The part of the SDK that these suites use. */
-interface Sdk {
+export interface Sdk {
   connect(settings: object): Promise<SdkConnection>;
 }
 
@@ -15,11 +15,23 @@ export interface SdkConnection extends SdkLog {
     adopt(name: string, options: object): Promise<unknown>;
     describe(name: string): Promise<{ readonly logs: readonly { readonly retention: object }[] }>;
     trim(name: string, options: { readonly before: number }): Promise<number>;
+    compact(name: string): Promise<readonly { readonly run?: SdkCompactionRun }[]>;
   };
-  log(name: string): SdkLog;
+  log(name: string): SdkLog & SdkProducer;
+  table(name: string, options?: object): Promise<SdkTable>;
   partitioned(name: string, partitions?: number, settings?: object): Promise<SdkPartitionedLog>;
   producer(): SdkProducer;
   consumer(settings: object): SdkConsumer;
+}
+
+interface SdkCompactionRun {
+  readonly recordsBefore: number;
+}
+
+interface SdkTable extends Iterable<[string, Uint8Array]> {
+  readonly size: number;
+  get(key: string): Uint8Array | undefined;
+  close(): Promise<void>;
 }
 
 export interface SdkPartitionedLog {
@@ -34,8 +46,12 @@ export interface SdkConsumer {
   close(): Promise<void>;
 }
 
+export type SdkRecord =
+  | { readonly value: Uint8Array; readonly key?: string }
+  | { readonly key: string; readonly tombstone: true };
+
 interface SdkProducer extends Pick<SdkLog, 'append'> {
-  appendBatch(records: readonly { readonly value: Uint8Array }[]): Promise<unknown>;
+  appendBatch(records: readonly SdkRecord[]): Promise<{ readonly firstOffset: number }>;
 }
 
 export interface SdkLog {
@@ -62,9 +78,9 @@ export const installedSdk: string = new URL('../../../dist/lib/index.js', import
  */
 export async function connectSdk(sdk: string, cluster: ProcessCluster, settings: object = {}): Promise<SdkConnection> {
   const module = (await import(sdk)) as Sdk;
-  return await module.connect({
-    servers: cluster.nodes.map((node) => cluster.addressOf(node)),
-    tls: cluster.tlsFiles('writer'),
-    ...settings,
-  });
+  return await module.connect({ ...sdkSettingsOf(cluster), ...settings });
+}
+
+export function sdkSettingsOf(cluster: ProcessCluster): object {
+  return { servers: cluster.nodes.map((node) => cluster.addressOf(node)), tls: cluster.tlsFiles('writer') };
 }

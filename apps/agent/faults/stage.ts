@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { adminV1 } from '@commitlog/api';
 import type { NodeProcess, ProcessCluster } from './cluster.js';
+import type { CompactedLoad } from './compaction/compacted-load.js';
 import type { LoopDisks } from './disk.js';
 import type { KafkaLoad } from './kafka/kafka-load.js';
 import type { Load } from './load.js';
@@ -18,6 +19,8 @@ export interface Stage {
   readonly manyLogs?: ManyLogsLoad;
   /** Kafka's clients, for which `disturb` waits too. Present if the scenario has `hasKafka`. */
   readonly kafka?: KafkaLoad;
+  /** The clients of a compacted log. Present if the scenario has `hasCompaction`. */
+  readonly compacted?: CompactedLoad;
   /**
    * Runs `change`, and measures the longest time without an acknowledged append from its start
    * until 100 more records are acknowledged. These times are the scenario's `recoveryMs`.
@@ -56,6 +59,10 @@ export interface Scenario {
   readonly hasReaders?: false;
   /** The nodes listen for Kafka's clients, which run too. Needs `network`. */
   readonly hasKafka?: true;
+  /** A compacted log has a writer and a table. */
+  readonly hasCompaction?: true;
+  /** Size of each disk. Default: 96. */
+  readonly diskMebibytes?: number;
   /** Disturbs the cluster once. All nodes must run again at the end. */
   readonly cycle: (stage: Stage) => Promise<void>;
 }
@@ -70,6 +77,19 @@ const pauseMs = 3000;
 /** Leaves a fault in place for 3 s. */
 export async function pause(): Promise<void> {
   await sleep(pauseMs);
+}
+
+/** Connections fall silent, and data that was not synced is lost. */
+export async function losePower({ cluster, network, disks }: Stage, nodes: readonly NodeProcess[]): Promise<void> {
+  await network!.unplug(...nodes.map(({ name }) => name));
+  await Promise.all(nodes.map((node) => disks!.of(node).cutPower()));
+  await Promise.all(nodes.map((node) => cluster.signal(node, 'SIGKILL')));
+}
+
+export async function restorePower({ cluster, network, disks }: Stage, nodes: readonly NodeProcess[]): Promise<void> {
+  for (const node of nodes) await disks!.of(node).restore();
+  await network!.heal();
+  await cluster.start(...nodes);
 }
 
 export async function followerOf(cluster: ProcessCluster): Promise<NodeProcess> {

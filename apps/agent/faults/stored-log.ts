@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ApiError, logV1 } from '@commitlog/api';
 import { batchBytesMaxLargest, batches, records } from '@commitlog/record';
+import { bufferOf } from '@commitlog/runtime';
 import type { NodeProcess, ProcessCluster } from './cluster.js';
 import type { HistoryEvent } from './history.js';
 
@@ -17,6 +18,17 @@ interface Range {
 
 /** Reads a log to its end on one node: an event for each record, and a digest of all batches. */
 export async function storedOn(cluster: ProcessCluster, node: NodeProcess, range: Range): Promise<HistoryEvent[]> {
+  const sha256 = createHash('sha256');
+  const events: HistoryEvent[] = [];
+  for (const bytes of await responsesOf(cluster, node, range)) {
+    sha256.update(bytes);
+    for (const [offset, value] of recordsIn(bytes)) events.push({ kind: 'stored', node: node.name, offset, value });
+  }
+  return [...events, { kind: 'digest', node: node.name, sha256: sha256.digest('hex') }];
+}
+
+/** The batches of each response to a linearizable read on one node. */
+export async function responsesOf(cluster: ProcessCluster, node: NodeProcess, range: Range): Promise<Buffer[]> {
   // The channel may still wait before it connects to a node that was down.
   await cluster.channel(cluster.addressOf(node)).connect(connectMsMax);
   const deadline = performance.now() + readMsMax;
@@ -31,18 +43,14 @@ export async function storedOn(cluster: ProcessCluster, node: NodeProcess, range
   }
 }
 
-async function readOnce(cluster: ProcessCluster, node: NodeProcess, { log, from }: Range): Promise<HistoryEvent[]> {
+async function readOnce(cluster: ProcessCluster, node: NodeProcess, { log, from }: Range): Promise<Buffer[]> {
   const read = cluster.client(node, logV1.LogDefinition).read({
-    ...{ log, from: { $case: 'offset', value: BigInt(from) }, follow: false, responseBytesMax: 0 },
+    ...{ log, from: { $case: 'offset', value: BigInt(from) }, follow: false, responseBytesMax: 0, acceptsGaps: true },
     consistency: logV1.Consistency.LINEARIZABLE,
   });
-  const sha256 = createHash('sha256');
-  const events: HistoryEvent[] = [];
-  for await (const { batches: bytes } of read) {
-    sha256.update(bytes);
-    for (const [offset, value] of recordsIn(bytes)) events.push({ kind: 'stored', node: node.name, offset, value });
-  }
-  return [...events, { kind: 'digest', node: node.name, sha256: sha256.digest('hex') }];
+  const responses: Buffer[] = [];
+  for await (const { batches: bytes } of read) responses.push(bufferOf(bytes));
+  return responses;
 }
 
 /** The records of a response. Values lose the dots that writers pad them with. */

@@ -1,5 +1,6 @@
 import type { Scenario } from '../stage.js';
 import { addAndRemove } from './add-and-remove.js';
+import { compaction } from './compaction.js';
 import { cutOffLeader } from './cut-off-leader.js';
 import { drainUnderLoad } from './drain-under-load.js';
 import { flipByteOfSegment } from './flip-byte.js';
@@ -48,6 +49,7 @@ export const scenarios: readonly Scenario[] = [
   rotateCertificates,
   addAndRemove,
   kafkaClients,
+  compaction,
   manyLogsKill,
   drainUnderLoad,
   rollingUpgrade,

@@ -1,5 +1,5 @@
 import type { NodeProcess } from '../cluster.js';
-import { pause, type Scenario, type Stage } from '../stage.js';
+import { losePower, pause, restorePower, type Scenario, type Stage } from '../stage.js';
 
 type Fault = (stage: Stage, node: NodeProcess) => Promise<void>;
 
@@ -54,17 +54,4 @@ async function losePowerOfAll(stage: Stage): Promise<void> {
     await losePower(stage, nodes);
     await restorePower(stage, nodes);
   });
-}
-
-/** Connections fall silent, and data that was not synced is lost. */
-async function losePower({ cluster, network, disks }: Stage, nodes: readonly NodeProcess[]): Promise<void> {
-  await network!.unplug(...nodes.map(({ name }) => name));
-  await Promise.all(nodes.map((node) => disks!.of(node).cutPower()));
-  await Promise.all(nodes.map((node) => cluster.signal(node, 'SIGKILL')));
-}
-
-async function restorePower({ cluster, network, disks }: Stage, nodes: readonly NodeProcess[]): Promise<void> {
-  for (const node of nodes) await disks!.of(node).restore();
-  await network!.heal();
-  await cluster.start(...nodes);
 }
