@@ -60,6 +60,12 @@ export const benchmarks = {
     main: 'apps/agent/bench/compression.ts',
     builds: ['prepare'],
   },
+  compaction: {
+    measures: 'a compaction of 1 and of 10 million records: time, space, memory, latency',
+    minutes: 6,
+    main: 'apps/agent/bench/compaction.ts',
+    builds: ['prepare'],
+  },
   'direct-writes': {
     measures: 'what bypassing the page cache saves, and what it costs a late reader',
     minutes: 5,
