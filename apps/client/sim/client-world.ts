@@ -52,8 +52,10 @@ export class ClientWorld implements GroupWorld {
       this.#process.reconnect();
       throw error;
     });
-    for (const [at, { error, leaseMs }] of response.members.entries())
-      if (error === undefined) history.leased(request.members[at]!.memberId, sentMs + leaseMs);
+    for (const [at, { error, leaseMs, logs }] of response.members.entries()) {
+      const { memberId, held } = request.members[at]!;
+      if (error === undefined) history.leased(memberId, sentMs + leaseMs, [...held, ...logs]);
+    }
     return response;
   }
 

@@ -21,6 +21,8 @@ interface LogHistory {
   readonly written: Set<number>;
   /** Number of running handlers of each member. */
   readonly running: Map<string, number>;
+  /** When the lease of each member ends, by the member's own count. */
+  readonly leasesMs: Map<string, number>;
   /** Cursors that each owner has reported, as `member/epoch/cursor`. */
   readonly reported: Set<string>;
   /** Offsets at which the log began after retention had removed records. */
@@ -40,8 +42,6 @@ export class History {
   readonly blame: Blame;
   readonly #with: HistoryComponents;
   readonly #logs: Map<string, LogHistory> = new Map();
-  /** When the lease of each member ends, by the member's own count. */
-  readonly #leasesMs: Map<string, number> = new Map();
 
   constructor(components: HistoryComponents) {
     this.#with = components;
@@ -59,9 +59,16 @@ export class History {
     }
   }
 
-  /** A member has received an answer that extends its lease. */
-  leased(member: string, untilMs: number): void {
-    this.#leasesMs.set(member, Math.max(untilMs, this.#leasesMs.get(member) ?? 0));
+  /**
+   * A member has received an answer that extends its lease.
+   *
+   * @param logs those that it holds or gets. After its session has expired, it has lost the others
+   */
+  leased(member: string, untilMs: number, logs: readonly { readonly logId: string }[]): void {
+    for (const { logId } of logs) {
+      const { leasesMs } = this.#logOf(logId);
+      leasesMs.set(member, Math.max(untilMs, leasesMs.get(member) ?? 0));
+    }
   }
 
   /** The coordinator has stored the owner, the epoch and the cursor of a log. */
@@ -69,7 +76,7 @@ export class History {
     const log = this.#logOf(logId);
     const { stored: before, reported } = log;
     log.stored = now;
-    const hasLease = this.#with.world.nowMs < (this.#leasesMs.get(before?.owner ?? '') ?? 0);
+    const hasLease = this.#with.world.nowMs < (log.leasesMs.get(before?.owner ?? '') ?? 0);
     this.blame.stored(logId, now, hasLease);
     const what = `${logId}: ${text(before)}, then ${text(now)}`;
     if (before === undefined) {
@@ -113,7 +120,7 @@ export class History {
     const { world } = this.#with;
     const { nowMs, plan } = world;
     world.trace('started', { member, logId, offset });
-    const untilMs = this.#leasesMs.get(member) ?? 0;
+    const untilMs = log.leasesMs.get(member) ?? 0;
     const what = `${member} starts with ${logId}#${offset}`;
     if (nowMs > untilMs)
       this.#violated('no handler starts after the lease', `${what}, ${nowMs - untilMs} ms after its lease`);
@@ -206,6 +213,7 @@ export class History {
         buried: new Set(),
         written: new Set(),
         running: new Map(),
+        leasesMs: new Map(),
         reported: new Set(),
         starts: new Set(),
       },
