@@ -13,7 +13,7 @@ const withinMs = 15_000;
  * reads, refuses records and accepts a trim. Once there is space, appends must succeed again.
  */
 export async function fillTogether(
-  cluster: Cluster<Member>,
+  cluster: Pick<Cluster<Member>, 'members' | 'until'>,
   { world, sometimes }: { readonly world: World<Plan>; readonly sometimes: Sometimes },
 ): Promise<void> {
   const { members } = cluster;

@@ -2,7 +2,12 @@ import { LogError, verifyLog } from '@commitlog/log';
 import { memberId, RaftError, RaftHost } from '@commitlog/raft';
 import { type ProcessComponents, SimulatedMember, storageIdOf } from '@commitlog/simulation/cluster';
 import type { LogMember } from '../src/conformance/index.js';
-import { ReplicatedLog, type ServedLog } from '../src/index.js';
+import {
+  ReplicatedLog,
+  type ReplicatedLogComponents,
+  type ReplicatedLogSettings,
+  type ServedLog,
+} from '../src/index.js';
 import type { Plan } from './plan.js';
 
 const dir = '/member';
@@ -43,7 +48,7 @@ export class Member extends SimulatedMember<ReplicatedLog, Plan> {
     const nodes = ['a', 'b', 'c', 'd', 'e'].slice(0, plan.members);
     const founders = { voters: nodes.map((node) => memberId(node, storageIdOf(0))), learners: [] };
     const retainedBytes = plan.isCarried ? groupBytes : plan.retainedBytes;
-    const opening = ReplicatedLog.open(
+    const opening = this.openLog(
       {
         ...{ id: 'log', node: this.node, dir, storageId: storageIdOf(this.wipes) },
         ...(this.wipes === 0 && { founders }),
@@ -60,6 +65,10 @@ export class Member extends SimulatedMember<ReplicatedLog, Plan> {
       { host, ...components },
     );
     return { host, opening };
+  }
+
+  protected openLog(settings: ReplicatedLogSettings, components: ReplicatedLogComponents): Promise<ReplicatedLog> {
+    return ReplicatedLog.open(settings, components);
   }
 
   protected override problemOf(error: unknown): 'full' | 'ruined' | undefined {

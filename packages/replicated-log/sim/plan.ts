@@ -1,5 +1,6 @@
 import { SeededRandom } from '@commitlog/simulation';
 import type { ClusterPlan } from '@commitlog/simulation/cluster';
+import { type CompactionPlan, drawCompaction } from './compaction/plan.js';
 
 /**
  * The random choices of one seed: the members' settings, their callers, and the delays and faults.
@@ -36,6 +37,8 @@ export interface Plan extends ClusterPlan {
   readonly isCarried: boolean;
   /** Low, so that members switch between direct and cached writes often; 0 disables the former. */
   readonly directBytesPerSecond: number;
+  /** Set if the log is compacted by key. Such a run has its own callers and invariants. */
+  readonly compaction?: CompactionPlan;
 }
 
 /** The generator of a seed, from which those of each purpose are forked. */
@@ -44,6 +47,15 @@ export function randomOf(seed: string): SeededRandom {
 }
 
 export function drawPlan(seed: string): Plan {
+  const plan = drawUncompacted(seed);
+  const random = randomOf(seed).fork('compaction');
+  const isCompacted = !plan.isCarried && random.chance(1 / 3);
+  if (!isCompacted) return plan;
+  // The model forgets no producer. The checks at the end take as long as the omitted rounds.
+  return { ...plan, isCarried: false, producersMax: 1000, rounds: 130, compaction: drawCompaction(random) };
+}
+
+function drawUncompacted(seed: string): Plan {
   const random = randomOf(seed).fork('plan');
   // Drawn from its own generator, so that the other choices of each seed stay the same.
   const ofScrub = randomOf(seed).fork('scrub');

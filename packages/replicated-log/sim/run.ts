@@ -11,6 +11,8 @@ import {
   Requester,
 } from '../src/conformance/index.js';
 import { randomProducerId } from '../src/index.js';
+import { CompactedRun } from './compaction/run.js';
+import { Decay } from './decay.js';
 import { fillTogether } from './full-disks.js';
 import { KafkaProducer } from './kafka-producer.js';
 import { forCallers, Member } from './member.js';
@@ -27,9 +29,10 @@ export interface RunResult extends SeedResult {
 export async function runSeed(seed: string, components: RunComponents): Promise<RunResult> {
   const { run, ...result } = await runWorld((others) => {
     const world = new World(drawPlan(seed), { random: randomOf(seed).fork('world'), ...others });
-    return { world, run: new LogRun(world) };
+    const { compaction } = world.plan;
+    return { world, run: compaction === undefined ? new LogRun(world) : new CompactedRun(compaction, world) };
   }, components);
-  const { acknowledgedCount: acknowledged } = run.history;
+  const { acknowledgedCount: acknowledged } = run;
   return {
     ...{ seed, ...result, acknowledged },
     vacuous: acknowledged < acknowledgedMin ? `only ${acknowledged} batches were acknowledged` : null,
@@ -45,10 +48,7 @@ class LogRun {
   readonly #members: readonly Member[];
   readonly #cluster: Cluster<Member>;
   readonly #callers: readonly Caller[];
-  /** The only member whose disk loses bits, so that the others can repair it. */
-  readonly #decaying: Member;
-  /** Number of damaged batches that the search for damage has found on running members. */
-  #foundByScrubs = 0;
+  readonly #decay: Decay;
 
   constructor(world: World<Plan>) {
     const { sometimes } = this;
@@ -57,15 +57,8 @@ class LogRun {
     this.history = new History(world);
     const nodes = ['a', 'b', 'c', 'd', 'e'].slice(0, plan.members);
     this.#members = nodes.map((node) => new Member(node, { world, sometimes }));
-    this.#decaying = random.pick(this.#members);
-    this.#cluster = new Cluster(
-      {
-        members: this.#members,
-        isWiping: plan.decay === 'wipes',
-        isDecaying: (member) => plan.decay === 'bits' && member === this.#decaying,
-      },
-      { world, sometimes },
-    );
+    this.#decay = new Decay(this.#members, { world, sometimes });
+    this.#cluster = new Cluster({ members: this.#members, ...this.#decay.ofCluster }, { world, sometimes });
     const members = this.#members.map(forCallers);
     const components: CallerComponents = { world, history: this.history, sometimes, members };
     this.#callers = [
@@ -78,22 +71,22 @@ class LogRun {
     ];
   }
 
+  get acknowledgedCount(): number {
+    return this.history.acknowledgedCount;
+  }
+
   async run(): Promise<void> {
     const { sometimes } = this;
-    const { plan } = this.#world;
     await this.#cluster.disturb(this.#callers, {
-      more: (happens) => {
-        if (plan.decay === 'bits' && happens(0.03)) this.#decaying.flipBit();
-      },
+      more: (happens) => this.#decay.strike(() => happens(0.03)),
       checked: () => {
         this.#watchStarts();
-        this.#watchScrubs();
-        this.#watchDamage();
+        this.#decay.watch();
         if (this.#cluster.leader?.log?.member.status.isAsleep) sometimes.reached('the log had no work, and slept');
       },
     });
     await this.#cluster.healAndConverge(this.#callers);
-    await this.#awaitScrub();
+    await this.#decay.awaitScrub(this.#cluster);
     await this.#readEverything();
     // This trims the group's own log, which is refused while other logs share the group.
     const canBeFull = !this.history.isClosed && !this.#world.plan.isCarried;
@@ -113,38 +106,6 @@ class LogRun {
       this.history.trimmedTo = served.firstOffset;
       this.sometimes.reached('the log was trimmed');
     }
-  }
-
-  /** A repair would hide that a member has damaged its own log. */
-  #watchDamage(): void {
-    for (const member of this.#members) {
-      const index = member.log?.member.status.firstUnreadable ?? null;
-      if (index === null || (this.#world.plan.decay === 'bits' && member === this.#decaying)) continue;
-      this.#world.violated('only decay damages a log', `${member.node} cannot read entry ${index}`);
-    }
-  }
-
-  #watchScrubs(): void {
-    const found = this.#members.reduce((sum, { log }) => sum + (log?.scrubbed.damagedBatches ?? 0), 0);
-    if (found > this.#foundByScrubs) this.sometimes.reached('a scrub met damage');
-    this.#foundByScrubs = found;
-  }
-
-  /**
-   * There are no more readers, so only the search for damage can find damaged batches, and must
-   * repair them.
-   */
-  async #awaitScrub(): Promise<void> {
-    const world = this.#world;
-    if (world.plan.scrubBytesPerSecond === 0) return;
-    const unreadable = async () => (await Promise.all(this.#members.map((member) => member.unreadable()))).flat();
-    for (let waitedMs = 0; waitedMs < 30_000; waitedMs += 500) {
-      if ((await unreadable()).length === 0) return;
-      await world.pass(500);
-      await this.#cluster.restartFailed();
-      this.#watchScrubs();
-    }
-    throw new Violation('unread damage is mended', (await unreadable()).join('; '));
   }
 
   /** Reads every batch on every member. A damaged one is read again until it is repaired. */

@@ -1,8 +1,8 @@
 import type { Mutant } from '@commitlog/simulation/mutants';
+import { compactionMutants } from './compaction-mutants.js';
 import { kafkaMutants } from './kafka-mutants.js';
 
-/** Planted bugs in a replicated log and its disk. Their patches name files below `packages`. */
-export const mutants: readonly Mutant[] = [
+const uncompactedMutants: readonly Mutant[] = [
   {
     name: 'acknowledged-before-the-sync',
     trap: 'a batch counts as durable when it is written',
@@ -407,4 +407,16 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   ...kafkaMutants,
+];
+
+/** Gives every seed the kind of log that can show a bug, so that no time is spent on the other. */
+function withLogs(isCompacted: boolean, bugs: readonly Mutant[]): Mutant[] {
+  const patch = { file: 'replicated-log/sim/plan.ts', find: 'if (!isCompacted)', replace: `if (${!isCompacted})` };
+  return bugs.map((bug) => ({ ...bug, patches: [...bug.patches, patch] }));
+}
+
+/** Planted bugs in a replicated log and its disk. Their patches name files below `packages`. */
+export const mutants: readonly Mutant[] = [
+  ...withLogs(false, uncompactedMutants),
+  ...withLogs(true, compactionMutants),
 ];

@@ -11,7 +11,7 @@ export interface Mutant {
   readonly name: string;
   /** What is wrong, and where it happened if it did. */
   readonly trap: string;
-  /** Whether it takes 10 seeds or more to be caught. `--quick` leaves it out. */
+  /** Whether `--quick` leaves it out, usually because it takes 10 seeds or more to be caught. */
   readonly isRare?: boolean;
   readonly patches: readonly Patch[];
 }
