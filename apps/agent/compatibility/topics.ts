@@ -1,9 +1,11 @@
 /** How checks prepare and inspect topics and groups, apart from the program that they check. */
+
+import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import kafkajs from 'kafkajs';
 import { within } from '../bench/peers/serving.js';
 import { waitMsMax } from './program.js';
-import type { Target } from './target.js';
+import { commitlog, type Target } from './target.js';
 
 const createPartitioner = kafkajs.Partitioners.DefaultPartitioner;
 
@@ -35,7 +37,7 @@ export async function recordsOf(target: Target, topic: string): Promise<kafkajs.
   const bounds = await administer(target, (admin) => admin.fetchTopicOffsets(topic));
   const records = bounds.map((): kafkajs.KafkaMessage[] => []);
   const isComplete = (): boolean =>
-    bounds.every(({ partition, low, high }) => records[partition]!.length >= Number(high) - Number(low));
+    bounds.every(({ partition, low, high }) => nextOffsetOf(records[partition]!, low) >= Number(high));
   if (isComplete()) return records;
   const consumer = target.kafka.consumer({ groupId: randomUUID(), maxWaitTimeInMs: 100 });
   await consumer.subscribe({ topic, fromBeginning: true });
@@ -48,6 +50,27 @@ export async function recordsOf(target: Target, topic: string): Promise<kafkajs.
   });
   await thenDisconnect(consumer, within(waitMsMax, `reading ${topic}`, read));
   return records;
+}
+
+function nextOffsetOf(records: readonly kafkajs.KafkaMessage[], start: string): number {
+  const last = records.at(-1);
+  return last === undefined ? Number(start) : Number(last.offset) + 1;
+}
+
+/**
+ * Compacts a topic, and checks that only the newest record of each key is left.
+ *
+ * @returns the number of records before and after
+ */
+export async function compact(target: Target, topic: string): Promise<{ before: number; after: number }> {
+  const before = await recordsOf(target, topic);
+  await commitlog(target.testbed.cluster, 'log', 'compact', topic);
+  const after = await recordsOf(target, topic);
+  const shown = (records: readonly kafkajs.KafkaMessage[]) =>
+    records.map(({ offset, key, value }) => [offset, key, value]);
+  const newest = before.map((all) => all.filter((one) => one === all.findLast(({ key }) => key!.equals(one.key!))));
+  assert.deepEqual(after.map(shown), newest.map(shown));
+  return { before: before.flat().length, after: after.flat().length };
 }
 
 /** The committed offset for each partition; −1 if there is none. */

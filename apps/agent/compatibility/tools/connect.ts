@@ -3,13 +3,13 @@ import { appendFile, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { freePorts } from '@commitlog/runtime/node';
 import { javaCommand } from '../installers.js';
-import { createTopic } from '../topics.js';
+import { compact, createTopic, recordsOf } from '../topics.js';
 import type { Trial } from '../trial.js';
 import { prefixed } from './tool.js';
 
 /**
  * A distributed worker copies a file through a topic. After a restart, it finds its connectors and
- * their offsets in the cluster, and copies only the new lines.
+ * their offsets in its compacted topics, and copies only the new lines.
  */
 export async function checkConnect(trial: Trial, classPath: string): Promise<void> {
   const { certificate } = trial.target.access.java;
@@ -29,6 +29,7 @@ export async function checkConnect(trial: Trial, classPath: string): Promise<voi
     // These only shorten the check.
     'plugin.discovery': 'service_load',
     'scheduled.rebalance.max.delay.ms': 0,
+    'offset.flush.interval.ms': 500,
   });
   const worker = [...javaCommand(classPath, 'org.apache.kafka.connect.cli.ConnectDistributed'), settings];
   const [source, copy] = [join(trial.dir, 'source.txt'), join(trial.dir, 'copy.txt')];
@@ -46,11 +47,21 @@ export async function checkConnect(trial: Trial, classPath: string): Promise<voi
   await createTopic(trial.target, 'lines', 1);
   await addLines('before');
   const first = trial.start(worker);
-  await addConnector('source', { 'connector.class': 'FileStreamSource', file: source, topic: 'lines' });
+  const ofSource = { 'connector.class': 'FileStreamSource', file: source, topic: 'lines' };
+  await addConnector('source', ofSource);
   // The name of its group has a space, too.
   await addConnector('my sink', { 'connector.class': 'FileStreamSink', file: copy, topics: 'lines' });
   await trial.eventually(assertCopied);
+  // Each of the three topics gets a record that replaces another one.
+  await trial.eventually(async () => assert((await recordsOf(trial.target, 'connect-offsets')).flat().length > 0));
+  await addConnector('source', { ...ofSource, 'batch.size': 500 });
+  await addLines('more');
+  await trial.eventually(assertCopied);
   await first.terminate();
+  for (const topic of ['connect-configs', 'connect-offsets', 'connect-status']) {
+    const { before, after } = await compact(trial.target, topic);
+    assert(after < before, `expected fewer than ${before} records in ${topic}, found ${after}`);
+  }
 
   await addLines('after');
   const second = trial.start(worker);

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { javaProgram, pathOf } from '../installers.js';
-import { createTopic, recordsOf, send } from '../topics.js';
+import { compact, createTopic, recordsOf, send } from '../topics.js';
 import type { Trial } from '../trial.js';
 
-/** Kafka Streams counts words, loses its local state, and counts on from its changelog. */
+/** Kafka Streams counts words, loses its state, and counts on from its compacted changelog. */
 export async function checkStreams(trial: Trial, classPath: string): Promise<void> {
   const { target } = trial;
   const stateDir = join(trial.dir, 'state');
@@ -14,6 +14,8 @@ export async function checkStreams(trial: Trial, classPath: string): Promise<voi
     'application.id': 'word-count',
     'state.dir': stateDir,
     'commit.interval.ms': 500,
+    // Each count goes to the changelog, so that compaction has records to remove.
+    'statestore.cache.max.bytes': 0,
     // Streams does not leave its group, so its successor waits for this time.
     'session.timeout.ms': 10_000,
   });
@@ -22,11 +24,9 @@ export async function checkStreams(trial: Trial, classPath: string): Promise<voi
 
   /** Sends a sentence 100 times, and returns the number of records that Streams has restored. */
   const count = async (value: string, expected: Readonly<Record<string, number>>): Promise<number> => {
-    await send(
-      target,
-      'sentences',
-      Array.from({ length: 100 }, () => ({ value })),
-    );
+    // For a retry, kafkajs would deal out records without a key again, and lose or repeat one.
+    const sentences = Array.from({ length: 100 }, (_, at) => ({ value, partition: at % 3 }));
+    await send(target, 'sentences', sentences);
     const program = trial.start([...wordCount, settings, 'sentences', 'counts']);
     const assertCounted = async (): Promise<void> => {
       const updates = (await recordsOf(target, 'counts')).flat();
@@ -40,6 +40,7 @@ export async function checkStreams(trial: Trial, classPath: string): Promise<voi
 
   assert.equal(await count('to be or not to be', { to: 200, be: 200, or: 100, not: 100 }), 0);
   await rm(stateDir, { recursive: true });
-  const restored = await count('not to worry', { to: 300, be: 200, or: 100, not: 200, worry: 100 });
-  assert(restored >= 4, `expected at least one restored record for each of 4 words, got ${restored}`);
+  const { before, after } = await compact(target, 'word-count-counts-changelog');
+  assert.deepEqual({ before, after }, { before: 600, after: 4 });
+  assert.equal(await count('not to worry', { to: 300, be: 200, or: 100, not: 200, worry: 100 }), after);
 }
