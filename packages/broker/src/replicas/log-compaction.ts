@@ -5,7 +5,7 @@ import type { Logger } from '@commitlog/runtime';
 import { compactionOf, hasCompaction } from './replica-settings.js';
 
 /** What the compacted logs of a node share. */
-export interface NodeCompaction {
+interface NodeCompaction {
   readonly pace: CompactionPace;
   readonly features: Features;
   readonly onRun: (outcome: 'done' | 'failed') => void;
