@@ -85,8 +85,12 @@ function duringCopies(client: Commitlog<string>, act: () => Promise<void>) {
 
 it('follows a compacted log, and keeps no erased value and no deleted key', async () => {
   const { dir, node, id, run, write, compact, has, restore } = await withLog();
+  expect(await run('backup backup --log keys')).toMatchObject({ status: 0 });
   await write('a=erased b=deleted c=1');
-  expect((await run('backup backup --log keys')).out).toContain('verified 3: ');
+  expect(await run('backup backup --log keys')).toMatchObject({
+    err: '',
+    out: expect.stringContaining('verified 3: '),
+  });
   await write('a=2');
   expect((await run('backup backup')).out).toMatch(/verified 1: .* 4 records/);
   expect([await has('backup', 'erased'), await has('backup', 'deleted')]).toEqual([true, true]);

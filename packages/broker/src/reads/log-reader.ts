@@ -170,7 +170,9 @@ export class LogReader {
       throw offsetOutOfRange(from.offset, { start, end: start });
     }
     const slice = { bytes: Buffer.alloc(0), nextOffset: start, startOffset: start, endOffset: start, logId };
-    yield slice;
+    // Readers learn from this that the log is compacted, also before its first record.
+    const compaction = { generation: 0, firstOffset: start, historyEnd: 0, purgedOffset: 0 };
+    yield log.settings.compaction === undefined ? slice : { ...slice, compaction };
     if (!follow) return;
     const scope = new ReadScope(caller.signal, this.#stalls.watch(catalogReplica, stallTimeoutMs));
     await router.names.untilAppended(log, scope).finally(() => scope.close());
