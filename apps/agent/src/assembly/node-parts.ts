@@ -37,6 +37,7 @@ import { CompactionPace, ReplicatedLog, ScrubPace, type ScrubProblem } from '@co
 import { type Clock, type Datagrams, type Files, type Logger, type Random, Wakeup } from '@commitlog/runtime';
 import type { Configuration } from '../configuration/settings.js';
 import type { Metrics } from '../observability/metrics.js';
+import { freeBytesOn } from './free-space.js';
 import {
   batchBytesMaxUnder,
   defaultLogSettings,
@@ -249,6 +250,7 @@ export async function openParts(
         pace: new CompactionPace({ bytesPerSecond: configuration['compaction.rate'] }),
         features,
         onRun: metrics.observeCompaction,
+        freeBytesOn: (other) => freeBytesOn(other, forwarding),
       },
       rewindCursors: (ends) => rewindCursors(ends, { store: system.store, clock }),
       catalogClock: clocks.corrected,

@@ -7,8 +7,9 @@ import { text } from 'node:stream/consumers';
 import { setTimeout as pause } from 'node:timers/promises';
 import { ApiError, logsV1, logV1 } from '@commitlog/api';
 import { encodeBatch, nullHeader } from '@commitlog/record';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { Agent } from '../../src/index.js';
+import { DiskGauge } from '../../src/observability/disk-gauge.js';
 import { sessionOn } from '../kafka/clients.js';
 import { type SecureCluster, secureCluster, until } from './secure-cluster.js';
 import { accepted, appends, HttpError, positionsOf, reads, type Target } from './ways.js';
@@ -238,6 +239,17 @@ describe('a compacted log', () => {
       }
       expect(await resultOf(() => positionsOf(targetOf(log, agent)))).toEqual([0, 3 + at]);
     }
+  });
+
+  it('is not compacted while the other nodes report too little space', async () => {
+    // The leader does not use the gauge for its own disk.
+    const spy = vi.spyOn(DiskGauge.prototype, 'measure').mockResolvedValue({ usedBytes: 1, freeBytes: 12_345 });
+    onTestFinished(() => spy.mockRestore());
+    await until(async () => {
+      const { problem } = (await logsOn(founder).describeLog({ log })).compactionStatus ?? {};
+      if (problem === undefined) await resultOf(() => logsOn(founder).compactLog({ log }));
+      return problem?.includes('found 12345') === true;
+    });
   });
 
   it.each(keysOf(reads).filter((way) => way !== 'console'))('refuses a reader without gaps by %s', async (way) => {

@@ -1,12 +1,11 @@
 import type { Features } from '@commitlog/api/peer';
 import type { CatalogEntry, CatalogLog } from '@commitlog/catalog';
-import type { CompactionPace, ReplicatedLogComponents } from '@commitlog/replicated-log';
+import type { CompactionComponents, ReplicatedLogComponents } from '@commitlog/replicated-log';
 import type { Logger } from '@commitlog/runtime';
 import { compactionOf, hasCompaction } from './replica-settings.js';
 
 /** What the compacted logs of a node share. */
-interface NodeCompaction {
-  readonly pace: CompactionPace;
+interface NodeCompaction extends Pick<CompactionComponents, 'pace' | 'freeBytesOn'> {
   readonly features: Features;
   readonly onRun: (outcome: 'done' | 'failed') => void;
 }
@@ -29,10 +28,10 @@ export function logCompaction(
   { nodeCompaction, currentEntry, logger }: LogCompactionComponents,
 ): Pick<ReplicatedLogComponents, 'compaction'> {
   if (nodeCompaction === undefined || described().settings.compaction === undefined) return {};
-  const { pace, features, onRun } = nodeCompaction;
+  const { features, onRun, ...shared } = nodeCompaction;
   return {
     compaction: {
-      pace,
+      ...shared,
       // An older node could not read the entries of a run.
       policy: () => (features.has('compaction') ? compactionOf(described()) : undefined),
       // This node's copy may have ages that were raised long ago.

@@ -7,6 +7,7 @@ import { carriedOverheadBytes } from '../entries/carried-batch.js';
 import type { CompactionRun } from '../entries/switch-batch.js';
 import { notLeader, ReplicatedLogError } from '../errors.js';
 import { bytesOf, servedParts } from '../state/history.js';
+import { type FreeBytesOn, freeBytesOfQuorum } from './free-space.js';
 import { NewBytes } from './new-bytes.js';
 import type { CompactionPace } from './pace.js';
 import { type CompactionPolicy, Run, type RunComponents, RunInterrupted } from './run.js';
@@ -33,6 +34,8 @@ export interface CompactionComponents {
   readonly policy: () => CompactionPolicy | undefined;
   /** Asked before a run, because a member may have an outdated policy. */
   readonly isCurrent: (policy: CompactionPolicy) => Promise<boolean>;
+  /** Default: only the leader's disk is checked before a run. */
+  readonly freeBytesOn?: FreeBytesOn;
   /** Not called for a run that another leader, a trim or a new policy has interrupted. */
   readonly onRun?: (outcome: 'done' | 'failed', error?: unknown) => void;
 }
@@ -253,6 +256,7 @@ export class Compactor {
       { ...this.#settings, policy, isOptional },
       {
         ...{ ...this.#with, pace: node.pace, signal: this.#stopping.signal },
+        freeBytes: async () => Math.min(await freeBytesOfQuorum(group, node.freeBytesOn), await this.#with.freeBytes()),
         isPolicyUnchanged: () => isDeepStrictEqual(node.policy(), policy),
       },
     );

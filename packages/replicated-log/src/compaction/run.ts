@@ -160,7 +160,7 @@ export class Run {
   async #requireSpace(survivorBytes: number): Promise<void> {
     const [expected, actual] = [2 * survivorBytes + this.#settings.spareBytes, await this.#with.freeBytes()];
     if (actual >= expected) return;
-    const message = `a compaction of this log needs ${expected} bytes of free disk space, found ${actual}: free some space`;
+    const message = `a compaction of this log needs ${expected} bytes of free disk space on its leader and on most of its nodes, found ${actual}: free some space`;
     throw new ReplicatedLogError('no-space', message, { expected, actual });
   }
 

@@ -104,3 +104,14 @@ test('damage after the boundary does not keep replaced values on the disk of a f
   await logs.pass(2000);
   expect(segmentWith(at, 'secret')).toBeUndefined();
 });
+
+test('a run begins only if a quorum has space for its copy', async () => {
+  logs = await new KeyedLogs('space', { compaction: { spareBytes: 2 ** 30 } }).startAll();
+  await logs.write('a=1', 'a=2');
+  const at = await logs.leader();
+  const followers = [1, 2].map((step) => logs.disks[(at + step) % 3]!);
+  for (const disk of followers) disk.capacityBytes = 2 ** 29;
+  expect(await logs.compact()).toMatchObject({ isDone: false, problem: expect.stringContaining('free some space') });
+  followers[0]!.capacityBytes = 2 ** 31;
+  expect(await logs.compact()).toMatchObject({ isDone: true });
+});

@@ -21,6 +21,7 @@ export class KeyedLogs extends Logs {
       pace,
       policy: () => this.policy,
       isCurrent: async () => true,
+      freeBytesOn: async (node) => await this.disks['abcd'.indexOf(node)]!.files.freeBytes?.('/'),
       onRun: (outcome) => void this.runs.push(outcome),
     };
   }
