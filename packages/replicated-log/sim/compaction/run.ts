@@ -66,7 +66,7 @@ export class CompactedRun {
     await this.#complete('a table catches up', () => this.#replay(table, world.random.pick(this.#asked)));
     await this.#compareMembers();
     await this.#erase();
-    if (this.#members.length > 1) await this.#stageFault();
+    if (this.#members.length > 1) await this.#stageFaults();
     await this.#compareMembers();
     await this.#awaitRetention();
     model.trimRequested = Number.POSITIVE_INFINITY;
@@ -171,18 +171,13 @@ export class CompactedRun {
     });
   }
 
-  async #stageFault(): Promise<void> {
+  async #stageFaults(): Promise<void> {
     const { world } = this.#with;
-    const decaying = this.#members.find(this.#decay.ofCluster.isDecaying);
-    const fault = world.random.pick([damageHistory, fillFollower, ...(decaying ? [damageSnapshot] : [])]);
+    const fault = world.random.pick([damageHistory, fillFollower]);
     world.trace('staged', { fault: fault.name });
-    await fault({
-      ...this.#with,
-      cluster: this.#cluster,
-      decaying,
-      compact: () => this.#compact(),
-      write: () => this.#write(),
-    });
+    await fault({ ...this.#with, cluster: this.#cluster, compact: () => this.#compact(), write: () => this.#write() });
+    const decaying = this.#members.find(this.#decay.ofCluster.isDecaying);
+    if (decaying !== undefined) await damageSnapshot(decaying, this.#cluster);
   }
 
   #compact(): Promise<void> {
@@ -190,7 +185,7 @@ export class CompactedRun {
   }
 
   #write(): Promise<void> {
-    return this.#complete('appends succeed', () => this.#writers[0]!.write());
+    return this.#complete('appends succeed', () => Promise.all(this.#writers.map((writer) => writer.write())));
   }
 
   #filesWith(tags: ReadonlySet<string>): string[] {

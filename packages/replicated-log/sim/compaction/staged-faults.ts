@@ -10,8 +10,6 @@ import { tagPattern } from './writer.js';
 
 export interface Stage extends Checks {
   readonly cluster: Cluster<CompactedMember>;
-  /** The member whose disk may lose data. */
-  readonly decaying: CompactedMember | undefined;
   /** Each of these lets time pass until it is done. */
   readonly compact: () => Promise<void>;
   readonly write: () => Promise<void>;
@@ -34,29 +32,30 @@ export async function damageHistory({ model, cluster, compact }: Stage): Promise
  * A follower's disk fills up during a run, if possible just after a checkpoint. It gets the
  * snapshot of the switch before the switch itself, and may start again with both.
  */
-export async function fillFollower({ world, cluster, compact, write }: Stage): Promise<void> {
+export async function fillFollower({ world, cluster, write }: Stage): Promise<void> {
   const { leader } = cluster;
   const follower = world.random.pick(cluster.members.filter((member) => member !== leader));
   await write();
-  const segments = follower.log?.describe().segments;
+  await cluster.converge();
+  const before = follower.log?.describe();
+  const hasCheckpoint = (): boolean => follower.log?.describe().segments !== before?.segments;
   void leader?.ask(
     (log) => log.compact(),
     (error): error is Error => error instanceof Error,
   );
-  await world.until(() => leader?.isCompacting === true, 100);
-  while (leader?.isCompacting && follower.log?.describe().segments === segments && world.random.chance(0.9)) {
-    await write();
+  if (world.random.chance(0.5)) {
+    await world.until(() => leader?.isCompacting === true, 100);
+    while (leader?.isCompacting && !hasCheckpoint()) await write();
   }
+  const restarts = hasCheckpoint();
   follower.disk.capacityBytes = follower.disk.usedBytes;
-  await compact();
-  await world.pass(500);
-  if (world.random.chance(0.5)) await follower.kill();
+  await cluster.until(() => follower.log?.describe().firstIndex !== before?.firstIndex, 3000);
+  if (restarts) await follower.kill();
   await cluster.healAndConverge([]);
 }
 
 /** A member starts with a damaged snapshot. If it refuses to, it is replaced. */
-export async function damageSnapshot({ cluster, decaying }: Stage): Promise<void> {
-  if (decaying === undefined) return;
+export async function damageSnapshot(decaying: CompactedMember, cluster: Stage['cluster']): Promise<void> {
   await decaying.kill();
   decaying.flipBitOf(decaying.disk.paths().filter((path) => path.endsWith('/SNAPSHOT')));
   await cluster.healAndConverge([]);

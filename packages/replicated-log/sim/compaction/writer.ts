@@ -35,7 +35,7 @@ export class KeyWriter {
   async run(): Promise<void> {
     const { world, model } = this.#with;
     while (!world.isHealed || model.acknowledgedCount < acknowledgedMin) {
-      await world.pause(this.#isTransform ? 1500 : 120);
+      await world.pause(this.#isTransform ? 4000 : 120);
       if (world.random.chance(this.#isTransform ? 0.3 : 0.02)) this.#producer = undefined;
       await this.write();
     }

@@ -128,12 +128,11 @@ const ofRuns: readonly Mutant[] = [
 ];
 
 const ofReads: readonly Mutant[] = [
-  planted(
-    'incomplete-history-served',
-    'a member serves the part of a history that has arrived',
-    ['read/history-reader.ts', 'if (generation === 0 || generation > this.#with.state.applied.index)', 'if (false)'],
-    ['read/history-reader.ts', 'if (bytes.length === 0) throw incomplete();', 'if (bytes.length === 0) return bytes;'],
-  ),
+  planted('incomplete-history-served', 'a member takes a history that has not arrived for a gap', [
+    'read/history-reader.ts',
+    'if (beforeOffset >= end)',
+    'if (beforeOffset >= end || history.generation > this.#with.state.applied.index)',
+  ]),
   planted(
     'overtaken-reader-jumps',
     'a reader that a switch overtakes continues after the history',

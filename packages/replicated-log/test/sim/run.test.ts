@@ -1,18 +1,21 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect, test } from 'vitest';
+import { drawPlan } from '../../sim/plan.js';
 import { runSeed } from '../../sim/run.js';
 
 const drain = (): Promise<void> => nextTurn();
 
-test('two runs with the same seed produce identical traces', async () => {
+test('two runs with the same seed produce identical traces, with and without compaction', async () => {
   const trace = async (seed: string): Promise<string> => {
     const { traceHash, violation } = await runSeed(seed, { drain, onTrace: () => {} });
     expect(violation).toBeNull();
     return traceHash!;
   };
-  const first = await trace('0x21');
-  expect(await trace('0x21')).toBe(first);
-  expect(await trace('0x22')).not.toBe(first);
+  const [compacted, other] = ['0x21', '0xde65ff42'];
+  expect([compacted, other].map((seed) => 'compaction' in drawPlan(seed))).toEqual([true, false]);
+  const first = [await trace(compacted), await trace(other)];
+  expect([await trace(compacted), await trace(other)]).toEqual(first);
+  expect(first[0]).not.toBe(first[1]);
 });
 
 test('restarts a member whose failed sync shows only when all disks are filled', async () => {
