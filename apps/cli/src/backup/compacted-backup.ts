@@ -104,7 +104,9 @@ export class CompactedBackup {
         if (!isContinued && (batch.term !== last.term || batch.timeMs !== last.appendTime)) {
           throw this.#brokenOff('other-records', `has another record at offset ${batch.firstOffset}`);
         }
-        const { generation, firstOffset } = reading.compaction ?? neverCompacted;
+        const { generation, firstOffset, historyEnd } = reading.compaction ?? neverCompacted;
+        // After `log recover`, another compaction may have the generation of a lost one.
+        if (historyEnd > last.nextOffset) return;
         if (isDamaged || !isSameLog || generation !== head.generation || firstOffset !== head.firstOffset) return;
         if (isContinued) {
           await this.#add(writer.add(storedBatch(batch, 0)));
