@@ -31,7 +31,15 @@ function stamped(batch: Buffer, baseOffset: number): Buffer {
 }
 const batchAt = (offset: number, value: Buffer) => stamped(encodeBatch([{ key: Buffer.from('k'), value }]), offset);
 const contentOf = (batch: Buffer) =>
-  Array.from(records(batch), (each) => ({ ...each, headers: each.headers, term: each.term, at: each.appendTime }));
+  Array.from(records(batch), ({ offset, key, value, headers, time, term, appendTime }) => ({
+    offset,
+    key,
+    value,
+    headers,
+    time,
+    term,
+    appendTime,
+  }));
 
 describe('kept entries', () => {
   it.each([

@@ -212,12 +212,11 @@ describe('a compacted log', () => {
 
   beforeAll(async () => {
     const request = { log, retention: undefined, contentType: 'application/json', compaction: { tombstoneMs: 9000n } };
-    const created = (await asRoot().createLog(request)).log!;
-    expect(created.compaction).toEqual({ tombstoneMs: 9000n });
-    ids.set(log, created.id);
+    ids.set(log, (await asRoot().createLog(request)).log!.id);
   });
 
   it('is compacted at once, and refuses older readers, while it is empty', async () => {
+    expect((await logsOn(founder).describeLog({ log })).log?.compaction).toEqual({ tombstoneMs: 9000n });
     expect(await compact(founder)).toEqual({});
     expect(await resultOf(() => reads.Read(targetOf(log)))).toBe('FAILED_PRECONDITION');
   });

@@ -39,7 +39,11 @@ async function newBackup() {
   const update = async (scripts: Script[], others: { untilOffset?: number; logId?: string } = {}): Promise<void> => {
     const backup = await CompactedBackup.open(path, world, drafts.of('a'));
     const options = { logId: 'a', repairs: false, signal: new AbortController().signal, onBatch() {}, ...others };
-    await backup.update(logWith(scripts), options).finally(() => backup.close());
+    try {
+      await backup.update(logWith(scripts), options);
+    } finally {
+      await backup.close();
+    }
     expect(scripts).toEqual([]);
   };
   const offsets = async (): Promise<number[]> => {
@@ -71,7 +75,9 @@ it('reads to the end of each compaction that it meets', async () => {
 it('adds no record after a gap that a later compaction has left', async () => {
   const { update, offsets } = await newBackup();
   await update([[0, 1]]);
-  await expect(update([[1, 2, { generation: 2 }, 5], overtaken, overtaken, overtaken])).rejects.toThrow();
+  await expect(update([[1, 2, { generation: 2 }, 5], overtaken, overtaken, overtaken])).rejects.toThrow(
+    'during 3 attempts',
+  );
   expect(await offsets()).toEqual([0, 1, 2]);
 });
 

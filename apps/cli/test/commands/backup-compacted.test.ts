@@ -29,18 +29,18 @@ async function withLog() {
   return {
     ...{ dir, node, id, run },
     /** Takes `key=value`, or a key to delete. Random padding prevents compression. */
-    async write(changes: string, padding = 4000): Promise<void> {
+    write: async (changes: string, padding = 4000): Promise<void> => {
       for (const [key, value] of changes.split(' ').map((change) => change.split('='))) {
         if (value === undefined) await log.delete(key!);
         else await log.append(`${value} ${randomBytes(padding / 2).toString('hex')}`, { key });
       }
     },
     compact: () => node.client.logs.compact('keys'),
-    async has(below: string, part: string): Promise<boolean> {
+    has: async (below: string, part: string): Promise<boolean> => {
       const contents = await Promise.all((await segmentsIn(below)).map((path) => readFile(path)));
       return contents.some((bytes) => bytes.includes(part));
     },
-    async flip(below: string, part: string): Promise<void> {
+    flip: async (below: string, part: string): Promise<void> => {
       for (const path of await segmentsIn(below)) {
         const bytes = await readFile(path);
         for (let at = bytes.indexOf(part); at >= 0; at = bytes.indexOf(part, at)) bytes[at]! ^= 1;
@@ -48,16 +48,20 @@ async function withLog() {
       }
     },
     /** Restores to `new`, and returns the report on the log. */
-    async restore(sources: string, flags = '') {
+    restore: async (sources: string, flags = '') => {
       await rm(join(dir, 'new'), { recursive: true, force: true });
       const { status, out, err } = await run(`restore ${sources} new --node-id n1 --json ${flags}`.trim());
       expect({ status, err }).toMatchObject({ status: 0 });
       const { logs, lost } = lastLine(out) as { logs: object[]; lost: object[] };
       return { ...logs[1], lost };
     },
-    async restored(): Promise<string[]> {
+    restored: async (): Promise<string[]> => {
       const started = await startedAt(join(dir, 'new'));
-      return await recordsOf(started).finally(() => started.stop());
+      try {
+        return await recordsOf(started);
+      } finally {
+        await started.stop();
+      }
     },
   };
 }

@@ -69,6 +69,8 @@ function logOf(session: Session, id: string | undefined): TableLog {
           limit: Number.POSITIVE_INFINITY,
           isLinearizable: !follow,
           confirmsEnd: false,
+          // A log that was restored from a damaged backup may end with one.
+          withStubs: true,
         },
         session.readComponents,
       ),

@@ -90,7 +90,7 @@ export class CompactedMember extends Member {
   }
 
   #ran(outcome: string, error: unknown): void {
-    this.world.trace('run', { node: this.node, outcome, error: error === undefined ? undefined : String(error) });
+    this.world.trace('run', { node: this.node, outcome, error: error instanceof Error ? String(error) : error });
     if (outcome === 'done') return;
     const code = error instanceof ReplicatedLogError ? error.code : undefined;
     if (code === 'no-space') this.sometimes.reached('compaction: a run found the disk full');

@@ -58,7 +58,7 @@ export class Passes {
    * @param visit may return a promise, for which the pass waits
    * @throws LogError for damage. A skipped batch would lose its keys on all members
    */
-  async each(visit: (batch: Buffer) => Promise<void> | undefined): Promise<void> {
+  async each(visit: (batch: Buffer) => Promise<void> | void): Promise<void> {
     const { firstOffset, parts, start, boundary } = this.#range;
     this.doneBytes = 0;
     for (const [index, nextOffset] of parts) {
@@ -90,7 +90,7 @@ export class Passes {
   }
 
   /** @returns the size of the visited batches */
-  async #visitAll(bytes: Buffer, visit: (batch: Buffer) => Promise<void> | undefined): Promise<number> {
+  async #visitAll(bytes: Buffer, visit: (batch: Buffer) => Promise<void> | void): Promise<number> {
     let [visitedBytes, workBytes] = [0, 0];
     for (let at = 0; at < bytes.length; at += lengthOf(bytes, at)) {
       if (typeOf(bytes, at) !== batchTypes.data || nextOffsetOf(bytes, at) <= this.#range.firstOffset) continue;

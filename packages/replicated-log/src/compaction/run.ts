@@ -150,7 +150,7 @@ export class Run {
     const seed = this.#with.random.uint32();
     for (let firstShard = 0; firstShard < shardCount; ) {
       const keys = new KeyTable({ firstShard, bytesMax: this.#settings.keyBytesMax, seed });
-      await this.#passes.each((batch) => void this.#survivors.scan(batch, keys));
+      await this.#passes.each((batch) => this.#survivors.scan(batch, keys));
       this.#survivors.endPass();
       firstShard = keys.endShard;
     }

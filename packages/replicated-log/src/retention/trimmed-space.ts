@@ -125,7 +125,10 @@ export class TrimmedSpace {
     const { id, end, bytes } = log.segments[0]!;
     if (start >= end.index) return;
     // A copy may have been the first to meet the damage. The repair shortens the segment too.
-    if (log.damage.some((hole) => hole.segmentId === id && hole.lastIndex > start)) return void reportDamage();
+    if (log.damage.some((hole) => hole.segmentId === id && hole.lastIndex > start)) {
+      reportDamage();
+      return;
+    }
     if (this.#partial?.id !== id) {
       // In a busy log, the next trim removes the whole segment.
       this.#partial = { id, sinceMs: clock.monotonicMs() };

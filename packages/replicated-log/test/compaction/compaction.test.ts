@@ -6,10 +6,7 @@ import { Logs } from '../logs.js';
 import { KeyedLogs, keyed, textOf } from './keyed-logs.js';
 
 let logs: KeyedLogs;
-afterEach(async () => {
-  expect(logs.failures).toEqual([]);
-  await logs.stop();
-});
+afterEach(() => logs.finish());
 
 async function start(settings: Partial<ReplicatedLogSettings> = {}, pace?: CompactionPace): Promise<void> {
   logs = await new KeyedLogs('compaction', settings, pace).startAll();

@@ -3,10 +3,7 @@ import { afterEach, expect, test } from 'vitest';
 import { KeyedLogs, textOf } from './keyed-logs.js';
 
 let logs: KeyedLogs;
-afterEach(async () => {
-  expect(logs.failures).toEqual([]);
-  await logs.stop();
-});
+afterEach(() => logs.finish());
 
 function segmentWith(at: number, text: string): { readonly path: string; readonly position: number } | undefined {
   const disk = logs.disks[at]!;

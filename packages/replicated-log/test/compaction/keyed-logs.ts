@@ -43,6 +43,12 @@ export class KeyedLogs extends Logs {
     return progress;
   }
 
+  /** Stops the members, none of which may have failed. */
+  async finish(): Promise<void> {
+    if (this.failures.length > 0) throw new AggregateError(this.failures, 'members have failed');
+    await this.stop();
+  }
+
   /** The records that the leader serves. */
   async served(options: Partial<ReadOptions> = {}): Promise<string> {
     return await this.settled(textOf(await this.leading(), options));
