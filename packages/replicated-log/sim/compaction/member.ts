@@ -18,6 +18,7 @@ const checkMs = 250;
 /** A node with a compacted log. It passes the entries that it applies to the model. */
 export class CompactedMember extends Member {
   readonly #with: Checks;
+  #pace: CompactionPace | undefined;
 
   constructor(node: string, checks: Checks) {
     super(node, checks);
@@ -28,6 +29,11 @@ export class CompactedMember extends Member {
   get isCompacting(): boolean {
     const phase = this.log?.compactionStatus?.running?.phase;
     return phase === 'scanning' || phase === 'copying';
+  }
+
+  /** Keeps runs from copying for a while, as another log of the node would. */
+  delayCopies(ms: number): void {
+    this.#pace?.reserve((this.#with.plan.bytesPerSecond * ms) / 1000, this.world.nowMs);
   }
 
   override cutPower(): Promise<void> {
@@ -46,6 +52,7 @@ export class CompactedMember extends Member {
   ): Promise<ReplicatedLog> {
     const { plan, world } = this.#with;
     const { host, clock, onRole } = components;
+    this.#pace = new CompactionPace(plan);
     const open = host.open.bind(host);
     host.open = (id, init, parts) => open(id, init, { ...parts, machine: this.#watched(parts.machine) });
     // The catalog takes a while to confirm a policy.
@@ -57,7 +64,7 @@ export class CompactedMember extends Member {
         files: slowFiles(components.files, plan.slowRate, { clock, random: world.random }),
         isRetentionCurrent: isCurrent,
         compaction: {
-          ...{ pace: new CompactionPace(plan), policy: () => plan.policy, isCurrent },
+          ...{ pace: this.#pace, policy: () => plan.policy, isCurrent },
           onRun: (outcome, error) => this.#ran(outcome, error),
         },
         onRole: (role, ...others) => {

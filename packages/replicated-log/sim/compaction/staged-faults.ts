@@ -39,18 +39,19 @@ export async function fillFollower({ world, cluster, write }: Stage): Promise<vo
   await cluster.converge();
   const before = follower.log?.describe();
   const hasCheckpoint = (): boolean => follower.log?.describe().segments !== before?.segments;
+  leader?.delayCopies(1500);
   void leader?.ask(
     (log) => log.compact(),
     (error): error is Error => error instanceof Error,
   );
-  if (world.random.chance(0.5)) {
-    await world.until(() => leader?.isCompacting === true, 100);
-    while (leader?.isCompacting && !hasCheckpoint()) await write();
-  }
-  const restarts = hasCheckpoint();
+  await world.until(() => leader?.isCompacting === true, 200);
+  while (leader?.isCompacting && !hasCheckpoint()) await write();
   follower.disk.capacityBytes = follower.disk.usedBytes;
-  await cluster.until(() => follower.log?.describe().firstIndex !== before?.firstIndex, 3000);
-  if (restarts) await follower.kill();
+  await world.until(() => leader?.isCompacting !== true, 3000);
+  // A further run would replace a wrong history before it is read.
+  leader?.delayCopies(5000);
+  await cluster.until(() => follower.log?.describe().firstIndex !== before?.firstIndex, 4000);
+  if (world.random.chance(0.5)) await follower.kill();
   await cluster.healAndConverge([]);
 }
 

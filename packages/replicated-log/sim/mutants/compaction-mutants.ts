@@ -168,11 +168,6 @@ const ofSpace: readonly Mutant[] = [
     'state.applied.nextOffset > state.firstOffset',
     'state.applied.nextOffset > state.start.nextOffset',
   ]),
-  planted('copies-count-as-new', 'kept entries displace records under a size limit', [
-    'retention/retained-start.ts',
-    'limit + (state.copiedBytes ?? 0)',
-    'limit',
-  ]),
   planted('history-never-expires', 'retention removes no record of the history', [
     'retention/retention.ts',
     ' ?? (await this.#retainedHistory.find(policy, nowMs()))',

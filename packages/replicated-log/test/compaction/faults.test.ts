@@ -1,5 +1,6 @@
 import { sleep } from '@commitlog/runtime';
 import { afterEach, expect, test } from 'vitest';
+import { CompactionPace } from '../../src/index.js';
 import { KeyedLogs, textOf } from './keyed-logs.js';
 
 let logs: KeyedLogs;
@@ -64,6 +65,23 @@ test('a read from a time continues if a run removes the segment that it searches
   await logs.write('b=1');
   await logs.compact();
   expect(await logs.settled(reading)).toBe('1:a=2 2:b=1');
+});
+
+test('kept entries between new records do not count for a size limit twice', async () => {
+  const pace = new CompactionPace({ bytesPerSecond: 4000 });
+  logs = await new KeyedLogs('size', { retention: { checkMs: 100 } }, pace).startAll();
+  await logs.write(
+    ...Array.from({ length: 20 }, (_, at) => `k${at}=${Buffer.from(logs.random.bytes(50)).toString('hex')}`),
+  );
+  const leader = await logs.leading();
+  await logs.settled(leader.compact());
+  await logs.until('the copy begins', () => leader.compactionStatus?.running?.phase === 'copying');
+  await logs.write('a=1');
+  await logs.until('the run ends', () => leader.compactionStatus?.last !== undefined);
+  await logs.write('b=1');
+  leader.changeRetention({ bytesMax: leader.compactionStatus!.last!.bytesAfter / 2 });
+  await logs.until('old records go', () => leader.firstOffset > 0);
+  expect(leader.firstOffset).toBeLessThan(15);
 });
 
 test.each([
