@@ -205,7 +205,7 @@ function rollbackWarning(losses: readonly string[], keptPath: string): string {
   const more = losses.length > rowsMax ? [`and ${count(losses.length - rowsMax)} more`] : [];
   return `commitlog: warning: the backup now follows a cluster that may have been restored from an older state:
   ${[...losses.slice(0, rowsMax), ...more].join('\n  ')}
-No records were removed. If this is the wrong cluster, copy ${keptPath} over BACKUP.json to return to the earlier logs and cursors.
+Records were removed only where a compacted log has replaced them. If this is the wrong cluster, copy ${keptPath} over BACKUP.json to return to the earlier logs and cursors.
 `;
 }
 

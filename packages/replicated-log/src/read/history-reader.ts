@@ -45,7 +45,11 @@ export class HistoryReader {
   }
 
   /** Reads the first kept entry with batches that are not unwanted. */
-  async step(history: History, unwanted: Unwanted, maxBytes = maxBytesDefault): Promise<HistoryStep | undefined> {
+  async step(
+    history: History,
+    unwanted: Unwanted,
+    maxBytes: number = maxBytesDefault,
+  ): Promise<HistoryStep | undefined> {
     const { nextOffset: end } = this.#with.state.start;
     const { beforeOffset, beforeTime } = unwanted;
     if (beforeOffset >= end) return { slices: [], nextOffset: end };
