@@ -13,7 +13,7 @@ import { CompactedMember } from './member.js';
 import { Model, type Original } from './model.js';
 import type { CompactionPlan } from './plan.js';
 import { GapReader, Table } from './readers.js';
-import { damageHistory, damageSnapshot, fillFollower } from './staged-faults.js';
+import { cutLeaderPower, damageHistory, damageSnapshot, fillFollower } from './staged-faults.js';
 import { KeyWriter, tagPattern } from './writer.js';
 
 /** Time for one step after the faults. It includes the pause after several failed runs. */
@@ -173,9 +173,10 @@ export class CompactedRun {
 
   async #stageFaults(): Promise<void> {
     const { world } = this.#with;
-    const fault = world.random.pick([damageHistory, fillFollower]);
+    const fault = world.random.pick([damageHistory, cutLeaderPower, fillFollower]);
     world.trace('staged', { fault: fault.name });
-    await fault({ ...this.#with, cluster: this.#cluster, compact: () => this.#compact(), write: () => this.#write() });
+    const stage = { ...this.#with, cluster: this.#cluster, compact: () => this.#compact(), write: () => this.#write() };
+    await fault(stage);
     const decaying = this.#members.find(this.#decay.ofCluster.isDecaying);
     if (decaying !== undefined) await damageSnapshot(decaying, this.#cluster);
   }

@@ -39,12 +39,7 @@ export async function fillFollower({ world, cluster, write }: Stage): Promise<vo
   await cluster.converge();
   const before = follower.log?.describe();
   const hasCheckpoint = (): boolean => follower.log?.describe().segments !== before?.segments;
-  leader?.delayCopies(1500);
-  void leader?.ask(
-    (log) => log.compact(),
-    (error): error is Error => error instanceof Error,
-  );
-  await world.until(() => leader?.isCompacting === true, 200);
+  await beginSlowRun(leader, world);
   while (leader?.isCompacting && !hasCheckpoint()) await write();
   follower.disk.capacityBytes = follower.disk.usedBytes;
   await world.until(() => leader?.isCompacting !== true, 3000);
@@ -60,4 +55,22 @@ export async function damageSnapshot(decaying: CompactedMember, cluster: Stage['
   await decaying.kill();
   decaying.flipBitOf(decaying.disk.paths().filter((path) => path.endsWith('/SNAPSHOT')));
   await cluster.healAndConverge([]);
+}
+
+/** The leader loses power during a run. The next one must compact the log. */
+export async function cutLeaderPower({ world, cluster, compact }: Stage): Promise<void> {
+  const { leader } = cluster;
+  await beginSlowRun(leader, world);
+  await leader?.cutPower();
+  await cluster.healAndConverge([]);
+  await compact();
+}
+
+async function beginSlowRun(leader: CompactedMember | undefined, world: Stage['world']): Promise<void> {
+  leader?.delayCopies(1500);
+  void leader?.ask(
+    (log) => log.compact(),
+    (error): error is Error => error instanceof Error,
+  );
+  await world.until(() => leader?.isCompacting === true, 200);
 }
