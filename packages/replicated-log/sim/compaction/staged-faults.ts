@@ -8,7 +8,7 @@ import { tagPattern } from './writer.js';
  * cluster of several members, and heals it again.
  */
 
-export interface Stage extends Checks {
+interface Stage extends Checks {
   readonly cluster: Cluster<CompactedMember>;
   /** Each of these lets time pass until it is done. */
   readonly compact: () => Promise<void>;

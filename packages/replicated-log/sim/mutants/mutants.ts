@@ -62,6 +62,7 @@ const uncompactedMutants: readonly Mutant[] = [
   {
     name: 'padding-cut-at-the-next-sync',
     trap: 'the remains of refused zeros are cut off again after each later group',
+    isRare: true,
     patches: [
       {
         file: 'log/src/active-file.ts',
