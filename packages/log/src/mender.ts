@@ -58,6 +58,7 @@ export class Mender {
       // A segment that was trimmed or truncated meanwhile need not be repaired.
       throw segments.all.includes(damaged) ? error : notLive(damaged);
     }
+    await segments.removal;
   }
 }
 

@@ -126,7 +126,7 @@ export class SegmentSet {
     return this.#generation;
   }
 
-  /** Resolves when the files of all trimmed segments are removed. */
+  /** Resolves when the files of all trimmed and replaced segments are removed. */
   get removal(): Promise<void> {
     return this.#removal;
   }
@@ -194,9 +194,9 @@ export class SegmentSet {
     if (start.index > this.active.base.index) await this.#synced.syncBoth(this.#mark);
     const kept = this.#segments.filter((segment) => segment === this.active || segment.end.index > start.index);
     const dropped = await this.#commit({ start, segments: kept });
-    this.#removal = this.#removal.then(() => this.#discard(dropped));
     const oldest = kept[0]!.base.index;
-    await this.#discardCheckpoints(({ index }) => index < oldest);
+    // Appends wait for this, and it would wait for the removal of large files.
+    await this.#discardCheckpoints(({ index }) => index < oldest).finally(() => this.#discardLater(dropped));
   }
 
   /**
@@ -210,7 +210,7 @@ export class SegmentSet {
 
   /**
    * Replaces a damaged segment by a repaired one. If that fails, the repaired one's files are
-   * removed.
+   * removed. Otherwise those of the damaged one are removed later: see `removal`.
    *
    * @throws LogError `mend` if the damaged segment is no longer part of the log
    */
@@ -219,7 +219,7 @@ export class SegmentSet {
       if (!this.#segments.includes(damaged)) throw notLive(damaged);
       assert(damaged !== this.active, 'the active segment is sealed before it is mended');
       const segments = this.#segments.map((segment) => (segment === damaged ? mended : segment));
-      await this.#discard(await this.#commit({ start: this.#start, segments }));
+      this.#discardLater(await this.#commit({ start: this.#start, segments }));
     } catch (error) {
       if (mayBeNamed(error)) throw error;
       await this.#discard([mended]);
@@ -282,6 +282,11 @@ export class SegmentSet {
       this.onCut();
     }
     return dropped;
+  }
+
+  /** The removal of a large file takes so long that appends must not wait for it. */
+  #discardLater(segments: readonly Segment[]): void {
+    this.#removal = this.#removal.then(() => this.#discard(segments));
   }
 
   /** Removes the files of segments that are no longer part of the log. */

@@ -54,20 +54,45 @@ it('appends after the new position when a reset is in progress', async () => {
   expect(await valuesOf(log)).toEqual(['new']);
 });
 
-it('appends while the files of trimmed segments are removed', async () => {
-  const world = new World();
-  const log = await world.open();
-  await appendBig(log, 1, 11);
+/** Lets removals of existing segment files wait for `release`. */
+function holdRemovals(world: World) {
   const { files } = world.disk;
   const remove = files.remove.bind(files);
+  const held = world.names.filter((name) => name.endsWith('.log'));
+  const waiting: string[] = [];
   let release = (): void => {};
   const released = new Promise<void>((resolve) => {
     release = resolve;
   });
   vi.spyOn(files, 'remove').mockImplementation(async (path) => {
-    if (path.endsWith('.log')) await released;
+    if (held.some((name) => path.endsWith(name))) {
+      waiting.push(path);
+      await released;
+    }
     await remove(path);
   });
+  return { waiting, release };
+}
+
+it('appends while the file of a replaced segment is removed', async () => {
+  const world = new World();
+  const log = await world.open();
+  await appendBig(log, 1, 11);
+  const { waiting, release } = holdRemovals(world);
+  const mended = log.mend(log.segments[0]!.id, async function* () {});
+  await vi.waitUntil(() => waiting.length > 0);
+  await log.append(big('b12'));
+  release();
+  await mended;
+  expect(world.names.filter((name) => waiting[0]!.endsWith(name))).toEqual([]);
+  expect(await valuesOf(log)).toEqual(words(1, 12));
+});
+
+it('appends while the files of trimmed segments are removed', async () => {
+  const world = new World();
+  const log = await world.open();
+  await appendBig(log, 1, 11);
+  const { release } = holdRemovals(world);
   const before = world.names.length;
   await log.trimBefore(7, undefined, { isRemovalAwaited: false });
   await log.append(big('b12'));
