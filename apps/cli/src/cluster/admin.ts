@@ -114,8 +114,8 @@ export class Admin {
   async #anyServer<T>(ask: (server: string, timeoutMs: number) => Promise<T>, first: number): Promise<T> {
     const { servers: all, deadlineMs } = this.#connection;
     const servers = [...all.slice(first), ...all.slice(0, first)];
+    const failures = new Map<string, ApiError>();
     for (;;) {
-      const failures = new Map<string, ApiError>();
       for (const [at, server] of servers.entries()) {
         try {
           // First a small request: the answer to `ask` may take long.
@@ -129,7 +129,8 @@ export class Admin {
             this.#progress?.end();
             throw error;
           }
-          failures.set(server, error);
+          // The last attempt may have had too little time to learn the reason again.
+          if (error.code !== 'DEADLINE_EXCEEDED' || !failures.has(server)) failures.set(server, error);
         }
       }
       const leaderless = [...failures.values()].find(({ code }) => code === 'NO_LEADER');

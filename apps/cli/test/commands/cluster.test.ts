@@ -168,12 +168,12 @@ describe('who answers', () => {
       '--servers',
       '127.0.0.1:1,127.0.0.1:2',
       '--deadline',
-      '300ms',
+      '2s',
       '--json',
     ]);
     expect(status).toBe(3);
     expect(err).toMatch(
-      /^commitlog: no server answered within 300 ms\. 127\.0\.0\.1:1: .*ECONNREFUSED.*; 127\.0\.0\.1:2: .*\n$/,
+      /^commitlog: no server answered within 2\.0 s\. 127\.0\.0\.1:1: .*ECONNREFUSED.*; 127\.0\.0\.1:2: .*\n$/,
     );
     expect(lastLine(out)).toMatchObject({ error: { code: 'UNAVAILABLE' } });
   });
