@@ -103,7 +103,7 @@ it('names the leader of `default` while a node accepts no calls that are passed 
 });
 
 it('a read that follows the empty, deleted source of a fork waits', async () => {
-  const log = { id: 'id', name: 'chat', state: 'created', stream: { forksOnlyMs: 1 } };
+  const log = { id: 'id', name: 'chat', state: 'created', settings: {}, stream: { forksOnlyMs: 1 } };
   const find = async (_name: string, options: { hasForksOnly?: boolean } = {}) =>
     options.hasForksOnly ? { log, replicas: [] } : undefined;
   const left = new AbortController();

@@ -126,12 +126,12 @@ describe('damaged or missing metadata files', () => {
     await appendEach(log, 'a');
     const batch = stampedAfter(log.tail, batchOf('of a later version'));
     await log.close();
-    batch[36] = 9;
+    batch[36] = 99;
     batch.writeUInt32LE(crc32(batch.subarray(4, headerBytes)), 0);
     const name = world.names[0]!;
     world.place(name, Buffer.concat([world.bytesOf(name), batch]));
     const before = world.snapshot;
-    expect((await refused(world.open(), 'newer-format')).message).toMatch(/type 9/);
+    expect((await refused(world.open(), 'newer-format')).message).toMatch(/type 99/);
     expect(world.snapshot).toEqual(before);
   });
 
