@@ -69,7 +69,7 @@ const batches: ReadonlyArray<readonly [what: string, bytes: () => Buffer, proble
   ['a length of 4 GB', () => altered((bytes) => bytes.writeUInt32LE(2 ** 32 - 1, 4)), ''],
   ['a wrong count', () => altered((bytes) => bytes.writeUInt32LE(3, 32)), ''],
   ["the leader's fields filled in", stamped, 'stamped'],
-  ['an unknown type', () => altered((bytes) => bytes.writeUInt8(9, 36)), 'type'],
+  ['an unknown type', () => altered((bytes) => bytes.writeUInt8(99, 36)), 'type'],
   ['no bytes', () => Buffer.alloc(0), 'truncated'],
 ];
 
