@@ -2,26 +2,24 @@
  * The tests of all packages, as `test.mjs` runs them. Vitest transforms, loads and compiles a
  * module again for each project, so there are only three.
  */
-import { readdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
-import { join, sep } from 'node:path';
+import { join } from 'node:path';
 import { defineConfig, mergeConfig, type TestUserConfig, type ViteUserConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import shared from '../vitest.shared.js';
 import { TestResults } from './test-results.js';
-import { root, testedFolders } from './workspace.mjs';
+import { testFiles } from './test-tiers.mjs';
+import { root } from './workspace.mjs';
 
 /** A file that replaces modules, or measures or watches its process, needs a process of its own. */
 const needsProcess = /vi\.(mock|doMock|hoisted)\(|memoryUsage|getHeapStatistics|\/proc\/self\/fd|process\.on\(/;
 
-const isolated = testedFolders()
-  .filter((folder) => !folder.startsWith('apps/'))
-  .flatMap((folder) =>
-    readdirSync(join(root, folder, 'test'), { recursive: true, encoding: 'utf8' }).map(
-      (path) => `${folder}/test/${path.replaceAll(sep, '/')}`,
-    ),
-  )
-  .filter((path) => path.endsWith('.test.ts') && needsProcess.test(readFileSync(join(root, path), 'utf8')));
+const files = testFiles(process.env.TEST_TIER);
+const apps = files.filter((path) => path.startsWith('apps/'));
+const others = files.filter((path) => !apps.includes(path));
+const isolated = others.filter((path) => needsProcess.test(readFileSync(join(root, path), 'utf8')));
+const packages = others.filter((path) => !isolated.includes(path));
 
 function project(name: string, include: string[], test: TestUserConfig): ViteUserConfig {
   return mergeConfig({ ...shared, test: { ...shared.test, name, root, include } }, { test });
@@ -44,16 +42,13 @@ const all: ViteUserConfig = defineConfig({
     reporters: ['default', new TestResults({})],
     sequence: { sequencer: ServersFirst },
     projects: [
-      project('apps', ['apps/*/test/**/*.test.ts'], {
+      project('apps', apps, {
         globalSetup: [join(root, 'scripts/build-program.ts')],
         setupFiles: [join(root, 'apps/cli/test/setup.ts')],
         // Most of the time these tests wait, for elections and for other processes.
         maxWorkers: Math.min(cores + 1, 8),
       }),
-      project('packages', ['packages/*/test/**/*.test.ts', 'scripts/test/**/*.test.ts'], {
-        exclude: isolated,
-        maxWorkers: Math.min(cores, 4),
-      }),
+      project('packages', packages, { maxWorkers: Math.min(cores, 4) }),
       project('isolated', isolated, { maxWorkers: Math.min(cores, 4), isolate: true }),
     ],
   },

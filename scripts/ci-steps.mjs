@@ -1,6 +1,7 @@
 /** The checks that `ci.mjs` runs, and what each must report to pass. */
 import { readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import { testFiles } from './test-tiers.mjs';
 import { root } from './workspace.mjs';
 
 /** The first step installs it. npx would add seconds to each step. */
@@ -117,10 +118,19 @@ const everyWayWorked = (report) => installChecks.every((name) => report[name]?.o
 const testedOnNewest = ['runtime', 'api', 'auth', 'http'];
 const newestNode = 26;
 
+const withIntegrationTests = testFiles('integration').map((path) => basename(path.split('/test/')[0] ?? ''));
+
 /** @type {Step[]} */
 export const steps = [
   { name: 'setup', what: 'installs the dependencies', command: 'npm run -s setup', judged: 'exit' },
-  { name: 'test', what: 'the tests of every package', command: 'npm test', judged: 'tests' },
+  { name: 'test', what: 'the quick tests of every package', command: 'npm test', judged: 'tests' },
+  {
+    name: 'integration',
+    what: 'the tests that need sockets, processes or time',
+    command: 'npm run test:integration',
+    tested: withIntegrationTests,
+    judged: 'tests',
+  },
   {
     name: 'newest',
     what: 'runs the tests that depend most on Node.js on its newest supported version',

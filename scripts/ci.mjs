@@ -8,6 +8,7 @@ import { spawn } from 'node:child_process';
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { basename, join, relative } from 'node:path';
 import { steps, stepsOf } from './ci-steps.mjs';
+import { testSeed } from './seed.mjs';
 import { root, testedFolders, workspacePackages } from './workspace.mjs';
 
 /** @import { Step, Verdict } from './ci-steps.mjs' */
@@ -33,8 +34,8 @@ const environment = {
   ...process.env,
   NO_COLOR: '1',
   FORCE_COLOR: undefined,
-  // The same for every commit, so that a failure comes from a change.
-  COMMITLOG_SEED: process.env.COMMITLOG_SEED ?? '0x5eed',
+  // Also for the simulations, so that a failure comes from a change.
+  COMMITLOG_SEED: `${testSeed()}`,
 };
 
 /** The result file of each suite. */
@@ -156,7 +157,7 @@ async function runInTurn(steps) {
     if (step.judged === 'tests') for (const suite of suites()) rmSync(suite.results, { force: true });
     const { exitCode, output } = await run(step);
     const count = judge(step, exitCode, output);
-    const line = `${count.failed === 0 ? 'ok    ' : 'FAILED'} ${step.name.padEnd(10)} ${seconds(stepStarted).padStart(8)}  ${count.passed} passed, ${count.failed} failed`;
+    const line = `${count.failed === 0 ? 'ok    ' : 'FAILED'} ${step.name.padEnd(13)} ${seconds(stepStarted).padStart(8)}  ${count.passed} passed, ${count.failed} failed`;
     console.log(line);
     results.push({ count, line });
   }

@@ -68,7 +68,7 @@ function files() {
     '*.proto',
     ':!**/generated/**',
     ':!scripts/language.mjs',
-    ':!scripts/test/language.test.ts',
+    ':!scripts/test/language.integration.test.ts',
   ];
   const options = ['ls-files', '--cached', '--others', '--exclude-standard', '--', ...patterns];
   return execFileSync('git', options, { encoding: 'utf8', maxBuffer: 2 ** 26 })

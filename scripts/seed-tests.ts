@@ -1,8 +1,8 @@
 import fc from 'fast-check';
-import { commitSeed } from './seed.mjs';
+import { testSeed } from './seed.mjs';
 
-/** Property tests take their seed from the commit: the same commit always runs the same cases. */
-fc.configureGlobal({ seed: commitSeed() });
+/** Property tests always run the same cases, unless `--seed` or COMMITLOG_SEED asks for others. */
+fc.configureGlobal({ seed: testSeed() });
 
 /** `pnpm test:node` chose a version of Node.js: the tests must run on it. */
 const expectedVersion = process.env.TEST_NODE_VERSION;

@@ -1,21 +1,44 @@
 /**
- * `pnpm test:all [PATH …]` runs all tests, or the files whose paths contain one of the arguments.
+ * Runs the tests of all packages.
  *
- * The tests of the apps mostly wait, and those of the packages mostly compute, so both run at the
- * same time. Each package gets its results in `.results/vitest.json`, as if it had run alone.
+ *     npm test [-- PATH …]                    the quick tier
+ *     npm run test:integration [-- PATH …]    all others
+ *     pnpm test:all [PATH …]                  both
+ *
+ * With arguments, only the files whose paths contain one of them run. `--seed NUMBER` and
+ * `--seed new` give random tests other cases. Each package gets its results in
+ * `.results/vitest.json`, as if it had run alone.
  */
 import { spawn } from 'node:child_process';
+import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, normalize } from 'node:path';
-import { commitSeed } from './seed.mjs';
+import { parseArgs } from 'node:util';
+import { integerFlag } from './flags.mjs';
+import { testSeed } from './seed.mjs';
 import { temporaryDirectory } from './temporary.mjs';
+import { testFiles } from './test-tiers.mjs';
 import { root, testedFolders } from './workspace.mjs';
 
 /** @typedef {{ name: string, status: string, assertionResults: { status: string }[] }} TestFile */
 
-const paths = process.argv.slice(2);
-const env = { ...process.env, COMMITLOG_SEED: `${commitSeed()}`, TEST_NODE_VERSION: process.version };
+function argumentsOf() {
+  try {
+    const { values, positionals } = parseArgs({
+      allowPositionals: true,
+      options: { tier: { type: 'string' }, seed: { type: 'string' } },
+    });
+    const seed = values.seed === 'new' ? randomInt(2 ** 32) : integerFlag('--seed', values.seed, 0, 0xffff_ffff);
+    return { paths: positionals, tier: values.tier, seed: seed ?? testSeed() };
+  } catch (error) {
+    console.error(`${/** @type {Error} */ (error).message}\nusage: npm test -- [--seed NUMBER|new] [PATH …]`);
+    process.exit(2);
+  }
+}
+
+const { paths, tier, seed } = argumentsOf();
+const env = { ...process.env, COMMITLOG_SEED: `${seed}`, TEST_NODE_VERSION: process.version, TEST_TIER: tier };
 
 /**
  * Runs projects of `all-tests.config.ts`.
@@ -47,6 +70,7 @@ function countsOf(/** @type {TestFile[]} */ files) {
   return { numTotalTests: tests.length, numPassedTests: count('passed'), numFailedTests: count('failed') };
 }
 
+// The tests of the apps mostly wait, and those of the packages mostly compute.
 const runs = await Promise.all([run('apps'), run('packages', 'isolated')]);
 const files = runs.flatMap((each) => each.files);
 for (const folder of testedFolders()) {
@@ -60,7 +84,10 @@ for (const { name, status } of files) if (status === 'failed') console.log(`FAIL
 if (files.length === 0) console.log('no test file has run: expected parts of paths, such as packages/log/');
 const hasPassed = files.length > 0 && runs.every((each) => each.hasPassed);
 const { numPassedTests, numFailedTests } = countsOf(files);
-console.log(
-  `${hasPassed ? 'ok' : 'FAILED'}: ${files.length} files, ${numPassedTests} tests passed, ${numFailedTests} failed`,
-);
+const ran = `${tier ?? 'all'} tests, seed 0x${seed.toString(16)}: ${files.length} files, ${numPassedTests} passed, ${numFailedTests} failed`;
+const rest = {
+  quick: `; \`npm run test:integration\` runs the other ${testFiles('integration').length} files`,
+  integration: `; \`npm test\` runs the other ${testFiles('quick').length} files`,
+};
+console.log(`${hasPassed ? 'ok' : 'FAILED'}: ${ran}${tier === 'quick' || tier === 'integration' ? rest[tier] : ''}`);
 process.exitCode = hasPassed ? 0 : 1;

@@ -32,7 +32,7 @@ export function workspacePackages() {
   });
 }
 
-/** @returns {string[]} the folders, from the root, that `npm test` tests */
+/** @returns {string[]} the folders, from the root, that have tests */
 export function testedFolders() {
   const tested = workspacePackages().filter(({ scripts }) => 'test' in scripts);
   return [...tested.map(({ folder }) => folder), 'scripts'];

@@ -1,6 +1,6 @@
 /**
  * A gateway loses an HTTP/2 connection with unsent responses. A mistake there makes Node.js
- * allocate memory in an endless loop. So http2.test.ts runs this in a limited process.
+ * allocate memory in an endless loop. So http2.integration.test.ts runs this in a limited process.
  */
 import { once } from 'node:events';
 import { connect, type ServerHttp2Stream } from 'node:http2';

@@ -1,6 +1,6 @@
 /**
- * Run by network.test.ts in a network namespace of its own: sends datagrams between two nodes, and
- * prints which of them arrive.
+ * Run by network.integration.test.ts in a network namespace of its own: sends datagrams between two
+ * nodes, and prints which of them arrive.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';

@@ -13,7 +13,7 @@ import { fromTrailer, type Trailer, toTrailer, withDetails } from './trailer.js'
  * The call below all interceptors. This file uses members of grpc-js 1.14.7 that are not part of
  * its API, because grpc-js sends some errors without telling interceptors (a message that is too
  * long or invalid), decompresses all messages of a frame at once, and keeps a stream open whose
- * client neither reads nor ends. base-call.test.ts fails when these members change.
+ * client neither reads nor ends. base-call.integration.test.ts fails when these members change.
  */
 interface Internals {
   stream: ServerHttp2Stream;

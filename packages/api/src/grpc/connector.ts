@@ -19,8 +19,8 @@ const checksPerSilence = 4;
 const silentChecksMax = 2;
 
 /**
- * Members of grpc-js 1.14.7 that this file uses although they are not in its API. connector.test.ts
- * fails when they change.
+ * Members of grpc-js 1.14.7 that this file uses although they are not in its API.
+ * connector.integration.test.ts fails when they change.
  */
 interface Internals {
   readonly internalChannel: {

@@ -1,6 +1,7 @@
 /**
  * Runs the scenario that its argument names. Without src/grpc/stream-resets.ts, each makes Node.js
- * allocate memory in an endless loop. So stream-resets.test.ts runs them in limited processes.
+ * allocate memory in an endless loop. So stream-resets.integration.test.ts runs them in limited
+ * processes.
  */
 import { subscribe } from 'node:diagnostics_channel';
 import { EventEmitter, once } from 'node:events';

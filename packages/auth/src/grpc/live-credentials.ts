@@ -28,7 +28,7 @@ const knownProtocols = ['h2', 'commitlog-frames/1'];
  * Credentials for a gRPC server that can replace its certificates, and that report each connection.
  *
  * This file depends on undocumented behaviour of grpc-js and Node.js.
- * test/grpc/live-credentials.test.ts fails when it changes:
+ * test/grpc/live-credentials.integration.test.ts fails when it changes:
  *
  * - grpc-js merges the results of `_getConstructorOptions` and `_getSecureContextOptions` into the
  *   options of `http2.createSecureServer`. It passes the argument of `updateSecureContextOptions`

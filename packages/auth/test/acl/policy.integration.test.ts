@@ -539,7 +539,7 @@ describe('arbitrary text', () => {
           expect(outcome instanceof Policy || (outcome instanceof AuthError && outcome.code === 'policy')).toBe(true);
         },
       ),
-      { numRuns: 300, seed: Number(process.env.COMMITLOG_SEED ?? 1) },
+      { numRuns: 300 },
     );
   });
 });

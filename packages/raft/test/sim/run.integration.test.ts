@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { seedsFrom } from '@commitlog/simulation';
 import { expect, test } from 'vitest';
-import { commitSeed } from '../../../../scripts/seed.mjs';
+import { testSeed } from '../../../../scripts/seed.mjs';
 import { runSeed } from '../../sim/run.js';
 import { leaveTimelineOfSeed } from './leave-timeline.js';
 
@@ -19,7 +19,7 @@ test('the same seed leaves the same trace, byte for byte', () => {
 test('all invariants hold for the seeds of this commit', ({ onTestFailed }) => {
   let running = '';
   onTestFailed(() => console.error(`its timeline: ${leaveTimelineOfSeed(running)}`));
-  for (const seed of seedsFrom(commitSeed(), 30)) {
+  for (const seed of seedsFrom(testSeed(), 30)) {
     running = seed;
     const { violation, vacuous } = runSeed(seed);
     expect({ seed, violation, vacuous }).toEqual({ seed, violation: null, vacuous: null });

@@ -11,7 +11,7 @@ import {
   seedsFrom,
 } from '@commitlog/simulation';
 import { it } from 'vitest';
-import { commitSeed } from '../../../scripts/seed.mjs';
+import { testSeed } from '../../../scripts/seed.mjs';
 import { nextTurn, SlowFiles } from './slow-files.js';
 import { batchOf, dir, valuesIn } from './world.js';
 
@@ -287,7 +287,7 @@ async function contentsOf(log: Log): Promise<[index: number, value: string][]> {
   return found;
 }
 
-it.each(seedsFrom(commitSeed(), 40))(
+it.each(seedsFrom(testSeed(), 40))(
   'contains the result of concurrent calls on a slow, failing disk (seed %s)',
   async (seed) => {
     await new Play(seed).run();
