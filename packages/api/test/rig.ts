@@ -1,6 +1,6 @@
 import type { PeerCertificate } from 'node:tls';
 import { ChannelCredentials, ServerCredentials } from '@grpc/grpc-js';
-import { onTestFinished } from 'vitest';
+import { onTestFinished, vi } from 'vitest';
 import {
   ApiChannel,
   type ApiError,
@@ -23,7 +23,40 @@ type LogHandlers = Handlers<typeof logV1.LogDefinition>;
 
 /** Resources are closed in reverse order. */
 export function closeAfterTest(close: () => Promise<void> | void): void {
-  onTestFinished(() => close());
+  onTestFinished(() => {
+    // Closing may need timers.
+    vi.useRealTimers();
+    return close();
+  });
+}
+
+const realSetTimeout = setTimeout;
+
+/**
+ * Stops the clock of servers, channels and grpc-js for the rest of the test. It moves only with
+ * {@link passTime}, while sockets work as usual.
+ */
+export function simulateTime(): void {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'Date'] });
+  onTestFinished(() => void vi.useRealTimers());
+}
+
+/** Advances the simulated clock. What was sent arrives before each step, and after the last. */
+export async function passTime(ms: number): Promise<void> {
+  const stepMs = 50;
+  await roundTrips();
+  for (let leftMs = ms; leftMs > 0; leftMs -= stepMs) {
+    vi.advanceTimersByTime(Math.min(stepMs, leftMs));
+    await roundTrips();
+  }
+}
+
+/**
+ * Lets client and server exchange a few messages. Both run in this process, so that takes turns of
+ * the event loop, as many on a slow machine as on a fast one.
+ */
+export async function roundTrips(): Promise<void> {
+  for (let turn = 0; turn < 20; turn += 1) await new Promise(setImmediate);
 }
 
 /** A log in memory that answers like the real one, as far as these tests need it. */
@@ -74,10 +107,10 @@ export function until(signal: AbortSignal): Promise<void> {
 
 /** Polls a condition. The timeout only ends a test that hangs. */
 export async function eventually(condition: () => boolean, what: string, timeoutMs = 120_000): Promise<void> {
-  const deadline = Date.now() + timeoutMs;
+  const deadline = performance.now() + timeoutMs;
   while (!condition()) {
-    if (Date.now() > deadline) throw new Error(`not within ${timeoutMs} ms: ${what}`);
-    await new Promise((resolve) => setTimeout(resolve, 5));
+    if (performance.now() > deadline) throw new Error(`not within ${timeoutMs} ms: ${what}`);
+    await new Promise((resolve) => realSetTimeout(resolve, 5));
   }
 }
 
@@ -113,9 +146,11 @@ export function openChannel(
   init: Partial<ChannelInit> = {},
   components: Partial<ConstructorParameters<typeof ApiChannel>[1]> = {},
 ): ApiChannel {
+  // Channels with the same limit share a timer, and a simulated one must not serve a later test.
+  const silence = vi.isFakeTimers() && { silentMsMax: 3_600_000 };
   const channel = new ApiChannel(
     // The default deadline of 10 s can pass on a busy machine.
-    { target, deadlineMs: 120_000, ...init },
+    { target, deadlineMs: 120_000, ...silence, ...init },
     { credentials: ChannelCredentials.createInsecure(), ...components },
   );
   closeAfterTest(() => channel.close());

@@ -7,9 +7,11 @@ import {
   eventually,
   failureOf,
   logClient,
+  passTime,
   produceRequest,
   serve,
   serveSecured,
+  simulateTime,
   TestAuthorizer,
 } from '../rig.js';
 import { framed, rawCall, rawSession } from './raw.js';
@@ -104,6 +106,7 @@ describe('a handler that outlives its call', () => {
   });
 
   it('delays the stop of the server', async () => {
+    simulateTime();
     const { produce, wakeAll, givenUp } = sleepers();
     const { target, server } = await serve({ produce });
     await givenUp(logClient(target));
@@ -111,7 +114,7 @@ describe('a handler that outlives its call', () => {
     const stopped = server.stop(10_000).then(() => {
       isStopped = true;
     });
-    await new Promise((resolve) => setTimeout(resolve, 100));
+    await passTime(9999);
     expect(isStopped).toBe(false);
     wakeAll();
     await stopped;
@@ -194,8 +197,9 @@ describe('a call that sends only headers', () => {
   });
 
   it('is not limited once it has sent a message or ended its requests', async () => {
+    simulateTime();
     const getServers = async () => {
-      await new Promise((resolve) => setTimeout(resolve, 150));
+      await passTime(150);
       return { servers: [], term: 1n };
     };
     const produceStream = async (requests: AsyncIterable<unknown>) => {
@@ -262,17 +266,19 @@ describe('a call that has not named its log', () => {
   });
 
   it('may wait while its connection is busy with messages of other calls', async () => {
+    simulateTime();
     const firstMessageMs = 1000;
-    const { target } = await serve({}, { limits: { firstMessageMs } });
+    const { target, server } = await serve({}, { limits: { firstMessageMs } });
     const client = logClient(target);
     const waiting = client.produceStream();
     const answers = drain(waiting);
     const busy = client.produceStream();
     const reader = busy[Symbol.asyncIterator]();
-    const started = performance.now();
-    while (performance.now() - started < 2.5 * firstMessageMs) {
+    await eventually(() => server.openCalls === 2, 'both have arrived');
+    for (let round = 0; round < 5; round += 1) {
       await busy.write(produceRequest('tea'.repeat(100_000)));
       await reader.next();
+      await passTime(firstMessageMs / 2);
     }
     await waiting.write(produceRequest('tea'));
     waiting.end();
@@ -281,14 +287,16 @@ describe('a call that has not named its log', () => {
   });
 
   it('may be silent after its first message', async () => {
+    simulateTime();
     const { target } = await serve({}, { limits: { firstMessageMs: 50 } });
     const stream = logClient(target).produceStream();
-    const answers = drain(stream);
+    const reader = stream[Symbol.asyncIterator]();
     await stream.write(produceRequest('tea'));
-    await new Promise((resolve) => setTimeout(resolve, 150));
+    expect((await reader.next()).value).toEqual({ offset: 0n });
+    await passTime(150);
     await stream.write(produceRequest('coffee'));
     stream.end();
-    expect(await answers).toHaveLength(2);
+    expect(await drain({ [Symbol.asyncIterator]: () => reader })).toEqual([{ offset: 1n }]);
   });
 });
 
@@ -296,8 +304,9 @@ describe('a deadline of more than 24.8 days', () => {
   const timeoutMs = 40 * 86_400_000;
 
   it('does not expire at once, at the client or the server', async () => {
+    simulateTime();
     const produce = async () => {
-      await new Promise((resolve) => setTimeout(resolve, 50)); // longer than "at once"
+      await passTime(1000);
       return { offset: 0n };
     };
     const { target } = await serve({ produce });

@@ -11,9 +11,11 @@ import {
   logClient,
   memoryLog,
   openChannel,
+  passTime,
   produceRequest,
   serve,
   serveSecured,
+  simulateTime,
   TestAuthorizer,
   until,
 } from '../rig.js';
@@ -35,9 +37,9 @@ async function relayTo(target: string) {
   const port = Number(target.split(':').at(-1));
   const sockets = new Set<Socket>();
   let connections = 0;
-  const relay = createServer((client) => {
+  const relay = createServer({ noDelay: true }, (client) => {
     connections += 1;
-    const server = connect(port, '127.0.0.1');
+    const server = connect({ port, host: '127.0.0.1', noDelay: true });
     for (const [from, to] of [
       [client, server],
       [server, client],
@@ -92,9 +94,10 @@ it.each(['without', 'with'])('replaces a connection that has become silent, %s T
 });
 
 it('keeps a connection on which a call waits for data', async () => {
+  simulateTime();
   const served = await serve({ consumeStream: (_request, { signal }) => until(signal) });
   const relay = await relayTo(served.target);
-  const log = logClient(relay.target, { silentMsMax: 400 });
+  const log = logClient(relay.target, { silentMsMax: 800 });
   const stream = log.consumeStream({ offset: 0n, log: defaultLog });
   let isOver = false;
   const ended = (async () => {
@@ -102,8 +105,8 @@ it('keeps a connection on which a call waits for data', async () => {
   })().catch(() => {
     isOver = true;
   });
-  const endMs = performance.now() + 2000;
-  await eventually(() => isOver || performance.now() > endMs, 'the time is over');
+  await eventually(() => served.server.openCalls === 1, 'the call has arrived');
+  await passTime(4000);
   expect(isOver).toBe(false);
   stream.cancel();
   await ended;
@@ -118,6 +121,7 @@ it('connects directly although the environment names a proxy', async () => {
 });
 
 it.runIf(hasLoopbackRange)('finds a server whose name has moved to another address', async () => {
+  simulateTime();
   const dns = await nameServer();
   const start = async (address: string): Promise<ApiServer> => {
     const server = new ApiServer(
@@ -137,10 +141,9 @@ it.runIf(hasLoopbackRange)('finds a server whose name has moved to another addre
   await failureOf(log.produce(produceRequest('two')));
   await start(`127.0.0.2:${port}`);
   dns.address = '127.0.0.2';
-  const movedMs = performance.now();
-  await vi.waitFor(() => log.produce(produceRequest('three')), { timeout: 120_000, interval: 50 });
   // With the default of grpc-js this takes up to 30 s.
-  expect(performance.now() - movedMs).toBeLessThan(5000);
+  await passTime(5000);
+  expect(await log.produce(produceRequest('three'))).toEqual({ offset: 0n });
 });
 
 /** A DNS server that gives every name the same IPv4 address. */

@@ -1,13 +1,16 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { ApiError, type ApiErrorCode, logV1 } from '../../src/index.js';
 import {
+  drain,
   eventually,
   failureOf,
   logClient,
   openChannel,
+  passTime,
   produceRequest,
   serve,
   serveSecured,
+  simulateTime,
   TestAuthorizer,
   until,
 } from '../rig.js';
@@ -116,18 +119,21 @@ describe('a callback that throws', () => {
 });
 
 it('a write that is not awaited does not end the process when the call ends', async () => {
+  simulateTime();
+  let hasWrittenLate = false;
   const { target } = await serve({
     async consumeStream(_request, { signal }, responses) {
       const response = { record: { value: Buffer.alloc(1_000_000), offset: 0n, term: 0n, type: 0 } };
       for (let i = 0; i < 10; i++) void responses.write(response);
       await until(signal);
       void responses.write(response);
+      hasWrittenLate = true;
     },
   });
   const stream = logClient(target).consumeStream({ offset: 0n, log: '' }, { timeoutMs: 100 });
-  await failureOf(
-    (async () => {
-      for await (const _ of stream) await new Promise((resolve) => setTimeout(resolve, 200));
-    })(),
-  );
+  const reader = stream[Symbol.asyncIterator]();
+  await reader.next();
+  await passTime(100);
+  await eventually(() => hasWrittenLate, 'the handler has written after the end');
+  await failureOf(drain({ [Symbol.asyncIterator]: () => reader }));
 });

@@ -2,7 +2,6 @@ import type { Http2SecureServer } from 'node:http2';
 import type { PeerCertificate, TLSSocket } from 'node:tls';
 import { ServerCredentials } from '@grpc/grpc-js';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { timeLimit } from '../../../../scripts/time-limit.js';
 import { Guard } from '../../src/grpc/guard.js';
 import { ApiServer, adminV1, type Handlers, logV1, type Refusal } from '../../src/index.js';
 import { checkHandshake, forwardedHeaders, raftV1 } from '../../src/peer.js';
@@ -13,11 +12,13 @@ import {
   failureOf,
   logClient,
   openTlsChannel,
+  passTime,
   produceRequest,
   type Secured,
   secure,
   serve,
   serveSecured,
+  simulateTime,
   TestAuthorizer,
   testAuthenticator,
   until,
@@ -289,23 +290,23 @@ describe('a method for nodes', () => {
 });
 
 describe('after a change of the policy', () => {
-  it('a stream without its grant ends within a second, and others continue', async () => {
+  it('a stream without its grant ends at once, and others continue', async () => {
+    simulateTime();
     authorizer.change(['alice consume default', 'bob consume default']);
     const [alice, bob] = [await clientAs('alice'), await clientAs('bob')];
     const alices = failureOf(drain(alice.consumeStream({ offset: 0n, log: '' })));
     const bobs = bob.consumeStream({ offset: 0n, log: '' });
     const bobsEnd = failureOf(drain(bobs));
     await eventually(() => secured.server.openCalls === 2, 'both streams are open');
-    const since = performance.now();
     authorizer.change(['bob consume default']);
     expect(await alices).toMatchObject({ code: 'PERMISSION_DENIED' });
-    expect(performance.now() - since).toBeLessThan(timeLimit(1000));
     expect(secured.server.openCalls).toBe(1);
     bobs.cancel();
     expect(await bobsEnd).toMatchObject({ code: 'CANCELLED' });
   });
 
-  it('a stream without its grant ends within a second, even if the client does not read', async () => {
+  it('a stream without its grant ends at once, even if the client does not read', async () => {
+    simulateTime();
     authorizer.change(['alice consume default']);
     const value = Buffer.alloc(1_000_000);
     let isOver = false;
@@ -324,10 +325,9 @@ describe('after a change of the policy', () => {
       .consumeStream({ offset: 0n, log: '' });
     const reader = stream[Symbol.asyncIterator]();
     await reader.next();
-    const since = performance.now();
     authorizer.change([]);
     await eventually(() => isOver && server.openCalls === 0, 'the handler has ended');
-    expect(performance.now() - since).toBeLessThan(timeLimit(1000));
+    await passTime(1000);
     let received = 0;
     const rest = async () => {
       for (;;) {

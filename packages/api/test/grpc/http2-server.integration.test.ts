@@ -20,9 +20,12 @@ import {
   eventually,
   failureOf,
   logClient,
+  passTime,
   produceRequest,
+  roundTrips,
   serve,
   serveSecured,
+  simulateTime,
   TestAuthorizer,
   until,
 } from '../rig.js';
@@ -253,10 +256,12 @@ describe('limits of a connection', () => {
   });
 
   it('keeps an idle connection that speaks HTTP/2', async () => {
+    simulateTime();
     const { target } = await serve({}, { limits: { prefaceMs: 50 } });
     const session = rawSession(target);
-    await once(session, 'remoteSettings');
-    await new Promise((resolve) => setTimeout(resolve, 150));
+    // The server has acknowledged the client's settings.
+    await once(session, 'localSettings');
+    await passTime(150);
     expect((await rawCall(session, '/log.v1.Log/GetServers', framed(Buffer.alloc(0)))).status).toBe(0);
   });
 });
@@ -282,7 +287,7 @@ it('buffers little for a slow reader, and does not affect others', async () => {
   // The writer stops once the windows are full.
   while (before !== written) {
     before = written;
-    await new Promise((resolve) => setTimeout(resolve, 200));
+    await roundTrips();
   }
   expect(written * value.length).toBeLessThan(24 * megabytes);
   expect(Math.max(...ahead)).toBeLessThanOrEqual(2 * megabytes);

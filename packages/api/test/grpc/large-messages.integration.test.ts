@@ -1,10 +1,9 @@
 import { once } from 'node:events';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { gzipSync } from 'node:zlib';
 import { status } from '@grpc/grpc-js';
 import { expect, it } from 'vitest';
 import { logV1 } from '../../src/index.js';
-import { eventually, failureOf, logClient, produceRequest, serve } from '../rig.js';
+import { eventually, failureOf, logClient, passTime, produceRequest, serve, simulateTime } from '../rig.js';
 import { framed, rawCall, rawSession } from './raw.js';
 
 const large = produceRequest(Buffer.alloc(3 * 2 ** 20));
@@ -95,6 +94,7 @@ it('gives the space of a cancelled call back', async () => {
 });
 
 it('a large first message may take longer than a small one', async () => {
+  simulateTime();
   const { target, server } = await serve({ produce: () => ({ offset: 7n }) }, { limits: { firstMessageMs: 200 } });
   const request = rawSession(target).request({
     ':method': 'POST',
@@ -108,7 +108,7 @@ it('a large first message may take longer than a small one', async () => {
   request.write(message.subarray(0, 1000));
   await eventually(() => server.openCalls === 1, 'the call has begun', 60_000);
   // Longer than `firstMessageMs`.
-  await sleep(400);
+  await passTime(400);
   request.end(message.subarray(1000));
   expect((await trailers)[0]['grpc-status']).toBe('0');
 });

@@ -1,8 +1,7 @@
 import { getEventListeners } from 'node:events';
 import { experimental, ServerCredentials, type ServerInterceptingCall } from '@grpc/grpc-js';
 import { describe, expect, it } from 'vitest';
-import { timeLimit } from '../../../../scripts/time-limit.js';
-import { ApiChannel, ApiError, ApiServer, ChannelCredentials, logV1 } from '../../src/index.js';
+import { ApiError, ApiServer, logV1 } from '../../src/index.js';
 import {
   closeAfterTest,
   drain,
@@ -11,8 +10,10 @@ import {
   logClient,
   memoryLog,
   openChannel,
+  passTime,
   produceRequest,
   serve,
+  simulateTime,
   until,
 } from '../rig.js';
 
@@ -146,6 +147,7 @@ describe('deadlines', () => {
   });
 
   it('is 10 seconds by default at the client, and the server sees it', async () => {
+    simulateTime();
     const deadlines: number[] = [];
     const { target } = await serve({
       getServers: (_request, { deadlineMs }) => {
@@ -153,14 +155,10 @@ describe('deadlines', () => {
         return { servers: [], term: 0n };
       },
     });
-    const channel = new ApiChannel({ target }, { credentials: ChannelCredentials.createInsecure() });
-    closeAfterTest(() => channel.close());
-    const log = channel.client(logV1.LogDefinition);
+    const log = logClient(target, { deadlineMs: undefined });
     await log.getServers({});
     await log.getServers({}, { timeoutMs: 60_000 });
-    expect(deadlines[0]).toBeGreaterThan(10_000 - timeLimit(5000));
-    expect(deadlines[0]).toBeLessThanOrEqual(10_000);
-    expect(deadlines[1]).toBeGreaterThan(50_000);
+    expect(deadlines).toEqual([10_000, 60_000]);
   });
 
   it('ends an unanswered call at the client and the server', async () => {
@@ -171,17 +169,19 @@ describe('deadlines', () => {
   });
 
   it('is unlimited for streams by default', async () => {
+    simulateTime();
     const { target, server } = await serve({}, { deadlineMs: 50 });
     const log = logClient(target, { deadlineMs: 50 });
     const stream = log.consumeStream({ offset: 0n, log: '' });
     const ended = failureOf(drain(stream));
     await eventually(() => server.openCalls === 1, 'the stream is open');
-    await new Promise((resolve) => setTimeout(resolve, 200));
+    await passTime(200);
     expect(server.openCalls).toBe(1);
     stream.cancel();
     expect(await ended).toMatchObject({ code: 'CANCELLED' });
-    const bounded = log.consumeStream({ offset: 0n, log: '' }, { timeoutMs: 100 });
-    expect(await failureOf(drain(bounded))).toMatchObject({ code: 'DEADLINE_EXCEEDED' });
+    const bounded = failureOf(drain(log.consumeStream({ offset: 0n, log: '' }, { timeoutMs: 100 })));
+    await passTime(100);
+    expect(await bounded).toMatchObject({ code: 'DEADLINE_EXCEEDED' });
   });
 });
 

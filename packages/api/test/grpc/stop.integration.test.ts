@@ -14,6 +14,7 @@ import {
   openChannel,
   serve,
   serveSecured,
+  simulateTime,
   TestAuthorizer,
 } from '../rig.js';
 import { rawSession } from './raw.js';
@@ -32,14 +33,14 @@ async function dial(target: string): Promise<Socket> {
 
 describe('a server that has stopped', () => {
   it('has no open connections, and did not wait for idle ones', async () => {
+    simulateTime();
     const { server, target } = await serve();
     const session = rawSession(target);
     await once(session, 'remoteSettings');
     const channel = openChannel(target);
     await channel.connect(5000);
-    const since = performance.now();
+    // The clock stands still, so the grace period never ends.
     await server.stop(60_000);
-    expect(performance.now() - since).toBeLessThan(30_000);
     await eventually(() => session.destroyed, 'the connection is closed');
   });
 

@@ -12,6 +12,7 @@ import {
   memoryLog,
   openChannel,
   produceRequest,
+  roundTrips,
   serve,
 } from '../rig.js';
 import { framed, rawCall, rawSession } from './raw.js';
@@ -195,7 +196,7 @@ describe.each(['v1', 'v1alpha'])('reflection %s', (version) => {
     const batch = Buffer.concat(Array.from({ length: 50 }, () => framed(question)));
     for (let asked = 0; asked < 5000; asked += 50) {
       request.write(batch);
-      await new Promise((resolve) => setTimeout(resolve, 10));
+      await roundTrips();
     }
     request.close();
     await eventually(() => server.openCalls === 0, 'the stream is closed');

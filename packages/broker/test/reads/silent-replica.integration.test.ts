@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import {
   ApiServer,
   type CallContext,
@@ -69,7 +68,7 @@ async function startRead() {
 }
 
 function until(check: () => void): Promise<void> {
-  return vi.waitFor(check, { timeout: 3000, interval: 10 });
+  return vi.waitFor(check, { timeout: 120_000, interval: 10 });
 }
 
 it('a read goes to another replica if a node is silent before its first response', async () => {
@@ -93,7 +92,9 @@ it('a read that has begun fails when its node is silent, and is not repeated', a
 it('a read waits for a silent node as long as no other replica responds', async () => {
   const { first, silent, seen } = await startRead();
   for (const node of nodes) silent.add(node);
-  await sleep(200);
+  const isSilent = vi.spyOn(silent, 'has');
+  const checks = () => isSilent.mock.calls.filter(([node]) => node === first.node).length;
+  await until(() => expect(checks()).toBeGreaterThanOrEqual(3));
   await first.send(1n);
   first.end();
   await until(() => expect(seen).toEqual([1n, 'ok']));

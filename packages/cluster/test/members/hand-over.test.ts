@@ -1,11 +1,12 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { Wakeup } from '@commitlog/runtime';
-import { nodeClock } from '@commitlog/runtime/node';
 import { SimulatedClock } from '@commitlog/simulation';
 import { expect, it, vi } from 'vitest';
-import { type Group, handOver, successorOf } from '../../src/members/hand-over.js';
+import { abortedAfter, type Group, handOver, successorOf } from '../../src/members/hand-over.js';
 
 /** A leader with two followers, whose transfers succeed after some failures. */
 function leading(failures: number) {
+  const clock = new SimulatedClock();
   const asked: string[] = [];
   const voters = ['n1@d', 'n2@d', 'n3@d'];
   const members = voters.map((member, match) => ({ member, match, isCaughtUp: true, steadyMs: 0 }));
@@ -17,23 +18,33 @@ function leading(failures: number) {
       asked.push(to);
       if (asked.length <= failures) return false;
       Object.assign(member, { isLeader: false, leader: null });
-      setTimeout(() => Object.assign(member, { leader: to }), 50);
+      clock.after(50, () => Object.assign(member, { leader: to }));
       return true;
     },
   };
-  return { asked, members, group: { member } as never, clock: nodeClock, wakeup: new Wakeup({ clock: nodeClock }) };
+  return { asked, members, group: { member } as never, clock, wakeup: new Wakeup({ clock }) };
+}
+
+/** Runs the timers of a clock until none is left, and returns the outcome of `work`. */
+async function outcomeOf<T>(work: Promise<T>, clock: SimulatedClock): Promise<T> {
+  const runTimers = async (): Promise<void> => {
+    do await nextTurn();
+    while (clock.runNext());
+  };
+  return (await Promise.all([work, runTimers()]))[0];
 }
 
 it('tries the voters in turn if attempts fail, and waits for the new leader', async () => {
   const { asked, ...components } = leading(2);
-  expect(await handOver({ ...components, signal: new AbortController().signal })).toBe('n3@d');
+  const ended = handOver({ ...components, signal: new AbortController().signal });
+  expect(await outcomeOf(ended, components.clock)).toBe('n3@d');
   expect(asked).toEqual(['n3@d', 'n2@d', 'n3@d']);
 });
 
 it('tries the same voter again if the other one is down', async () => {
   const { asked, members, ...components } = leading(1);
   members[1]!.isCaughtUp = false;
-  await handOver({ ...components, signal: new AbortController().signal });
+  await outcomeOf(handOver({ ...components, signal: new AbortController().signal }), components.clock);
   expect(asked).toEqual(['n3@d', 'n3@d']);
 });
 
@@ -69,7 +80,8 @@ it('gives up if the election has no result', async () => {
 
 it('gives up at the deadline', async () => {
   const { asked, ...components } = leading(Number.POSITIVE_INFINITY);
-  await expect(handOver({ ...components, signal: AbortSignal.timeout(100) })).rejects.toThrow('timeout');
+  const ended = handOver({ ...components, signal: abortedAfter(components.clock, 100) });
+  await expect(outcomeOf(ended, components.clock)).rejects.toThrow('not within 100 ms');
   expect(asked.length).toBeGreaterThan(1);
 });
 

@@ -1,7 +1,8 @@
 import { connect, type Socket } from 'node:net';
-import { nodeClock as clock, nodeRandom as random, nodeStreams as streams } from '@commitlog/runtime/node';
+import type { Clock } from '@commitlog/runtime';
+import { nodeClock, nodeRandom as random, nodeStreams as streams } from '@commitlog/runtime/node';
+import { SimulatedClock } from '@commitlog/simulation';
 import { afterEach, expect, test } from 'vitest';
-import { timeLimit } from '../../../../scripts/time-limit.js';
 import { type ExchangeListener, TcpExchanges } from '../../src/index.js';
 import { Keyring, plainHandshake, sealedHandshake } from '../../src/seal/index.js';
 import { key, loopback, until } from './world.js';
@@ -12,7 +13,11 @@ afterEach(async () => {
   for (const close of closing.splice(0)) await close();
 });
 
-function exchanges(keyring: Keyring | undefined = new Keyring(key), cluster = 'c'): TcpExchanges {
+function exchanges(
+  keyring: Keyring | undefined = new Keyring(key),
+  cluster = 'c',
+  clock: Clock = nodeClock,
+): TcpExchanges {
   const handshake = keyring === undefined ? plainHandshake(cluster) : sealedHandshake(cluster, { keyring, random });
   return new TcpExchanges(init, { streams, clock, handshake });
 }
@@ -54,19 +59,23 @@ test('gives no answer to another key, another cluster or an empty answer', async
 });
 
 test('closes a connection with invalid data without an answer, and a silent one within 5 s', async () => {
-  const server = exchanges();
+  const clock = new SimulatedClock();
+  const server = exchanges(new Keyring(key), 'c', clock);
   const { local } = await echo(server);
   const garbage = await rawSocket(local.port);
   garbage.socket.write(Buffer.from('GET / HTTP/1.1\r\n\r\n'));
-  await until('the connection is closed', garbage.isClosed, timeLimit(2_000));
+  await until('the connection is closed', garbage.isClosed);
   const silent = await rawSocket(local.port);
-  await until('the connection is closed', silent.isClosed, timeLimit(6_000));
+  await until('the server waits for its hello', () => clock.nextTimerMs() !== undefined);
+  clock.advance(5_000);
+  await until('the connection is closed', silent.isClosed);
   expect([...garbage.received, ...silent.received]).toEqual([]);
   expect(server.refused).toBe(2);
 });
 
 test('closes a replayed exchange without repeating the answer', async () => {
-  const server = exchanges();
+  // The clock stands still, so no timeout closes the connection.
+  const server = exchanges(new Keyring(key), 'c', new SimulatedClock());
   const asked: number[] = [];
   const listener = await server.listen(loopback, (question) => {
     asked.push(question.length);
@@ -77,7 +86,7 @@ test('closes a replayed exchange without repeating the answer', async () => {
   const frame = (bytes: Uint8Array): Buffer => Buffer.concat([Buffer.from([0, 0, 0, bytes.length]), bytes]);
   const replayer = await rawSocket(listener.local.port);
   replayer.socket.write(Buffer.concat([frame(hello), frame(new Uint8Array(40).fill(1))]));
-  await until('the connection is closed', replayer.isClosed, timeLimit(3_000));
+  await until('the connection is closed', replayer.isClosed);
   expect(Buffer.concat(replayer.received).length).toBeLessThanOrEqual(4 + hello.length);
   expect(asked).toEqual([]);
 });
