@@ -1,39 +1,27 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import {
-  ApiChannel,
-  ApiServer,
-  ChannelCredentials,
-  logV1,
-  ServerCredentials,
-  type ServiceClient,
-} from '@commitlog/api';
+import { ApiServer, ChannelCredentials, ServerCredentials } from '@commitlog/api';
 import { raftV1 } from '@commitlog/api/peer';
 import { handshakeOf } from '@commitlog/cluster/test/peers/nodes.js';
-import { type MemberId, memberId, nodeOf, RaftHost } from '@commitlog/raft';
+import { memberId, nodeOf, RaftHost } from '@commitlog/raft';
 import { ReplicatedLog } from '@commitlog/replicated-log';
 import { nodeClock as clock, nodeFiles as files, nodeRandom as random } from '@commitlog/runtime/node';
 import { vi } from 'vitest';
-import { GrpcTransport, LogService } from '../src/components.js';
+import { GrpcTransport } from '../src/components.js';
 
 /** Timeout for conditions on real sockets and disks. */
 export const patience = { timeout: 120_000 };
 
 const storageIdOf = (node: string): string => Buffer.from(node).toString('hex').padStart(32, '0');
 
-export type LogClient = ServiceClient<typeof logV1.LogDefinition>;
-
-/** A node in this process, with real files and real sockets, without TLS. */
+/** A replica of one log, with real files and real sockets. It has no broker and serves no clients. */
 export class TestNode {
   readonly name: string;
   readonly log: ReplicatedLog;
-  readonly client: LogClient;
-  readonly address: string;
   readonly #server: ApiServer;
   readonly #host: RaftHost;
   readonly #transport: GrpcTransport;
-  readonly #channel: ApiChannel;
 
   private constructor(name: string, log: ReplicatedLog, server: ApiServer, host: RaftHost, transport: GrpcTransport) {
     this.name = name;
@@ -41,18 +29,9 @@ export class TestNode {
     this.#server = server;
     this.#host = host;
     this.#transport = transport;
-    this.address = `127.0.0.1:${server.port}`;
-    this.#channel = new ApiChannel({ target: this.address }, { credentials: ChannelCredentials.createInsecure() });
-    this.client = this.#channel.client(logV1.LogDefinition);
   }
 
-  static async start(
-    name: string,
-    dir: string,
-    names: readonly string[],
-    addresses: Map<string, string>,
-    legacyClients: boolean,
-  ) {
+  static async start(name: string, dir: string, names: readonly string[], addresses: Map<string, string>) {
     const transport = new GrpcTransport(
       { self: { ...handshakeOf(name), storageId: storageIdOf(name) } },
       {
@@ -70,27 +49,12 @@ export class TestNode {
         onDefect: ({ error }) => console.error(name, error),
       },
     );
-    let log: ReplicatedLog | undefined;
-    const leader = (): MemberId | null => log?.member.leader ?? null;
-    const service = new LogService({
-      logOf: (wanted) => (wanted === 'default' ? log : undefined),
-      servers: () => ({
-        servers: names.map((id) => ({
-          id,
-          address: addresses.get(id)!,
-          isLeader: leader() !== null && nodeOf(leader()!) === id,
-        })),
-        term: log?.member.status.term ?? 0,
-      }),
-      legacyClients,
-    });
     server.serve(raftV1.RaftServiceDefinition, transport.handlers);
-    server.serve(logV1.LogDefinition, service);
     await server.start();
     addresses.set(name, `127.0.0.1:${server.port}`);
     const host = new RaftHost({}, { transport, clock });
     const founders = { voters: names.map((each) => memberId(each, storageIdOf(each))), learners: [] };
-    log = await ReplicatedLog.open(
+    const log = await ReplicatedLog.open(
       { id: 'default', node: name, dir: join(dir, name), storageId: storageIdOf(name), founders },
       { host, files, clock, random },
     );
@@ -99,7 +63,6 @@ export class TestNode {
   }
 
   async stop(): Promise<void> {
-    this.#channel.close();
     await this.log.close();
     await this.#host.stop();
     this.#transport.close();
@@ -113,33 +76,23 @@ export class TestCluster {
   readonly nodes: TestNode[] = [];
   readonly #names: readonly string[];
   readonly #addresses = new Map<string, string>();
-  readonly #legacyClients: boolean;
 
-  private constructor(dir: string, names: readonly string[], legacyClients: boolean) {
+  private constructor(dir: string, names: readonly string[]) {
     this.dir = dir;
     this.#names = names;
-    this.#legacyClients = legacyClients;
   }
 
-  static async start(
-    names: readonly string[] = ['n1', 'n2', 'n3'],
-    { legacyClients = false }: { readonly legacyClients?: boolean } = {},
-  ): Promise<TestCluster> {
+  static async start(names: readonly string[] = ['n1', 'n2', 'n3']): Promise<TestCluster> {
     const dir = await mkdtemp(join(tmpdir(), 'commitlog-agent-'));
-    const cluster = new TestCluster(dir, names, legacyClients);
+    const cluster = new TestCluster(dir, names);
     for (const name of names) await cluster.startNode(name);
     return cluster;
   }
 
   async startNode(name: string): Promise<TestNode> {
-    const node = await TestNode.start(name, this.dir, this.#names, this.#addresses, this.#legacyClients);
+    const node = await TestNode.start(name, this.dir, this.#names, this.#addresses);
     this.nodes.push(node);
     return node;
-  }
-
-  async stopNode(node: TestNode): Promise<void> {
-    this.nodes.splice(this.nodes.indexOf(node), 1);
-    await node.stop();
   }
 
   /** The leader, once all running nodes agree on one that is running. */
@@ -154,7 +107,7 @@ export class TestCluster {
   }
 
   async stop(): Promise<void> {
-    for (const node of [...this.nodes]) await this.stopNode(node);
+    for (const node of this.nodes) await node.stop();
     await rm(this.dir, { recursive: true, force: true });
   }
 }

@@ -1,7 +1,43 @@
-import { fromStatus } from '@commitlog/api';
+import {
+  ApiChannel,
+  ApiServer,
+  ChannelCredentials,
+  fromStatus,
+  logV1,
+  ServerCredentials,
+  type ServiceClient,
+} from '@commitlog/api';
 import { encodeBatch, records } from '@commitlog/record';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type LogClient, TestCluster } from '../cluster.js';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { LogService } from '../../src/components.js';
+import { type Agent, createTestCluster, type TestCluster } from '../../src/index.js';
+
+type LogClient = ServiceClient<typeof logV1.LogDefinition>;
+
+const channels: ApiChannel[] = [];
+afterAll(() => {
+  for (const channel of channels) channel.close();
+});
+
+function clientOf({ address }: Pick<Agent, 'address'>): LogClient {
+  const init = { target: address, deadlineMs: 120_000 };
+  const channel = new ApiChannel(init, { credentials: ChannelCredentials.createInsecure() });
+  channels.push(channel);
+  return channel.client(logV1.LogDefinition);
+}
+
+/** Serves an agent's replica of `default` as a program does that opens its logs itself. */
+async function embeddedClientOf({ node }: Agent): Promise<LogClient> {
+  const server = new ApiServer(
+    { address: '127.0.0.1:0' },
+    { credentials: ServerCredentials.createInsecure(), security: 'insecure', onDefect: console.error },
+  );
+  const logOf = (name: string) => (name === 'default' ? node.log : undefined);
+  server.serve(logV1.LogDefinition, new LogService({ logOf, servers: () => node.view.servers() }));
+  await server.start();
+  onTestFinished(() => server.stop(0));
+  return clientOf({ address: `127.0.0.1:${server.port}` });
+}
 
 const start = { $case: 'offset', value: 0n } as const;
 
@@ -24,10 +60,10 @@ describe('the public service of three nodes', () => {
   let followers: LogClient[];
 
   beforeAll(async () => {
-    cluster = await TestCluster.start();
+    cluster = await createTestCluster({ nodes: 3 });
     const leading = await cluster.leader();
-    leader = leading.client;
-    followers = cluster.nodes.filter((node) => node !== leading).map(({ client }) => client);
+    leader = clientOf(leading);
+    followers = [...cluster.agents.values()].filter((agent) => agent !== leading).map(clientOf);
   });
   afterAll(() => cluster.stop());
 
@@ -53,14 +89,39 @@ describe('the public service of three nodes', () => {
   });
 
   it('a follower refuses an append and names the address of the leader', async () => {
-    const record = { value: Buffer.from('x'), offset: 0n, term: 0n, type: 0 };
     const { servers } = await followers[0]!.getServers({});
     const { id, rpcAddr: address } = servers.find(({ isLeader }) => isLeader)!;
-    await expect(followers[0]!.produce({ record, log: '' })).rejects.toMatchObject({
-      code: 'NOT_LEADER',
-      leader: { id, address },
-    });
+    const refusal = { code: 'NOT_LEADER', leader: { id, address } };
+    const stream = followers[0]!.append();
+    await stream.write(request(encodeBatch([{ value: Buffer.from('x') }])));
+    stream.end();
+    const errors: unknown[] = [];
+    for await (const { result } of stream) errors.push(result?.$case === 'error' && fromStatus(result.value));
+    expect(errors).toMatchObject([refusal]);
+    await expect(followers[0]!.openProducer({ log: '', name: '' })).rejects.toMatchObject(refusal);
     expect(servers.length).toBe(3);
+  });
+
+  it('a follower passes a single record on to the leader', async () => {
+    const [offset] = await produced(followers[0]!, 'passed on');
+    const { record } = await leader.consume({ offset: BigInt(offset!), log: '' });
+    expect(record).toMatchObject({ value: Buffer.from('passed on') });
+  });
+
+  it("`LogService` serves a replica in a program's own server, and passes nothing on", async () => {
+    const leading = await cluster.leader();
+    const own = await embeddedClientOf(leading);
+    const other = await embeddedClientOf([...cluster.agents.values()].find((agent) => agent !== leading)!);
+    const offset = BigInt((await produced(own, 'tea'))[0]!);
+    expect((await other.consume({ offset, log: '' })).record).toMatchObject({ value: Buffer.from('tea') });
+    await expect(other.consume({ offset: offset + 1n, log: '' })).rejects.toMatchObject({
+      code: 'OFFSET_OUT_OF_RANGE',
+    });
+    await expect(own.consume({ offset, log: 'other' })).rejects.toMatchObject({ code: 'LOG_NOT_FOUND' });
+    const { servers } = await other.getServers({});
+    const { id } = servers.find(({ isLeader }) => isLeader)!;
+    const refusal = { code: 'NOT_LEADER', leader: { id, address: leading.address } };
+    await expect(produced(other, 'x')).rejects.toMatchObject(refusal);
   });
 
   it('responses to a stream of records are in order', async () => {
@@ -80,7 +141,7 @@ describe('the public service of three nodes', () => {
   });
 
   it('a stream of records ends with its error while responses are still unsent', async () => {
-    const stream = leader.produceStream({ timeoutMs: 20_000 });
+    const stream = leader.produceStream({ timeoutMs: 120_000 });
     const record = { value: Buffer.from('x'), offset: 0n, term: 0n, type: 0 };
     for (let at = 0; at < 200; at += 1) void stream.write({ record, log: '' });
     void stream.write({ record: undefined, log: '' });
@@ -174,8 +235,8 @@ describe('the errors that a producer of another client recovers from', () => {
   let leader: LogClient;
 
   beforeAll(async () => {
-    cluster = await TestCluster.start(['n1']);
-    leader = (await cluster.leader()).client;
+    cluster = await createTestCluster({ nodes: 1 });
+    leader = clientOf(await cluster.leader());
   });
   afterAll(() => cluster.stop());
 
@@ -228,8 +289,8 @@ describe('clients of the older service, with the setting for them', () => {
   let leader: LogClient;
 
   beforeAll(async () => {
-    cluster = await TestCluster.start(['n1'], { legacyClients: true });
-    leader = (await cluster.leader()).client;
+    cluster = await createTestCluster({ nodes: 1, settings: { 'legacy-clients': true } });
+    leader = clientOf(await cluster.leader());
     await produced(leader, 'first', 'second');
   });
   afterAll(() => cluster.stop());
@@ -259,19 +320,22 @@ describe('clients of the older service, with the setting for them', () => {
 
 describe('a cluster whose leader stops', () => {
   it("another node leads, no acknowledged record is lost, and a consumer's stream continues", async () => {
-    const cluster = await TestCluster.start();
+    const cluster = await createTestCluster({ nodes: 3 });
     try {
       const first = await cluster.leader();
-      const [offset] = await produced(first.client, 'before');
-      const follower = cluster.nodes.find((node) => node !== first)!;
-      const stream = follower.client.consumeStream({ offset: BigInt(offset!), log: '' })[Symbol.asyncIterator]();
+      const [offset] = await produced(clientOf(first), 'before');
+      const follower = [...cluster.agents.values()].find((agent) => agent !== first)!;
+      const [name] = [...cluster.agents].find(([, agent]) => agent === first)!;
+      const stream = clientOf(follower)
+        .consumeStream({ offset: BigInt(offset!), log: '' })
+        [Symbol.asyncIterator]();
       expect(Buffer.from((await stream.next()).value!.record!.value).toString()).toBe('before');
-      await cluster.stopNode(first);
+      await cluster.stopNode(name);
       const second = await cluster.leader();
-      await produced(second.client, 'after');
+      await produced(clientOf(second), 'after');
       expect(Buffer.from((await stream.next()).value!.record!.value).toString()).toBe('after');
-      const again = await cluster.startNode(first.name);
-      const { record } = await again.client.consume({ offset: BigInt(offset! + 1), log: '' });
+      const again = await cluster.startNode(name);
+      const { record } = await clientOf(again).consume({ offset: BigInt(offset! + 1), log: '' });
       expect(Buffer.from(record!.value).toString()).toBe('after');
     } finally {
       await cluster.stop();
