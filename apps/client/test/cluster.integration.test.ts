@@ -1,9 +1,10 @@
 import { createTestCluster, type TestCluster } from '@commitlog/agent';
 import { ApiChannel, adminV1, ChannelCredentials } from '@commitlog/api';
+import { freePorts } from '@commitlog/runtime/node';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { timeLimit } from '../../../scripts/time-limit.js';
 import { type Appended, type Commitlog, CommitlogError, connect, json, text } from '../src/index.js';
 import { until } from './fake-server.js';
+import { SimulatedTime } from './simulated-time.js';
 
 let cluster: TestCluster;
 let log: Commitlog<string>;
@@ -114,7 +115,7 @@ describe('appends', () => {
       );
     };
     await setLimit(2 ** 20);
-    await using client = await connect({ ...to(), deadlineMs: timeLimit(10_000) });
+    await using client = await connect({ ...to(), deadlineMs: 120_000 });
     await client.logs.create('photos', { replicas: 1 });
     const photos = client.log('photos');
     const large = 'x'.repeat(2 ** 21);
@@ -309,12 +310,13 @@ describe('connecting', () => {
   });
 
   test('reports within the deadline that no server responds', async () => {
-    const beganMs = performance.now();
-    await expect(connect({ servers: '127.0.0.1:1', insecure: true, deadlineMs: 500 })).rejects.toMatchObject({
+    const [port] = await freePorts(1);
+    const time = new SimulatedTime();
+    const connected = connect({ servers: `127.0.0.1:${port}`, insecure: true, deadlineMs: 500 });
+    await expect(time.within(500, connected)).rejects.toMatchObject({
       code: 'UNAVAILABLE',
       retryable: true,
     });
-    expect(performance.now() - beganMs).toBeLessThan(timeLimit(1500));
   });
 
   test('finds the other servers through one, and reads from followers', async () => {

@@ -1,14 +1,12 @@
 import { createTestCluster, type TestCluster } from '@commitlog/agent';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
-import { timeLimit } from '../../../scripts/time-limit.js';
 import { SessionWorld } from '../src/group/session-world.js';
 import { type Commitlog, type CommitlogError, connect, json, type Output, type ReadOptions } from '../src/index.js';
 
 let cluster: TestCluster;
 let client: Commitlog<unknown>;
-const open = () =>
-  connect({ servers: cluster.addresses, insecure: true, codec: json(), deadlineMs: timeLimit(60_000) });
-const patiently = { timeout: timeLimit(60_000) };
+const open = () => connect({ servers: cluster.addresses, insecure: true, codec: json(), deadlineMs: 120_000 });
+const patiently = { timeout: 120_000 };
 
 beforeAll(async () => {
   cluster = await createTestCluster({ nodes: 1 });

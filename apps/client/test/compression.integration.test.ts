@@ -3,7 +3,6 @@ import { createTestCluster, type TestCluster } from '@commitlog/agent';
 import { ApiChannel, ChannelCredentials, fromStatus, logV1 } from '@commitlog/api';
 import { batchBytesMaxLargest, batches, compressBatch, encodeBatch, isCompressed, records } from '@commitlog/record';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { timeLimit } from '../../../scripts/time-limit.js';
 import { type Commitlog, connect, text } from '../src/index.js';
 
 let cluster: TestCluster;
@@ -11,7 +10,7 @@ let client: Commitlog<string>;
 
 beforeAll(async () => {
   cluster = await createTestCluster({ nodes: 3 });
-  const settings = { servers: cluster.addresses, insecure: true, deadlineMs: timeLimit(60_000) };
+  const settings = { servers: cluster.addresses, insecure: true, deadlineMs: 120_000 };
   client = await connect({ ...settings, codec: text(), compression: 'lz4' });
 });
 

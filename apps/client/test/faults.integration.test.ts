@@ -1,16 +1,15 @@
 import { createTestCluster, type TestCluster } from '@commitlog/agent';
 import { afterEach, expect, test } from 'vitest';
-import { timeLimit } from '../../../scripts/time-limit.js';
 import { type Commitlog, type CommitlogError, connect, text } from '../src/index.js';
 import { until } from './fake-server.js';
 import { LoadPace } from './load-pace.js';
+import { SimulatedTime } from './simulated-time.js';
 
 let cluster: TestCluster;
 let log: Commitlog<string>;
 
-async function given(deadlineMs = timeLimit(20_000)): Promise<void> {
-  // On a busy machine, the messages and syncs of an election take longer, too.
-  cluster = await createTestCluster({ nodes: 3, settings: { 'raft.election-timeout': `${timeLimit(1000)} ms` } });
+async function given(deadlineMs = 120_000): Promise<void> {
+  cluster = await createTestCluster({ nodes: 3 });
   log = await connect({ servers: cluster.addresses, insecure: true, codec: text(), deadlineMs });
 }
 
@@ -128,7 +127,7 @@ test('many logs keep each record once and in order while one server after the ot
 
 test('a read does not continue in a new log with the name of its own', async () => {
   cluster = await createTestCluster({ nodes: 1 });
-  log = await connect({ servers: cluster.addresses, insecure: true, codec: text(), deadlineMs: timeLimit(20_000) });
+  log = await connect({ servers: cluster.addresses, insecure: true, codec: text(), deadlineMs: 120_000 });
   const fill = async (...values: string[]): Promise<void> => {
     await log.logs.create('orders');
     for (const value of values) await log.log('orders').producer().append(value);
@@ -160,13 +159,15 @@ test('finds all servers again after they restart, within the deadline (grpc-node
 });
 
 test('settles every call within its deadline while the cluster is down (ioredis 285)', async () => {
-  await given(1000);
+  const deadlineMs = 20_000;
+  await given(deadlineMs);
+  const servers = cluster.addresses;
   await log.append('before');
   const producer = log.producer();
   await producer.append('before, too');
+  const time = new SimulatedTime();
   const following = log.read({ from: 'end', follow: true })[Symbol.asyncIterator]().next();
   await Promise.all([...cluster.agents.keys()].map((node) => cluster.stopNode(node)));
-  const beganMs = performance.now();
   const calls = {
     append: log.append('x'),
     conditional: log.append('x', { expectedOffset: 2 }),
@@ -174,20 +175,18 @@ test('settles every call within its deadline while the cluster is down (ioredis 
     produced: producer.append('x'),
     flushed: producer.flush(),
     closed: producer.close(),
-    connected: connect({ servers: '127.0.0.1:1', insecure: true, deadlineMs: 1000 }),
+    connected: connect({ servers, insecure: true, deadlineMs }),
     following,
   };
-  const settled = await Promise.allSettled(Object.values(calls));
-  expect(performance.now() - beganMs).toBeLessThan(timeLimit(5000));
+  // The deadline of the read begins when it notices the end.
+  const settled = await time.within(2 * deadlineMs, Promise.allSettled(Object.values(calls)));
   for (const { status } of settled) expect(status).toBe('rejected');
   const outcomes = settled.slice(0, 4).map((call) => (call as PromiseRejectedResult).reason.outcome);
   // The first append of each stream may have been sent before the end was noticed. Nothing was sent
   // after it.
   const either = expect.stringMatching(/^(not-applied|unknown)$/);
   expect(outcomes).toEqual([either, 'not-applied', undefined, either]);
-  const closingMs = performance.now();
-  await log.close();
-  expect(performance.now() - closingMs).toBeLessThan(timeLimit(2000));
+  await time.within(0, log.close());
 });
 
 async function leading(): Promise<{ readonly nodeId: string }> {

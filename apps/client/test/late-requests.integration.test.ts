@@ -10,12 +10,11 @@ import {
   ServerCredentials,
 } from '@commitlog/api';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { timeLimit } from '../../../scripts/time-limit.js';
 import { type Commitlog, connect, text } from '../src/index.js';
 
 type Call = (request: unknown) => Promise<unknown>;
 
-const deadlineMs = timeLimit(60_000);
+const deadlineMs = 120_000;
 let cluster: TestCluster;
 let client: Commitlog<string>;
 let channel: ApiChannel;

@@ -1,6 +1,5 @@
 import { createTestCluster, type TestCluster } from '@commitlog/agent';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
-import { timeLimit } from '../../../scripts/time-limit.js';
 import { type Commitlog, connect, type LogDescription, text } from '../src/index.js';
 
 let cluster: TestCluster;
@@ -8,8 +7,8 @@ let client: Commitlog<string>;
 
 beforeAll(async () => {
   // On a busy machine, three servers in this process need much longer for 150 new logs.
-  cluster = await createTestCluster({ nodes: 3, settings: { 'raft.election-timeout': `${timeLimit(1000)} ms` } });
-  client = await connect({ servers: cluster.addresses, insecure: true, codec: text(), deadlineMs: timeLimit(60_000) });
+  cluster = await createTestCluster({ nodes: 3 });
+  client = await connect({ servers: cluster.addresses, insecure: true, codec: text(), deadlineMs: 120_000 });
 });
 afterAll(async () => {
   await client.close();
@@ -216,6 +215,6 @@ test('a read from a time after the last record catches up', async () => {
   const { timeMs } = await log.append('tea');
   await using reading = log.read({ from: { time: timeMs + 3_600_000 }, follow: true });
   void reading[Symbol.asyncIterator]().next();
-  await vi.waitFor(() => expect([reading.caughtUp, reading.lag]).toEqual([true, 0]), timeLimit(10_000));
+  await vi.waitFor(() => expect([reading.caughtUp, reading.lag]).toEqual([true, 0]), 120_000);
   expect(reading.nextOffset).toBeUndefined();
 });

@@ -1,13 +1,12 @@
 import { createTestCluster, type TestCluster } from '@commitlog/agent';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { timeLimit } from '../../../scripts/time-limit.js';
 import { type Commitlog, connect, type PartitionedLog, text } from '../src/index.js';
 
 let cluster: TestCluster;
 let client: Commitlog<string>;
 let sales: PartitionedLog<string>;
 const keys = ['coffee', 'milk', 'tea', 'water', 'wine'];
-const patience = { timeout: timeLimit(10_000) };
+const patience = { timeout: 120_000 };
 
 async function all<I>(items: AsyncIterable<I>): Promise<I[]> {
   const found: I[] = [];
@@ -21,7 +20,7 @@ async function valuesOf(records: AsyncIterable<{ readonly value: string }>): Pro
 
 beforeAll(async () => {
   cluster = await createTestCluster({ nodes: 1 });
-  client = await connect({ servers: cluster.addresses, insecure: true, codec: text(), deadlineMs: timeLimit(20_000) });
+  client = await connect({ servers: cluster.addresses, insecure: true, codec: text(), deadlineMs: 120_000 });
   sales = await client.partitioned('sales', 3);
   await Promise.all(keys.map((key) => sales.append(key, { key })));
 });

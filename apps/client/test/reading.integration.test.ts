@@ -1,9 +1,9 @@
 import { ApiError } from '@commitlog/api';
 import { encodeBatch, stampBatch } from '@commitlog/record';
 import { afterEach, describe, expect, test } from 'vitest';
-import { timeLimit } from '../../../scripts/time-limit.js';
 import { type Commitlog, connect, text } from '../src/index.js';
 import { FakeServer, gone, response, storedBatch, until } from './fake-server.js';
+import { roundTrips, SimulatedTime } from './simulated-time.js';
 
 const open: (() => Promise<void>)[] = [];
 
@@ -12,6 +12,9 @@ afterEach(async () => {
 });
 
 type Read = Parameters<typeof FakeServer.start>[0];
+
+/** The deadline of tests in simulated time. Connecting takes real time, also on a busy machine. */
+const longDeadlineMs = 60_000;
 
 async function given(read: Read, deadlineMs = 5000): Promise<{ server: FakeServer; log: Commitlog<string> }> {
   const server = await FakeServer.start(read);
@@ -197,11 +200,22 @@ test('reads damaged data again, and reports the offset to continue at after the 
   expect(server.requests.length).toBeLessThan(40);
 });
 
+/** Makes a call, and lets its deadline pass once it has reached the server. */
+async function withinDeadline<T>(server: FakeServer, call: () => Promise<T>): Promise<T> {
+  const time = new SimulatedTime();
+  const outcome = call();
+  await until('the read has arrived', () => server.openReads === 1);
+  // The last attempt gets at least 1 ms.
+  return await time.within(longDeadlineMs + 1, outcome);
+}
+
 test('settles within the deadline when the server never responds (ioredis 285)', async () => {
-  const { log, server } = await given((_request, signal) => gone(signal), 400);
-  const beganMs = performance.now();
-  await expect(log.get(3)).rejects.toMatchObject({ code: 'UNAVAILABLE', retryable: true, offset: 3 });
-  expect(performance.now() - beganMs).toBeLessThan(timeLimit(1500));
+  const { log, server } = await given((_request, signal) => gone(signal), longDeadlineMs);
+  await expect(withinDeadline(server, () => log.get(3))).rejects.toMatchObject({
+    code: 'UNAVAILABLE',
+    retryable: true,
+    offset: 3,
+  });
   await until('its streams are released', () => server.openReads === 0);
 });
 
@@ -218,21 +232,33 @@ test.each([
       return await gone(signal);
     }
     await responses.write(response(storedBatch(7, 2), 9));
-  }, 1500);
-  const beganMs = performance.now();
+  }, longDeadlineMs);
+  const time = new SimulatedTime();
+  const reading = log.read({ from: { last: 2 }, follow, limit: 2 });
   const found: string[] = [];
-  for await (const { value } of log.read({ from: { last: 2 }, follow, limit: 2 })) found.push(value);
+  const ended = (async () => {
+    for await (const { value } of reading) found.push(value);
+  })();
+  await until('the first server has responded', () => reading.nextOffset === 7);
+  await time.within(longDeadlineMs / 2, ended);
   expect(found).toEqual(['7', '8']);
-  expect(performance.now() - beganMs).toBeLessThan(timeLimit(1500));
 });
 
 test('settles within the deadline when the server stops responding (ioredis 285)', async () => {
-  const { log, server } = await given(idle, 400);
-  const beganMs = performance.now();
-  await expect(log.get(7)).rejects.toMatchObject({ code: 'UNAVAILABLE', retryable: true, offset: 7 });
-  expect(performance.now() - beganMs).toBeLessThan(timeLimit(1500));
+  const { log, server } = await given(idle, longDeadlineMs);
+  await expect(withinDeadline(server, () => log.get(7))).rejects.toMatchObject({
+    code: 'UNAVAILABLE',
+    retryable: true,
+    offset: 7,
+  });
   await until('its streams are released', () => server.openReads === 0);
 });
+
+/** Waits until a server that writes without end has stopped, because its reader takes nothing. */
+async function untilWindowIsFull(writtenBytes: () => number): Promise<void> {
+  await until('the server has written ahead', () => writtenBytes() > 1_000_000);
+  for (let before = 0; before !== writtenBytes(); await roundTrips()) before = writtenBytes();
+}
 
 test('a slow reader slows down its server, and little is buffered (etcd 17529)', async () => {
   let written = 0;
@@ -246,26 +272,24 @@ test('a slow reader slows down its server, and little is buffered (etcd 17529)',
   const reading = log.read({ follow: true });
   const iterator = reading[Symbol.asyncIterator]();
   await iterator.next();
-  let before = -1;
-  await until('nothing more is sent', () => {
-    const isStill = written === before;
-    before = written;
-    return isStill && written > 1_000_000;
-  });
+  await untilWindowIsFull(() => written);
   expect(written).toBeLessThan(16_000_000);
   await iterator.return!();
 });
 
 test('a slow reader does not delay another one on the same connection', async () => {
+  let written = 0;
   const { log } = await given(async ({ from }, signal, responses) => {
     const isEndless = from?.$case === 'start';
     for (let base = 0; !signal.aborted && (isEndless || base < 1); base += 1) {
-      await responses.write(response(isEndless ? storedBatchOf(base, 200_000) : storedBatch(9, 1), base + 1, 1e6));
+      const batch = isEndless ? storedBatchOf(base, 200_000) : storedBatch(9, 1);
+      await responses.write(response(batch, base + 1, 1e6));
+      written += batch.length;
     }
   });
   const slow = log.read({ from: 'start', follow: true })[Symbol.asyncIterator]();
   await slow.next();
-  await new Promise((resolve) => setTimeout(resolve, 200));
+  await untilWindowIsFull(() => written);
   expect((await log.get(9)).value).toBe('9');
   await slow.return!();
 });
@@ -298,32 +322,37 @@ test('calls of next() that overlap get each record once, in order', async () => 
 });
 
 test('a read that has left a stalled server waits beyond its deadline for a quorum', async () => {
-  const deadlineMs = 2000;
   let quorumMs = 0;
   const { log } = await given(async ({ from }, _signal, responses) => {
     if (from?.$case === 'end') {
       await responses.write(response(Buffer.alloc(0), 7));
-      quorumMs = performance.now() + 1.5 * deadlineMs;
+      quorumMs = time.nowMs + 1.5 * longDeadlineMs;
       throw new ApiError('UNAVAILABLE', 'it has no leader', { metadata: { replica: 'stalled' } });
     }
-    if (performance.now() < quorumMs) throw new ApiError('NO_LEADER', 'no leader');
+    if (time.nowMs < quorumMs) throw new ApiError('NO_LEADER', 'no leader');
     await responses.write(response(storedBatch(7, 1), 8));
-  }, deadlineMs);
+  }, longDeadlineMs);
+  const time = new SimulatedTime();
   const reading = log.read({ from: 'end', follow: true, consistency: 'linearizable' });
-  expect((await reading[Symbol.asyncIterator]().next()).value?.offset).toBe(7);
+  const next = reading[Symbol.asyncIterator]().next();
+  await until('the read has begun', () => reading.nextOffset === 7);
+  expect((await time.within(2 * longDeadlineMs, next)).value?.offset).toBe(7);
 });
 
 test('a read of an empty log waits for a quorum after its server has stopped', async () => {
-  const deadlineMs = 2000;
   let quorumMs = 0;
   const { log } = await given(async ({ from }, _signal, responses) => {
     if (from?.$case === 'start') {
       await responses.write(response(Buffer.alloc(0), 0));
-      quorumMs = performance.now() + 1.25 * deadlineMs;
+      quorumMs = time.nowMs + 1.25 * longDeadlineMs;
       throw new ApiError('UNAVAILABLE', 'this node is stopping');
     }
-    if (performance.now() < quorumMs) throw new ApiError('NO_LEADER', 'no leader');
+    if (time.nowMs < quorumMs) throw new ApiError('NO_LEADER', 'no leader');
     await responses.write(response(storedBatch(0, 1), 1));
-  }, deadlineMs);
-  expect((await log.read({ follow: true })[Symbol.asyncIterator]().next()).value?.offset).toBe(0);
+  }, longDeadlineMs);
+  const time = new SimulatedTime();
+  const reading = log.read({ follow: true });
+  const next = reading[Symbol.asyncIterator]().next();
+  await until('the read has begun', () => reading.nextOffset === 0);
+  expect((await time.within(2 * longDeadlineMs, next)).value?.offset).toBe(0);
 });
