@@ -15,7 +15,7 @@ export const patience = { timeout: 120_000 };
 
 const storageIdOf = (node: string): string => Buffer.from(node).toString('hex').padStart(32, '0');
 
-/** A replica of one log, with real files and real sockets. It has no broker and serves no clients. */
+/** A replica of one log, with real files and real sockets. It serves no clients. */
 export class TestNode {
   readonly name: string;
   readonly log: ReplicatedLog;

@@ -1,7 +1,7 @@
 import { getEventListeners } from 'node:events';
 import { experimental, ServerCredentials, type ServerInterceptingCall } from '@grpc/grpc-js';
-import { describe, expect, it } from 'vitest';
-import { ApiError, ApiServer, logV1 } from '../../src/index.js';
+import { describe, expect, it, vi } from 'vitest';
+import { ApiChannel, ApiError, ApiServer, ChannelCredentials, logV1 } from '../../src/index.js';
 import {
   closeAfterTest,
   drain,
@@ -147,7 +147,9 @@ describe('deadlines', () => {
   });
 
   it('is 10 seconds by default at the client, and the server sees it', async () => {
-    simulateTime();
+    // Stops the wall clock only.
+    vi.setSystemTime(Date.now());
+    closeAfterTest(() => void vi.useRealTimers());
     const deadlines: number[] = [];
     const { target } = await serve({
       getServers: (_request, { deadlineMs }) => {
@@ -155,7 +157,9 @@ describe('deadlines', () => {
         return { servers: [], term: 0n };
       },
     });
-    const log = logClient(target, { deadlineMs: undefined });
+    const channel = new ApiChannel({ target }, { credentials: ChannelCredentials.createInsecure() });
+    closeAfterTest(() => channel.close());
+    const log = channel.client(logV1.LogDefinition);
     await log.getServers({});
     await log.getServers({}, { timeoutMs: 60_000 });
     expect(deadlines).toEqual([10_000, 60_000]);
