@@ -11,6 +11,7 @@ export type { SessionOptions } from './calls/permissions.js';
 export type { Compacting, LogBounds, LogInfo, LogLocation, ReadOptions, Slice } from './calls/read-types.js';
 export type { LogAdministration } from './log-administration.js';
 export { NodeLogs } from './replicas/node-logs.js';
+export type { StreamCatalog } from './replicas/stream-catalog.js';
 export { MissingStream, type Streams } from './requests/streams.js';
 export { withAddress } from './routing/errors.js';
 export type { Session } from './session.js';

@@ -104,7 +104,7 @@ export class GroupAdministration {
     { group: name, after, limit, omitsLag = false }: groupsV1.DescribeGroupRequest,
     principal: Principal,
     deadlineMs: number = Number.POSITIVE_INFINITY,
-  ): Promise<groupsV1.DescribeGroupResponse> {
+  ): Promise<groupsV1.DecodedDescribeGroupResponse> {
     const group = requireAnyGroupName(name);
     const { access, index, rounds } = this.#with;
     access.requireOnGroup(principal, ['join', 'admin'], group);

@@ -172,10 +172,15 @@ export class GroupCoordinator {
   /**
    * Checks that a member has a log, for a request that only its owner may make.
    *
-   * @returns the log; for a replay, its source
+   * @returns the name of the log; for a replay, that of its source
    * @throws ApiError `PERMISSION_DENIED`, `PRODUCER_FENCED`; KvError
    */
-  async requireOwner(
+  async requireOwner(request: Omit<groupsV1.AppendDeadLettersRequest, 'batch'>, principal: Principal): Promise<string> {
+    return (await this.requireOwnedLog(request, principal)).name;
+  }
+
+  /** As {@link requireOwner}, but returns the log with its id. */
+  async requireOwnedLog(
     { group: name, memberId, logId, epoch }: Omit<groupsV1.AppendDeadLettersRequest, 'batch'>,
     principal: Principal,
   ): Promise<IndexedLog> {

@@ -24,6 +24,18 @@ describe('the coordinator of consumer groups', () => {
     expect(one.logs).toEqual(four);
   });
 
+  it('returns the name of the log from `requireOwner`, and the log from `requireOwnedLog`', async () => {
+    const groups = await TestGroups.open(['orders/0']);
+    const member = groups.member();
+    await member.sync();
+    const { id: logId, epoch } = member.held.get('orders/0')!;
+    const request = { ...member.request, logId, epoch };
+    const name: string = await groups.result((_, principal) => groups.coordinator.requireOwner(request, principal));
+    const log = await groups.result((_, principal) => groups.coordinator.requireOwnedLog(request, principal));
+    expect(name).toBe('orders/0');
+    expect(log).toMatchObject({ id: logId, name });
+  });
+
   it('gives the logs of a dead member to others when its lease has ended, and refuses its cursors', async () => {
     const groups = await TestGroups.open(four);
     const [dead, other] = [groups.member(), groups.member()];

@@ -21,10 +21,10 @@ export { isNoSpace, LogError, type LogErrorCode, type LogErrorFields } from './e
 export type { CheckpointKey } from './format/checkpoint.js';
 export { type HardState, initialHardState } from './format/hard-state.js';
 export type { SealedSegment } from './format/manifest.js';
-export type { Appended, AppendOptions, FollowRequest, Log, TrimOptions } from './log.js';
+export type { Appended, AppendOptions, CompleteLog, FollowRequest, Log, TrimOptions } from './log.js';
 export type { FetchBatches } from './mending.js';
 export { inspectLog, type LogDescription, type SegmentDescription } from './offline/inspect.js';
-export { type ReadOnlyLog, readLog } from './offline/read.js';
+export { type FoundLog, type ReadOnlyLog, readLog } from './offline/read.js';
 export { type Finding, type Verification, type VerifySettings, verifyLog } from './offline/verify.js';
 export { type LogComponents, openLog } from './open.js';
 export { type LogPosition, origin } from './position.js';

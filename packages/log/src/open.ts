@@ -9,7 +9,7 @@ import { Fence } from './fence.js';
 import { FilePool } from './file-pool.js';
 import { HardStateFile } from './hard-state-file.js';
 import { names } from './layout.js';
-import type { Log } from './log.js';
+import type { CompleteLog } from './log.js';
 import { readManifest, recover } from './recovery.js';
 import type { SegmentHome } from './segment.js';
 import { SegmentedLog } from './segmented-log.js';
@@ -31,7 +31,7 @@ export interface LogComponents {
  * `permission`, `no-space`, `too-many-files`, `io`, `fenced` if a sync fails. The message says what
  * to do, and no existing data is lost
  */
-export async function openLog(settings: LogSettings, components: LogComponents): Promise<Log> {
+export async function openLog(settings: LogSettings, components: LogComponents): Promise<CompleteLog> {
   const resolved = resolveSettings(settings);
   const files = requireFiles(components);
   const clock = requireClock(components);
@@ -58,7 +58,7 @@ async function openLocked(
   durable: Watermark,
   settings: ResolvedSettings,
   clock: Clock,
-): Promise<Log> {
+): Promise<CompleteLog> {
   const { cluster, log, batchBytesMax, checkpoint } = settings;
   const pool = new FilePool(directory, settings.openFilesMax);
   const home: SegmentHome = { directory, pool, identity: { cluster, log } };

@@ -1,5 +1,13 @@
 import assert from 'node:assert/strict';
-import { type Log, LogError, type LogErrorCode, type LogPosition, type LogSettings, openLog } from '@commitlog/log';
+import {
+  type CompleteLog,
+  type Log,
+  LogError,
+  type LogErrorCode,
+  type LogPosition,
+  type LogSettings,
+  openLog,
+} from '@commitlog/log';
 import { batches, encodeBatch, indexOf, records, stampBatch } from '@commitlog/record';
 import { SimulatedClock, SimulatedDisk } from '@commitlog/simulation';
 
@@ -18,7 +26,7 @@ export class World {
   }
 
   /** Opens the log, by default with small segments. */
-  async open(settings: Partial<LogSettings> = {}): Promise<Log> {
+  async open(settings: Partial<LogSettings> = {}): Promise<CompleteLog> {
     const { files } = this.disk;
     return await openLog({ dir, segmentBytes: smallSegmentBytes, ...settings }, { files, clock: this.clock });
   }
@@ -127,7 +135,10 @@ export function valuesIn(bytes: Buffer): string[] {
 }
 
 /** Returns the first word of every record's value, by default from the start. */
-export async function valuesOf(log: Log, from: Parameters<Log['read']>[0]['from'] = 'start'): Promise<string[]> {
+export async function valuesOf(
+  log: Log,
+  from: Parameters<CompleteLog['read']>[0]['from'] = 'start',
+): Promise<string[]> {
   const values: string[] = [];
   for await (const { value } of log.records({ from })) values.push(firstWord(value));
   return values;

@@ -180,6 +180,6 @@ async function refusalOf(cluster: ProcessCluster, node: NodeProcess, release: st
   return refusal;
 }
 
-async function statusOf(cluster: ProcessCluster): Promise<adminV1.GetClusterStatusResponse> {
+async function statusOf(cluster: ProcessCluster): Promise<adminV1.DecodedGetClusterStatusResponse> {
   return await cluster.client(await cluster.leader(), adminV1.AdminServiceDefinition).getClusterStatus({});
 }

@@ -2,6 +2,7 @@ import {
   ApiError,
   adminV1,
   type CallContext,
+  type CompleteHandlers,
   type groupsV1,
   type Handlers,
   type logsV1,
@@ -64,9 +65,9 @@ export class ClusterNode implements ClientServices {
   readonly broker: Broker;
   readonly logService: LogHandlers;
   readonly manyLogsService: Handlers<typeof manyLogsV1.ManyLogsDefinition>;
-  readonly logsService: Handlers<typeof logsV1.LogsDefinition>;
-  readonly groupsService: Handlers<typeof groupsV1.GroupsDefinition>;
-  readonly adminService: Handlers<typeof adminV1.AdminServiceDefinition>;
+  readonly logsService: CompleteHandlers<typeof logsV1.LogsDefinition>;
+  readonly groupsService: CompleteHandlers<typeof groupsV1.GroupsDefinition>;
+  readonly adminService: CompleteHandlers<typeof adminV1.AdminServiceDefinition>;
   readonly replicasService: Handlers<typeof replicasV1.ReplicasServiceDefinition>;
   /** For clients outside the nodes' network. */
   readonly external: ClientServices;
@@ -74,7 +75,7 @@ export class ClusterNode implements ClientServices {
   readonly raftFrames: FramesHandler;
   readonly membershipService: Handlers<typeof membershipV1.MembershipServiceDefinition>;
   readonly systemService: Handlers<typeof systemV1.SystemServiceDefinition>;
-  readonly requestService: Handlers<typeof requestsV1.RequestServiceDefinition>;
+  readonly requestService: CompleteHandlers<typeof requestsV1.RequestServiceDefinition>;
   readonly inspectionService: Handlers<typeof inspectionV1.InspectionServiceDefinition>;
   /** The logs for HTTP clients. */
   readonly streams: ClusterStreams;
@@ -237,7 +238,7 @@ export class ClusterNode implements ClientServices {
    * Asks another node for its view of the cluster, for a client of this one. A node of an earlier
    * release refuses that. Then this node answers, under its own id.
    */
-  async statusOf(node: string, context: CallContext): Promise<adminV1.GetClusterStatusResponse> {
+  async statusOf(node: string, context: CallContext): Promise<adminV1.DecodedGetClusterStatusResponse> {
     const { channel, settings, release } = this.#parts.forwarding.open(node, context);
     try {
       return await channel.client(adminV1.AdminServiceDefinition).getClusterStatus({}, settings);

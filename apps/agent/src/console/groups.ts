@@ -68,7 +68,11 @@ export async function groupOf(request: ConsoleRequest): Promise<GroupAnswer> {
   };
 }
 
-async function pageOf(group: string, after: string, request: ConsoleRequest): Promise<groupsV1.DescribeGroupResponse> {
+async function pageOf(
+  group: string,
+  after: string,
+  request: ConsoleRequest,
+): Promise<groupsV1.DecodedDescribeGroupResponse> {
   const describe = (last: string) =>
     request.services.groupsService.describeGroup({ group, after: last, limit: pageLogs }, request.context);
   const page = await describe(after);

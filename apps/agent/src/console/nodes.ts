@@ -3,7 +3,7 @@ import { addressText, isLoopback, isWildcard } from '@commitlog/cluster/internal
 import type { NodesAnswer, ShownNode } from '@commitlog/console';
 import type { ConsoleRequest } from './request.js';
 
-type Status = adminV1.GetClusterStatusResponse;
+type Status = adminV1.DecodedGetClusterStatusResponse;
 
 /** How long the answer waits for a node that does not respond. */
 const askMs = 1000;

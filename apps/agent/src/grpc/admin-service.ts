@@ -2,7 +2,7 @@ import {
   ApiError,
   adminV1,
   type CallContext,
-  type Handlers,
+  type CompleteHandlers,
   notLeader,
   requireInteger,
   requireLogName,
@@ -55,7 +55,7 @@ export interface AdminServiceComponents {
   readonly alarms: Pick<Alarms, 'current'>;
   readonly disk: Pick<DiskGauge, 'measure'>;
   /** Asks another node, for a client whose permission this node has checked. */
-  readonly statusOf: (node: string, context: CallContext) => Promise<adminV1.GetClusterStatusResponse>;
+  readonly statusOf: (node: string, context: CallContext) => Promise<adminV1.DecodedGetClusterStatusResponse>;
 }
 
 const { Role, Health } = adminV1;
@@ -74,7 +74,7 @@ const everyMs = 20;
  * The admin API. Every node answers. If only the leader can do something, the others refuse, and
  * name the leader.
  */
-export class AdminService implements Handlers<Definition> {
+export class AdminService implements CompleteHandlers<Definition> {
   readonly #with: AdminServiceComponents;
 
   constructor(components: AdminServiceComponents) {
@@ -84,7 +84,7 @@ export class AdminService implements Handlers<Definition> {
   async getClusterStatus(
     { nodeId }: adminV1.GetClusterStatusRequest,
     context: CallContext,
-  ): Promise<adminV1.GetClusterStatusResponse> {
+  ): Promise<adminV1.DecodedGetClusterStatusResponse> {
     const { nodeId: self, statusOf, view, disk } = this.#with;
     if (nodeId && nodeId !== self) {
       const status = await statusOf(nodeId, context);
@@ -99,7 +99,7 @@ export class AdminService implements Handlers<Definition> {
   }
 
   /** The cluster as this node sees it. */
-  ownStatus(): adminV1.GetClusterStatusResponse {
+  ownStatus(): adminV1.DecodedGetClusterStatusResponse {
     const { clusterId, nodeId, version, log, logs, system, view, upgrade, catchUp, alarms } = this.#with;
     const { leader, term, commitIndex, configuration, isStorageRefusing, isRefusingData } = log.member.status;
     const { voters, learners } = configuration.configuration;
@@ -128,14 +128,17 @@ export class AdminService implements Handlers<Definition> {
     };
   }
 
-  listMembers(): adminV1.ListMembersResponse {
+  listMembers(): adminV1.DecodedListMembersResponse {
     const { view, removals } = this.#with;
     const known = [...view.members].map(nodeOf);
     const nodes = new Set([...known, ...view.gossip().map(({ name }) => name), ...removals.removed]);
     return { members: [...nodes].sort().flatMap((node) => this.#membersOf(node)) };
   }
 
-  async addMember({ nodeId }: adminV1.AddMemberRequest, { signal }: CallContext): Promise<adminV1.AddMemberResponse> {
+  async addMember(
+    { nodeId }: adminV1.AddMemberRequest,
+    { signal }: CallContext,
+  ): Promise<adminV1.DecodedAddMemberResponse> {
     const { removals, logs } = this.#with;
     await this.#asLeader(async () => {
       const records = logs()?.nodeRecords;
@@ -151,7 +154,7 @@ export class AdminService implements Handlers<Definition> {
   async removeMember(
     { nodeId }: adminV1.RemoveMemberRequest,
     { signal }: CallContext,
-  ): Promise<adminV1.RemoveMemberResponse> {
+  ): Promise<adminV1.DecodedRemoveMemberResponse> {
     await this.#asLeader(() => this.#with.removals.remove(requireNode(nodeId), signal));
     // The node is removed also if this one has no copy of the catalog.
     const names =
@@ -192,7 +195,7 @@ export class AdminService implements Handlers<Definition> {
     });
   }
 
-  async getLogsHealth(): Promise<adminV1.GetLogsHealthResponse> {
+  async getLogsHealth(): Promise<adminV1.DecodedGetLogsHealthResponse> {
     const health = await withCatalog(async () => await this.#with.logs()?.health());
     return adminV1.GetLogsHealthResponse.fromPartial({ ...health, examples: [...(health?.examples ?? [])] });
   }
@@ -307,7 +310,7 @@ export class AdminService implements Handlers<Definition> {
   }
 
   /** One entry for each disk of a member, or one entry for a node that is not a member. */
-  #membersOf(node: string): adminV1.Member[] {
+  #membersOf(node: string): adminV1.DecodedMember[] {
     const { log, view, removals } = this.#with;
     const { status } = log.member;
     const gossiped = view.gossip().find(({ name }) => name === node);

@@ -18,10 +18,10 @@ const lookupMsMax = 500;
  * @throws ApiError `INVALID_REQUEST`, `PERMISSION_DENIED`; `FAILED_PRECONDITION` without keys
  */
 export async function createToken(
-  { logs: names, actions, groups, ttlMs }: logsV1.CreateTokenRequest,
+  { logs: names, actions, groups = [], ttlMs }: logsV1.CreateTokenRequest,
   context: CallContext,
   components: CreateTokenComponents,
-): Promise<logsV1.CreateTokenResponse> {
+): Promise<logsV1.DecodedCreateTokenResponse> {
   const { principal, mayUse } = context;
   const subject = subjectOf(principal);
   const create = (logs: readonly string[]) =>

@@ -2,8 +2,8 @@ import {
   ApiError,
   type CallContext,
   type CallSettings,
+  type CompleteHandlers,
   groupsV1,
-  type Handlers,
   notLeader,
   type Outgoing,
   type ServiceClient,
@@ -37,7 +37,7 @@ const retryAfterMs = 100;
  * The public gRPC service `log.v1.Groups`. The leader of the system group answers, because the
  * store is there. The other nodes pass calls on to it. It also checks the permissions.
  */
-export class GroupsService implements Handlers<Definition> {
+export class GroupsService implements CompleteHandlers<Definition> {
   readonly #with: GroupsServiceComponents;
 
   constructor(components: GroupsServiceComponents) {
@@ -125,7 +125,7 @@ export class GroupsService implements Handlers<Definition> {
   async describeGroup(
     request: groupsV1.DescribeGroupRequest,
     context: CallContext,
-  ): Promise<groupsV1.DescribeGroupResponse> {
+  ): Promise<groupsV1.DecodedDescribeGroupResponse> {
     return await this.#atLeader(context, {
       here: ({ deadLetters }) => deadLetters.describe(request, context),
       there: async (client, settings) => {

@@ -138,13 +138,18 @@ export class LogHandlers implements Handlers<typeof logV1.LogDefinition> {
     await pipeline(requests, append, (response) => responses.write(response), inFlightMax).finally(appends.end);
   }
 
+  /**
+   * @param options `isRepeated`: the client repeats a failed read on a node that stores the log.
+   *   Then the read of an empty log ends if other nodes get the first record. Default: false
+   */
   async read(
     request: logV1.ReadRequest,
     context: CallContext,
     responses: Pick<Outgoing<logV1.ReadResponse>, 'write'>,
+    { isRepeated = false }: { readonly isRepeated?: boolean } = {},
   ): Promise<void> {
     const { sessionOf, features } = this.#with;
-    const options = readOptionsOf(request, context, features);
+    const options = { ...readOptionsOf(request, context, features), isRepeated };
     for await (const slice of sessionOf(context).read(callOf(request.log, request.logId), options)) {
       await responses.write(readResponseOf(slice));
     }

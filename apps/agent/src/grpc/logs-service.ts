@@ -1,4 +1,4 @@
-import { ApiError, type CallContext, type Handlers, logsV1, requireInteger } from '@commitlog/api';
+import { ApiError, type CallContext, type CompleteHandlers, logsV1, requireInteger } from '@commitlog/api';
 import { type LogAdministration, withAddress } from '@commitlog/broker';
 import type { CatalogLog, LogPurpose, LogSettings, PartitionedLog } from '@commitlog/catalog';
 import { contentTypeOf, isForksOnly, partitionedNameOf } from '@commitlog/catalog/internal';
@@ -26,7 +26,7 @@ const stateOf = {
 } as const satisfies Record<CatalogLog['state'], logsV1.LogState>;
 
 /** The gRPC service `log.v1.Logs`, which creates, lists and changes logs. */
-export class LogsService implements Handlers<typeof logsV1.LogsDefinition> {
+export class LogsService implements CompleteHandlers<typeof logsV1.LogsDefinition> {
   readonly #with: LogsServiceComponents;
 
   constructor(components: LogsServiceComponents) {
@@ -185,7 +185,7 @@ export class LogsService implements Handlers<typeof logsV1.LogsDefinition> {
     return { partitioned: describedPartitioned(await this.#logs(context).partitioned.purge(request.name, request.id)) };
   }
 
-  createToken(request: logsV1.CreateTokenRequest, context: CallContext): Promise<logsV1.CreateTokenResponse> {
+  createToken(request: logsV1.CreateTokenRequest, context: CallContext): Promise<logsV1.DecodedCreateTokenResponse> {
     return createToken(request, context, this.#with);
   }
 

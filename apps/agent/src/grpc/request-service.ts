@@ -1,5 +1,5 @@
 import { setMaxListeners } from 'node:events';
-import { ApiError, type CallContext, type Handlers, type Outgoing, toStatus } from '@commitlog/api';
+import { ApiError, type CallContext, type CompleteHandlers, type Outgoing, toStatus } from '@commitlog/api';
 import type { requestsV1 } from '@commitlog/api/peer';
 import { type Broker, withAddress } from '@commitlog/broker';
 import type { SealDelivery } from '@commitlog/broker/internal';
@@ -12,7 +12,7 @@ type Definition = typeof requestsV1.RequestServiceDefinition;
 export function requestService(
   broker: Pick<Broker, 'session'>,
   seals: Pick<SealDelivery, 'deliver'>,
-): Handlers<Definition> {
+): CompleteHandlers<Definition> {
   return {
     append: async (messages, context, responses) => {
       // Each request listens until it is answered, and all requests of a node share this stream.

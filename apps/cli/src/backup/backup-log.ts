@@ -1,5 +1,5 @@
 import type { Commitlog, CommitlogError, RecordBatch } from '@commitlog/client';
-import { type Log, type LogError, openLog, slicesAndDamage } from '@commitlog/log';
+import { type CompleteLog, type LogError, openLog, slicesAndDamage } from '@commitlog/log';
 import {
   batchBytesMaxLargest,
   batches,
@@ -83,14 +83,14 @@ const forkSource = true;
 export class BackupLog {
   readonly #dir: string;
   readonly #with: Components;
-  #log: Log;
+  #log: CompleteLog;
   /** Present until the log has its directory. */
   #draft: Draft | undefined;
   #isSettled = false;
   #group: Buffer[] = [];
   #groupBytes = 0;
 
-  private constructor(dir: string, log: Log, draft: Draft | undefined, components: Components) {
+  private constructor(dir: string, log: CompleteLog, draft: Draft | undefined, components: Components) {
     this.#dir = dir;
     this.#log = log;
     this.#draft = draft;

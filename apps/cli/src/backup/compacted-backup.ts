@@ -1,6 +1,6 @@
 import { ApiError } from '@commitlog/api';
 import type { Commitlog, CommitlogError, Reading, RecordBatch } from '@commitlog/client';
-import { type Log, type LogPosition, openLog, slicesAndDamage } from '@commitlog/log';
+import { type CompleteLog, type LogPosition, openLog, slicesAndDamage } from '@commitlog/log';
 import {
   batchBytesMaxLargest,
   batches,
@@ -28,14 +28,14 @@ const neverCompacted: CompactionView = { generation: 0, firstOffset: 0, historyE
  */
 export class CompactedBackup {
   readonly #dir: string;
-  readonly #log: Log;
+  readonly #log: CompleteLog;
   /** Present if the log has no directory yet. It gets one when its first copy is complete. */
   readonly #draft: Draft | undefined;
   #isComplete = false;
   #group: Buffer[] = [];
   #groupBytes = 0;
 
-  private constructor(dir: string, log: Log, draft: Draft | undefined) {
+  private constructor(dir: string, log: CompleteLog, draft: Draft | undefined) {
     this.#dir = dir;
     this.#log = log;
     this.#draft = draft;

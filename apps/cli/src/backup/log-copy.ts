@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { LogError, type ReadOnlyLog, readLog } from '@commitlog/log';
+import { type FoundLog, LogError, readLog } from '@commitlog/log';
 import { batchBytesMaxLargest, batches, batchTypes, typeOf } from '@commitlog/record';
 import { CommandError } from '../errors.js';
 import type { World } from '../world.js';
@@ -60,7 +60,7 @@ export async function copyIn(dir: string, components: Components): Promise<LogCo
   return plainCopyOf(await readLog({ dir }, components), dir, components);
 }
 
-function plainCopyOf(log: ReadOnlyLog, dir: string, components: Components): LogCopy {
+function plainCopyOf(log: FoundLog, dir: string, components: Components): LogCopy {
   const { start, end } = log;
   const entries = async function* (): AsyncGenerator<Buffer> {
     for await (const entry of entriesIn({ dir }, components, log)) {
@@ -76,7 +76,7 @@ function plainCopyOf(log: ReadOnlyLog, dir: string, components: Components): Log
 }
 
 /** Reads the intact entries of a log, without changing its files. */
-export function entriesIn(place: LogPlace, components: Components, found?: ReadOnlyLog): AsyncIterable<Buffer> {
+export function entriesIn(place: LogPlace, components: Components, found?: FoundLog): AsyncIterable<Buffer> {
   let log = found;
   return {
     async *[Symbol.asyncIterator]() {
@@ -100,7 +100,7 @@ export function isDamage(error: unknown): error is LogError {
 }
 
 async function* readEntries(
-  log: ReadOnlyLog,
+  log: FoundLog,
   place: LogPlace,
   components: Components,
 ): AsyncGenerator<Buffer, void, undefined> {
@@ -124,7 +124,7 @@ async function* readEntries(
  *
  * @throws LogError `locked` if another process has the log open, or has changed its end
  */
-async function requireUnchanged({ end }: ReadOnlyLog, place: LogPlace, components: Components): Promise<void> {
+async function requireUnchanged({ end }: FoundLog, place: LogPlace, components: Components): Promise<void> {
   const now = await readLog(place, components).catch((error: unknown) => {
     if (error instanceof LogError && error.code === 'locked') throw error;
   });

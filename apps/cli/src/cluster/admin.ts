@@ -158,12 +158,12 @@ export class Admin {
    * Asks one server for its view; `undefined` when it does not answer in time. Leaves time for
    * other calls.
    */
-  one(server: string): Promise<adminV1.GetClusterStatusResponse | undefined> {
+  one(server: string): Promise<adminV1.DecodedGetClusterStatusResponse | undefined> {
     return this.through(this.#client(server));
   }
 
   /** Like {@link one}. With `nodeId`, the server passes the question on to that node. */
-  async through(client: AdminClient, nodeId?: string): Promise<adminV1.GetClusterStatusResponse | undefined> {
+  async through(client: AdminClient, nodeId?: string): Promise<adminV1.DecodedGetClusterStatusResponse | undefined> {
     try {
       return await client.getClusterStatus({ nodeId }, { timeoutMs: this.#timeLeftMs() / 2 });
     } catch (error) {

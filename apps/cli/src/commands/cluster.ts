@@ -292,7 +292,7 @@ function atRisk({
   fragile,
   atRisk: all = stopped + fragile,
   examples,
-}: adminV1.GetLogsHealthResponse): string {
+}: adminV1.DecodedGetLogsHealthResponse): string {
   const others = all - examples.length;
   return `${examples.join(', ')}${others > 0 ? ` and ${count(others)} more` : ''}`;
 }

@@ -8,7 +8,13 @@ import {
 } from '@grpc/grpc-js';
 import { ApiError } from '../errors.js';
 import { grpcCodeName, grpcCodes } from '../grpc-code.js';
-import { type MethodDefinition, pathOf, type RequestOf, type ResponseOf, type ServiceDefinition } from '../service.js';
+import {
+  type DecodedResponseOf,
+  type MethodDefinition,
+  pathOf,
+  type RequestOf,
+  type ServiceDefinition,
+} from '../service.js';
 import { decode, encode } from './codec.js';
 import { warn } from './failures.js';
 import { incoming, once } from './incoming.js';
@@ -54,10 +60,10 @@ export interface Duplex<Req, Res> extends Responses<Res> {
  * be encoded is not sent.
  */
 export type Method<M extends MethodDefinition> = M['requestStream'] extends true
-  ? (settings?: CallSettings) => Duplex<RequestOf<M>, ResponseOf<M>>
+  ? (settings?: CallSettings) => Duplex<RequestOf<M>, DecodedResponseOf<M>>
   : M['responseStream'] extends true
-    ? (request: RequestOf<M>, settings?: CallSettings) => Responses<ResponseOf<M>>
-    : (request: RequestOf<M>, settings?: CallSettings) => Promise<ResponseOf<M>>;
+    ? (request: RequestOf<M>, settings?: CallSettings) => Responses<DecodedResponseOf<M>>
+    : (request: RequestOf<M>, settings?: CallSettings) => Promise<DecodedResponseOf<M>>;
 
 export type ServiceClient<S extends ServiceDefinition> = {
   readonly [K in keyof S['methods']]: Method<S['methods'][K]>;

@@ -9,7 +9,14 @@ import type {
   UntypedServiceImplementation,
 } from '@grpc/grpc-js';
 import type { ApiError } from '../errors.js';
-import { type MethodDefinition, pathOf, type RequestOf, type ResponseOf, type ServiceDefinition } from '../service.js';
+import {
+  type DecodedResponseOf,
+  type MethodDefinition,
+  pathOf,
+  type RequestOf,
+  type ResponseOf,
+  type ServiceDefinition,
+} from '../service.js';
 import type { CallContext } from './call-context.js';
 import { decode, encode } from './codec.js';
 import { incoming, once } from './incoming.js';
@@ -24,14 +31,30 @@ import type { ErrorTrailer } from './trailer.js';
  * The end of the requests does not mean that the client succeeded: a client on Node.js that cancels
  * sends a normal end before the reset. Exceptions after the end of the call are ignored.
  */
-export type Handler<M extends MethodDefinition> = M['responseStream'] extends true
+export type Handler<M extends MethodDefinition, Response = ResponseOf<M>> = M['responseStream'] extends true
   ? M['requestStream'] extends true
-    ? (requests: AsyncIterable<RequestOf<M>>, context: CallContext, responses: Outgoing<ResponseOf<M>>) => Promise<void>
-    : (request: RequestOf<M>, context: CallContext, responses: Outgoing<ResponseOf<M>>) => Promise<void>
-  : (request: RequestOf<M>, context: CallContext) => Promise<ResponseOf<M>> | ResponseOf<M>;
+    ? (requests: AsyncIterable<RequestOf<M>>, context: CallContext, responses: Outgoing<Response>) => Promise<void>
+    : (request: RequestOf<M>, context: CallContext, responses: Outgoing<Response>) => Promise<void>
+  : (request: RequestOf<M>, context: CallContext) => Promise<Response> | Response;
 
-/** A handler for each method of a service. */
-export type Handlers<S extends ServiceDefinition> = { readonly [K in keyof S['methods']]: Handler<S['methods'][K]> };
+/**
+ * A handler for each method of a service. Methods that were added after the service's first release
+ * may be left out. Their calls get the status `UNIMPLEMENTED`, as from a server of that release.
+ */
+export type Handlers<S extends ServiceDefinition> = {
+  readonly [K in keyof S['methods'] as S['methods'][K] extends AddedLater ? never : K]: Handler<S['methods'][K]>;
+} & {
+  readonly [K in keyof S['methods'] as S['methods'][K] extends AddedLater ? K : never]?: Handler<S['methods'][K]>;
+};
+
+interface AddedLater {
+  readonly isAddedLater: true;
+}
+
+/** Handlers for all methods of this release, whose responses have all fields. */
+export type CompleteHandlers<S extends ServiceDefinition> = {
+  readonly [K in keyof S['methods']]: Handler<S['methods'][K], DecodedResponseOf<S['methods'][K]>>;
+};
 
 /** Adds a service to a server. */
 export type Serve = <S extends ServiceDefinition>(service: S, handlers: Handlers<S>) => void;
@@ -78,8 +101,11 @@ export function grpcHandlers<S extends ServiceDefinition>(
   handlers: Handlers<S>,
   host: HandlerHost,
 ): UntypedServiceImplementation {
-  const entries = Object.entries(service.methods).map(([key, method]) => {
-    const handler = handlers[key as keyof Handlers<S>] as AnyHandler | undefined;
+  const byKey = handlers as Readonly<Record<string, AnyHandler | undefined>>;
+  // grpc-js answers the calls of a method without a handler.
+  const served = Object.entries(service.methods).filter(([key, method]) => !method.isAddedLater || byKey[key]);
+  const entries = served.map(([key, method]) => {
+    const handler = byKey[key];
     if (handler === undefined) throw new TypeError(`no handler for ${pathOf(service, method)}`);
     const bound = handler.bind(handlers);
     if (!method.responseStream) return [key, unary(method, bound, host)];

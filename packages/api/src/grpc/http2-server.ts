@@ -30,7 +30,7 @@ export interface GrpcServerComponents {
 }
 
 /** @throws Error if grpc-js lacks a member that the limits need */
-export function createGrpcServer(limits: Limits, components: GrpcServerComponents): Server {
+export function createGrpcServer(limits: Required<Limits>, components: GrpcServerComponents): Server {
   const { interceptors, connections, frames, onError } = components;
   const server = new Server({ ...serverOptions(limits), interceptors });
   requireInternals('a server of grpc-js', server, { commonServerOptions: 'object', createHttp2Server: 'function' });

@@ -42,8 +42,8 @@ export interface Limits {
   readonly nodeConnectionsMax: number;
   /** Time limit for the start of HTTP/2 on a new connection, in milliseconds. */
   readonly prefaceMs: number;
-  /** Time limit for a client's answer to a ping, in milliseconds. */
-  readonly pingTimeoutMs: number;
+  /** Time limit for a client's answer to a ping, in milliseconds. Default: 10,000. */
+  readonly pingTimeoutMs?: number;
   /**
    * Time limit for the first message of a call, in milliseconds. It starts again while the
    * connection is busy with messages of other calls. Messages above 2 MiB have more time. It does
@@ -58,7 +58,7 @@ const bytesMax = 2 ** 31 - 1;
 /** Longest time of a Node.js timer, in milliseconds: 24.8 days. */
 export const timerMsMax: number = 2 ** 31 - 1;
 
-const ranges: { readonly [K in keyof Limits]: readonly [min: number, max: number] } = {
+const ranges: { readonly [K in keyof Limits]-?: readonly [min: number, max: number] } = {
   messageBytesMax: [1, bytesMax],
   largeMessagesBytesMax: [1, bytesMax],
   streamWindowBytes: [65_535, bytesMax],
@@ -80,7 +80,7 @@ const ranges: { readonly [K in keyof Limits]: readonly [min: number, max: number
  *
  * @throws RangeError for a limit that is out of range or not an integer
  */
-export function limitsOf(init: Partial<Limits> = {}): Limits {
+export function limitsOf(init: Partial<Limits> = {}): Required<Limits> {
   const limits = { ...limitsDefault, ...init };
   for (const [name, [min, max]] of Object.entries(ranges)) requireWithin(name, limits[name as keyof Limits], min, max);
   return limits;
@@ -100,7 +100,7 @@ function requireWithin(name: string, value: number, min: number, max: number): v
   throw new RangeError(`${name} must be an integer from ${min} to ${max}, got ${value}`);
 }
 
-export const limitsDefault: Limits = {
+export const limitsDefault: Required<Limits> = {
   messageBytesMax: batchBytesMaxLargest + 65_536,
   largeMessagesBytesMax: 64 * mebibyte,
   streamWindowBytes: 4 * mebibyte,
@@ -123,7 +123,7 @@ const pingEveryMs = 30_000;
 /**
  * Options of grpc-js for a server. http2-server.ts sets the limits for which there is no option.
  */
-export function serverOptions(limits: Limits): ChannelOptions {
+export function serverOptions(limits: Required<Limits>): ChannelOptions {
   return {
     'grpc.max_receive_message_length': limits.messageBytesMax,
     'grpc.max_send_message_length': limits.messageBytesMax,

@@ -62,7 +62,7 @@ export class ApiServer {
   readonly #failures: Failures;
   readonly #security: Security;
   readonly #workload: Workload;
-  readonly #limits: Limits;
+  readonly #limits: Required<Limits>;
   readonly #served: Parameters<Server['addService']>[] = [];
   #server: Server | undefined;
   #frames: FramesServer | undefined;

@@ -34,6 +34,7 @@ import { LogLoads } from './log-loads.js';
 import { Replicas, type ReplicasComponents } from './replicas.js';
 import { SealDelivery, type SendSeal } from './seal-delivery.js';
 import { Sealer } from './sealer.js';
+import { type StreamCatalog, streamCatalogOf } from './stream-catalog.js';
 
 export interface NodeLogsInit extends HostedLogInit {
   /** How long a node must have been down before its replicas are replaced, in ms. */
@@ -75,7 +76,9 @@ const dayMs = 86_400_000;
 
 /** The logs of the cluster: the catalog, and the replicas on this node. */
 export class NodeLogs {
-  readonly catalog: Catalog;
+  readonly catalog: Catalog & Pick<SystemCatalog, 'openPartitions'>;
+  /** @deprecated Use `catalog`. */
+  readonly streams: StreamCatalog;
   readonly replicas: Replicas;
   readonly changes: LogChanges;
   /** Takes the seals that other nodes send. */
@@ -160,6 +163,8 @@ export class NodeLogs {
       hasTopics: () => features.has('kafka'),
     });
     this.catalog = catalog;
+    // oxlint-disable-next-line typescript/no-deprecated -- released programs read it
+    this.streams = streamCatalogOf(init.node, catalog);
     this.#sweeper = new TaskSweeper({
       partitioned: catalog.partitioned,
       isLeader: () => system.isLeader,

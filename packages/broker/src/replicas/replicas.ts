@@ -7,6 +7,7 @@ import {
   keys,
   logsPerTurn,
   ownCopy,
+  prefixes,
   ReplicaRegister,
   readEntry,
 } from '@commitlog/catalog/internal';
@@ -14,7 +15,7 @@ import type { SystemStore } from '@commitlog/cluster';
 import { abortedAfter, handOver, handOverMsMax, leadsOthers } from '@commitlog/cluster/internal';
 import { KvError } from '@commitlog/kv';
 import { AppendTurns, type ReplicatedLog, Reserve, type ServedLog } from '@commitlog/replicated-log';
-import { sleep, TaskLimit, Wakeup } from '@commitlog/runtime';
+import { sleep, TaskLimit, untilAborted, Wakeup } from '@commitlog/runtime';
 import { CarriedIndex } from './carried-index.js';
 import { HostedLog, type HostedLogComponents, type HostedLogInit } from './hosted-log.js';
 import type { LogChanges } from './log-changes.js';
@@ -38,7 +39,7 @@ export interface ReplicasComponents
     | 'isClockTrusted'
     | 'store'
   > {
-  readonly catalog: Pick<Catalog, 'watch'>;
+  readonly catalog: Pick<Catalog, 'watch' | 'entries'>;
   /** Awaited before the catalog learns that a replica of this node is lost. */
   readonly beforeLoss?: () => Promise<void>;
   /** Told about each change of a log in the catalog. */
@@ -59,6 +60,8 @@ const creatingMax = 64;
  * work asks for the free space once a second.
  */
 const sharedReserve = { name: 'RESERVE-OTHERS', bytes: 2 * 1024 * 1024, answerMs: 250 };
+const confirmingMax = 64;
+const confirmAgainMs = 100;
 const watchAgainMs = 1000;
 const pruneEveryMs = 3_600_000;
 const closeForgottenEveryMs = 60_000;
@@ -203,6 +206,43 @@ export class Replicas {
     const wakeup = new Wakeup({ clock });
     const transfers = await Promise.allSettled(shared.map((group) => handOver({ group, wakeup, clock, signal })));
     for (const transfer of transfers) if (transfer.status === 'rejected') throw transfer.reason;
+  }
+
+  /**
+   * Waits until the voting replicas on this node have all records that were committed before the
+   * call.
+   *
+   * @deprecated Use `node.hasCaughtUp`, or a linearizable read of one log.
+   * @throws the signal's reason, for example because a log has no quorum
+   */
+  async confirm(signal: AbortSignal): Promise<void> {
+    const { store, catalog, clock } = this.#with;
+    setMaxListeners(0, signal);
+    // After a linearizable read, this node's copy of the catalog is current.
+    await store.range({ prefix: prefixes.logs, limit: 1, signal });
+    const logs: CatalogLog[] = [];
+    for await (const { log, carrier, replicas } of catalog.entries()) {
+      const own = replicas.filter(({ node }) => node === this.#init.node);
+      if (carrier === undefined && own.some(({ state, isJoining }) => state === 'wanted' && !isJoining)) logs.push(log);
+    }
+    const wakeup = new Wakeup({ clock });
+    const confirm = async (log: CatalogLog): Promise<void> => {
+      for (;;) {
+        signal.throwIfAborted();
+        this.#closed.signal.throwIfAborted();
+        try {
+          return await untilAborted(
+            this.replicaOf(log).then((replica) => replica?.confirm()),
+            signal,
+          );
+        } catch {
+          // The replica cannot be opened yet, or the log has no leader.
+          await wakeup.next(confirmAgainMs, signal);
+        }
+      }
+    };
+    const limit = new TaskLimit(confirmingMax);
+    await Promise.all(logs.map((log) => limit.run(() => confirm(log))));
   }
 
   async close(): Promise<void> {

@@ -61,7 +61,7 @@ export class DeadLetters {
     caller: Caller,
   ): Promise<groupsV1.AppendDeadLettersResponse> {
     const { coordinator, catalog } = this.#with;
-    const source = await coordinator.requireOwner(request, caller.principal);
+    const source = await coordinator.requireOwnedLog(request, caller.principal);
     if (source.isForDeadLetters) {
       const message = `"${source.name}" is a dead-letter log itself, and has no other one: set deadLetterLog in the consumer`;
       throw new ApiError('FAILED_PRECONDITION', message, { metadata: { log: source.name } });
@@ -80,7 +80,7 @@ export class DeadLetters {
     const { coordinator } = this.#with;
     const { access, index, rounds } = coordinator.parts;
     const first = requireOffset(request.offset);
-    const source = await coordinator.requireOwner(request, caller.principal);
+    const source = await coordinator.requireOwnedLog(request, caller.principal);
     access.requireOnLog(caller.principal, 'consume', source.name);
     const letters = index.get(lettersIdOf(request.logId) ?? '');
     if (letters === undefined) {
@@ -108,7 +108,10 @@ export class DeadLetters {
   }
 
   /** Describes a group together with its dead letters. */
-  async describe(request: groupsV1.DescribeGroupRequest, caller: Caller): Promise<groupsV1.DescribeGroupResponse> {
+  async describe(
+    request: groupsV1.DescribeGroupRequest,
+    caller: Caller,
+  ): Promise<groupsV1.DecodedDescribeGroupResponse> {
     const described = await this.#with.coordinator.administration.describe(
       request,
       caller.principal,
@@ -122,7 +125,7 @@ export class DeadLetters {
     described: groupsV1.DescribeGroupResponse,
     { group, omitsLag }: groupsV1.DescribeGroupRequest,
     caller: Caller,
-  ): Promise<groupsV1.DescribeGroupResponse> {
+  ): Promise<groupsV1.DecodedDescribeGroupResponse> {
     const { coordinator, store, clock } = this.#with;
     await coordinator.parts.index.loaded();
     const letters = described.logs.map(({ logId }) => coordinator.parts.index.deadLettersOf(logId));
@@ -133,7 +136,7 @@ export class DeadLetters {
       const deadLetters = count === undefined ? count : BigInt(count);
       return { ...log, takesReplays: log.takesReplays === true, deadLetterLog: letters[at]![0]?.name, deadLetters };
     });
-    return { ...described, logs };
+    return { ...described, subscriptions: described.subscriptions ?? [], logs };
   }
 
   /**

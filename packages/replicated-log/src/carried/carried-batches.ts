@@ -1,7 +1,7 @@
 import { Buffer } from 'node:buffer';
 import {
+  type CompleteLog,
   type FollowRequest,
-  type Log,
   LogError,
   type LogPart,
   type LogPosition,
@@ -21,14 +21,14 @@ const maxBytesDefault = 1 << 20;
 const singlesMax = 8;
 
 /** The part of `Log` that reads. */
-export type ReadableLog = Pick<Log, 'start' | 'durable' | 'read' | 'slices' | 'positionAt' | 'sizeOf'> & {
+export type ReadableLog = Pick<CompleteLog, 'start' | 'durable' | 'read' | 'slices' | 'positionAt' | 'sizeOf'> & {
   readonly segments: readonly LogPart[];
 };
 
 export interface CarriedBatchesComponents {
   readonly carried: CarriedLogState;
   /** Contains the entries with the batches. */
-  readonly groupLog: Pick<Log, 'slices'>;
+  readonly groupLog: Pick<CompleteLog, 'slices'>;
   /** The index of the last applied entry of the group. */
   readonly applied: Watermark;
   /** Requests known damaged entries from other members. */

@@ -1,5 +1,5 @@
 import { inspect, isDeepStrictEqual } from 'node:util';
-import { type Log, LogError } from '@commitlog/log';
+import { type CompleteLog, LogError } from '@commitlog/log';
 import type { Index, RaftGroup, Term } from '@commitlog/raft';
 import { appendTimeOf, batchBytesMaxDefault } from '@commitlog/record';
 import { untilAborted } from '@commitlog/runtime';
@@ -63,7 +63,7 @@ export interface CompactionProgress extends CompactionStatus {
 
 export interface CompactorComponents
   extends Omit<RunComponents, 'log' | 'group' | 'pace' | 'signal' | 'isPolicyUnchanged'> {
-  readonly log: Pick<Log, 'read' | 'sizeOf' | 'segments'>;
+  readonly log: Pick<CompleteLog, 'read' | 'sizeOf' | 'segments'>;
   readonly group: RunComponents['group'] & Pick<RaftGroup, 'leader' | 'appliedIndex'>;
   readonly node: CompactionComponents | undefined;
   /** Waits until everything that is committed now is applied here. */

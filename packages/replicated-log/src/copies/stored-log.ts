@@ -1,5 +1,5 @@
 import { Buffer } from 'node:buffer';
-import { type Log, LogError, type LogPosition, openLog } from '@commitlog/log';
+import { type CompleteLog, LogError, type LogPosition, openLog } from '@commitlog/log';
 import { batchBytesMaxLargest, batchTypes, typeOf } from '@commitlog/record';
 import { type CarriedLogState, CarriedLogs } from '../carried/carried-logs.js';
 import type { CarriedPart } from '../carried/carried-part.js';
@@ -84,7 +84,7 @@ interface StateDamage {
 }
 
 interface StoredState extends StateDamage {
-  readonly log: Log;
+  readonly log: CompleteLog;
   readonly state: LogState;
   readonly carried: CarriedLogs;
   readonly isPartial: boolean;
@@ -365,7 +365,7 @@ class PartCollector {
   }
 }
 
-function openStoredLog({ dir, cluster }: StoredMember, { files, clock }: LogStorageComponents): Promise<Log> {
+function openStoredLog({ dir, cluster }: StoredMember, { files, clock }: LogStorageComponents): Promise<CompleteLog> {
   const settings = { dir: `${dir}/log`, create: false, batchBytesMax: batchBytesMaxLargest };
   return openLog({ ...settings, ...(cluster !== undefined && { cluster }) }, { files, clock });
 }
@@ -388,7 +388,7 @@ async function openStored(member: StoredMember, components: LogStorageComponents
 }
 
 async function savedState(
-  log: Log,
+  log: CompleteLog,
   { dir, isCompacted = false }: StoredMember,
   { files }: LogStorageComponents,
 ): Promise<{ readonly saved: DerivedState; readonly isStateLost: boolean }> {
@@ -405,7 +405,7 @@ async function savedState(
 
 /** Applies the entries that a saved state lacks. */
 async function replay(
-  log: Log,
+  log: CompleteLog,
   state: LogState,
   { dir, salvage }: StoredMember,
   { files }: LogStorageComponents,

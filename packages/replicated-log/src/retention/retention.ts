@@ -1,4 +1,10 @@
-import { checkRetention, type Log, type LogPosition, type RetentionPolicy, retentionStart } from '@commitlog/log';
+import {
+  type CompleteLog,
+  checkRetention,
+  type LogPosition,
+  type RetentionPolicy,
+  retentionStart,
+} from '@commitlog/log';
 import type { Index, RaftGroup } from '@commitlog/raft';
 import type { Clock, Timer } from '@commitlog/runtime';
 import type { LogState } from '../state/log-state.js';
@@ -6,7 +12,7 @@ import { RetainedHistory } from './retained-history.js';
 import { RetainedStart } from './retained-start.js';
 
 export interface RetentionComponents {
-  readonly log: Log;
+  readonly log: CompleteLog;
   readonly state: LogState;
   readonly group: RaftGroup;
   readonly clock: Clock;

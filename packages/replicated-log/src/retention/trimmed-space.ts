@@ -1,4 +1,4 @@
-import type { Log } from '@commitlog/log';
+import type { CompleteLog } from '@commitlog/log';
 import type { Index, ProblemSink, RaftGroup } from '@commitlog/raft';
 import type { Clock, Files } from '@commitlog/runtime';
 import type { LogState } from '../state/log-state.js';
@@ -11,7 +11,7 @@ export interface TrimmedSpaceInit {
 }
 
 export interface TrimmedSpaceComponents {
-  readonly log: Log;
+  readonly log: CompleteLog;
   readonly state: LogState;
   readonly group: Pick<RaftGroup, 'id' | 'snapshot'>;
   readonly files: Pick<Files, 'freeBytes'>;

@@ -1,6 +1,6 @@
 import type { Buffer } from 'node:buffer';
 import { inspect } from 'node:util';
-import { isNoSpace, type Log, LogError, type LogPosition, type LogSettings, openLog } from '@commitlog/log';
+import { type CompleteLog, isNoSpace, LogError, type LogPosition, type LogSettings, openLog } from '@commitlog/log';
 import {
   type Entry,
   type Index,
@@ -101,6 +101,7 @@ export interface LogStorageComponents extends Pick<BatchFormatComponents, 'isEss
 
 /** What `LogStorage.open` has opened. */
 interface Parts extends Omit<SnapshotsComponents, 'isFull'> {
+  readonly log: CompleteLog;
   readonly format: BatchFormat;
   readonly carried: CarriedLogs;
   readonly clock: Clock;
@@ -139,7 +140,7 @@ export class LogStorage implements RaftStorage {
    * The log. Readers may read it up to the committed index, with `throughIndex`. Only this class
    * may change it.
    */
-  readonly log: Log;
+  readonly log: CompleteLog;
   /** The format of this log's entries. */
   readonly format: BatchFormat;
   /**
@@ -202,7 +203,7 @@ export class LogStorage implements RaftStorage {
       dir: `${dir}/log`,
       checkpoint: () => state.encode(),
     };
-    const open = (): Promise<Log> =>
+    const open = (): Promise<CompleteLog> =>
       openLog(logSettings, { files, clock }).catch(async (error: unknown) => {
         // This may free space for the next attempt, which `reserve.spend` makes.
         if (isNoSpace(error)) await SnapshotFile.removeUnfinished(dir, files);

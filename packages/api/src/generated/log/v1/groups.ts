@@ -350,9 +350,14 @@ export interface DescribeGroupResponse {
   /** Request it as `after` to get further logs. Empty: there are none. */
   next: string;
   /** Oldest first. */
-  subscriptions: GroupSubscription[];
+  subscriptions?: GroupSubscription[] | undefined;
   /** Only Kafka clients have used the group. It is deleted after 7 days without members or commits. */
   expires?: boolean | undefined;
+}
+
+/** {@link DescribeGroupResponse} as it is received: with the fields that a sender may leave out. */
+export interface DecodedDescribeGroupResponse extends DescribeGroupResponse {
+  subscriptions: GroupSubscription[];
 }
 
 /** What members have asked for. The group remembers it after they have stopped. */
@@ -2847,11 +2852,11 @@ export const DescribeGroupRequest: MessageFns<DescribeGroupRequest> = {
   },
 };
 
-function createBaseDescribeGroupResponse(): DescribeGroupResponse {
+function createBaseDescribeGroupResponse(): DecodedDescribeGroupResponse {
   return { group: undefined, members: [], logs: [], next: "", subscriptions: [], expires: undefined };
 }
 
-export const DescribeGroupResponse: MessageFns<DescribeGroupResponse> = {
+export const DescribeGroupResponse: MessageFns<DescribeGroupResponse, DecodedDescribeGroupResponse> = {
   encode(message: DescribeGroupResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.group !== undefined) {
       GroupSummary.encode(message.group, writer.uint32(82).fork()).join();
@@ -2865,7 +2870,7 @@ export const DescribeGroupResponse: MessageFns<DescribeGroupResponse> = {
     if (message.next !== "") {
       writer.uint32(106).string(message.next);
     }
-    for (const v of message.subscriptions) {
+    for (const v of (message.subscriptions ?? [])) {
       GroupSubscription.encode(v!, writer.uint32(402).fork()).join();
     }
     if (message.expires !== undefined) {
@@ -2874,7 +2879,7 @@ export const DescribeGroupResponse: MessageFns<DescribeGroupResponse> = {
     return writer;
   },
 
-  decode(input: BinaryReader | Uint8Array, length?: number): DescribeGroupResponse {
+  decode(input: BinaryReader | Uint8Array, length?: number): DecodedDescribeGroupResponse {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 100) {
@@ -2947,10 +2952,10 @@ export const DescribeGroupResponse: MessageFns<DescribeGroupResponse> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<DescribeGroupResponse>, I>>(base?: I): DescribeGroupResponse {
+  create<I extends Exact<DeepPartial<DescribeGroupResponse>, I>>(base?: I): DecodedDescribeGroupResponse {
     return DescribeGroupResponse.fromPartial(base ?? ({} as any));
   },
-  fromPartial<I extends Exact<DeepPartial<DescribeGroupResponse>, I>>(object: I): DescribeGroupResponse {
+  fromPartial<I extends Exact<DeepPartial<DescribeGroupResponse>, I>>(object: I): DecodedDescribeGroupResponse {
     const message = createBaseDescribeGroupResponse();
     message.group = (object.group !== undefined && object.group !== null)
       ? GroupSummary.fromPartial(object.group)
@@ -4051,6 +4056,7 @@ export const GroupsDefinition = {
     },
     /** Reads dead letters for a member that has their replay. It needs `consume` only for the source. */
     readDeadLetters: {
+      isAddedLater: true,
       name: "ReadDeadLetters",
       requestType: ReadDeadLettersRequest as typeof ReadDeadLettersRequest,
       requestStream: false,
@@ -4068,6 +4074,7 @@ export const GroupsDefinition = {
      * That needs `join` for `<group>.replay`, `consume` for the letters, and `produce` for the log.
      */
     replayDeadLetters: {
+      isAddedLater: true,
       name: "ReplayDeadLetters",
       requestType: ReplayDeadLettersRequest as typeof ReplayDeadLettersRequest,
       requestStream: false,
@@ -4150,9 +4157,9 @@ type KeysOfUnion<T> = T extends T ? keyof T : never;
 type Exact<P, I extends P> = P extends Builtin ? P
   : P & { [K in keyof P]: Exact<P[K], I[K]> } & { [K in Exclude<keyof I, KeysOfUnion<P>>]: never };
 
-interface MessageFns<T> {
+interface MessageFns<T, Decoded = T> {
   encode(message: T, writer?: BinaryWriter): BinaryWriter;
-  decode(input: BinaryReader | Uint8Array, length?: number): T;
-  create<I extends Exact<DeepPartial<T>, I>>(base?: I): T;
-  fromPartial<I extends Exact<DeepPartial<T>, I>>(object: I): T;
+  decode(input: BinaryReader | Uint8Array, length?: number): Decoded;
+  create<I extends Exact<DeepPartial<T>, I>>(base?: I): Decoded;
+  fromPartial<I extends Exact<DeepPartial<T>, I>>(object: I): Decoded;
 }

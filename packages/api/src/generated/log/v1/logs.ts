@@ -567,6 +567,11 @@ export interface CreateTokenRequest {
    * The consumer groups that a Kafka client may join with the token: up to 32 names, and prefixes
    * followed by `*`.
    */
+  groups?: string[] | undefined;
+}
+
+/** {@link CreateTokenRequest} as it is received: with the fields that a sender may leave out. */
+export interface DecodedCreateTokenRequest extends CreateTokenRequest {
   groups: string[];
 }
 
@@ -576,6 +581,11 @@ export interface CreateTokenResponse {
   /** In milliseconds since 1970-01-01T00:00:00Z. */
   expireTimeMs: bigint;
   /** What the token is for, in the order of the request. Servers of earlier releases omit it. */
+  logs?: string[] | undefined;
+}
+
+/** {@link CreateTokenResponse} as it is received: with the fields that a sender may leave out. */
+export interface DecodedCreateTokenResponse extends CreateTokenResponse {
   logs: string[];
 }
 
@@ -4918,11 +4928,11 @@ export const PurgePartitionedLogResponse: MessageFns<PurgePartitionedLogResponse
   },
 };
 
-function createBaseCreateTokenRequest(): CreateTokenRequest {
+function createBaseCreateTokenRequest(): DecodedCreateTokenRequest {
   return { logs: [], actions: [], ttlMs: 0n, groups: [] };
 }
 
-export const CreateTokenRequest: MessageFns<CreateTokenRequest> = {
+export const CreateTokenRequest: MessageFns<CreateTokenRequest, DecodedCreateTokenRequest> = {
   encode(message: CreateTokenRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     for (const v of message.logs) {
       writer.uint32(82).string(v!);
@@ -4936,13 +4946,13 @@ export const CreateTokenRequest: MessageFns<CreateTokenRequest> = {
       }
       writer.uint32(96).uint64(message.ttlMs);
     }
-    for (const v of message.groups) {
+    for (const v of (message.groups ?? [])) {
       writer.uint32(106).string(v!);
     }
     return writer;
   },
 
-  decode(input: BinaryReader | Uint8Array, length?: number): CreateTokenRequest {
+  decode(input: BinaryReader | Uint8Array, length?: number): DecodedCreateTokenRequest {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 100) {
@@ -4999,10 +5009,10 @@ export const CreateTokenRequest: MessageFns<CreateTokenRequest> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<CreateTokenRequest>, I>>(base?: I): CreateTokenRequest {
+  create<I extends Exact<DeepPartial<CreateTokenRequest>, I>>(base?: I): DecodedCreateTokenRequest {
     return CreateTokenRequest.fromPartial(base ?? ({} as any));
   },
-  fromPartial<I extends Exact<DeepPartial<CreateTokenRequest>, I>>(object: I): CreateTokenRequest {
+  fromPartial<I extends Exact<DeepPartial<CreateTokenRequest>, I>>(object: I): DecodedCreateTokenRequest {
     const message = createBaseCreateTokenRequest();
     message.logs = object.logs?.map((e) => e) || [];
     message.actions = object.actions?.map((e) => e) || [];
@@ -5012,11 +5022,11 @@ export const CreateTokenRequest: MessageFns<CreateTokenRequest> = {
   },
 };
 
-function createBaseCreateTokenResponse(): CreateTokenResponse {
+function createBaseCreateTokenResponse(): DecodedCreateTokenResponse {
   return { token: "", expireTimeMs: 0n, logs: [] };
 }
 
-export const CreateTokenResponse: MessageFns<CreateTokenResponse> = {
+export const CreateTokenResponse: MessageFns<CreateTokenResponse, DecodedCreateTokenResponse> = {
   encode(message: CreateTokenResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.token !== "") {
       writer.uint32(82).string(message.token);
@@ -5027,13 +5037,13 @@ export const CreateTokenResponse: MessageFns<CreateTokenResponse> = {
       }
       writer.uint32(88).int64(message.expireTimeMs);
     }
-    for (const v of message.logs) {
+    for (const v of (message.logs ?? [])) {
       writer.uint32(98).string(v!);
     }
     return writer;
   },
 
-  decode(input: BinaryReader | Uint8Array, length?: number): CreateTokenResponse {
+  decode(input: BinaryReader | Uint8Array, length?: number): DecodedCreateTokenResponse {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 100) {
@@ -5082,10 +5092,10 @@ export const CreateTokenResponse: MessageFns<CreateTokenResponse> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<CreateTokenResponse>, I>>(base?: I): CreateTokenResponse {
+  create<I extends Exact<DeepPartial<CreateTokenResponse>, I>>(base?: I): DecodedCreateTokenResponse {
     return CreateTokenResponse.fromPartial(base ?? ({} as any));
   },
-  fromPartial<I extends Exact<DeepPartial<CreateTokenResponse>, I>>(object: I): CreateTokenResponse {
+  fromPartial<I extends Exact<DeepPartial<CreateTokenResponse>, I>>(object: I): DecodedCreateTokenResponse {
     const message = createBaseCreateTokenResponse();
     message.token = object.token ?? "";
     message.expireTimeMs = (object.expireTimeMs !== undefined && object.expireTimeMs !== null)
@@ -5176,6 +5186,7 @@ export const LogsDefinition = {
      * keep only their own records.
      */
     purgeLog: {
+      isAddedLater: true,
       name: "PurgeLog",
       requestType: PurgeLogRequest as typeof PurgeLogRequest,
       requestStream: false,
@@ -5198,6 +5209,7 @@ export const LogsDefinition = {
      * that was created without compaction.
      */
     compactLog: {
+      isAddedLater: true,
       name: "CompactLog",
       requestType: CompactLogRequest as typeof CompactLogRequest,
       requestStream: false,
@@ -5227,6 +5239,7 @@ export const LogsDefinition = {
      * enough. Returns ALREADY_EXISTS if it differs from the request, or lacks a partition.
      */
     createPartitionedLog: {
+      isAddedLater: true,
       name: "CreatePartitionedLog",
       requestType: CreatePartitionedLogRequest as typeof CreatePartitionedLogRequest,
       requestStream: false,
@@ -5243,6 +5256,7 @@ export const LogsDefinition = {
      * records and settings. Needs `admin` for each, as do the calls that change a partitioned log.
      */
     adoptPartitions: {
+      isAddedLater: true,
       name: "AdoptPartitions",
       requestType: AdoptPartitionsRequest as typeof AdoptPartitionsRequest,
       requestStream: false,
@@ -5256,6 +5270,7 @@ export const LogsDefinition = {
     },
     /** Returns a partitioned log and its partitions. Needs any permission for one of them. */
     describePartitionedLog: {
+      isAddedLater: true,
       name: "DescribePartitionedLog",
       requestType: DescribePartitionedLogRequest as typeof DescribePartitionedLogRequest,
       requestStream: false,
@@ -5269,6 +5284,7 @@ export const LogsDefinition = {
     },
     /** Lists the partitioned logs of which the caller may use a partition, ordered by name. */
     listPartitionedLogs: {
+      isAddedLater: true,
       name: "ListPartitionedLogs",
       requestType: ListPartitionedLogsRequest as typeof ListPartitionedLogsRequest,
       requestStream: false,
@@ -5282,6 +5298,7 @@ export const LogsDefinition = {
     },
     /** As ChangeLog, for all partitions or none. */
     changePartitionedLog: {
+      isAddedLater: true,
       name: "ChangePartitionedLog",
       requestType: ChangePartitionedLogRequest as typeof ChangePartitionedLogRequest,
       requestStream: false,
@@ -5295,6 +5312,7 @@ export const LogsDefinition = {
     },
     /** As DeleteLog, for all partitions or none. */
     deletePartitionedLog: {
+      isAddedLater: true,
       name: "DeletePartitionedLog",
       requestType: DeletePartitionedLogRequest as typeof DeletePartitionedLogRequest,
       requestStream: false,
@@ -5308,6 +5326,7 @@ export const LogsDefinition = {
     },
     /** As UndeleteLog, for the partitions that DeletePartitionedLog has deleted. */
     undeletePartitionedLog: {
+      isAddedLater: true,
       name: "UndeletePartitionedLog",
       requestType: UndeletePartitionedLogRequest as typeof UndeletePartitionedLogRequest,
       requestStream: false,
@@ -5321,6 +5340,7 @@ export const LogsDefinition = {
     },
     /** As PurgeLog, for all partitions or none. */
     purgePartitionedLog: {
+      isAddedLater: true,
       name: "PurgePartitionedLog",
       requestType: PurgePartitionedLogRequest as typeof PurgePartitionedLogRequest,
       requestStream: false,
@@ -5364,9 +5384,9 @@ type KeysOfUnion<T> = T extends T ? keyof T : never;
 type Exact<P, I extends P> = P extends Builtin ? P
   : P & { [K in keyof P]: Exact<P[K], I[K]> } & { [K in Exclude<keyof I, KeysOfUnion<P>>]: never };
 
-interface MessageFns<T> {
+interface MessageFns<T, Decoded = T> {
   encode(message: T, writer?: BinaryWriter): BinaryWriter;
-  decode(input: BinaryReader | Uint8Array, length?: number): T;
-  create<I extends Exact<DeepPartial<T>, I>>(base?: I): T;
-  fromPartial<I extends Exact<DeepPartial<T>, I>>(object: I): T;
+  decode(input: BinaryReader | Uint8Array, length?: number): Decoded;
+  create<I extends Exact<DeepPartial<T>, I>>(base?: I): Decoded;
+  fromPartial<I extends Exact<DeepPartial<T>, I>>(object: I): Decoded;
 }

@@ -70,7 +70,7 @@ export interface GetClusterStatusResponse {
    * older release than this node and, while the cluster can use a higher number, nodes that do not
    * answer.
    */
-  upgradeHeldBackBy: string[];
+  upgradeHeldBackBy?: string[] | undefined;
   /**
    * Maximum size of a record's value, in bytes. Key and headers may take up to 64 KiB more. Absent:
    * 1 MiB in total.
@@ -79,31 +79,31 @@ export interface GetClusterStatusResponse {
     | number
     | undefined;
   /** Whether the disk of this node is full. */
-  isDiskFull: boolean;
+  isDiskFull?: boolean | undefined;
   /**
    * Whether this node is the leader and refuses appends, because its own disk or those of a quorum
    * are full.
    */
-  isRefusingAppends: boolean;
+  isRefusingAppends?: boolean | undefined;
   /**
    * The key-value store of the cluster, which has the catalog of logs. Absent until this node has
    * its part of it.
    */
-  store:
+  store?:
     | StoreStatus
     | undefined;
   /**
    * Whether this node has not caught up with the leaders of its logs since its start, or waits
    * until its lost replicas are replaced.
    */
-  isCatchingUp: boolean;
+  isCatchingUp?: boolean | undefined;
   /**
    * Number of replicas that this node should run, but that fail repeatedly. Small logs that share a
    * Raft group count as one.
    */
-  unavailableReplicas: number;
+  unavailableReplicas?: number | undefined;
   /** What an operator must know about this node. */
-  alarms: Alarm[];
+  alarms?: Alarm[] | undefined;
   /**
    * Bytes in use on the file system of this node's data directory, also by other programs. This
    * field and the next are absent if the disk does not answer in time.
@@ -113,6 +113,19 @@ export interface GetClusterStatusResponse {
     | undefined;
   /** Bytes that this node can still write there. */
   diskFreeBytes?: bigint | undefined;
+}
+
+/** {@link GetClusterStatusResponse} as it is received: with the fields that a sender may leave out. */
+export interface DecodedGetClusterStatusResponse extends GetClusterStatusResponse {
+  upgradeHeldBackBy: string[];
+  isDiskFull: boolean;
+  isRefusingAppends: boolean;
+  store:
+    | StoreStatus
+    | undefined;
+  isCatchingUp: boolean;
+  unavailableReplicas: number;
+  alarms: Alarm[];
 }
 
 export interface Alarm {
@@ -142,6 +155,11 @@ export interface ListMembersResponse {
   members: Member[];
 }
 
+/** {@link ListMembersResponse} as it is received: with the fields that a sender may leave out. */
+export interface DecodedListMembersResponse extends ListMembersResponse {
+  members: DecodedMember[];
+}
+
 export interface Member {
   nodeId: string;
   /** Id of its data directory. Empty if unknown. */
@@ -166,6 +184,11 @@ export interface Member {
    * The node runs with another data directory, so this member does not return. Its health is
    * `FAILED`.
    */
+  isDataLost?: boolean | undefined;
+}
+
+/** {@link Member} as it is received: with the fields that a sender may leave out. */
+export interface DecodedMember extends Member {
   isDataLost: boolean;
 }
 
@@ -177,20 +200,31 @@ export interface AddMemberResponse {
   member: Member | undefined;
 }
 
+/** {@link AddMemberResponse} as it is received: with the fields that a sender may leave out. */
+export interface DecodedAddMemberResponse extends AddMemberResponse {
+  member: DecodedMember | undefined;
+}
+
 export interface RemoveMemberRequest {
   nodeId: string;
 }
 
 export interface RemoveMemberResponse {
   /** Number of logs whose records only the removed node has. They stop until it is added again. */
-  onlyCopies: number;
+  onlyCopies?: number | undefined;
   /** Names of these logs: at most 20. */
-  examples: string[];
+  examples?: string[] | undefined;
   /**
    * Number of logs that the node has not left yet, the catalog included. They may need its vote, so
    * repeat the call until this is 0 before you stop the node. Absent if the server does not know.
    */
   logsLeft?: number | undefined;
+}
+
+/** {@link RemoveMemberResponse} as it is received: with the fields that a sender may leave out. */
+export interface DecodedRemoveMemberResponse extends RemoveMemberResponse {
+  onlyCopies: number;
+  examples: string[];
 }
 
 export interface DrainNodeRequest {
@@ -233,7 +267,7 @@ export interface GetLogsHealthResponse {
    * Number of logs with fewer voters than the largest odd number that their settings and the
    * cluster's members, up or down, allow. Such a log may be stopped or fragile, too.
    */
-  underReplicated: number;
+  underReplicated?: number | undefined;
   /** Number of logs that are stopped, fragile or under-replicated. Absent: `stopped` plus `fragile`. */
   atRisk?:
     | number
@@ -242,6 +276,12 @@ export interface GetLogsHealthResponse {
    * Whether the leader of the catalog has not confirmed this server's copy, so that the numbers may
    * be too low.
    */
+  isOutdated?: boolean | undefined;
+}
+
+/** {@link GetLogsHealthResponse} as it is received: with the fields that a sender may leave out. */
+export interface DecodedGetLogsHealthResponse extends GetLogsHealthResponse {
+  underReplicated: number;
   isOutdated: boolean;
 }
 
@@ -428,7 +468,7 @@ export const GetClusterStatusRequest: MessageFns<GetClusterStatusRequest> = {
   },
 };
 
-function createBaseGetClusterStatusResponse(): GetClusterStatusResponse {
+function createBaseGetClusterStatusResponse(): DecodedGetClusterStatusResponse {
   return {
     clusterId: "",
     nodeId: "",
@@ -455,7 +495,7 @@ function createBaseGetClusterStatusResponse(): GetClusterStatusResponse {
   };
 }
 
-export const GetClusterStatusResponse: MessageFns<GetClusterStatusResponse> = {
+export const GetClusterStatusResponse: MessageFns<GetClusterStatusResponse, DecodedGetClusterStatusResponse> = {
   encode(message: GetClusterStatusResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.clusterId !== "") {
       writer.uint32(10).string(message.clusterId);
@@ -499,28 +539,28 @@ export const GetClusterStatusResponse: MessageFns<GetClusterStatusResponse> = {
     if (message.protocol !== undefined) {
       writer.uint32(96).uint32(message.protocol);
     }
-    for (const v of message.upgradeHeldBackBy) {
+    for (const v of (message.upgradeHeldBackBy ?? [])) {
       writer.uint32(106).string(v!);
     }
     if (message.recordBytesMax !== undefined) {
       writer.uint32(112).uint32(message.recordBytesMax);
     }
-    if (message.isDiskFull !== false) {
-      writer.uint32(120).bool(message.isDiskFull);
+    if ((message.isDiskFull ?? false) !== false) {
+      writer.uint32(120).bool((message.isDiskFull ?? false));
     }
-    if (message.isRefusingAppends !== false) {
-      writer.uint32(128).bool(message.isRefusingAppends);
+    if ((message.isRefusingAppends ?? false) !== false) {
+      writer.uint32(128).bool((message.isRefusingAppends ?? false));
     }
     if (message.store !== undefined) {
       StoreStatus.encode(message.store, writer.uint32(138).fork()).join();
     }
-    if (message.isCatchingUp !== false) {
-      writer.uint32(144).bool(message.isCatchingUp);
+    if ((message.isCatchingUp ?? false) !== false) {
+      writer.uint32(144).bool((message.isCatchingUp ?? false));
     }
-    if (message.unavailableReplicas !== 0) {
-      writer.uint32(152).uint32(message.unavailableReplicas);
+    if ((message.unavailableReplicas ?? 0) !== 0) {
+      writer.uint32(152).uint32((message.unavailableReplicas ?? 0));
     }
-    for (const v of message.alarms) {
+    for (const v of (message.alarms ?? [])) {
       Alarm.encode(v!, writer.uint32(162).fork()).join();
     }
     if (message.diskUsedBytes !== undefined) {
@@ -538,7 +578,7 @@ export const GetClusterStatusResponse: MessageFns<GetClusterStatusResponse> = {
     return writer;
   },
 
-  decode(input: BinaryReader | Uint8Array, length?: number): GetClusterStatusResponse {
+  decode(input: BinaryReader | Uint8Array, length?: number): DecodedGetClusterStatusResponse {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 100) {
@@ -739,10 +779,10 @@ export const GetClusterStatusResponse: MessageFns<GetClusterStatusResponse> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<GetClusterStatusResponse>, I>>(base?: I): GetClusterStatusResponse {
+  create<I extends Exact<DeepPartial<GetClusterStatusResponse>, I>>(base?: I): DecodedGetClusterStatusResponse {
     return GetClusterStatusResponse.fromPartial(base ?? ({} as any));
   },
-  fromPartial<I extends Exact<DeepPartial<GetClusterStatusResponse>, I>>(object: I): GetClusterStatusResponse {
+  fromPartial<I extends Exact<DeepPartial<GetClusterStatusResponse>, I>>(object: I): DecodedGetClusterStatusResponse {
     const message = createBaseGetClusterStatusResponse();
     message.clusterId = object.clusterId ?? "";
     message.nodeId = object.nodeId ?? "";
@@ -1003,11 +1043,11 @@ export const ListMembersRequest: MessageFns<ListMembersRequest> = {
   },
 };
 
-function createBaseListMembersResponse(): ListMembersResponse {
+function createBaseListMembersResponse(): DecodedListMembersResponse {
   return { members: [] };
 }
 
-export const ListMembersResponse: MessageFns<ListMembersResponse> = {
+export const ListMembersResponse: MessageFns<ListMembersResponse, DecodedListMembersResponse> = {
   encode(message: ListMembersResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     for (const v of message.members) {
       Member.encode(v!, writer.uint32(10).fork()).join();
@@ -1015,7 +1055,7 @@ export const ListMembersResponse: MessageFns<ListMembersResponse> = {
     return writer;
   },
 
-  decode(input: BinaryReader | Uint8Array, length?: number): ListMembersResponse {
+  decode(input: BinaryReader | Uint8Array, length?: number): DecodedListMembersResponse {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 100) {
@@ -1048,17 +1088,17 @@ export const ListMembersResponse: MessageFns<ListMembersResponse> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<ListMembersResponse>, I>>(base?: I): ListMembersResponse {
+  create<I extends Exact<DeepPartial<ListMembersResponse>, I>>(base?: I): DecodedListMembersResponse {
     return ListMembersResponse.fromPartial(base ?? ({} as any));
   },
-  fromPartial<I extends Exact<DeepPartial<ListMembersResponse>, I>>(object: I): ListMembersResponse {
+  fromPartial<I extends Exact<DeepPartial<ListMembersResponse>, I>>(object: I): DecodedListMembersResponse {
     const message = createBaseListMembersResponse();
     message.members = object.members?.map((e) => Member.fromPartial(e)) || [];
     return message;
   },
 };
 
-function createBaseMember(): Member {
+function createBaseMember(): DecodedMember {
   return {
     nodeId: "",
     storageId: "",
@@ -1072,7 +1112,7 @@ function createBaseMember(): Member {
   };
 }
 
-export const Member: MessageFns<Member> = {
+export const Member: MessageFns<Member, DecodedMember> = {
   encode(message: Member, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.nodeId !== "") {
       writer.uint32(10).string(message.nodeId);
@@ -1101,13 +1141,13 @@ export const Member: MessageFns<Member> = {
     if (message.zone !== undefined) {
       writer.uint32(66).string(message.zone);
     }
-    if (message.isDataLost !== false) {
-      writer.uint32(72).bool(message.isDataLost);
+    if ((message.isDataLost ?? false) !== false) {
+      writer.uint32(72).bool((message.isDataLost ?? false));
     }
     return writer;
   },
 
-  decode(input: BinaryReader | Uint8Array, length?: number): Member {
+  decode(input: BinaryReader | Uint8Array, length?: number): DecodedMember {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 100) {
@@ -1204,10 +1244,10 @@ export const Member: MessageFns<Member> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<Member>, I>>(base?: I): Member {
+  create<I extends Exact<DeepPartial<Member>, I>>(base?: I): DecodedMember {
     return Member.fromPartial(base ?? ({} as any));
   },
-  fromPartial<I extends Exact<DeepPartial<Member>, I>>(object: I): Member {
+  fromPartial<I extends Exact<DeepPartial<Member>, I>>(object: I): DecodedMember {
     const message = createBaseMember();
     message.nodeId = object.nodeId ?? "";
     message.storageId = object.storageId ?? "";
@@ -1279,11 +1319,11 @@ export const AddMemberRequest: MessageFns<AddMemberRequest> = {
   },
 };
 
-function createBaseAddMemberResponse(): AddMemberResponse {
+function createBaseAddMemberResponse(): DecodedAddMemberResponse {
   return { member: undefined };
 }
 
-export const AddMemberResponse: MessageFns<AddMemberResponse> = {
+export const AddMemberResponse: MessageFns<AddMemberResponse, DecodedAddMemberResponse> = {
   encode(message: AddMemberResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.member !== undefined) {
       Member.encode(message.member, writer.uint32(10).fork()).join();
@@ -1291,7 +1331,7 @@ export const AddMemberResponse: MessageFns<AddMemberResponse> = {
     return writer;
   },
 
-  decode(input: BinaryReader | Uint8Array, length?: number): AddMemberResponse {
+  decode(input: BinaryReader | Uint8Array, length?: number): DecodedAddMemberResponse {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 100) {
@@ -1324,10 +1364,10 @@ export const AddMemberResponse: MessageFns<AddMemberResponse> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<AddMemberResponse>, I>>(base?: I): AddMemberResponse {
+  create<I extends Exact<DeepPartial<AddMemberResponse>, I>>(base?: I): DecodedAddMemberResponse {
     return AddMemberResponse.fromPartial(base ?? ({} as any));
   },
-  fromPartial<I extends Exact<DeepPartial<AddMemberResponse>, I>>(object: I): AddMemberResponse {
+  fromPartial<I extends Exact<DeepPartial<AddMemberResponse>, I>>(object: I): DecodedAddMemberResponse {
     const message = createBaseAddMemberResponse();
     message.member = (object.member !== undefined && object.member !== null)
       ? Member.fromPartial(object.member)
@@ -1391,16 +1431,16 @@ export const RemoveMemberRequest: MessageFns<RemoveMemberRequest> = {
   },
 };
 
-function createBaseRemoveMemberResponse(): RemoveMemberResponse {
+function createBaseRemoveMemberResponse(): DecodedRemoveMemberResponse {
   return { onlyCopies: 0, examples: [], logsLeft: undefined };
 }
 
-export const RemoveMemberResponse: MessageFns<RemoveMemberResponse> = {
+export const RemoveMemberResponse: MessageFns<RemoveMemberResponse, DecodedRemoveMemberResponse> = {
   encode(message: RemoveMemberResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
-    if (message.onlyCopies !== 0) {
-      writer.uint32(8).uint32(message.onlyCopies);
+    if ((message.onlyCopies ?? 0) !== 0) {
+      writer.uint32(8).uint32((message.onlyCopies ?? 0));
     }
-    for (const v of message.examples) {
+    for (const v of (message.examples ?? [])) {
       writer.uint32(18).string(v!);
     }
     if (message.logsLeft !== undefined) {
@@ -1409,7 +1449,7 @@ export const RemoveMemberResponse: MessageFns<RemoveMemberResponse> = {
     return writer;
   },
 
-  decode(input: BinaryReader | Uint8Array, length?: number): RemoveMemberResponse {
+  decode(input: BinaryReader | Uint8Array, length?: number): DecodedRemoveMemberResponse {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 100) {
@@ -1458,10 +1498,10 @@ export const RemoveMemberResponse: MessageFns<RemoveMemberResponse> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<RemoveMemberResponse>, I>>(base?: I): RemoveMemberResponse {
+  create<I extends Exact<DeepPartial<RemoveMemberResponse>, I>>(base?: I): DecodedRemoveMemberResponse {
     return RemoveMemberResponse.fromPartial(base ?? ({} as any));
   },
-  fromPartial<I extends Exact<DeepPartial<RemoveMemberResponse>, I>>(object: I): RemoveMemberResponse {
+  fromPartial<I extends Exact<DeepPartial<RemoveMemberResponse>, I>>(object: I): DecodedRemoveMemberResponse {
     const message = createBaseRemoveMemberResponse();
     message.onlyCopies = object.onlyCopies ?? 0;
     message.examples = object.examples?.map((e) => e) || [];
@@ -1683,11 +1723,11 @@ export const GetLogsHealthRequest: MessageFns<GetLogsHealthRequest> = {
   },
 };
 
-function createBaseGetLogsHealthResponse(): GetLogsHealthResponse {
+function createBaseGetLogsHealthResponse(): DecodedGetLogsHealthResponse {
   return { logs: 0, stopped: 0, fragile: 0, examples: [], underReplicated: 0, atRisk: undefined, isOutdated: false };
 }
 
-export const GetLogsHealthResponse: MessageFns<GetLogsHealthResponse> = {
+export const GetLogsHealthResponse: MessageFns<GetLogsHealthResponse, DecodedGetLogsHealthResponse> = {
   encode(message: GetLogsHealthResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.logs !== 0) {
       writer.uint32(8).uint32(message.logs);
@@ -1701,19 +1741,19 @@ export const GetLogsHealthResponse: MessageFns<GetLogsHealthResponse> = {
     for (const v of message.examples) {
       writer.uint32(34).string(v!);
     }
-    if (message.underReplicated !== 0) {
-      writer.uint32(40).uint32(message.underReplicated);
+    if ((message.underReplicated ?? 0) !== 0) {
+      writer.uint32(40).uint32((message.underReplicated ?? 0));
     }
     if (message.atRisk !== undefined) {
       writer.uint32(48).uint32(message.atRisk);
     }
-    if (message.isOutdated !== false) {
-      writer.uint32(56).bool(message.isOutdated);
+    if ((message.isOutdated ?? false) !== false) {
+      writer.uint32(56).bool((message.isOutdated ?? false));
     }
     return writer;
   },
 
-  decode(input: BinaryReader | Uint8Array, length?: number): GetLogsHealthResponse {
+  decode(input: BinaryReader | Uint8Array, length?: number): DecodedGetLogsHealthResponse {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 100) {
@@ -1794,10 +1834,10 @@ export const GetLogsHealthResponse: MessageFns<GetLogsHealthResponse> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<GetLogsHealthResponse>, I>>(base?: I): GetLogsHealthResponse {
+  create<I extends Exact<DeepPartial<GetLogsHealthResponse>, I>>(base?: I): DecodedGetLogsHealthResponse {
     return GetLogsHealthResponse.fromPartial(base ?? ({} as any));
   },
-  fromPartial<I extends Exact<DeepPartial<GetLogsHealthResponse>, I>>(object: I): GetLogsHealthResponse {
+  fromPartial<I extends Exact<DeepPartial<GetLogsHealthResponse>, I>>(object: I): DecodedGetLogsHealthResponse {
     const message = createBaseGetLogsHealthResponse();
     message.logs = object.logs ?? 0;
     message.stopped = object.stopped ?? 0;
@@ -3158,6 +3198,7 @@ export const AdminServiceDefinition = {
      * until it is removed.
      */
     drainNode: {
+      isAddedLater: true,
       name: "DrainNode",
       requestType: DrainNodeRequest as typeof DrainNodeRequest,
       requestStream: false,
@@ -3167,6 +3208,7 @@ export const AdminServiceDefinition = {
     },
     /** Summarises the logs besides `default`, as this server sees them. */
     getLogsHealth: {
+      isAddedLater: true,
       name: "GetLogsHealth",
       requestType: GetLogsHealthRequest as typeof GetLogsHealthRequest,
       requestStream: false,
@@ -3188,6 +3230,7 @@ export const AdminServiceDefinition = {
      * every node can store records over 1 MiB. Stored records stay readable.
      */
     setRecordLimit: {
+      isAddedLater: true,
       name: "SetRecordLimit",
       requestType: SetRecordLimitRequest as typeof SetRecordLimitRequest,
       requestStream: false,
@@ -3197,6 +3240,7 @@ export const AdminServiceDefinition = {
     },
     /** Changes how many nodes vote. They change one after the other, after the call has returned. */
     setTargetVoters: {
+      isAddedLater: true,
       name: "SetTargetVoters",
       requestType: SetTargetVotersRequest as typeof SetTargetVotersRequest,
       requestStream: false,
@@ -3281,9 +3325,9 @@ type KeysOfUnion<T> = T extends T ? keyof T : never;
 type Exact<P, I extends P> = P extends Builtin ? P
   : P & { [K in keyof P]: Exact<P[K], I[K]> } & { [K in Exclude<keyof I, KeysOfUnion<P>>]: never };
 
-interface MessageFns<T> {
+interface MessageFns<T, Decoded = T> {
   encode(message: T, writer?: BinaryWriter): BinaryWriter;
-  decode(input: BinaryReader | Uint8Array, length?: number): T;
-  create<I extends Exact<DeepPartial<T>, I>>(base?: I): T;
-  fromPartial<I extends Exact<DeepPartial<T>, I>>(object: I): T;
+  decode(input: BinaryReader | Uint8Array, length?: number): Decoded;
+  create<I extends Exact<DeepPartial<T>, I>>(base?: I): Decoded;
+  fromPartial<I extends Exact<DeepPartial<T>, I>>(object: I): Decoded;
 }

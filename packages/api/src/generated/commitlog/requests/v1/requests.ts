@@ -748,6 +748,7 @@ export const RequestServiceDefinition = {
     },
     /** Seals a deleted log in its Raft group. Needs protocol number 12. */
     seal: {
+      isAddedLater: true,
       name: "Seal",
       requestType: SealRequest as typeof SealRequest,
       requestStream: false,
