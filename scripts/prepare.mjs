@@ -3,6 +3,8 @@
  * packages. npm runs it before it packs the package and when it installs the package from a git
  * URL. In that case only the dependencies of the root are installed: no workspace, and no other
  * tools.
+ *
+ * `--no-types` leaves out the declarations, which take most of the time.
  */
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
@@ -51,7 +53,6 @@ const commonJsOf = (/** @type {string} */ name) => `try {
  * sources import is bundled, except for peer dependencies.
  */
 async function buildPrograms() {
-  mkdirSync(join(root, 'dist/lib'), { recursive: true });
   for (const name of Object.keys(modules)) {
     writeFileSync(join(root, `dist/lib/${name}.cjs`), commonJsOf(name));
   }
@@ -195,13 +196,11 @@ async function buildTypes() {
   }
 }
 
-/**
- * Programs read their version here. It is written last: the build is up to date while this file is
- * newer than all sources.
- */
-const built = join(root, 'dist/package.json');
+/** Programs read their version here. */
+const manifest = join(root, 'dist/package.json');
 
-function isUpToDate() {
+/** @param {string} built the file that a build writes last */
+function isUpToDate(built) {
   const inputs = workspacePackages()
     .flatMap(({ folder }) => ['src', 'policies', 'text', 'package.json'].map((name) => join(root, folder, name)))
     .filter((path) => existsSync(path))
@@ -223,7 +222,8 @@ const inLib = (/** @type {Record<string, string>} */ entries) =>
   Object.fromEntries(Object.entries(entries).map(([name, path]) => [`lib/${name}`, path]));
 
 // Most installations in a clone change no source.
-if (!isUpToDate()) {
-  await Promise.all([buildPrograms(), buildTypes()]);
-  writeFileSync(built, `${JSON.stringify({ type: 'module', version })}\n`);
-}
+mkdirSync(join(root, 'dist/lib'), { recursive: true });
+const needsPrograms = !isUpToDate(manifest);
+const needsTypes = !process.argv.includes('--no-types') && !isUpToDate(join(root, 'dist/lib/testing.d.cts'));
+await Promise.all([needsPrograms && buildPrograms(), needsTypes && buildTypes()]);
+if (needsPrograms) writeFileSync(manifest, `${JSON.stringify({ type: 'module', version })}\n`);
