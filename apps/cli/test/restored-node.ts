@@ -1,13 +1,10 @@
-import { type Agent, createAgent } from '@commitlog/agent';
-import { type Commitlog, connect, text } from '@commitlog/client';
+import { createAgent } from '@commitlog/agent';
 import { onTestFinished } from 'vitest';
+import { type ConnectedNode, connectedTo } from './one-node.js';
 
 const logger = { debug() {}, info() {}, warn() {}, error() {} };
 
-export interface StartedNode {
-  readonly agent: Agent;
-  readonly client: Commitlog<string>;
-  readonly environment: Record<string, string>;
+export interface StartedNode extends ConnectedNode {
   stop(): Promise<void>;
 }
 
@@ -20,13 +17,11 @@ export async function startedAt(dir: string, settings: Record<string, string | b
   );
   onTestFinished(() => agent.stop());
   await agent.start();
-  const client = await connect({ servers: [agent.address], insecure: true, codec: text(), deadlineMs: 60_000 });
-  onTestFinished(() => client.close());
-  const environment = { COMMITLOG_INSECURE: 'true', COMMITLOG_SERVERS: agent.address, COMMITLOG_DEADLINE: '60s' };
-  return { agent, client, environment, stop: () => client.close().then(() => agent.stop()) };
+  const node = await connectedTo(agent);
+  return { ...node, stop: () => node.client.close().then(() => agent.stop()) };
 }
 
-export async function valuesOf({ client }: StartedNode, name: string): Promise<string[]> {
+export async function valuesOf({ client }: ConnectedNode, name: string): Promise<string[]> {
   const values: string[] = [];
   for await (const { value } of client.log(name).read({ from: 'start' })) values.push(value);
   return values;

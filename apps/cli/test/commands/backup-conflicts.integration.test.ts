@@ -1,15 +1,16 @@
+import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { BackupLog } from '../../src/backup/backup-log.js';
 import { Admin } from '../../src/cluster/admin.js';
 import { lastLine, type Result, scratch, typed } from '../command-line.js';
 import { oneNode } from '../one-node.js';
+import { startedAt } from '../restored-node.js';
 
-const node = oneNode();
-const other = oneNode();
+const shared = oneNode();
 
 it('refuses a second run while the first has yet to write its list of logs', async () => {
   const { dir } = await scratch();
-  const environment = { ...node.environment, COMMITLOG_DEADLINE: '60s' };
+  const { environment } = await shared.emptied();
   const backUp = (): Promise<Result> => typed(['backup', 'cluster'], { cwd: dir, environment });
   let second: Result | undefined;
   const open = vi.spyOn(BackupLog, 'open').mockImplementationOnce(async (...settings) => {
@@ -24,19 +25,26 @@ it('refuses a second run while the first has yet to write its list of logs', asy
   expect(await backUp()).toMatchObject({ status: 0 });
 });
 
-/** Runs commands against a node, in a new directory. */
-async function user() {
+interface Server {
+  readonly environment: Record<string, string>;
+}
+
+/** Runs commands in a new directory, by default against the shared node. */
+async function user(own?: Server) {
   const { dir: cwd } = await scratch();
+  const node = own ?? (await shared.emptied());
   return (args: string, { environment } = node): Promise<Result> =>
-    typed(args.split(' '), {
-      cwd,
-      environment: { ...environment, COMMITLOG_DEADLINE: '60s' },
-      input: [Buffer.from('tea\n')],
-    });
+    typed(args.split(' '), { cwd, environment, input: [Buffer.from('tea\n')] });
+}
+
+/** A new cluster, whose `default` has never had a record. */
+async function newCluster(): Promise<Server> {
+  return await startedAt(join((await scratch()).dir, 'n1'), { bootstrap: true });
 }
 
 it('refuses another cluster, also if `default` has no records to compare', async () => {
-  const run = await user();
+  const [first, other] = await Promise.all([newCluster(), newCluster()]);
+  const run = await user(first);
   await run('log create orders');
   await run('produce --log orders');
   await run('backup cluster');
@@ -54,10 +62,13 @@ it('refuses another cluster, also if `default` has no records to compare', async
 });
 
 it('refuses another cluster whose `default` starts after the end of the backup', async () => {
-  const run = await user();
+  const run = await user(await newCluster());
+  const other = await shared.emptied();
   await run('produce');
   await run('backup cluster');
-  for (const args of ['produce', 'produce', 'produce', 'log trim --before 2']) await run(args, other);
+  for (const args of ['produce', 'produce']) await run(args, other);
+  const { offset } = await other.client.append('tea');
+  await run(`log trim --before ${offset}`, other);
 
   expect(await run('backup cluster', other)).toMatchObject({
     status: 2,
@@ -69,8 +80,8 @@ it('refuses another cluster whose `default` starts after the end of the backup',
 
 it('refuses one of two restores into the same directory', async () => {
   const run = await user();
-  await run('produce', other);
-  await run('backup cluster', other);
+  await run('produce');
+  await run('backup cluster');
 
   const results = await Promise.all(['n1', 'n2'].map((id) => run(`restore cluster data --node-id ${id}`)));
 

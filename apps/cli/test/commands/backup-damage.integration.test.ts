@@ -5,12 +5,17 @@ import type { Files } from '@commitlog/runtime';
 import { nodeFiles } from '@commitlog/runtime/node';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { lastLine, scratch, typed } from '../command-line.js';
+import { type ConnectedNode, oneNode } from '../one-node.js';
 import { startedAt } from '../restored-node.js';
 
-/** A node in `old`, with four records in each log. */
+const shared = oneNode();
+
+/** The shared node with four records in each log, and a new directory. */
 async function withLogs(...names: string[]) {
-  const { dir } = await scratch();
-  const node = await startedAt(join(dir, 'old'), { bootstrap: true });
+  return await withLogsOn(await shared.emptied(), (await scratch()).dir, names);
+}
+
+async function withLogsOn(node: ConnectedNode, dir: string, names: readonly string[]) {
   const ids: string[] = [];
   for (const name of names) ids.push((await node.client.logs.create(name)).id);
   for (let at = 0; at < 4; at += 1)
@@ -35,7 +40,9 @@ async function withLogs(...names: string[]) {
 }
 
 it('restores the rest of a damaged backup or node, and lists the lost offsets', async () => {
-  const { dir, node, run, flip, restore } = await withLogs('a', 'b');
+  const { dir } = await scratch();
+  const node = await startedAt(join(dir, 'old'), { bootstrap: true });
+  const { run, flip, restore } = await withLogsOn(node, dir, ['a', 'b']);
   await run('backup backup');
   await node.client.logs.create('later');
   await node.stop();

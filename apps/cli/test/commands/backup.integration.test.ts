@@ -1,10 +1,11 @@
 import { cp, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type Agent, createAgent, createTestCluster, type TestCluster } from '@commitlog/agent';
+import { type Agent, createAgent, createTestCluster } from '@commitlog/agent';
 import { ApiChannel, ChannelCredentials, logV1 } from '@commitlog/api';
 import { type Commitlog, connect, text } from '@commitlog/client';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { lastLine, scratch, typed } from '../command-line.js';
+import { oneNode } from '../one-node.js';
 
 const silent = { debug() {}, info() {}, warn() {}, error() {} };
 const environmentOf = (...addresses: string[]) => ({
@@ -52,15 +53,13 @@ async function started(node: string, dir: string, settings: Record<string, strin
 }
 
 describe('a backup', () => {
-  let cluster: TestCluster;
-  beforeAll(async () => {
-    cluster = await createTestCluster({ nodes: 1, settings: { 'http.addr': '127.0.0.1:0' } });
-  });
-  afterAll(() => cluster.stop());
+  const shared = oneNode({ 'http.addr': '127.0.0.1:0' });
 
   it('has every acknowledged record, also while others are appended, and becomes a new cluster', async () => {
     const { dir } = await scratch();
     const backup = join(dir, 'backup');
+    const cluster = await createTestCluster({ nodes: 1 });
+    onTestFinished(() => cluster.stop());
     const environment = environmentOf(...cluster.addresses);
     const log = await open(...cluster.addresses);
     for (let at = 0; at < 30; at += 1) await log.append(`first ${at}`, { key: `${at}`, headers: { unit: 'cup' } });
@@ -120,10 +119,9 @@ describe('a backup', () => {
 
   it('has all logs with their settings, and continues from the restored cluster', async () => {
     const { dir } = await scratch();
-    const environment = environmentOf(...cluster.addresses);
-    const client = await open(...cluster.addresses);
+    const { client, environment } = await shared.emptied();
     await client.logs.create('unused', { replicas: 1 });
-    await client.logs.create('shops/eu', { replicas: 1, retention: { maxAge: '30d' } });
+    const { id: euId } = await client.logs.create('shops/eu', { replicas: 1, retention: { maxAge: '30d' } });
     await client.logs.create('trimmed', { replicas: 1 });
     const [eu, trimmed] = [client.log('shops/eu'), client.log('trimmed')];
     for (const value of ['tea', 'milk']) await eu.append(value);
@@ -140,7 +138,7 @@ describe('a backup', () => {
     // As if the records after the cursor had been lost.
     const contents = join(dir, 'backup/BACKUP.json');
     const text = await readFile(contents, 'utf8');
-    const isEnd = /(?<="cursors": \{[^}]*: )3/;
+    const isEnd = new RegExp(`(?<="cursors": \\{[^}]*"${euId}": )3`);
     expect(text).toMatch(isEnd);
     await writeFile(contents, text.replace(isEnd, '99').replace(/"checksum".*/, ''));
     const restored = await typed(['restore', 'backup', 'n1', '--node-id', 'n1'], { cwd: dir });
@@ -170,9 +168,8 @@ describe('a backup', () => {
 
   it('keeps the earlier cursors if a log could not be copied, because it may lack results', async () => {
     const { dir } = await scratch();
-    await using own = await createTestCluster({ nodes: 1 });
-    const backup = () => typed(['backup', 'backup'], { cwd: dir, environment: environmentOf(...own.addresses) });
-    const client = await open(...own.addresses);
+    const { client, environment } = await shared.emptied();
+    const backup = () => typed(['backup', 'backup'], { cwd: dir, environment });
     const process = async (): Promise<void> => {
       for (const log of ['orders', 'invoices']) await client.log(log).append('tea');
       await client.groups.reset('billing', { to: 'end', logs: ['orders'] });
@@ -192,31 +189,30 @@ describe('a backup', () => {
 
   it('does not store a log that was created during the run as the one that had its name', async () => {
     const { dir } = await scratch();
-    await using own = await createTestCluster({ nodes: 1 });
-    const client = await open(...own.addresses);
+    const { agent, client, environment } = await shared.emptied();
     const fill = async (): Promise<void> => {
       await client.logs.create('orders');
       await client.log('orders').producer().append('tea');
     };
     await fill();
-    const { catalog } = own.agents.get('n1')!.node.logs;
+    const { catalog } = agent.node.logs;
     const list = catalog.list.bind(catalog);
-    vi.spyOn(catalog, 'list').mockImplementationOnce(async (options) => {
+    const spy = vi.spyOn(catalog, 'list').mockImplementationOnce(async (options) => {
       const listed = await list(options);
       await client.logs.delete('orders');
       await fill();
       return listed;
     });
-    await typed(['backup', 'backup'], { cwd: dir, environment: environmentOf(...own.addresses) });
+    onTestFinished(() => spy.mockRestore());
+    await typed(['backup', 'backup'], { cwd: dir, environment });
     expect((await listsIn(join(dir, 'backup'))).logs.map(({ name }) => name)).toEqual(['default']);
   });
 
   it('brings back what HTTP clients see of streams, also from the directory of a node', async () => {
     const { dir } = await scratch();
-    const environment = environmentOf(...cluster.addresses);
-    const [agent] = cluster.agents.values();
+    const { agent, environment } = await shared.emptied();
     const send = async (method: string, stream: string, headers: Record<string, string> = {}, body?: string) => {
-      const url = `${agent!.httpUrl}/streams/${stream}`;
+      const url = `${agent.httpUrl}/streams/${stream}`;
       const response = await fetch(url, { method, headers, ...(body !== undefined && { body }) });
       expect([method, stream, response.ok]).toEqual([method, stream, true]);
     };
@@ -249,7 +245,7 @@ describe('a backup', () => {
           return { name, status, headers: kept.map((header) => headers.get(header)), body };
         }),
       );
-    const before = await seenAt(agent!.httpUrl);
+    const before = await seenAt(agent.httpUrl);
     expect(before.map(({ body }) => body)).toEqual([
       ...['[1,2,3]', '[1,2,4]', '[1,2]', expect.stringContaining('was deleted')],
       ...['hello', 'end', expect.any(String)],
@@ -277,14 +273,13 @@ describe('a backup', () => {
 
   it('restores only the own records of a fork if its source is incomplete', async () => {
     const { dir } = await scratch();
-    const environment = environmentOf(...cluster.addresses);
-    const [agent] = cluster.agents.values();
+    const { agent, environment } = await shared.emptied();
     const json = { 'content-type': 'application/json' };
     const send = async (url: string | undefined, method: string, stream: string, init: RequestInit = {}) => {
       const { status } = await fetch(`${url}/streams/${stream}`, { method, headers: json, ...init });
       return status;
     };
-    const { httpUrl } = agent!;
+    const { httpUrl } = agent;
     const forkOf = (source: string) => ({ headers: { 'stream-forked-from': `/streams/${source}` } });
     expect(await send(httpUrl, 'PUT', 'orders', { body: '[1, 2]' })).toBe(201);
     expect(await typed(['backup', 'early'], { cwd: dir, environment })).toMatchObject({ status: 0, err: '' });
@@ -324,8 +319,7 @@ describe('a backup', () => {
 
   it('continues and restores the backup of one log, as earlier releases made it', async () => {
     const { dir } = await scratch();
-    const environment = environmentOf(...cluster.addresses);
-    const log = await open(...cluster.addresses);
+    const { client: log, environment } = await shared.emptied();
     await log.append('first');
     await typed(['backup', 'old', '--log', 'default'], { cwd: dir, environment });
     await log.append('second');
@@ -338,8 +332,7 @@ describe('a backup', () => {
 
   it('refuses a gap, a directory in use, and a source without a log', async () => {
     const { dir } = await scratch();
-    const environment = environmentOf(...cluster.addresses);
-    const log = await open(...cluster.addresses);
+    const { client: log, environment } = await shared.emptied();
     await log.append('kept');
     await typed(['backup', 'backup', '--log', 'default'], { cwd: dir, environment });
     await typed(['backup', 'cluster'], { cwd: dir, environment });

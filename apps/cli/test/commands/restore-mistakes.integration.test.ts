@@ -8,15 +8,37 @@ import { nodeFiles } from '@commitlog/runtime/node';
 import { expect, it } from 'vitest';
 import { packageDirectory, program, scratch, typed, typedUntil } from '../command-line.js';
 import { oneNode } from '../one-node.js';
+import { preparedDirectory } from '../prepared-directory.js';
+import { startedAt } from '../restored-node.js';
 
 const { environment } = oneNode();
 
+/** Appends lines to `default`, and backs the cluster up to `backup`. */
+async function backUp(cwd: string, lines: string, node = { environment }): Promise<void> {
+  const options = { cwd, environment: node.environment };
+  await typed(['produce'], { ...options, input: [Buffer.from(lines)] });
+  expect(await typed(['backup', 'backup'], options)).toMatchObject({ status: 0 });
+}
+
+const withBackup = preparedDirectory((dir) => backUp(dir, 'tea\n'));
+
+/** On a node of its own, so that the other backups stay small. */
+const withLargeBackup = preparedDirectory(async (dir) => {
+  const node = await startedAt((await scratch()).dir, { bootstrap: true });
+  await backUp(dir, `${'x'.repeat(999)}\n`.repeat(2000), node);
+});
+
+/** Has a backup in `backup`, and its log as of the run before in `earlier`. */
+const withTwoRuns = preparedDirectory(async (dir) => {
+  await backUp(dir, 'tea\n');
+  await cp(join(dir, 'backup/logs/default'), join(dir, 'earlier'), { recursive: true });
+  await backUp(dir, 'milk\n');
+});
+
 /** A directory with a backup in `backup`. */
 async function backedUp() {
-  const { dir } = await scratch();
+  const { dir } = await withBackup();
   const run = (...args: string[]) => typed(args, { cwd: dir, environment });
-  await typed(['produce'], { environment, input: [Buffer.from('tea\n')] });
-  expect(await run('backup', 'backup')).toMatchObject({ status: 0 });
   /** Expects that the restore is refused before it creates a directory. */
   const refuses = async (args: readonly string[], message: string): Promise<void> => {
     const before = await readdir(dir);
@@ -81,8 +103,7 @@ it('restores a log that ends before the offset in BACKUP.json, with a warning', 
 it.skipIf(process.platform === 'win32').each([1, 4, 16, 1000])(
   'reports a disk that is full after %i blocks',
   async (blocks) => {
-    await typed(['produce'], { environment, input: [Buffer.from(`${'x'.repeat(999)}\n`.repeat(2000))] });
-    const { dir } = await backedUp();
+    const { dir } = await withLargeBackup();
     const command = [process.execPath, program, '-C', dir, 'restore', ...usual];
     // The limit on the file size acts like a full disk.
     const child = spawn('sh', ['-c', `ulimit -f ${blocks}; exec "$@"`, 'sh', ...command], { cwd: packageDirectory });
@@ -139,17 +160,8 @@ async function restoreDuring(dir: string, change: (logDir: string) => Promise<vo
   return await restore('n1');
 }
 
-/** A directory with a backup in `backup`, and its log as of the run before in `earlier`. */
-async function backedUpTwice(): Promise<string> {
-  const { dir, run } = await backedUp();
-  await cp(join(dir, 'backup/logs/default'), join(dir, 'earlier'), { recursive: true });
-  await typed(['produce'], { environment, input: [Buffer.from('milk\n')] });
-  await run('backup', 'backup');
-  return dir;
-}
-
 it('says that a backup was changed while it was read', async () => {
-  const dir = await backedUpTwice();
+  const { dir } = await withTwoRuns();
   // Like a run of `backup` that cuts the file back after a failed write.
   const result = await restoreDuring(dir, (logDir) => cp(join(dir, 'earlier'), logDir, { recursive: true }));
   expect(result).toMatchObject({ status: 2, err: expect.stringContaining('was changed while it was read') });
@@ -157,7 +169,7 @@ it('says that a backup was changed while it was read', async () => {
 });
 
 it('names the process that is still changing a backup', async () => {
-  const dir = await backedUpTwice();
+  const { dir } = await withTwoRuns();
   let lock: Lock | undefined;
   const result = await restoreDuring(dir, async (logDir) => {
     await cp(join(dir, 'earlier'), logDir, { recursive: true });

@@ -2,10 +2,17 @@ import { appendFile, readdir, readFile, stat, truncate } from 'node:fs/promises'
 import { join } from 'node:path';
 import { nodeFiles } from '@commitlog/runtime/node';
 import { expect, it } from 'vitest';
-import { scratch, typed } from '../command-line.js';
+import { typed } from '../command-line.js';
 import { oneNode } from '../one-node.js';
+import { preparedDirectory } from '../prepared-directory.js';
 
 const { environment } = oneNode();
+const withBackup = preparedDirectory(backUp);
+
+async function backUp(cwd: string): Promise<void> {
+  for (const line of ['tea\n', 'milk\n']) await typed(['produce'], { environment, input: [Buffer.from(line)] });
+  expect(await typed(['backup', 'backup'], { cwd, environment })).toMatchObject({ status: 0 });
+}
 
 /** The modification time of everything in a directory, and the bytes of each file. */
 async function stateOf(dir: string) {
@@ -19,10 +26,8 @@ async function stateOf(dir: string) {
 }
 
 async function backedUp() {
-  const { dir } = await scratch();
+  const { dir } = await withBackup();
   const run = (...args: string[]) => typed(args, { cwd: dir, environment });
-  await typed(['produce'], { environment, input: [Buffer.from('tea\n')] });
-  expect(await run('backup', 'backup')).toMatchObject({ status: 0 });
   const logDir = join(dir, 'backup/logs/default');
   const segment = join(logDir, (await readdir(logDir)).find((name) => name.endsWith('.log'))!);
   /** Runs a command, and expects that it leaves the backup unchanged. */

@@ -6,6 +6,7 @@ import { type Log, openLog } from '@commitlog/log';
 import { nodeClock, nodeFiles } from '@commitlog/runtime/node';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { lastLine, scratch, typed } from '../command-line.js';
+import { preparedDirectory } from '../prepared-directory.js';
 
 const silent = { debug() {}, info() {}, warn() {}, error() {} };
 const patiently = { timeout: 20_000 };
@@ -148,8 +149,7 @@ it('reports small logs as missing if their trimmed carrier has lost its snapshot
 });
 
 it('warns that a trimmed log without its snapshot may have been closed', async () => {
-  const { dir } = await scratch();
-  const { own } = await withMovedLog(dir);
+  const { dir, own } = await withMovedLog();
   await rm(join(dir, 'old', own, '../SNAPSHOT'));
   for (const path of [own, 'logs/default/log']) await changeLog(dir, path, (log) => log.trimBefore(log.tail.index));
   const { status, err } = await typed(['restore', 'old', 'new', '--node-id', 'n1'], { cwd: dir });
@@ -159,8 +159,8 @@ it('warns that a trimmed log without its snapshot may have been closed', async (
   }
 });
 
-/** Stops a node whose log `moved` has moved with 4 records. Returns the paths of the Raft logs. */
-async function withMovedLog(dir: string): Promise<Record<'own' | 'carrier' | 'catalog', string>> {
+/** A stopped node whose log `moved` has moved with 4 records, and the paths of its Raft logs. */
+const withMovedLog = preparedDirectory(async (dir) => {
   const node = await started(join(dir, 'old'), { bootstrap: true });
   await node.client.append('tea');
   await node.client.logs.create('moved');
@@ -171,7 +171,7 @@ async function withMovedLog(dir: string): Promise<Record<'own' | 'carrier' | 'ca
   const own = await pathOfReplica();
   await node.stop();
   return { own, carrier, catalog: 'system/raft/log' };
-}
+});
 
 /** Removes the last entry of a Raft log, as if the node had not received it. */
 async function dropLastEntry(dir: string, path: string): Promise<void> {
@@ -190,8 +190,7 @@ const whole = { records: { default: 1, moved: 4 }, missing: [] };
 const withoutLog = { records: { default: 1 }, missing: ['moved'] };
 
 it("takes a released log from its own replica if the node's catalog is older", async () => {
-  const { dir } = await scratch();
-  const { catalog } = await withMovedLog(dir);
+  const { dir, catalog } = await withMovedLog();
   // Undo the end of the move, the note of the replica's disk, and the choice of the founders.
   for (const expected of [whole, whole, withoutLog]) {
     await dropLastEntry(dir, catalog);
@@ -200,8 +199,7 @@ it("takes a released log from its own replica if the node's catalog is older", a
 });
 
 it('does not restore an incomplete replica of a log that has moved', async () => {
-  const { dir } = await scratch();
-  const { own, carrier, catalog } = await withMovedLog(dir);
+  const { dir, own, carrier, catalog } = await withMovedLog();
   // The replica ends with entries of its first election.
   await expect.poll(() => dropLastEntry(dir, own).then(() => restore(dir)), patiently).toEqual(withoutLog);
   // The carrier has not released the log yet.
