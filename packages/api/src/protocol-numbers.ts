@@ -54,6 +54,8 @@ export const protocolNumbers = {
   kafka: 13,
   /** Logs from which compaction by key removes records. */
   compaction: 14,
+  /** Kafka's producers whose first batch in a log does not have sequence 0. */
+  anyFirstSequence: 15,
 } as const;
 
 /** The protocol numbers that this release knows, both included. */

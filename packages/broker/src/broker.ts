@@ -35,6 +35,7 @@ export class Broker {
     this.#parts = {
       ...routed,
       uses: this.#uses,
+      sdkBytes: { count: 0 },
       attempts: new OpenAttempts(),
       leaders: new LogLeaders(routed),
       locations: new LogLocations(routed),

@@ -81,13 +81,19 @@ export class Session {
 
   /**
    * Appends a batch. The appends of a session to one log keep the order of their calls, so the
-   * caller need not await each.
+   * caller need not await each. But it must limit their size: while the log is busy or changes its
+   * leader, they wait here, for up to 20 s without progress.
    *
    * @param batch from `encodeBatch`. It is not copied: the log owns it from now on
    * @throws ApiError. The batch may be in the log unless `error.retry` is `yes` or `no`
    */
   append(call: AppendCall, batch: Buffer, options?: AppendOptions): Promise<Appended> {
     return this.#appends.append(call, batch, options);
+  }
+
+  /** Fails the appends to a log that still wait, with `NO_LEADER`. Those in flight go on. */
+  giveUpAppends(log: string): void {
+    this.#openedAppends?.giveUp(log);
   }
 
   /** Appends one record, in no order with other calls. @returns its offset */

@@ -20,5 +20,11 @@ export type { Limits } from './limits.js';
 export { decodeAssignment, decodeSubscription } from './messages/consumer-protocol.js';
 export { noTopicId } from './messages/interpreter.js';
 export { type Crc32c, useCrc32c } from './records/crc32c.js';
-export { type DecompressionQuota, type FromKafkaOptions, fromKafkaBatch } from './records/from-kafka.js';
+export {
+  type DecompressionQuota,
+  type FromKafkaOptions,
+  fromKafkaBatch,
+  type SequenceNumber,
+  sequenceNumberOf,
+} from './records/from-kafka.js';
 export { type KafkaBatches, type ToKafkaOptions, toKafkaBatches } from './records/to-kafka.js';

@@ -16,6 +16,7 @@
  * @packageDocumentation
  */
 export { isNoSpace } from '@commitlog/log';
+export { AppendChain } from './append/append-chain.js';
 export { AppendTurns } from './append/append-turns.js';
 export type { AppendResult } from './append/in-flight.js';
 export type { FrozenLog, MovedLog } from './carried/move-source.js';

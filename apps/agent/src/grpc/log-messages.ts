@@ -32,8 +32,10 @@ export function appendOptionsOf({
   group,
   expectedOffset: offset,
   registersProducer,
+  needsPrevious,
 }: logV1.AppendRequest): AppendOptions {
-  return { group, expectedOffset: offset === undefined ? undefined : requireOffset(offset), registersProducer };
+  const expectedOffset = offset === undefined ? undefined : requireOffset(offset);
+  return { group, expectedOffset, registersProducer, needsPrevious };
 }
 
 export function appendedOf({ baseOffset, term, appendTime, isDuplicate }: Appended): logV1.Appended {

@@ -36,7 +36,7 @@ export interface LogHandlersComponents extends Pick<Listener, 'addressOf' | 'fea
   readonly clock: Clock | undefined;
 }
 
-/** Maximum number of unanswered appends on one stream. The log limits their total size. */
+/** Maximum number of unanswered appends on one stream. */
 const inFlightMax = 1024;
 
 /** gRPC status of the older service for an offset outside the log. */
@@ -67,7 +67,7 @@ export class LogHandlers implements Handlers<typeof logV1.LogDefinition> {
     const { sessionOf, addressOf, clock } = this.#with;
     const session = sessionOf(context);
     const produce = async (request: logV1.ProduceRequest): Promise<number> =>
-      (await session.append({ log: request.log }, batchOf(requireValue(request)))).baseOffset;
+      (await session.append({ log: request.log }, batchOf(requireValue(request)), { needsPrevious: true })).baseOffset;
     try {
       await answerProduceStream(requests, produce, responses, inFlightMax, clock);
     } catch (error) {
@@ -135,7 +135,8 @@ export class LogHandlers implements Handlers<typeof logV1.LogDefinition> {
       ended(response.result);
       return response;
     };
-    await pipeline(requests, append, (response) => responses.write(response), inFlightMax).finally(appends.end);
+    const answer = (response: logV1.AppendResponse): Promise<void> => responses.write(response);
+    await pipeline(requests, append, answer, inFlightMax, ({ batch }) => batch.length).finally(appends.end);
   }
 
   /**

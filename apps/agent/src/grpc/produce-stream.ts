@@ -30,7 +30,7 @@ export async function answerProduceStream(
     return responses.write({ offset: BigInt(offset) });
   };
   try {
-    await pipeline(requests, append, answer, inFlightMax);
+    await pipeline(requests, append, answer, inFlightMax, ({ record }) => record?.value.length ?? 0);
   } catch (error) {
     if (!(error instanceof ApiError) || error.retry !== 'yes') throw error;
     if (await areRefused(unanswered, clock)) throw error;

@@ -1,5 +1,3 @@
-import { ApiError } from '@commitlog/api';
-import type { Appended } from '@commitlog/broker';
 import {
   fromKafkaBatch,
   type Handlers,
@@ -7,15 +5,14 @@ import {
   type RequestContext,
   type RequestOf,
   type ResponseOf,
+  sequenceNumberOf,
 } from '@commitlog/kafka';
-import { baseSequenceOf, producerIdOf } from '@commitlog/record';
 import { randomProducerId } from '@commitlog/replicated-log';
 import type { Clock, Random } from '@commitlog/runtime';
 import type { KafkaClient } from './client.js';
 import { kafkaErrorOf } from './errors.js';
+import { type Admitted, FailedBatches } from './failed-batches.js';
 import { Pace } from './pace.js';
-import { Redirects } from './redirects.js';
-import { SequenceErrors } from './sequence-errors.js';
 import { recordRulesOf } from './topic-settings.js';
 import { logOf, type Topic } from './topics.js';
 
@@ -35,7 +32,17 @@ type Outcome = Omit<NonNullable<TopicAnswer['partitionResponses']>[number], 'ind
 /** The appends of a request for one topic, which have their place in the order of the session. */
 interface Queued {
   readonly name: string;
-  readonly partitions: readonly { readonly index: number; readonly outcome: Promise<Outcome> }[];
+  readonly batches: readonly QueuedBatch[];
+}
+
+interface QueuedBatch {
+  readonly index: number;
+  readonly partition: string;
+  /** Resolves when `outcome` is set. */
+  settled: Promise<void>;
+  outcome?: Outcome;
+  /** Ends its wait in the session. */
+  giveUp?: () => void;
 }
 
 /** Bounds for the timeout of a request. Some clients send 0 or −1. */
@@ -55,38 +62,52 @@ export function produceHandlers(client: KafkaClient, components: ProduceComponen
 class Appends {
   readonly #client: KafkaClient;
   readonly #with: ProduceComponents;
-  readonly #redirects: Redirects;
-  readonly #sequenceErrors = new SequenceErrors();
+  readonly #failures: FailedBatches;
   /** Resolves when the earlier requests have passed their batches to the session. */
-  #turn: Promise<unknown> = Promise.resolve();
+  #queued: Promise<unknown> = Promise.resolve();
+  /** Resolves when they are answered. */
+  #answered: Promise<unknown> = Promise.resolve();
+  #runningCount = 0;
+  /** Whether the client has ever sent a request before it had the previous answer. */
+  #isPipelining = false;
 
   constructor(client: KafkaClient, components: ProduceComponents) {
     this.#client = client;
     this.#with = components;
-    this.#redirects = new Redirects(components);
+    this.#failures = new FailedBatches(components);
   }
 
-  async produce(request: RequestOf<'Produce'>, context: RequestContext): Promise<ResponseOf<'Produce'>> {
+  produce(request: RequestOf<'Produce'>, context: RequestContext): Promise<ResponseOf<'Produce'>> {
+    this.#isPipelining ||= this.#runningCount > 0;
+    this.#runningCount += 1;
     // The lookup of a topic may wait, and later requests must not overtake this one.
-    const queued = this.#turn.then(() => this.#queue(request, context));
-    this.#turn = queued;
-    const topics = await queued;
-    const responses = topics.map(({ name, partitions }) => ({
-      name,
-      partitionResponses: partitions.map(({ index }): Outcome & { index: number } => ({ index, ...timedOut.fields })),
-    }));
-    const settled = topics.flatMap(({ partitions }, topicAt) =>
-      partitions.map(async ({ index, outcome }, at) => {
-        responses[topicAt]!.partitionResponses[at] = { index, ...(await outcome) };
-      }),
-    );
+    const queued = this.#queued.then(() => this.#queue(request, context));
+    // As in Kafka, the timeout begins when the earlier requests are answered.
+    const answered = Promise.all([queued, this.#answered]).then(([topics]) => this.#answer(topics, request.timeoutMs));
+    this.#queued = queued;
+    this.#answered = answered;
+    return answered;
+  }
+
+  async #answer(topics: readonly Queued[], wantedMs: number): Promise<ResponseOf<'Produce'>> {
+    const batches = topics.flatMap((topic) => topic.batches);
     await new Promise<unknown>((resolve, reject) => {
-      const waitMs = Math.min(Math.max(request.timeoutMs, timeoutMs.min), timeoutMs.max);
+      const waitMs = Math.min(Math.max(wantedMs, timeoutMs.min), timeoutMs.max);
       const timer = this.#with.clock.after(waitMs, () => resolve(undefined));
-      Promise.all(settled)
+      Promise.all(batches.map(({ settled }) => settled))
         .finally(() => timer.cancel())
         .then(resolve, reject);
     });
+    this.#runningCount -= 1;
+    for (const { partition, outcome, giveUp } of batches) {
+      // The client will send the batch again, so the node should not append it, too.
+      if (outcome === undefined) giveUp?.();
+      if (outcome?.baseOffset === undefined) this.#failures.told(partition, this.#isPipelining);
+    }
+    const responses = topics.map((topic) => ({
+      name: topic.name,
+      partitionResponses: topic.batches.map(({ index, outcome = timedOut.fields }) => ({ index, ...outcome })),
+    }));
     return { responses };
   }
 
@@ -95,33 +116,43 @@ class Appends {
     const pace = new Pace({ clock: this.#with.clock, signal: this.#client.caller.signal });
     const queued: Queued[] = [];
     for (const { name, partitionData } of topicData) {
-      const partitions: Queued['partitions'][number][] = [];
-      for (const each of partitionData) {
+      const batches: QueuedBatch[] = [];
+      for (const { index, records } of partitionData) {
         await pace.next();
-        const outcome = this.#outcomeOf(`${name}/${each.index}`, topics.get(name)!, each, context);
+        const batch: QueuedBatch = { index, partition: `${name}/${index}`, settled: Promise.resolve() };
+        batch.settled = this.#append(batch, topics.get(name)!, records, context).then((outcome) => {
+          batch.outcome = outcome;
+        });
         // Avoid an unhandled rejection during a pause: `produce` throws a defect.
-        outcome.catch(() => {});
-        partitions.push({ index: each.index, outcome });
+        batch.settled.catch(() => {});
+        batches.push(batch);
       }
-      queued.push({ name, partitions });
+      queued.push({ name, batches });
     }
     return queued;
   }
 
   /** Passes the batch to the session before it returns. */
-  async #outcomeOf(
-    partition: string,
+  async #append(
+    queued: QueuedBatch,
     topic: Topic | KafkaError,
-    { index, records }: PartitionRequest,
+    records: PartitionRequest['records'],
     { quota }: RequestContext,
   ): Promise<Outcome> {
     const { session } = this.#client;
     const observe = this.#with.observeAppend();
+    const number = sequenceNumberOf(records);
     let log = '';
-    let batch: Buffer | undefined;
+    let admitted: Admitted | undefined;
+    const failed = (error: KafkaError): void => {
+      admitted?.failed(error);
+      // After a timeout the client has been told, and may already have sent the batch again.
+      admitted = undefined;
+    };
     try {
+      admitted = this.#failures.admit(queued.partition, number);
       if (topic instanceof KafkaError) throw topic;
-      log = logOf(topic, index);
+      log = logOf(topic, queued.index);
       // Before the conversion, which may decompress.
       session.require('produce', log);
       const { batchBytesMax = Number.POSITIVE_INFINITY, usesLogAppendTime } = recordRulesOf(topic.settings);
@@ -129,31 +160,23 @@ class Appends {
         const message = `expected a batch of at most ${batchBytesMax} bytes, found ${records.length}: raise max.message.bytes of "${topic.name}"`;
         throw new KafkaError('MESSAGE_TOO_LARGE', message);
       }
-      batch = fromKafkaBatch(records, { batchBytesMax: this.#with.batchBytesMax(), quota });
-      const { baseOffset, appendTime } = await (producerIdOf(batch) === 0
-        ? session.append({ log }, batch)
-        : this.#appendNumbered(partition, log, batch));
+      const batch = fromKafkaBatch(records, { batchBytesMax: this.#with.batchBytesMax(), quota });
+      queued.giveUp = () => {
+        failed(timedOut);
+        session.giveUpAppends(log);
+      };
+      const options = number && { registersProducer: true, needsPrevious: admitted.needsPrevious };
+      const { baseOffset, appendTime } = await session.append({ log }, batch, options);
       observe();
       return { baseOffset, ...(usesLogAppendTime && { logAppendTimeMs: appendTime }) };
     } catch (cause) {
       const error = kafkaErrorOf(cause);
-      if (batch === undefined) this.#sequenceErrors.refused(partition, error);
+      failed(error);
       observe(error);
       if (error.code !== 'UNKNOWN_PRODUCER_ID') return error.fields;
       // Java's producer starts again only if it learns the start of the log.
       const info = await session.logs.info({ log }).catch(() => undefined);
       return { ...error.fields, logStartOffset: info?.startOffset };
     }
-  }
-
-  /** Appends the batch of an idempotent producer. */
-  #appendNumbered(partition: string, log: string, batch: Buffer): Promise<Appended> {
-    const sequence = baseSequenceOf(batch);
-    const call = { log, elsewhere: this.#redirects.choose(log, sequence) };
-    const appended = this.#client.session.append(call, batch, { registersProducer: true }).catch((error: unknown) => {
-      if (error instanceof ApiError && error.code === 'NOT_LEADER') this.#redirects.refused(log, sequence);
-      throw error;
-    });
-    return this.#sequenceErrors.follow(partition, sequence, appended);
   }
 }

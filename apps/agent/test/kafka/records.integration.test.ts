@@ -67,17 +67,23 @@ it('stores a repeated batch once, and refuses one after a gap', async () => {
   const send = (sequence: number, id = producerId) => wire.produce('once', 0, ['a', 'b'], { id, sequence });
   expect([await send(0), await send(2), await send(0)].map(({ offset }) => offset)).toEqual([1, 3, 1]);
   expect(await send(6)).toMatchObject({ errorCode: errorCodes.OUT_OF_ORDER_SEQUENCE_NUMBER, offset: -1 });
-  expect(await send(2, producerId + 1)).toEqual({ errorCode: errorCodes.UNKNOWN_PRODUCER_ID, offset: -1, start: 0 });
   expect(await wire.offsetAt('once', -1)).toEqual({ errorCode: 0, offset: 5 });
 });
 
-it('sends an idempotent producer to the leader, and passes its batches on if it comes back', async () => {
+it('lets an idempotent producer go on in a topic that was created again', async () => {
+  const { session, other } = await singleLog('twice');
+  const wire = await wireTo(other);
+  const send = (sequence: number) => wire.produce('twice', 0, ['a'], { id: producerId, sequence });
+  expect(await send(0)).toMatchObject({ errorCode: 0, offset: 1 });
+  await session.logs.delete('twice');
+  await singleLog('twice');
+  expect(await Promise.all([send(1), send(2), send(1)])).toMatchObject([{ offset: 1 }, { offset: 2 }, { offset: 1 }]);
+});
+
+it('passes the batches of an idempotent producer on to the leader', async () => {
   const wire = await wireTo((await singleLog('elsewhere')).other);
-  const sendBoth = () =>
-    Promise.all([0, 1].map((sequence) => wire.produce('elsewhere', 0, ['a'], { id: producerId, sequence })));
-  const refused = { errorCode: errorCodes.NOT_LEADER_OR_FOLLOWER };
-  expect(await sendBoth()).toMatchObject([refused, refused]);
-  expect(await sendBoth()).toMatchObject([{ offset: 1 }, { offset: 2 }]);
+  const sent = [0, 1].map((sequence) => wire.produce('elsewhere', 0, ['a'], { id: producerId, sequence }));
+  expect(await Promise.all(sent)).toMatchObject([{ offset: 1 }, { offset: 2 }]);
 });
 
 it('answers a waiting Fetch when the first record of an empty log arrives', async () => {

@@ -14,9 +14,14 @@ export interface AppendOptions {
   readonly group?: string | undefined;
   /**
    * The batch's producer was not opened: it has an id from `randomProducerId`, its own epoch, and
-   * sequences of 31 bits, as in Kafka. The log registers it with its batch that has sequence 0.
+   * sequences of 31 bits, as in Kafka. The log registers it with its first batch. If that does
+   * not have sequence 0, it first waits a second for earlier ones.
    */
   readonly registersProducer?: boolean | undefined;
+  /**
+   * The batch is refused with `NO_LEADER` if the session's previous append to the log has failed.
+   */
+  readonly needsPrevious?: boolean | undefined;
 }
 
 /** Where a batch is, once a quorum has synced it. */

@@ -5,35 +5,30 @@ import type { Appended } from '../calls/append-types.js';
 import type { Caller } from '../calls/call.js';
 import type { LogRouter } from '../routing/log-router.js';
 import type { Appender, Target, WantedLog } from '../routing/routes.js';
+import { AppendQueue, type QueuedAppend, type Ways } from './append-queue.js';
 import { ForwardedAppends, type ForwardedOptions } from './forwarded-appends.js';
+import { Patience, type PatienceComponents } from './patience.js';
 import { hasProducer } from './replica-appends.js';
 
-export interface AppendOrderComponents {
+export interface AppendOrderComponents extends PatienceComponents {
   readonly router: LogRouter;
   readonly forwarding: Pick<Forwarding, 'open'>;
   readonly features: Features;
 }
 
-/** The unanswered appends to one log that were passed on. */
-interface PassedOn {
-  /** The node that got the last one. */
-  readonly node: string;
-  /** Resolves when all are answered. */
-  readonly answered: Promise<void>;
-  /** Whether one was refused because it did not reach the leader. */
-  hasMissedLeader: boolean;
-}
+/** Maximum number of logs for which a session remembers that its last append has failed. */
+const failedLogsMax = 4096;
 
-/** Keeps the appends of one session to each log in order, also while the log's leader changes. */
+/** The appends of one session: a queue for each log, and a stream to each node that gets some. */
 export class AppendOrder {
   readonly #with: AppendOrderComponents;
   readonly #caller: Caller;
   /** By node. */
   readonly #streams = new Map<string, ForwardedAppends>();
-  /** By the log's name. An entry is removed with its last answer. */
-  readonly #passedOn = new Map<string, PassedOn>();
-  /** The last search for the node that appends to a log, by the log's name. */
-  readonly #located = new Map<string, Promise<unknown>>();
+  /** By the log's name. A queue is removed when it is idle, unless its last append has failed. */
+  readonly #queues = new Map<string, AppendQueue>();
+  /** The names of those idle queues, the oldest first. */
+  readonly #failed = new Set<string>();
   #isClosed = false;
 
   constructor(caller: Caller, components: AppendOrderComponents) {
@@ -42,84 +37,80 @@ export class AppendOrder {
   }
 
   /**
-   * Finds the node that appends to a log. Calls `send` after that of all earlier appends to it:
-   * at once, if there is nothing to wait for.
+   * Sends an append after all earlier ones to its log: at once, if there is nothing to wait for.
    */
-  inTurn(log: string, wanted: WantedLog, send: (appender: Appender) => Promise<Appended>): Promise<Appended> {
-    const isFirst = !this.#located.has(log) && !this.#passedOn.has(log);
-    const known = isFirst ? this.#with.router.knownAppender(log, this.#caller, wanted) : undefined;
-    return known === undefined ? this.#afterSearch(log, wanted, send) : send(known);
+  add(log: string, append: QueuedAppend): Promise<Appended> {
+    if (this.#isClosed) return Promise.reject(closed());
+    this.#failed.delete(log);
+    return (this.#queues.get(log) ?? this.#newQueue(log)).add(append);
   }
 
-  /** Sends an append to another node. Call this from `send`. */
+  /** Sends an append to another node. Call this from `send`. @throws ApiError `OVERLOADED` */
   passOn(log: string, batch: Buffer, options: ForwardedOptions, target: Target): Promise<Appended> {
     const { router } = this.#with;
-    const before = this.#passedOn.get(log);
-    // An append through another node could overtake the unanswered ones.
-    const node = before !== undefined && !this.#streams.get(before.node)!.isOver ? before.node : target.node;
-    const sent = this.#streamTo(node).append(log, batch, options);
-    const awaited = hasProducer(batch) ? router.unlessSilent({ ...target, node }, sent) : sent;
-    const appended = awaited.catch((error: unknown) => {
-      if (isLeaderMissed(error)) this.#passedOn.get(log)!.hasMissedLeader = true;
+    const sent = this.#streamTo(target.node).append(log, batch, options);
+    const awaited = hasProducer(batch) ? router.unlessSilent(target, sent) : sent;
+    return awaited.catch((error: unknown) => {
       const translated = router.translated(error);
       // A retry would create a log with another id.
       throw options.logId === undefined ? router.appendError(translated, log, this.#caller) : translated;
     });
-    const answered = Promise.allSettled([before?.answered, appended]).then(() => {
-      if (this.#passedOn.get(log)?.answered === answered) this.#passedOn.delete(log);
-    });
-    this.#passedOn.set(log, { node, answered, hasMissedLeader: before?.hasMissedLeader ?? false });
-    return appended;
+  }
+
+  /** Fails the appends to a log that still wait for their turn. */
+  giveUp(log: string, error: ApiError): void {
+    this.#queues.get(log)?.giveUp(error);
   }
 
   /** Appends that still wait for their turn fail. */
   close(): void {
     this.#isClosed = true;
+    for (const queue of [...this.#queues.values()]) if (!queue.isIdle) queue.giveUp(closed());
     for (const stream of this.#streams.values()) stream.end();
   }
 
-  async #afterSearch(
-    log: string,
-    wanted: WantedLog,
-    send: (appender: Appender) => Promise<Appended>,
-  ): Promise<Appended> {
-    const before = this.#located.get(log) ?? Promise.resolve();
-    const located = before.then(() => this.#appenderOf(log, wanted));
-    const over = located.catch(() => {});
-    this.#located.set(log, over);
-    let appender: Appender;
-    try {
-      appender = await located;
-    } finally {
-      if (this.#located.get(log) === over) this.#located.delete(log);
-    }
-    if (this.#isClosed) throw new ApiError('CANCELLED', 'the session was closed before the append');
-    // No `await` may come in between: the next append may need no search.
-    return await send(appender);
+  #newQueue(log: string): AppendQueue {
+    const ways: Ways = {
+      known: (wanted) => this.#with.router.knownAppender(log, this.#caller, wanted),
+      search: (wanted) => this.#search(log, wanted),
+      behind: (taken) => this.#behind(taken),
+    };
+    const onIdle = (): void => this.#idle(log, queue);
+    const queue = new AppendQueue(ways, new Patience(log, this.#caller, this.#with), onIdle);
+    this.#queues.set(log, queue);
+    return queue;
   }
 
-  /**
-   * Appends that take another way must not overtake those that were passed on: when this node has
-   * become the leader, or when the node that got them is silent or cannot reach the leader.
-   */
-  async #appenderOf(log: string, wanted: WantedLog): Promise<Appender> {
-    const { router } = this.#with;
+  #idle(log: string, queue: AppendQueue): void {
+    // A search for an append that was given up may end after its queue.
+    if (this.#queues.get(log) !== queue) return;
+    if (queue.hasLastFailed) this.#failed.add(log);
+    else this.#queues.delete(log);
+    if (this.#failed.size <= failedLogsMax) return;
+    const [oldest = ''] = this.#failed;
+    this.#failed.delete(oldest);
+    this.#queues.delete(oldest);
+  }
+
+  async #search(log: string, wanted: WantedLog): Promise<Appender> {
     const { signal } = this.#caller;
     signal.throwIfAborted();
-    const before = this.#passedOn.get(log);
-    if (before !== undefined && (before.hasMissedLeader || router.isSilent(before.node))) {
-      await this.#untilAnswered(log);
-    }
-    const appender = await router.appenderOf(log, this.#caller, wanted);
-    if (appender.replica !== undefined && this.#passedOn.has(log)) await this.#untilAnswered(log);
+    const appender = await this.#with.router.appenderOf(log, this.#caller, wanted);
     // The search may have waited long for the catalog. After the end of the call, the client may
     // have read the log, and sent the missing records again.
     signal.throwIfAborted();
     return appender;
   }
 
-  async #untilAnswered(log: string): Promise<void> {
-    while (this.#passedOn.has(log)) await this.#passedOn.get(log)!.answered;
+  /** An append that takes another way could overtake the unanswered ones. */
+  #behind({ replica, node }: Appender): (found: Appender) => Appender | undefined {
+    if (replica !== undefined) return (found) => (found.replica === replica ? found : undefined);
+    const stream = this.#streams.get(node);
+    return (found) => {
+      if (found.replica !== undefined || stream?.isOver || this.#with.router.isSilent(node)) return undefined;
+      // A node without a replica knows no leader, and finds each node of the log in turn.
+      return found.node === node || found.follower === undefined ? { ...found, node } : undefined;
+    };
   }
 
   #streamTo(node: string): ForwardedAppends {
@@ -133,6 +124,6 @@ export class AppendOrder {
   }
 }
 
-function isLeaderMissed(error: unknown): boolean {
-  return error instanceof ApiError && ['NOT_LEADER', 'NO_LEADER'].includes(error.code);
+function closed(): ApiError {
+  return new ApiError('CANCELLED', 'the session was closed before the append');
 }

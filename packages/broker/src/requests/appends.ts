@@ -1,17 +1,29 @@
 import { ApiError, defaultLog } from '@commitlog/api';
 import { subjectOf } from '@commitlog/auth/server';
 import { isCompressed } from '@commitlog/record';
+import type { AppendOptions as ReplicaOptions } from '@commitlog/replicated-log';
 import type { AppendCall, Appended, AppendOptions, ProducerAnswer, ProducerRequest } from '../calls/append-types.js';
 import type { Caller } from '../calls/call.js';
 import type { Permissions } from '../calls/permissions.js';
 import { ledBy, needsUpgrade } from '../routing/errors.js';
 import type { LogLeaders } from '../routing/log-leaders.js';
 import type { LogPeer } from '../routing/log-peer.js';
-import type { LocalAppender, Target } from '../routing/routes.js';
+import type { Appender, LocalAppender, Target } from '../routing/routes.js';
 import { AppendOrder, type AppendOrderComponents } from './append-order.js';
+import type { Attempt } from './append-queue.js';
+import { FirstBatch } from './first-batch.js';
 import type { OpenAttempts } from './open-attempts.js';
+import { Patience, type Waits } from './patience.js';
 import { requireContentType, requireKeys } from './record-rules.js';
-import { appendToReplica, batchOf, hasProducer, openOnReplica, ownerOf } from './replica-appends.js';
+import {
+  appendToReplica,
+  batchOf,
+  hasProducer,
+  isUnstamped,
+  openOnReplica,
+  ownerOf,
+  unstamped,
+} from './replica-appends.js';
 import type { StreamUses } from './stream-uses.js';
 
 export interface AppendsComponents extends AppendOrderComponents {
@@ -21,7 +33,15 @@ export interface AppendsComponents extends AppendOrderComponents {
   readonly leaders: Pick<LogLeaders, 'successorOf'>;
   /** Whether this node gives up its leaderships, because it stops. */
   readonly isStopping: () => boolean;
+  /** The size of the SDK's unanswered batches, in all sessions. */
+  readonly sdkBytes: { count: number };
 }
+
+/**
+ * Up to this size, the SDK's batches wait for room in their log, as those of other clients do.
+ * Beyond it, they wait in the SDK. The front ends limit the other batches: they stop reading.
+ */
+const sdkBytesMax = 64 * 2 ** 20;
 
 /**
  * The appends of one session. Each passes the same checks, in this order: permission, protocol
@@ -43,23 +63,49 @@ export class Appends {
   async append(call: AppendCall, batch: Buffer, options: AppendOptions = {}): Promise<Appended> {
     const log = this.#admit(call, options.group);
     this.#requireKnown(batch, options);
-    return await this.#order.inTurn(log, call, (appender) => {
-      if (appender.replica !== undefined) return this.#appendHere(appender, batch, options);
-      this.#requireStaying(appender, log === defaultLog || hasProducer(batch));
-      return this.#order.passOn(log, batch, { ...options, logId: call.logId }, appender);
+    const { sdkBytes } = this.#with;
+    const isNumbered = hasProducer(batch);
+    const followsLeaders = log === defaultLog || isNumbered;
+    // The SDK sends its batches again in order, and learns of a new leader from a refusal.
+    const isOfSdk = isNumbered && !options.registersProducer;
+    const waits = (): Waits => ({
+      forRoom: !isOfSdk || sdkBytes.count <= sdkBytesMax,
+      forLeader: !isOfSdk && this.#findsLeader(call, followsLeaders),
     });
+    const first = options.registersProducer ? new FirstBatch(this.#with) : undefined;
+    // The log refuses a batch that the client has stamped.
+    const isClean = isUnstamped(batch);
+    const send = (appender: Appender, { chain, needsPrevious }: Attempt): Promise<Appended> => {
+      const sent = isClean ? unstamped(batch) : batch;
+      if (appender.replica === undefined) {
+        this.#requireStaying(appender, followsLeaders);
+        return this.#order.passOn(log, sent, { ...options, needsPrevious, logId: call.logId }, appender);
+      }
+      const here = (beginsAnywhere?: boolean): Promise<Appended> =>
+        this.#appendHere(appender, sent, options, { chain, beginsAnywhere });
+      return first === undefined ? here() : first.attempt(here);
+    };
+    const bytes = isOfSdk ? batch.length : 0;
+    sdkBytes.count += bytes;
+    try {
+      const { needsPrevious = false } = options;
+      return await this.#order.add(log, { wanted: call, hasProducer: isNumbered, needsPrevious, waits, send });
+    } finally {
+      sdkBytes.count -= bytes;
+    }
   }
 
   async appendValue(call: AppendCall, value: Uint8Array): Promise<number> {
-    const { router } = this.#with;
-    const caller = this.#caller;
     const log = this.#admit(call);
-    const appender = router.knownAppender(log, caller, call) ?? (await router.appenderOf(log, caller, call));
-    if (appender.replica !== undefined) {
-      return (await this.#appendHere(appender, batchOf(value), {}, caller.signal)).baseOffset;
+    const patience = new Patience(log, this.#caller, this.#with);
+    for (;;) {
+      try {
+        return await this.#appendValueOnce(log, call, value);
+      } catch (error) {
+        const waits = { forRoom: true, forLeader: this.#findsLeader(call, log === defaultLog) };
+        if (!(await patience.wait(error, waits))) throw error;
+      }
     }
-    this.#requireStaying(appender, log === defaultLog);
-    return await this.#passOn(log, appender, (peer) => peer.appendValue(log, value));
   }
 
   async openProducer(call: AppendCall, request: ProducerRequest): Promise<ProducerAnswer> {
@@ -77,8 +123,30 @@ export class Appends {
     return partition === undefined ? opened : { ...opened, partitioning: partition, logId: appender.log.id };
   }
 
+  giveUp(log: string): void {
+    const message = 'the append has waited too long for its turn, and was not appended: send it again';
+    this.#order.giveUp(log, new ApiError('NO_LEADER', message));
+  }
+
   close(): void {
     this.#order.close();
+  }
+
+  async #appendValueOnce(log: string, call: AppendCall, value: Uint8Array): Promise<number> {
+    const { router } = this.#with;
+    const caller = this.#caller;
+    const appender = router.knownAppender(log, caller, call) ?? (await router.appenderOf(log, caller, call));
+    if (appender.replica !== undefined) {
+      return (await this.#appendHere(appender, batchOf(value), {}, { signal: caller.signal })).baseOffset;
+    }
+    this.#requireStaying(appender, log === defaultLog);
+    return await this.#passOn(log, appender, (peer) => peer.appendValue(log, value));
+  }
+
+  /** Whether this node waits for a new leader, instead of the client or the node that asks. */
+  #findsLeader({ elsewhere }: AppendCall, followsLeaders: boolean): boolean {
+    const isSentAway = elsewhere === 'redirect' || (followsLeaders && this.#with.isStopping());
+    return this.#caller.timesForwarded === 0 && !isSentAway;
   }
 
   /**
@@ -119,14 +187,14 @@ export class Appends {
     { log, replica, expectedMetadata }: LocalAppender,
     batch: Buffer,
     { group, expectedOffset, registersProducer }: AppendOptions,
-    signal?: AbortSignal,
+    { signal, chain, beginsAnywhere }: Pick<ReplicaOptions, 'signal' | 'chain' | 'beginsAnywhere'>,
   ): Promise<Appended> {
     const { uses, leaders, features } = this.#with;
     requireContentType(log, batch, features);
     requireKeys(log, batch);
     uses.use(log);
     const subject = ownerOf(this.#caller.principal, group);
-    const options = { subject, expectedOffset, expectedMetadata, registersProducer, signal };
+    const options = { subject, expectedOffset, expectedMetadata, registersProducer, beginsAnywhere, chain, signal };
     return appendToReplica(replica, batch, options, leaders);
   }
 

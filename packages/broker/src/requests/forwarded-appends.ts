@@ -43,14 +43,15 @@ export class ForwardedAppends {
     return this.#failure !== undefined;
   }
 
-  /** @throws ApiError of the other node; `OUTCOME_UNKNOWN` if the stream breaks; `OVERLOADED` */
+  /**
+   * @returns rejects with the error of the other node, or `OUTCOME_UNKNOWN` if the stream breaks
+   * @throws ApiError `OVERLOADED` at once, so that the caller sends no later append
+   */
   append(log: string, batch: Buffer, options: ForwardedOptions = {}): Promise<Appended> {
-    const { group, expectedOffset, logId, registersProducer } = options;
+    const { group, expectedOffset, logId, registersProducer, needsPrevious } = options;
     if (this.#failure !== undefined) return Promise.reject(this.#failure);
     if (this.#stream.unsentBytes > unsentBytesMax) {
-      return Promise.reject(
-        new ApiError('OVERLOADED', 'too many appends wait for the node that leads the log', { retryAfterMs: 100 }),
-      );
+      throw new ApiError('OVERLOADED', 'too many appends wait for the node that leads the log', { retryAfterMs: 100 });
     }
     const request = {
       log,
@@ -58,6 +59,7 @@ export class ForwardedAppends {
       group,
       logId,
       registersProducer,
+      needsPrevious,
       ...(expectedOffset !== undefined && { expectedOffset: BigInt(expectedOffset) }),
     };
     return new Promise((resolve, reject) => {

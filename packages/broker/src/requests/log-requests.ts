@@ -44,6 +44,7 @@ export interface LocalLeader extends LocalAppender {
 const passing: readonly ApiErrorCode[] = [
   'NOT_LEADER',
   'NO_LEADER',
+  'OVERLOADED',
   'OUTCOME_UNKNOWN',
   'STOPPING',
   'NODE_FAILED',
@@ -53,7 +54,7 @@ const retryMs = 50;
 const unusedMax = 1024;
 
 /**
- * HTTP requests to logs, from any node. They wait while a leader is elected. A repeated request
+ * HTTP requests to logs, from any node. They wait for room, and for a leader. A repeated request
  * takes effect once, because each has a producer: the client's, or one of this node.
  */
 export class LogRequests {
@@ -73,7 +74,7 @@ export class LogRequests {
    * Appends a request, or closes the log.
    *
    * @param leader takes the first attempt, without a search for the log
-   * @throws ApiError `LOG_NOT_FOUND`, `MESSAGE_TOO_LARGE`, `NO_SPACE`, `OVERLOADED`,
+   * @throws ApiError `LOG_NOT_FOUND`, `MESSAGE_TOO_LARGE`, `NO_SPACE`,
    *   `INVALID_REQUEST`, and others when the deadline has passed. The request may have been
    *   appended unless `error.retry` is `yes` or `no`. The signal's reason
    */

@@ -1,6 +1,6 @@
 import { ApiError, type Principal } from '@commitlog/api';
 import { subjectOf } from '@commitlog/auth/server';
-import { batchBytesMaxLargest, encodeBatch, producerIdOf } from '@commitlog/record';
+import { batchBytesMaxLargest, encodeBatch, headerBytes, indexOf, producerIdOf, stampBatch } from '@commitlog/record';
 import type { AppendOptions, OpenedProducer, ServedLog } from '@commitlog/replicated-log';
 import type { Appended, ProducerRequest } from '../calls/append-types.js';
 import type { Caller } from '../calls/call.js';
@@ -54,6 +54,22 @@ export function hasProducer(batch: Buffer): boolean {
   } catch {
     return false;
   }
+}
+
+/** @param batch not checked yet */
+export function isUnstamped(batch: Buffer): boolean {
+  return batch.length >= headerBytes && indexOf(batch) === 0;
+}
+
+/**
+ * The batch for another attempt. A leader may have stamped it before it lost its leadership, and
+ * may still be writing or sending those bytes.
+ */
+export function unstamped(batch: Buffer): Buffer {
+  if (indexOf(batch) === 0) return batch;
+  const copy = Buffer.from(batch);
+  stampBatch(copy, { index: 0, term: 0, baseOffset: 0, appendTime: 0 });
+  return copy;
 }
 
 /** Encodes a record of a client that sends single records. @throws ApiError if it is too large */

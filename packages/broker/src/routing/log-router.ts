@@ -258,6 +258,22 @@ export class LogRouter {
     );
   }
 
+  /** Whether most nodes of a log respond, so that this node will soon reach a leader. */
+  async expectsLeader(name: string): Promise<boolean> {
+    const { self, logs, main, isDown } = this.#with;
+    const catalog = logs()?.catalog;
+    // Releases with only one log accept no calls that are passed on.
+    if (catalog === undefined) return false;
+    // If the lookup fails, so will the next attempt, with the better error.
+    const entry = name === defaultLog ? undefined : await catalog.find(name).catch(() => undefined);
+    const voters = entry?.replicas.filter(({ state, isJoining }) => isKept(state) && !isJoining) ?? [];
+    const nodes =
+      voters.length > 0
+        ? voters.map(({ node }) => node)
+        : main.member.status.configuration.configuration.voters.map(nodeOf);
+    return 2 * nodes.filter((node) => node === self || !isDown(node)).length > nodes.length;
+  }
+
   /** Whether the heartbeats of a node have stopped for an election timeout. */
   isSilent(node: string): boolean {
     return this.#with.isSilent(node);
@@ -326,7 +342,7 @@ export class LogRouter {
   /** The other nodes that store a log. Those that still copy it count only if no other is up. */
   #othersOf(replicas: readonly CatalogReplica[]): readonly string[] {
     const { self, isDown } = this.#with;
-    const stored = replicas.filter(({ state, node }) => (state === 'wanted' || state === 'leaving') && node !== self);
+    const stored = replicas.filter(({ state, node }) => isKept(state) && node !== self);
     const voting = stored.filter(({ isJoining }) => !isJoining);
     const hasVoter = voting.length === stored.length || voting.some(({ node }) => !isDown(node));
     return (hasVoter ? voting : stored).map(({ node }) => node);
@@ -378,6 +394,10 @@ function leaderElsewhere({ member }: ServedLog, nodes: readonly string[], caller
   const { leader, self } = member;
   const isElsewhere = leader !== null && leader !== self && caller.timesForwarded < forwardsMax;
   return isElsewhere ? { node: nodeOf(leader), follower: member, nodes } : undefined;
+}
+
+function isKept(state: CatalogReplica['state']): boolean {
+  return state === 'wanted' || state === 'leaving';
 }
 
 /** Whether a log leaves a shared group, or may have just arrived in its own. */

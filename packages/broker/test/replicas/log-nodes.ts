@@ -39,6 +39,7 @@ export class LogNodes {
   /** By node, for its next start. Default: findings only go to `quarantined`. */
   readonly quarantines: Map<string, Quarantine> = new Map();
   readonly #violations: string[] = [];
+  #settings = {};
   #deletions = 0;
   #disks = 0;
   #starts = 0;
@@ -58,8 +59,9 @@ export class LogNodes {
     );
   }
 
-  static async open(seed: string, names = 'abc', smallBytesMax = 0): Promise<LogNodes> {
+  static async open(seed: string, names = 'abc', smallBytesMax = 0, settings = {}): Promise<LogNodes> {
     const nodes = new LogNodes(await TestSystem.open(seed));
+    nodes.#settings = settings;
     nodes.system.smallBytesMax = smallBytesMax;
     nodes.system.nodes = new Map(names.split('').map((name) => [name, 'up']));
     for (const name of names) await nodes.start(name);
@@ -78,7 +80,7 @@ export class LogNodes {
     const replicas = new Replicas(
       {
         ...{ node: name, disk: Buffer.from(disk.bytesOf('/id')).toString(), dir: '/data/logs' },
-        settings: { segmentBytes: 8192, raft: { electionTimeoutMs: 300 } },
+        settings: { segmentBytes: 8192, raft: { electionTimeoutMs: 300 }, ...this.#settings },
         smallBytesMax: this.system.smallBytesMax,
       },
       {

@@ -64,6 +64,7 @@ export async function servicesOfLeader(nodes: LogNodes, log: CatalogLog, store: 
     clock,
     random,
     logs: () => logs,
+    main: leader,
     wakeup: new Wakeup({ clock }),
     features: featuresOf(() => peerProtocol.max),
   };

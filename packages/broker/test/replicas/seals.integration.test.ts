@@ -158,19 +158,18 @@ it('undeletes a log without a quorum, and its late seal stops nothing', async ()
   expect(await (await withOldCatalog(log))()).toEqual(served);
 });
 
-it.each([
-  ['produce', 'NO_LEADER'],
-  ['append', 'NO_LEADER'],
-  ['request', 'LOG_NOT_FOUND'],
-])('refuses `%s` if the leader applies the seal after the log was found', async (route, code) => {
-  const log = await start(small);
-  const services = await servicesOfLeader(nodes, log, nodes.system.store);
-  const found = await result(services.router.appenderOf('tea', caller));
-  await deleteAndSeal();
-  vi.spyOn(LogRouter.prototype, 'appenderOf').mockResolvedValueOnce(found);
-  expect(await outcome(routes[route]!(services, 'tea'))).toBe(code);
-  expect(await nodes.valuesOf(log)).toEqual(['first']);
-});
+it.each(['produce', 'append', 'request'])(
+  'refuses `%s` if the leader applies the seal after the log was found',
+  async (route) => {
+    const log = await start(small);
+    const services = await servicesOfLeader(nodes, log, nodes.system.store);
+    const found = await result(services.router.appenderOf('tea', caller));
+    await deleteAndSeal();
+    vi.spyOn(LogRouter.prototype, 'appenderOf').mockResolvedValueOnce(found);
+    expect(await outcome(routes[route]!(services, 'tea'))).toBe('LOG_NOT_FOUND');
+    expect(await nodes.valuesOf(log)).toEqual(['first']);
+  },
+);
 
 it('reaches a single replica through a node that has none', async () => {
   const log = await start(0, 1);

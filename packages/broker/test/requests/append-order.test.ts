@@ -26,7 +26,8 @@ class Node {
   readonly #others = new Map<string, { readonly waiting: Numbered[]; readonly responses: EventEmitter }>();
 
   constructor() {
-    const appender = () => (this.leader === 'n1' ? { replica: {}, log: {} } : { node: this.leader });
+    const replica = {};
+    const appender = () => (this.leader === 'n1' ? { replica, log: {} } : { node: this.leader });
     const components = {
       router: {
         appenderOf: async () => {
@@ -50,11 +51,13 @@ class Node {
   /** Resolves when this node has done all that it can do without the others. */
   async send(log: string, value: string): Promise<void> {
     const batch = Buffer.from(value);
-    const appended = this.#appends.inTurn(log, {}, async (appender) =>
-      appender.replica === undefined
-        ? this.#appends.passOn(log, batch, {}, appender)
-        : (this.#store({ log, batch }) as never),
-    );
+    const appended = this.#appends.add(log, {
+      ...{ wanted: {}, hasProducer: true, needsPrevious: false, waits: () => ({ forRoom: false, forLeader: false }) },
+      send: async (appender) =>
+        appender.replica === undefined
+          ? this.#appends.passOn(log, batch, {}, appender)
+          : (this.#store({ log, batch }) as never),
+    });
     appended.catch((error: unknown) => {
       if (error !== this.call.signal.reason && !(error instanceof ApiError)) throw error;
     });

@@ -54,9 +54,14 @@ it('repeats a request whose outcome is unknown, so that it is recognised', async
 });
 
 it('does not say that a request was refused if an earlier attempt may have been appended', async () => {
-  const overloaded = new ReplicatedLogError('overloaded', 'too many appends');
-  expect((await append(unknown, overloaded)).result).toBe('OUTCOME_UNKNOWN');
-  expect((await append(overloaded)).result).toBe('OVERLOADED');
+  const noSpace = new ReplicatedLogError('no-space', 'the disk is full');
+  expect((await append(unknown, noSpace)).result).toBe('OUTCOME_UNKNOWN');
+  expect((await append(noSpace)).result).toBe('NO_SPACE');
+});
+
+it('waits until a busy log has room', async () => {
+  const overloaded = new ReplicatedLogError('overloaded', 'too many appends wait');
+  expect((await append(overloaded, overloaded, appended)).result).toEqual(appended);
 });
 
 it('uses another producer when the log has forgotten the first one', async () => {

@@ -98,6 +98,30 @@ function checkHeader(kafka: Buffer | null): asserts kafka is Buffer {
   if (lastDelta !== count - 1) throw invalid(`the last offset delta ${count - 1}`, lastDelta);
 }
 
+/** The place of a batch among those of an idempotent producer. */
+export interface SequenceNumber {
+  readonly producerId: number;
+  readonly epoch: number;
+  readonly sequence: number;
+}
+
+/**
+ * Reads the header of a batch from a Produce request, without checking it.
+ *
+ * @returns `undefined` for a producer without idempotence, and for too few bytes
+ */
+export function sequenceNumberOf(records: Uint8Array | null): SequenceNumber | undefined {
+  if (records === null || records.length < fieldAt.records) return undefined;
+  const kafka = Buffer.from(records.buffer, records.byteOffset, fieldAt.records);
+  const producerId = readInt64(kafka, fieldAt.producerId);
+  if (producerId <= 0) return undefined;
+  return {
+    producerId,
+    epoch: kafka.readInt16BE(fieldAt.producerEpoch),
+    sequence: kafka.readInt32BE(fieldAt.baseSequence),
+  };
+}
+
 function producerOf(kafka: Buffer): ProducerFields {
   const producerId = readInt64(kafka, fieldAt.producerId);
   // The epoch is dropped, too: with the id 0, it would mark the batch as an HTTP request.

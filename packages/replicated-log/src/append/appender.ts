@@ -6,6 +6,7 @@ import { encodeMetadata, encodeRegistration, encodeTrim } from '../entries/contr
 import { closed, frozen, metadataMismatch, notLeader, outcomeError, ReplicatedLogError, removed } from '../errors.js';
 import type { ProducerOwner, Registration } from '../producers/producer-table.js';
 import type { LogState } from '../state/log-state.js';
+import type { ChainLink } from './append-chain.js';
 import type { AppendTurns } from './append-turns.js';
 import { type BatchPosition, InFlight } from './in-flight.js';
 import { type AppendedLog, Leadership } from './leadership.js';
@@ -16,6 +17,7 @@ export interface DataToAppend extends BatchTerms {
   readonly expectedMetadata: string | undefined;
   /** The batch contains an HTTP request. */
   readonly isRequest?: boolean;
+  readonly link?: ChainLink | undefined;
 }
 
 /** A requested entry. */
@@ -49,6 +51,7 @@ interface Accepted {
   readonly batch: Buffer;
   /** The group's entry: the batch itself, or an entry that contains it. */
   readonly entry: Buffer;
+  readonly link?: ChainLink | undefined;
 }
 
 export interface AppenderComponents {
@@ -125,19 +128,18 @@ export class Appender {
 
   /** @throws BatchError if it is not an unstamped data batch */
   async append(log: AppendedLog, wanted: Wanted, signal?: AbortSignal): Promise<Appended> {
-    signal?.throwIfAborted();
-    this.#requireLeader();
-    const { format, pendingBytesMax } = this.#with;
-    const bytes = wanted.kind === 'data' ? wanted.batch.length : 0;
-    // If nothing is waiting, accept a batch of any size. Otherwise the limit could refuse a batch
-    // in every attempt.
-    if (this.#pendingBytes > 0 && this.#pendingBytes + bytes + feeBytes > pendingBytesMax)
-      throw overloaded(pendingBytesMax);
-    if (wanted.kind === 'data') format.admitData(wanted.batch, wanted.isRequest);
+    const bytes = feeBytes + (wanted.kind === 'data' ? wanted.batch.length : 0);
+    try {
+      signal?.throwIfAborted();
+      this.#admit(wanted, bytes);
+    } catch (error) {
+      linkOf(wanted)?.refuse();
+      throw error;
+    }
     let abort = (): void => {};
     try {
       return await new Promise((resolve, reject) => {
-        const waiting = { log, wanted, bytes: bytes + feeBytes, resolve, reject, isProposed: false, isOver: false };
+        const waiting = { log, wanted, bytes, resolve, reject, isProposed: false, isOver: false };
         abort = () => {
           waiting.isOver = true;
           reject(waiting.isProposed ? aborted(signal) : signal?.reason);
@@ -148,6 +150,16 @@ export class Appender {
     } finally {
       signal?.removeEventListener('abort', abort);
     }
+  }
+
+  #admit(wanted: Wanted, bytes: number): void {
+    const { group, format, pendingBytesMax } = this.#with;
+    if (this.#end !== undefined) throw this.#end;
+    if (!group.isLeader) throw notLeader(group.leader);
+    // If nothing is waiting, accept a batch of any size. Otherwise the limit could refuse a batch
+    // in every attempt.
+    if (this.#pendingBytes > 0 && this.#pendingBytes + bytes > pendingBytesMax) throw overloaded(pendingBytesMax);
+    if (wanted.kind === 'data') format.admitData(wanted.batch, wanted.isRequest);
   }
 
   #enqueue(waiting: Waiting): void {
@@ -263,9 +275,10 @@ export class Appender {
     }
     const placed = this.#with.group.proposeAll(judged.map(({ entry }) => entry));
     const itemsOf = new Map<Reign, InFlight[]>();
-    for (const [at, { reign, item, batch, entry }] of judged.entries()) {
+    for (const [at, { reign, item, batch, entry, link }] of judged.entries()) {
       const { index: entryIndex, outcome } = placed[at]!;
-      if (entryIndex !== null && entry !== batch) reign.place(batch, entry);
+      if (entryIndex === null) link?.refuse();
+      else if (entry !== batch) reign.place(batch, entry);
       const index = entryIndex === null ? null : indexOf(batch);
       item.proposed(batch, { index, committed: this.#committed(outcome) });
       const items = itemsOf.get(reign);
@@ -283,7 +296,10 @@ export class Appender {
     waiting.isProposed = true;
     const judgement = judgementOf(waiting, reign);
     if (judgement.kind === 'answer') this.#settle(waiting, againOf(judgement.result));
-    if (judgement.kind === 'refuse') this.#settle(waiting, this.#refused(judgement, leadership.term));
+    if (judgement.kind === 'refuse') {
+      linkOf(wanted)?.refuse();
+      this.#settle(waiting, this.#refused(judgement, leadership.term));
+    }
     if (judgement.kind !== 'propose') {
       if (wanted.kind === 'data') this.#with.format.release(wanted.batch);
       return;
@@ -294,7 +310,7 @@ export class Appender {
     const accepted = acceptedOf(log, reign, batchOf(wanted, registration, log.state), registration);
     const first = judgement.registration;
     if (first !== undefined) accept(acceptedOf(log, reign, encodeRegistration(first), first), judged);
-    accept(accepted, judged);
+    accept({ ...accepted, link: linkOf(wanted) }, judged);
     const { item } = accepted;
     this.#settle(
       waiting,
@@ -334,12 +350,6 @@ export class Appender {
       : outcomeError(outcome);
   }
 
-  #requireLeader(): void {
-    const { group } = this.#with;
-    if (this.#end !== undefined) throw this.#end;
-    if (!group.isLeader) throw notLeader(group.leader);
-  }
-
   #refuseWaiting(error: ReplicatedLogError): void {
     this.#waitingBytes = 0;
     for (const waiting of this.#waiting.splice(0)) {
@@ -350,6 +360,7 @@ export class Appender {
 
   #drop({ wanted, bytes }: Waiting): void {
     this.#pendingBytes -= bytes;
+    linkOf(wanted)?.refuse();
     if (wanted.kind === 'data') this.#with.format.release(wanted.batch);
   }
 }
@@ -364,7 +375,12 @@ function accept(accepted: Accepted, judged: Accepted[]): void {
   judged.push(accepted);
 }
 
+function linkOf(wanted: Wanted): ChainLink | undefined {
+  return wanted.kind === 'data' ? wanted.link : undefined;
+}
+
 function judgementOf({ log, wanted }: Waiting, reign: Reign): Judgement {
+  if (linkOf(wanted)?.mayFollow(reign.term) === false) return { kind: 'refuse', error: brokenChain() };
   if (log.isFrozen?.() === true) return { kind: 'refuse', error: frozen() };
   const judgement = judgementByContent(log, wanted, reign);
   // Any batch would create the log again. The log need not be closed on this member: a snapshot
@@ -418,6 +434,11 @@ async function againOf(first: BatchPosition | Promise<BatchPosition>): Promise<A
 function overloaded(bytesMax: number): ReplicatedLogError {
   const message = `${bytesMax} bytes of appends are waiting, so nothing was appended: wait until some of them are done`;
   return new ReplicatedLogError('overloaded', message);
+}
+
+function brokenChain(): ReplicatedLogError {
+  const message = 'an earlier append was refused, or may be, so this one was not appended: send both again';
+  return new ReplicatedLogError('not-applied', message);
 }
 
 function unconfirmed(cause: unknown): ReplicatedLogError {

@@ -26,6 +26,8 @@ export interface BatchTerms {
   readonly expectedOffset: number | undefined;
   /** Only for a producer that registers itself: the number of bits of its sequences. */
   readonly sequenceBits?: number | undefined;
+  /** The first batch of such a producer may have any sequence. */
+  readonly beginsAnywhere?: boolean | undefined;
 }
 
 /** A leader's decision on a batch that is to be appended. */
@@ -101,14 +103,14 @@ export class Reign {
   }
 
   /** Decides on a batch that would follow all proposals. */
-  judge(batch: Buffer, { subject, expectedOffset, sequenceBits }: BatchTerms): Judgement {
+  judge(batch: Buffer, { subject, expectedOffset, sequenceBits, beginsAnywhere = false }: BatchTerms): Judgement {
     if (changeOf(batch) !== undefined) {
       return { kind: 'refuse', error: misplaced('the batch contains an HTTP request, which only servers append') };
     }
     const judgement =
       sequenceBits === undefined
         ? this.#judgeProducer(batch, subject)
-        : this.#judgeSelfRegistering(batch, subject, sequenceBits);
+        : this.#judgeSelfRegistering(batch, subject, sequenceBits, beginsAnywhere);
     if (judgement.kind !== 'propose') return judgement;
     const { isClosed } = this.#requests ?? this.#state.requests;
     if (isClosed) return { kind: 'refuse', error: logClosed(this.#nextOffset), after: this.#tail };
@@ -197,13 +199,17 @@ export class Reign {
    * Registers a new id or a higher epoch, but only with its first batch. If the first one was
    * refused and the second one accepted, librdkafka would report both as delivered.
    */
-  #judgeSelfRegistering(batch: Buffer, subject: string, sequenceBits: number): Judgement {
+  #judgeSelfRegistering(batch: Buffer, subject: string, sequenceBits: number, beginsAnywhere: boolean): Judgement {
     const [id, epoch, sequence] = [producerIdOf(batch), producerEpochOf(batch), baseSequenceOf(batch)];
     if (id === 0) return { kind: 'propose' };
     if (!isSelfChosen(id)) return { kind: 'refuse', error: foreignId(id) };
     const known = this.#producers.get(id);
     const isNew = known === undefined || (known.subject === subject && epoch > known.epoch);
-    if (isNew && sequence === 0) return { kind: 'propose', registration: { id, epoch, subject, name: '' } };
+    const isFirst = sequence === 0 || (beginsAnywhere && known === undefined);
+    if (isNew && isFirst) return { kind: 'propose', registration: { id, epoch, subject, name: '' } };
+    // A registration may be committed without the batch that follows it.
+    const isUnused = known?.epoch === epoch && known.subject === subject && known.batches.lastOffset === undefined;
+    if (isUnused && beginsAnywhere) return { kind: 'propose' };
     if (known?.epoch === epoch) {
       setBaseSequence(batch, widenedSequence(sequence, sequenceBits, known.batches.nextSequence));
     }

@@ -122,7 +122,9 @@ export class ProducerWindow {
     added = writeVarint(scratch, added, term - last.term);
     added = writeVarint(scratch, added, appendTime - last.appendTime);
     const first = new VarintReader(this.#buffer, this.#start);
-    const before = this.size < batchesMax ? this.#before : placedBefore(readBatch(first, this.#before));
+    let before = this.size < batchesMax ? this.#before : placedBefore(readBatch(first, this.#before));
+    // A producer may have sent its earlier batches to a log that was deleted.
+    if (this.size === 0) before = { ...before, sequence };
     let buffer = this.#buffer;
     let start = first.at;
     let end = this.#end;

@@ -2,6 +2,7 @@ import { Buffer } from 'node:buffer';
 import { inspect } from 'node:util';
 import type { RaftGroup } from '@commitlog/raft';
 import { appendTimeOf, countOf, type RecordView, recordsFrom } from '@commitlog/record';
+import type { AppendChain } from '../append/append-chain.js';
 import type { AppendResult } from '../append/in-flight.js';
 import type { LogAppender } from '../append/log-appender.js';
 import { RequestRefusal } from '../append/reign.js';
@@ -42,6 +43,14 @@ export interface AppendOptions {
    * sequences begin again with 0. Default: false.
    */
   readonly registersProducer?: boolean | undefined;
+  /**
+   * With `registersProducer`: the first batch of an id may have any sequence. The caller must know
+   * that no earlier batch will follow. Every member must run a release that has this option.
+   * Default: false.
+   */
+  readonly beginsAnywhere?: boolean | undefined;
+  /** The batch is refused with `not-applied` if an earlier append of this chain was refused. */
+  readonly chain?: AppendChain | undefined;
   /** @internal Replaces the 31 above, so that a simulation reaches the end of the sequences. */
   readonly sequenceBits?: number;
   /** Stops waiting when it is aborted. A batch that was already proposed may still be appended. */
@@ -254,7 +263,8 @@ export class ServedLog {
     if (expectedOffset !== undefined) requireWhole('expectedOffset', expectedOffset);
     const sequenceBits = options.registersProducer ? (options.sequenceBits ?? sequenceBitsDefault) : undefined;
     if (sequenceBits !== undefined) requireShort('subject', subject);
-    const data = { batch, subject, expectedOffset, expectedMetadata, sequenceBits };
+    const { beginsAnywhere, chain } = options;
+    const data = { batch, subject, expectedOffset, expectedMetadata, sequenceBits, beginsAnywhere, link: chain?.add() };
     const appended = await this.#with.appender.append(data, signal);
     const { baseOffset, term, appendTime, isDuplicate } = appended;
     return { baseOffset, term, appendTime, isDuplicate, offset: baseOffset, time: appendTime };

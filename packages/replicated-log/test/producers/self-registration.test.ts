@@ -2,6 +2,8 @@ import { admitBatch, baseSequenceOf } from '@commitlog/record';
 import { describe, expect, test } from 'vitest';
 import { Reign } from '../../src/append/reign.js';
 import { encodeRequest, type ReplicatedLog, randomProducerId, type ServedLog } from '../../src/index.js';
+import { decodeProducers, encodeProducers } from '../../src/producers/producer-codec.js';
+import { ProducerTable } from '../../src/producers/producer-table.js';
 import { widenedSequence } from '../../src/producers/self-registration.js';
 import { LogState } from '../../src/state/log-state.js';
 import { batchOf, Logs, valuesIn } from '../logs.js';
@@ -50,6 +52,27 @@ describe.each([
       send(log, 'a'),
     );
     expect(answers).toEqual(['unknown-producer', 'at 0', 'unknown-producer', 'at 1', 'at 2', 'fenced', 'fenced']);
+    await logs.stop();
+  });
+
+  test('begins a new id at any sequence if it is told to, also for the next leader', async () => {
+    const { logs, log, all } = await start();
+    const anywhere = (value: string, epoch: number, sequence: number) =>
+      log
+        .append(batchOf([value], { producerId, producerEpoch: epoch }, sequence), {
+          ...{ subject: 'ann', registersProducer: true, beginsAnywhere: true },
+        })
+        .then(({ baseOffset }) => `at ${baseOffset}`)
+        .catch(({ code }) => code);
+    const answers = await all(anywhere('a', 0, 57), anywhere('gap', 0, 59), anywhere('epoch', 1, 58));
+    expect(answers).toEqual(['at 0', 'sequence-gap', 'unknown-producer']);
+    await logs.settle();
+    await logs.cutPower(await logs.leader());
+    const next = logOf(await logs.leading());
+    expect(await all(send(next, 'a', { sequence: 57 }), send(next, 'b', { sequence: 58 }))).toEqual([
+      'again at 0',
+      'at 1',
+    ]);
     await logs.stop();
   });
 
@@ -119,4 +142,14 @@ test.each([
 
 test('draws ids from 2^51 to below 2^52', () => {
   expect([0, 2 ** 32 - 1].map((value) => randomProducerId({ uint32: () => value }))).toEqual([2 ** 51, 2 ** 52 - 1]);
+});
+
+test('a snapshot keeps the sequences of a producer that did not begin with 0', () => {
+  const table = new ProducerTable();
+  table.opened({ id: producerId, epoch: 0, subject: '', name: '' }, 1);
+  table.appended(producerId, 0, { sequence: 57, count: 2, baseOffset: 0, term: 1, appendTime: 0 });
+  const read = decodeProducers(encodeProducers(table));
+  const kindOf = (sequence: number) =>
+    read.judge({ id: producerId, subject: '', epoch: 0 }, { sequence, count: 2 }).kind;
+  expect([57, 59, 2].map(kindOf)).toEqual(['duplicate', 'next', 'stale']);
 });

@@ -122,10 +122,18 @@ export interface AppendRequest {
     | undefined;
   /**
    * The batch is from a Kafka producer, which has not called OpenProducer. Its id is from 2^51 to
-   * below 2^52, and its sequences have 31 bits. The log registers the id or a higher epoch with the
-   * batch that has sequence 0. Servers of earlier releases ignore this field.
+   * below 2^52, and its sequences have 31 bits. The log registers the id with its first batch, and a
+   * higher epoch with the batch that has sequence 0. Servers of earlier releases ignore this field.
    */
-  registersProducer?: boolean | undefined;
+  registersProducer?:
+    | boolean
+    | undefined;
+  /**
+   * Refuse this batch with NO_LEADER if the previous batch of this stream for the same log has
+   * failed. This keeps batches without a producer in order when they are sent again. Servers of
+   * earlier releases ignore this field.
+   */
+  needsPrevious?: boolean | undefined;
 }
 
 export interface AppendResponse {
@@ -950,6 +958,7 @@ function createBaseAppendRequest(): AppendRequest {
     group: undefined,
     logId: undefined,
     registersProducer: undefined,
+    needsPrevious: undefined,
   };
 }
 
@@ -975,6 +984,9 @@ export const AppendRequest: MessageFns<AppendRequest> = {
     }
     if (message.registersProducer !== undefined) {
       writer.uint32(120).bool(message.registersProducer);
+    }
+    if (message.needsPrevious !== undefined) {
+      writer.uint32(128).bool(message.needsPrevious);
     }
     return writer;
   },
@@ -1040,6 +1052,14 @@ export const AppendRequest: MessageFns<AppendRequest> = {
             message.registersProducer = reader.bool();
             continue;
           }
+          case 16: {
+            if (tag !== 128) {
+              break;
+            }
+
+            message.needsPrevious = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1065,6 +1085,7 @@ export const AppendRequest: MessageFns<AppendRequest> = {
     message.group = object.group ?? undefined;
     message.logId = object.logId ?? undefined;
     message.registersProducer = object.registersProducer ?? undefined;
+    message.needsPrevious = object.needsPrevious ?? undefined;
     return message;
   },
 };

@@ -1,0 +1,70 @@
+import { ApiError } from '@commitlog/api';
+import type { Clock, Wakeup } from '@commitlog/runtime';
+import type { Caller } from '../calls/call.js';
+import type { LogRouter } from '../routing/log-router.js';
+
+export interface PatienceComponents {
+  readonly router: Pick<LogRouter, 'expectsLeader'>;
+  /** Rung when a log has a new leader. */
+  readonly wakeup: Wakeup;
+  readonly clock: Clock;
+}
+
+/** For what an append waits, instead of failing. */
+export interface Waits {
+  readonly forRoom: boolean;
+  /** During a move, a transfer of the leadership, or an election. */
+  readonly forLeader: boolean;
+}
+
+/** A log that accepts nothing for this long has a fault. Kafka's clients wait for 30 s. */
+const holdMsMax = 20_000;
+/** The refusal must reach the caller before its deadline, after which the outcome is unknown. */
+const answerMs = 250;
+const delayMs = { first: 5, max: 100 };
+
+/**
+ * Decides whether a node holds a refused append and tries it again. A client without a producer
+ * would send it again behind later ones, so a healthy cluster must not refuse it.
+ */
+export class Patience {
+  readonly #log: string;
+  readonly #caller: Caller;
+  readonly #with: PatienceComponents;
+  #sinceMs: number | undefined;
+  #delayMs = delayMs.first;
+
+  constructor(log: string, caller: Caller, components: PatienceComponents) {
+    this.#log = log;
+    this.#caller = caller;
+    this.#with = components;
+  }
+
+  /** Call this when the log has accepted an append. */
+  reset(): void {
+    this.#sinceMs = undefined;
+    this.#delayMs = delayMs.first;
+  }
+
+  /** @returns true when it is time for the next attempt; false if the caller gets the error */
+  async wait(error: unknown, waits: Waits): Promise<boolean> {
+    if (!(await this.#isWorthWaiting(error, waits))) {
+      this.reset();
+      return false;
+    }
+    await this.#with.wakeup.next(this.#delayMs);
+    this.#delayMs = Math.min(2 * this.#delayMs, delayMs.max);
+    return !this.#caller.signal.aborted;
+  }
+
+  async #isWorthWaiting(error: unknown, { forRoom, forLeader }: Waits): Promise<boolean> {
+    const { router, clock } = this.#with;
+    const code = error instanceof ApiError ? error.code : undefined;
+    const needsLeader = code === 'NOT_LEADER' || code === 'NO_LEADER';
+    if (!(needsLeader ? forLeader : forRoom && code === 'OVERLOADED')) return false;
+    this.#sinceMs ??= clock.monotonicMs();
+    if (clock.monotonicMs() - this.#sinceMs >= holdMsMax) return false;
+    if (clock.wallMs() + this.#delayMs + answerMs >= this.#caller.deadlineMs) return false;
+    return !needsLeader || (await router.expectsLeader(this.#log));
+  }
+}

@@ -1,0 +1,219 @@
+/** Batches without a producer, many in flight, through brokers with real replicas. */
+import { EventEmitter, on } from 'node:events';
+import { ApiError, type logV1, toStatus } from '@commitlog/api';
+import { featuresOf } from '@commitlog/api/peer';
+import type { CatalogLog } from '@commitlog/catalog';
+import { nodeOf } from '@commitlog/raft';
+import { encodeBatch } from '@commitlog/record';
+import { afterEach, describe, expect, it } from 'vitest';
+import type { AppendOptions, Broker, Session } from '../../src/index.js';
+import { LogChanges } from '../../src/replicas/log-changes.js';
+import { LogNodes } from '../replicas/log-nodes.js';
+import { brokerWith, caller } from '../test-broker.js';
+
+let nodes: LogNodes;
+let log: CatalogLog;
+/** Whether nodes ignore `needs_previous`, as those of earlier releases do. */
+let areOld: boolean;
+
+afterEach(() => nodes.stop());
+
+async function start({ smallBytesMax = 0, pendingBytesMax = 2 ** 20 } = {}): Promise<void> {
+  areOld = false;
+  nodes = await LogNodes.open('held', 'abc', smallBytesMax, { pendingBytesMax });
+  log = await nodes.create('orders');
+  await nodes.system.pass(1000);
+}
+
+function brokerOn(self: string): Broker {
+  const { clock, catalog } = nodes.system;
+  const logs = { catalog, replicas: nodes.running.get(self)!.replicas, changes: new LogChanges({ clock }) };
+  return brokerWith({
+    ...{ self, clock, logs: () => logs, features: featuresOf(() => nodes.protocol) },
+    isDown: (node: string) => !nodes.running.has(node),
+    forwarding: {
+      open: (node: string, { timesForwarded }: typeof caller) => {
+        const session = brokerOn(node).session({ ...caller, timesForwarded: timesForwarded + 1 });
+        return { channel: { client: () => ({ appendMany: () => streamTo(session) }) }, release() {} };
+      },
+    },
+  });
+}
+
+/** Requests and responses each take 5 ms. */
+function streamTo(session: Session) {
+  const { clock } = nodes.system;
+  const responses = new EventEmitter();
+  const answer = async (number: bigint, { log: name, batch, ...options }: logV1.AppendRequest) => {
+    const expectedOffset = options.expectedOffset === undefined ? undefined : Number(options.expectedOffset);
+    const needsPrevious = !areOld && options.needsPrevious;
+    const result = await session
+      .append({ log: name }, Buffer.from(batch), { ...options, expectedOffset, needsPrevious })
+      .then(
+        (value) => ({ $case: 'appended', value }),
+        (error: ApiError) => ({ $case: 'error', value: toStatus(error) }),
+      );
+    clock.after(5, () => responses.emit('response', { number, result }));
+  };
+  return {
+    unsentBytes: 0,
+    write: ({ number, action }: { number: bigint; action: { value: logV1.AppendRequest } }) =>
+      clock.after(5, () => void answer(number, action.value)),
+    end() {},
+    async *[Symbol.asyncIterator]() {
+      for await (const [response] of on(responses, 'response')) yield response;
+    },
+  };
+}
+
+async function sessionOn(role: 'leader' | 'follower'): Promise<Session> {
+  const leader = nodeOf((await nodes.leader(log)).member.self);
+  return brokerOn(role === 'leader' ? leader : ['a', 'b', 'c'].find((node) => node !== leader)!).session(caller);
+}
+
+function send(session: Session, value: string, options: AppendOptions = {}, producer = {}): Promise<string> {
+  return session.append({ log: 'orders' }, encodeBatch([{ value: Buffer.from(value) }], producer), options).then(
+    () => 'ok',
+    ({ code }: ApiError) => code,
+  );
+}
+
+/** Sends batches of different sizes, three every 10 ms, and expects each once and in order. */
+async function expectInOrder(session: Session, count: number, meanwhile = (_at: number): void => {}): Promise<void> {
+  const values = Array.from({ length: count }, (_, at) => `${at} ${'x'.repeat(at % 3 === 0 ? 300 : 1)}`);
+  const sent: Promise<string>[] = [];
+  for (const [at, value] of values.entries()) {
+    meanwhile(at);
+    sent.push(send(session, value));
+    if (at % 3 === 2 && at > 20) await nodes.system.pass(10);
+  }
+  expect(new Set(await nodes.system.result(Promise.all(sent)))).toEqual(new Set(['ok']));
+  expect(await nodes.valuesOf((await nodes.entryOf(log)).log)).toEqual(['first', ...values]);
+}
+
+describe.each(['leader', 'follower'] as const)('on the %s', (role) => {
+  it('holds batches while the log has no room', async () => {
+    await start({ pendingBytesMax: 1000 });
+    await expectInOrder(await sessionOn(role), 60);
+  });
+
+  it('holds batches while the log leaves its carrier', async () => {
+    await start({ smallBytesMax: 2000 });
+    expect(log.carrier).toBeDefined();
+    await expectInOrder(await sessionOn(role), 450);
+    expect((await nodes.entryOf(log)).carrier).toBeUndefined();
+  });
+
+  it('holds batches while the leadership goes around', async () => {
+    await start();
+    const leaders = new Set<string>();
+    await expectInOrder(await sessionOn(role), 150, (at) => {
+      const members = nodes.open(log).map(({ member }) => member);
+      const leading = members.findIndex(({ isLeader }) => isLeader);
+      if (at % 20 !== 10 || leading < 0) return;
+      leaders.add(members[leading]!.self);
+      void members[leading]!.transfer(members[(leading + 1) % 3]!.self);
+    });
+    expect(leaders.size).toBe(3);
+  });
+
+  it('appends the batches behind an invalid one, unless they need it', async () => {
+    await start();
+    const session = await sessionOn(role);
+    const sent = [
+      ...[send(session, 'a'), send(session, 'wrong', { expectedOffset: 9 }), send(session, 'b')],
+      ...[send(session, 'wrong', { expectedOffset: 9 }), send(session, 'needs it', { needsPrevious: true })],
+    ];
+    const mismatch = 'OFFSET_MISMATCH';
+    expect(await nodes.system.result(Promise.all(sent))).toEqual(['ok', mismatch, 'ok', mismatch, 'NO_LEADER']);
+    expect(await nodes.system.result(send(session, 'late', { needsPrevious: true }))).toBe('NO_LEADER');
+    expect(await nodes.system.result(send(session, 'c'))).toBe('ok');
+    expect(await nodes.valuesOf(log)).toEqual(['first', 'a', 'b', 'c']);
+  });
+
+  it('lets a Kafka producer begin at any sequence, after waiting for earlier batches', async () => {
+    await start();
+    const [session, other] = [await sessionOn(role), await sessionOn('follower')];
+    const numbered = (via: Session, id: number, baseSequence: number) =>
+      send(via, `${id}.${baseSequence}`, { registersProducer: true }, { producerId: 2 ** 51 + id, baseSequence });
+    const sent = [numbered(session, 1, 1)];
+    await nodes.system.pass(500);
+    sent.push(numbered(other, 1, 0), numbered(session, 2, 57), numbered(session, 2, 58), numbered(session, 2, 57));
+    expect(new Set(await nodes.system.result(Promise.all(sent)))).toEqual(new Set(['ok']));
+    nodes.protocol = 14;
+    expect(await nodes.system.result(numbered(session, 3, 57))).toBe('UNKNOWN_PRODUCER');
+    expect(await nodes.valuesOf(log)).toEqual(['first', '1.0', '1.1', '2.57', '2.58']);
+  });
+});
+
+it('holds a single record while the leadership is transferred', async () => {
+  await start();
+  const { member } = await nodes.leader(log);
+  const session = await sessionOn('leader');
+  const other = nodes.open(log).find((each) => each.member !== member)!.member;
+  // The transfer never ends, so it is given up.
+  nodes.network.disconnect(nodeOf(other.self));
+  member.transfer(other.self).catch(() => {});
+  expect(await nodes.system.result(session.appendValue({ log: 'orders' }, Buffer.from('held')))).toBe(1);
+});
+
+it('appends a batch again that a new leader has replaced', async () => {
+  await start();
+  const session = await sessionOn('leader');
+  const former = nodeOf((await nodes.leader(log)).member.self);
+  nodes.network.disconnect(former);
+  const sent = [send(session, 'a'), send(session, 'b')];
+  await nodes.system.pass(3000);
+  sent.push(send(session, 'c'));
+  nodes.network.reconnect(former);
+  expect(await nodes.system.result(Promise.all(sent))).toEqual(['ok', 'ok', 'ok']);
+  expect(await nodes.valuesOf(log)).toEqual(['first', 'a', 'b', 'c']);
+});
+
+it('refuses at once when most nodes of the log are down', async () => {
+  await start();
+  const { member } = await nodes.leader(log);
+  const session = await sessionOn('leader');
+  for (const node of 'abc') if (node !== nodeOf(member.self)) await nodes.cutPower(node);
+  await nodes.system.until('the leader steps down', () => !member.isLeader);
+  const beganMs = nodes.system.clock.monotonicMs();
+  const sent = Promise.all([send(session, 'a'), send(session, 'b')]);
+  expect(await nodes.system.result(sent)).toEqual(['NO_LEADER', 'NO_LEADER']);
+  expect(nodes.system.clock.monotonicMs() - beganMs).toBeLessThan(100);
+});
+
+it('refuses all held batches after 20 s, before the deadline, or when they are given up', async () => {
+  await start();
+  const { clock } = nodes.system;
+  for (const node of 'abc') nodes.network.disconnect(node);
+  await nodes.system.until('no leader', () => nodes.open(log).every(({ member }) => member.leader === null));
+  const beganMs = clock.monotonicMs();
+  const sessions = [caller, { ...caller, deadlineMs: clock.wallMs() + 5000 }, caller].map((each) =>
+    brokerOn('a').session(each),
+  );
+  const ended = sessions.map(async (session) => {
+    const codes = await Promise.all([send(session, 'a'), send(session, 'b')]);
+    return [...codes, Math.floor((clock.monotonicMs() - beganMs) / 1000)];
+  });
+  clock.after(2000, () => sessions[2]!.giveUpAppends('orders'));
+  await nodes.system.pass(21_000);
+  expect(await Promise.all(ended)).toEqual([20, 4, 2].map((seconds) => ['NO_LEADER', 'NO_LEADER', seconds]));
+});
+
+it('never sends a batch again behind a later one that an earlier release has appended', async () => {
+  await start();
+  areOld = true;
+  const session = await sessionOn('follower');
+  const leader = await nodes.leader(log);
+  const append = leader.append.bind(leader);
+  leader.append = () => {
+    leader.append = append;
+    return Promise.reject(new ApiError('NO_LEADER', 'a passing refusal'));
+  };
+  const refused = send(session, 'refused');
+  await nodes.system.pass(1);
+  nodes.system.clock.advance(1);
+  const later = send(session, 'later');
+  expect(await nodes.system.result(Promise.all([refused, later]))).toEqual(['NO_LEADER', 'ok']);
+  expect(await nodes.valuesOf(log)).toEqual(['first', 'later']);
+});
