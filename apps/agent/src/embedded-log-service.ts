@@ -1,5 +1,6 @@
 import type { CallContext, LeaderHint, logV1 } from '@commitlog/api';
 import { localSession, type StallWatch } from '@commitlog/broker/internal';
+import { ofThisNode } from '@commitlog/cluster/internal';
 import { batchBytesMaxDefault } from '@commitlog/record';
 import type { ServedLog } from '@commitlog/replicated-log';
 import type { Clock } from '@commitlog/runtime';
@@ -62,6 +63,14 @@ export class LogService extends LogHandlers {
       legacyClients: components.legacyClients ?? false,
       clock: components.clock,
     });
+  }
+
+  /** The servers of the cluster. A program may call it without arguments. */
+  override getServers(
+    request: logV1.GetServersRequest = {},
+    context: CallContext = ofThisNode,
+  ): Promise<logV1.GetServersResponse> {
+    return super.getServers(request, context);
   }
 
   /** Appends a record. @param signal stops waiting @returns its offset */

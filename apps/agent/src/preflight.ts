@@ -7,10 +7,13 @@ import { openSecurity } from './security/node-security.js';
 interface PreflightComponents {
   readonly files: Files;
   readonly clock: Clock;
-  readonly random: Random;
+  readonly random?: Random;
   /** Called for each file that a start would accept with a warning. */
   readonly onWarning?: (warning: string) => void;
 }
+
+/** An insecure node draws a key for tokens. This check signs nothing with it. */
+const zeros: Random = { uint32: () => 0, bytes: (count) => new Uint8Array(count) };
 
 /**
  * Reads every file named by a configuration, as a start does: certificates, key, revocation lists,
@@ -21,7 +24,7 @@ interface PreflightComponents {
  */
 export async function preflight(
   configuration: Configuration,
-  { files, clock, random, onWarning }: PreflightComponents,
+  { files, clock, random = zeros, onWarning }: PreflightComponents,
 ): Promise<{ readonly nodeId: string }> {
   const warn: Logger['warn'] = (fields, message) => {
     if ('reason' in fields) onWarning?.(`${String(fields.reason)}; ${message}`);

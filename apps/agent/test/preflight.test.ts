@@ -34,6 +34,11 @@ it('returns the id of the node if its files are valid', async () => {
   expect(await check()).toEqual({ nodeId: 'n1' });
 });
 
+it('needs no source of random numbers, also for an insecure node', async () => {
+  const { configuration } = resolveConfiguration({ settings: { insecure: true, 'node-id': 'n1' } });
+  expect(await preflight(configuration, { files: nodeFiles, clock: nodeClock })).toEqual({ nodeId: 'n1' });
+});
+
 it.each([
   ['a policy that was cut short', 'policy.csv', 'p, root, *', /policy\.csv/],
   ['a keyring without a key', 'keyring', '# nothing\n', /keyring/],

@@ -330,9 +330,12 @@ export class ClusterNode implements ClientServices {
   }
 
   /** Takes part in the cluster. Call this when the services are served. */
-  async start(addresses: NodeAddresses): Promise<void> {
+  start(addresses: NodeAddresses): Promise<void>;
+  /** @deprecated Pass one object. */
+  start(port: number, address: string): Promise<void>;
+  async start(given: NodeAddresses | number, address = ''): Promise<void> {
     const { gossip, host, system, logs } = this.#parts;
-    await gossip.start(addresses);
+    await gossip.start(typeof given === 'number' ? { port: given, address, externalAddress: undefined } : given);
     this.#parts.transport.contactFirst(otherNodesOf(this.log, system));
     this.#with.quarantine.watch();
     host.start();

@@ -21,3 +21,9 @@ it.each([
   const { result } = await service.answerAppend({ log: '', batch }, context);
   expect(fromStatus(result!.value as never).code).toBe(code);
 });
+
+it('lists the servers for a program that passes no arguments', async () => {
+  const servers = [{ id: 'n1', address: 'n1:7654', isLeader: true }];
+  const service = new LogService({ logOf: () => undefined, servers: () => ({ servers, term: 3 }) });
+  expect(await service.getServers()).toMatchObject({ servers: [{ id: 'n1', rpcAddr: 'n1:7654' }], term: 3n });
+});

@@ -10,9 +10,9 @@ export interface Limits {
   readonly messageBytesMax: number;
   /**
    * Memory limit for all messages of clients above 2 MiB in a server, in bytes. Further ones are
-   * refused with `OVERLOADED`.
+   * refused with `OVERLOADED`. Default: 64 MiB.
    */
-  readonly largeMessagesBytesMax: number;
+  readonly largeMessagesBytesMax?: number;
   /** HTTP/2 receive window of a stream, in bytes: 65,535 to 2^31−1. */
   readonly streamWindowBytes: number;
   /** HTTP/2 receive window of a connection, in bytes: 65,535 to 2^31−1. */

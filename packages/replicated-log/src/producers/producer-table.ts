@@ -1,7 +1,12 @@
 import type { Index } from '@commitlog/raft';
 import type { Random } from '@commitlog/runtime';
 import { jsonBytesOf } from '../json-bytes.js';
-import { type ProducerBatch, ProducerWindow } from './producer-window.js';
+import {
+  type FormerProducerBatch,
+  type ProducerBatch,
+  ProducerWindow,
+  type RememberedBatch,
+} from './producer-window.js';
 
 /**
  * The owner of a producer: the subject that may use it, and its name, which is empty if it has
@@ -28,7 +33,7 @@ export interface Producer extends Registration {
 /** How a producer's batch relates to those in the log. */
 export type Verdict =
   | { readonly kind: 'next' }
-  | { readonly kind: 'duplicate'; readonly of: ProducerBatch }
+  | { readonly kind: 'duplicate'; readonly of: RememberedBatch }
   /** The id is unknown, or belongs to another subject. */
   | { readonly kind: 'unknown' }
   /** The producer was opened again, and has a higher epoch now. */
@@ -122,7 +127,7 @@ export class ProducerTable {
   }
 
   /** Applies a data batch. It changes nothing for a producer that is no longer in this table. */
-  appended(id: number, epoch: number, batch: ProducerBatch): void {
+  appended(id: number, epoch: number, batch: ProducerBatch | FormerProducerBatch): void {
     const producer = this.#producers.get(id);
     if (producer === undefined || producer.epoch !== epoch) return;
     const { subject, name, groupEpoch } = producer;

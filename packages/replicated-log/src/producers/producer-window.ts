@@ -14,6 +14,22 @@ export interface ProducerBatch {
   readonly appendTime: number;
 }
 
+/** A {@link ProducerBatch} with the names of the first release. */
+export interface FormerProducerBatch extends Omit<ProducerBatch, 'baseOffset' | 'appendTime'> {
+  /** Now `baseOffset`. */
+  readonly offset: number;
+  /** Now `appendTime`. */
+  readonly time: number;
+}
+
+/** A batch that a window returns. */
+export interface RememberedBatch extends ProducerBatch {
+  /** @deprecated Use `baseOffset`. */
+  readonly offset: number;
+  /** @deprecated Use `appendTime`. */
+  readonly time: number;
+}
+
 /**
  * Number of remembered batches per producer, and therefore the maximum that it may have in flight:
  * a retry of an older batch is not recognised.
@@ -91,17 +107,17 @@ export class ProducerWindow {
   }
 
   /** The oldest batch, if the window is full. */
-  get oldestOfAll(): ProducerBatch | undefined {
+  get oldestOfAll(): RememberedBatch | undefined {
     if (this.size < batchesMax) return undefined;
     const [oldest] = this;
     return oldest;
   }
 
-  *[Symbol.iterator](): Generator<ProducerBatch, void, undefined> {
+  *[Symbol.iterator](): Generator<RememberedBatch, void, undefined> {
     const reader = new VarintReader(this.#bytes);
     for (let batch = this.#before; !reader.isAtEnd; ) {
       batch = readBatch(reader, batch);
-      yield batch;
+      yield new Remembered(batch);
     }
   }
 
@@ -110,7 +126,9 @@ export class ProducerWindow {
    *
    * @throws RangeError if it lies before the newest one, because a log never goes back
    */
-  with({ sequence, count, baseOffset, term, appendTime }: ProducerBatch): ProducerWindow {
+  with(batch: ProducerBatch | FormerProducerBatch): ProducerWindow {
+    const { sequence, count, baseOffset, term, appendTime } =
+      'baseOffset' in batch ? batch : { ...batch, baseOffset: batch.offset, appendTime: batch.time };
     const last = this.#last;
     if (baseOffset < last.baseOffset || term < last.term || appendTime < last.appendTime) {
       throw new RangeError(
@@ -156,6 +174,30 @@ export class ProducerWindow {
     if (own.length < length) throw new RangeError(`the bytes end within a producer's batches, at ${bytes.length}`);
     reader.at += length;
     return new ProducerWindow({ sequence, count: 0, baseOffset, term, appendTime }, Buffer.from(own));
+  }
+}
+
+class Remembered implements RememberedBatch {
+  readonly sequence: number;
+  readonly count: number;
+  readonly baseOffset: number;
+  readonly term: number;
+  readonly appendTime: number;
+
+  constructor(batch: ProducerBatch) {
+    this.sequence = batch.sequence;
+    this.count = batch.count;
+    this.baseOffset = batch.baseOffset;
+    this.term = batch.term;
+    this.appendTime = batch.appendTime;
+  }
+
+  get offset(): number {
+    return this.baseOffset;
+  }
+
+  get time(): number {
+    return this.appendTime;
   }
 }
 
