@@ -1,5 +1,5 @@
 import type { EventQueue, SeededRandom } from '@commitlog/simulation';
-import { emptyConfiguration, type Input, membersOf, nodeOf, type RaftCore } from '../src/core/index.js';
+import { emptyConfiguration, type Input, membersOf, type NodeView, nodeOf, type RaftCore } from '../src/core/index.js';
 import { Neighbours, type NodeHeartbeat } from '../src/driver/neighbours.js';
 
 /** The single group of the simulation. */
@@ -40,7 +40,8 @@ export class NodeHeartbeats {
           restarted: (other) => this.#restarted(other),
           changed: (other) => this.#changed(other),
           left: (other) => {
-            this.#lost(other);
+            node.core?.noteLost(other);
+            this.#restarted(other);
             this.#changed(other);
           },
         },
@@ -58,6 +59,12 @@ export class NodeHeartbeats {
     }
     this.#ticks += 1;
     return this.#neighbours.heard;
+  }
+
+  /** The node has no other group whose writes could show that its disk works. */
+  get view(): NodeView {
+    const ranMs = this.#ticks * this.#node.init.tickMs;
+    return { ranMs, alive: this.#neighbours.alive, diskSilentMs: Number.POSITIVE_INFINITY };
   }
 
   receive(from: string, heartbeat: NodeHeartbeat): void {

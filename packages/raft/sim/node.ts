@@ -265,7 +265,8 @@ export class SimNode {
     // A paused process's timer fires once when it resumes, not once for every missed tick.
     if (!this.isPaused) {
       const heard = this.#heartbeats?.tick();
-      if (this.core?.isAsleep === false) this.#step({ kind: 'tick', heard, isCrowded: this.#heartbeats?.isCrowded });
+      const { isCrowded, view: node } = this.#heartbeats ?? {};
+      if (this.core?.isAsleep === false) this.#step({ kind: 'tick', heard, isCrowded, node });
     }
     this.#components.events.after(this.init.tickMs, () => this.#tick(life));
   }

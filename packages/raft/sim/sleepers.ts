@@ -108,7 +108,8 @@ class Sleeping {
     // A change of the members may need one that was away.
     if (input.kind === 'propose-membership') this.#wokenAtMs.delete(node);
     for (const effect of effects) {
-      if (effect.kind === 'wake-others') sometimes.reached('a leader stepped down while others could sleep');
+      const isWaking = effect.kind === 'wake-others' && nodes.some((other) => other.core?.isAsleep === true);
+      if (isWaking) sometimes.reached('a leader stepped down while others could sleep');
       const isDeaf = effect.kind === 'role' && effect.cause === 'heard from no quorum';
       const awakeMs = nowMs - (this.#wokenAtMs.get(node) ?? Number.NEGATIVE_INFINITY);
       // It is seen to be awake only at its next heartbeat.

@@ -177,7 +177,7 @@ export const disks: readonly Mutant[] = [
     patches: [
       {
         file: 'core/core.ts',
-        find: "if (raft.isDiskStalled && !raft.isOnlyVoter) handOver(raft, 'its disk stalls');\n  else checkQuorum(raft);",
+        find: "if (isHeldUpByDisk(raft)) handOver(raft, 'its disk stalls');\n  else checkQuorum(raft);",
         replace: 'checkQuorum(raft);',
       },
     ],

@@ -3,7 +3,7 @@ import { sendRead } from './appends.js';
 import type { PlacedConfiguration } from './configuration.js';
 import { persisted, storageFull, storageReady, writeFailed } from './durability.js';
 import type { Effect, Input, Role, StoredState } from './effect.js';
-import { campaign, campaignFirst, handlePeerLost, hurryElections, isBackingOff } from './election.js';
+import { campaignFirst, doubtLeader, handlePeerLost, hurryElections, tickElection } from './election.js';
 import type { Entry, Index, Term } from './entry.js';
 import { type EntryFormat, plainFormat } from './entry-format.js';
 import { checkFollowersRoom, maybeOffer } from './full-disk.js';
@@ -19,13 +19,13 @@ import { markUnreadable, maybeFetch, sendFetched } from './repair.js';
 import { tellCommit } from './replication.js';
 import { beat } from './rounds.js';
 import { type CoreSettings, checkSettings } from './settings.js';
-import { maybeSleep, wakeForWork } from './sleep.js';
+import { maybeSleep, trustingFollowers, wakeForWork } from './sleep.js';
 import { compacted, sendChunk } from './snapshot.js';
 import { sendFetchedPart } from './snapshot-fetch.js';
 import type { SnapshotMeta } from './snapshot-meta.js';
 import { stepMessage } from './step.js';
 import type { TraceEvent, TraceSink } from './trace.js';
-import { handOver, tickTransfer, transfer } from './transfer.js';
+import { handOver, isHeldUpByDisk, tickTransfer, transfer } from './transfer.js';
 
 /** State of a core. */
 export interface CoreStatus {
@@ -143,14 +143,15 @@ export class RaftCore {
   }
 
   /**
-   * Members that may sleep because they trust this one: the followers of a leader, or the leader
-   * of a follower. If this member is stopped, tell their nodes, as for the effect `wake-others`.
-   * Each node then passes `peer-lost` or `wake` to its member.
+   * Members that may sleep or wait because they trust this one: the followers of a leader, or the
+   * leader of a follower. If this member is stopped, tell their nodes, as for the effect
+   * `wake-others`. A leader then gets `wake`.
    */
   get trustedBy(): readonly MemberId[] {
     const { sleep, isLeader, leader } = this.#raft;
+    const followers = trustingFollowers(this.#raft);
     const isTrustedByLeader = !isLeader && leader !== null && sleep.heardNodes !== undefined;
-    return isTrustedByLeader ? [...sleep.sleepers, leader] : [...sleep.sleepers];
+    return isTrustedByLeader ? [...followers, leader] : followers;
   }
 
   get term(): Term {
@@ -205,9 +206,13 @@ export class RaftCore {
     if (this.#raft.sleep.heardNodes !== undefined) this.#raft.sleep.heardNodes = heard;
   }
 
-  /** Makes this follower ignore any `sleep` message that is already on its way. */
+  /**
+   * Reports that the leader may have stopped leading. This follower ignores any `sleep` message
+   * that is already on its way, and waits no longer than its election timeout.
+   */
   stayAwake(): void {
     this.#raft.sleep.permit = 0;
+    doubtLeader(this.#raft);
   }
 
   /**
@@ -248,7 +253,7 @@ export class RaftCore {
     return this.#raft.isLeader && this.#raft.isCommitUntold;
   }
 
-  /** Tells a leader that a node has probably ended. Changes only the status of its members. */
+  /** Tells a leader that a node has probably ended. It waits no longer for its members. */
   noteLost(node: string): void {
     noteLost(this.#raft, node);
   }
@@ -326,6 +331,7 @@ function apply(raft: Raft, input: Input): void {
     case 'tick':
       raft.sleep.heardNodes = input.heard;
       raft.sleep.isCrowded = input.isCrowded === true;
+      raft.patience.tick(input.node, raft.writes.oldestIssuedAtMs);
       if (!raft.sleep.isAsleep) tick(raft);
       return;
     case 'wake':
@@ -387,21 +393,14 @@ function apply(raft: Raft, input: Input): void {
 
 function tick(raft: Raft): void {
   if (raft.isLeader) tickLeader(raft);
-  else if (raft.nowMs >= campaignDueMs(raft) && !isBackingOff(raft)) campaign(raft, 'heard no leader');
-  else if (raft.role === 'follower' && raft.isAloneFromStart && raft.isPromotable) campaign(raft, 'the only voter');
+  else tickElection(raft);
   maybeOffer(raft);
   maybeFetch(raft);
   tickReads(raft);
 }
 
-/** Members with space on their disks campaign first. */
-function campaignDueMs({ electionDeadlineMs, settings, isStorageRefusing, isOnlyVoter }: Raft): number {
-  return electionDeadlineMs + (isStorageRefusing && !isOnlyVoter ? settings.electionTimeoutMs : 0);
-}
-
 function tickLeader(raft: Raft): void {
-  // A single voter remains the leader, because no other member could lead.
-  if (raft.isDiskStalled && !raft.isOnlyVoter) handOver(raft, 'its disk stalls');
+  if (isHeldUpByDisk(raft)) handOver(raft, 'its disk stalls');
   else checkQuorum(raft);
   if (!raft.isLeader) return;
   tellCommit(raft);

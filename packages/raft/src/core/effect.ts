@@ -2,6 +2,7 @@ import type { Configuration, PlacedConfiguration } from './configuration.js';
 import type { Entry, Index, Term } from './entry.js';
 import type { MemberId } from './member.js';
 import type { DurableMessage, VolatileMessage } from './message.js';
+import type { NodeView } from './patience.js';
 import type { SnapshotMeta } from './snapshot-meta.js';
 import type { WriteNumber } from './writes.js';
 
@@ -119,9 +120,9 @@ export type Effect =
   | { readonly kind: 'configuration'; readonly index: Index; readonly configuration: Configuration }
   | { readonly kind: 'transfer-ended'; readonly to: MemberId; readonly isDone: boolean }
   /**
-   * This member no longer leads these members, which may sleep because they trust its node. Tell
-   * their nodes, and repeat it until they have received it. Each node then passes `peer-lost` to
-   * its member.
+   * This member no longer leads these members, which may sleep or wait because they trust its
+   * node. Tell their nodes, and repeat it until they have received it. Each node then passes
+   * `peer-lost` to a member that sleeps, and calls `stayAwake` for one that does not.
    */
   | { readonly kind: 'wake-others'; readonly members: readonly MemberId[] };
 
@@ -139,6 +140,11 @@ export type Input =
       readonly heard?: ReadonlySet<string> | undefined;
       /** Many groups of this node are awake, so a leader sleeps as soon as it has no work. */
       readonly isCrowded?: boolean | undefined;
+      /**
+       * With this, the member waits longer for peers and writes that are only slow (`patience.ts`).
+       * Requires `heard`.
+       */
+      readonly node?: NodeView | undefined;
     }
   /**
    * The node of another member is back, has restarted, has become silent, or no longer takes part

@@ -14,11 +14,25 @@ import type {
 import type { Raft } from './raft.js';
 import { becomeCandidate, becomeFollower, becomeLeader, becomePreCandidate } from './roles.js';
 import { beat } from './rounds.js';
-import { wakeAll } from './sleep.js';
+import { remindLeader, wakeAll } from './sleep.js';
 import { transfer } from './transfer.js';
 
+/** Called with each tick of a member that does not lead. */
+export function tickElection(raft: Raft): void {
+  const isAwaited = awaitsLeader(raft);
+  const isDue = raft.nowMs >= campaignDueMs(raft) && !isBackingOff(raft);
+  if (isDue && isAwaited) remindLeader(raft);
+  else if (isDue) campaign(raft, 'heard no leader');
+  else if (raft.role === 'follower' && raft.isAloneFromStart && raft.isPromotable) campaign(raft, 'the only voter');
+}
+
+/** Members with space on their disks campaign first. */
+function campaignDueMs({ electionDeadlineMs, settings, isStorageRefusing, isOnlyVoter }: Raft): number {
+  return electionDeadlineMs + (isStorageRefusing && !isOnlyVoter ? settings.electionTimeoutMs : 0);
+}
+
 /** The election timeout passed without a leader (§5.2). */
-export function campaign(raft: Raft, cause: string): void {
+function campaign(raft: Raft, cause: string): void {
   // It had a leader until now, so the others will lose it too.
   if (raft.leader !== null) hurryElections(raft, raft.settings.electionTimeoutMs);
   if (!raft.isPromotable) {
@@ -40,11 +54,22 @@ const doublingsMax = 3;
  * their votes take longer than the timeout, each new attempt adds writes that make the others fail,
  * too. So the time doubles with each failed election.
  */
-export function isBackingOff(raft: Raft): boolean {
+function isBackingOff(raft: Raft): boolean {
   const failures = raft.termsSinceCommit - 1;
   // Without pre-vote, terms also pass while a member is cut off.
   if (!raft.sleep.isCrowded || !raft.settings.isPreVoteOn || raft.leader !== null || failures < 1) return false;
   return raft.nowMs - raft.termEnteredAtMs < raft.electionTimeoutMs * 2 ** Math.min(failures, doublingsMax);
+}
+
+/** Whether this follower's leader may only be slow (`patience.ts`). Called with each tick. */
+function awaitsLeader({ leader, leaderHeardAtMs, patience }: Raft): boolean {
+  if (leader === null || !Number.isFinite(leaderHeardAtMs)) return false;
+  return patience.awaitsPeer(leader, leaderHeardAtMs, patience.forLeader);
+}
+
+/** Until the leader's next message, this follower relies on its election timeout alone. */
+export function doubtLeader(raft: Raft): void {
+  raft.patience.forLeader.giveUp(raft.leaderHeardAtMs);
 }
 
 /** The first member of a new group campaigns before any election timeout has passed. */
@@ -151,6 +176,8 @@ function giveWay(raft: Raft, rival: MemberId): void {
  * (canonical/raft 196).
  */
 export function handleRequestPreVote(raft: Raft, message: RequestPreVote): void {
+  // A leader of an older release does not announce that it has stepped down.
+  if (message.from === raft.leader) doubtLeader(raft);
   const isPossible = message.term > raft.term && !raft.isLeaderAlive && isUpToDate(raft, message);
   const isGranted = isPossible && !isFirst(raft, message);
   raft.trace?.('vote', 'asked for a pre-vote', { candidate: message.from, isGranted, isPreVote: true });

@@ -96,9 +96,13 @@ function askFor(raft: Raft, member: MemberId, progress: Progress, prevIndex: Ind
  * elected another leader, and clients must not wait for this one (thesis §6.2).
  */
 export function checkQuorum(raft: Raft): void {
-  const isHeard = hasQuorum(
-    raft.configuration,
-    (voter) => voter === raft.self || raft.isRecentlyHeard(raft.progress.get(voter)),
-  );
+  const isHeard = hasQuorum(raft.configuration, (voter) => voter === raft.self || isPresent(raft, voter));
   if (!isHeard) becomeFollower(raft, raft.term, null, 'heard from no quorum');
+}
+
+function isPresent(raft: Raft, voter: MemberId): boolean {
+  const progress = raft.progress.get(voter);
+  if (progress === undefined) return false;
+  const isAwaited = raft.patience.awaitsPeer(voter, progress.heardAtMs, progress.wait) && !progress.isLost;
+  return isAwaited || raft.isRecentlyHeard(progress);
 }

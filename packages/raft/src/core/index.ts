@@ -27,6 +27,7 @@ export { ConflictError, InvariantError } from './invariant.js';
 export { type MemberId, memberId, nodeOf, storageOf } from './member.js';
 export type { MemberStatus } from './member-status.js';
 export { type DurableMessage, isBulk, isSnapshotPart, type Message, type VolatileMessage } from './message.js';
+export type { NodeView } from './patience.js';
 export { type CoreSettings, checkSettings, defaultSettings } from './settings.js';
 export type { SnapshotMeta } from './snapshot-meta.js';
 export type { TraceEvent, TraceKind, TraceSink } from './trace.js';

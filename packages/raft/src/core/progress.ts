@@ -1,6 +1,7 @@
 import type { Index } from './entry.js';
 import { Inflight } from './inflight.js';
 import { invariant } from './invariant.js';
+import { Wait } from './patience.js';
 import { ResendPace } from './resend-pace.js';
 import type { CoreSettings } from './settings.js';
 
@@ -58,6 +59,8 @@ export class Progress {
   readonly inflight: Inflight;
   /** When this member last responded during this leadership. */
   heardAtMs: number;
+  /** The wait for its next response. */
+  readonly wait: Wait = new Wait();
   /** When it began to respond without a pause. */
   #steadySinceMs: number;
   readonly #pauseMs: number;

@@ -10,6 +10,7 @@ import { invariant } from './invariant.js';
 import type { MemberId } from './member.js';
 import type { DurableMessage, Unaddressed, VolatileMessage } from './message.js';
 import { Outbox } from './outbox.js';
+import { Patience } from './patience.js';
 import type { PendingRead, ReadBatch, WaitingRead } from './pending-read.js';
 import type { Progress } from './progress.js';
 import type { CoreSettings } from './settings.js';
@@ -92,6 +93,7 @@ export class Raft {
   predecessor: { readonly member: MemberId; readonly term: Term } | null = null;
 
   readonly sleep: SleepState;
+  readonly patience: Patience;
 
   // State for reads.
   waitingReads: WaitingRead[] = [];
@@ -178,6 +180,7 @@ export class Raft {
     this.readRequestBase = randomBelow(random, 2 ** 32) * 2 ** 20;
     this.readRequest = this.readRequestBase;
     this.sleep = new SleepState(this.readRequestBase);
+    this.patience = new Patience(settings);
     this.outbox = new Outbox(settings.self);
     this.drawElectionTimeout();
     this.check();
@@ -211,7 +214,7 @@ export class Raft {
   /** Whether a write has taken so long that the disk counts as hung. */
   get isDiskStalled(): boolean {
     const oldest = this.writes.oldestIssuedAtMs;
-    return oldest !== null && this.nowMs - oldest > this.settings.diskStallMs;
+    return oldest !== null && this.nowMs - oldest > this.settings.diskStallMs && !this.patience.awaitsWrite;
   }
 
   /**

@@ -5,6 +5,7 @@ import { invariant } from './invariant.js';
 import type { MemberId } from './member.js';
 import { Progress } from './progress.js';
 import type { Raft } from './raft.js';
+import { trustingFollowers } from './sleep.js';
 
 /**
  * Follows `leader`, or no leader yet, in `term`. A new term clears the vote. In the same term the
@@ -89,7 +90,8 @@ export function syncProgress(raft: Raft): void {
     if (members.has(member)) continue;
     raft.progress.delete(member);
     // This leader sends it nothing more, so it must not wait.
-    if (raft.sleep.sleepers.delete(member)) raft.outbox.add({ kind: 'wake-others', members: [member] });
+    const isTrusting = raft.sleep.sleepers.delete(member) || (raft.patience.isOn && member !== raft.self);
+    if (isTrusting) raft.outbox.add({ kind: 'wake-others', members: [member] });
   }
   for (const member of members) {
     if (raft.progress.has(member)) continue;
@@ -132,13 +134,14 @@ function enterTerm(raft: Raft, term: Term): void {
  *   transfer, if there was one
  */
 function resign(raft: Raft, isNewTerm: boolean): void {
+  // Followers that are awake hear of a new term from its candidate.
+  const members = isNewTerm ? [...raft.sleep.sleepers] : trustingFollowers(raft);
   raft.progress.clear();
   raft.uncommitted.length = 0;
   raft.uncommittedBytes = 0;
   raft.reads.clear();
   raft.isQuorumFull = false;
-  const { sleepers } = raft.sleep;
-  if (sleepers.size > 0) raft.outbox.add({ kind: 'wake-others', members: [...sleepers] });
+  if (members.length > 0) raft.outbox.add({ kind: 'wake-others', members });
   endTransfer(raft, isNewTerm && raft.transfer?.isSent === true);
   requeueReads(raft);
 }

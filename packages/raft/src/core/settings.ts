@@ -6,7 +6,8 @@ export interface CoreSettings {
   /**
    * A follower that hears no leader campaigns after this time or up to half as much longer, chosen
    * at random; without pre-vote, up to twice as long (§5.2). If the connections to the leader
-   * close, it campaigns at once.
+   * close, it campaigns at once. While the leader's node is alive, it may wait five times as long
+   * (`patience.ts`).
    */
   readonly electionTimeoutMs: number;
   /** Much shorter than the election timeout, so that some heartbeats may be lost. */
@@ -14,7 +15,8 @@ export interface CoreSettings {
   /**
    * A leader whose oldest write takes longer than this hands over, although it still sends
    * heartbeats (hashicorp/raft 503). A write waits for the previous sync and then for its own, so
-   * set more than twice the time of a slow sync.
+   * set more than twice the time of a slow sync. While other writes of its node end, it may wait
+   * five times as long.
    */
   readonly diskStallMs: number;
   /** Ask the other members before campaigning (thesis §9.6). */

@@ -12,6 +12,8 @@ export class SleepState {
   /** The number that lets this follower sleep, or 0. */
   permit = 0;
   lastPermit: number;
+  /** When this follower may wake its silent leader again. */
+  reminderDueMs = 0;
   /** Members that may sleep because they trust this leader. */
   readonly sleepers: Set<MemberId> = new Set();
   /** The newest heartbeat round of this leader when it last let others sleep. */

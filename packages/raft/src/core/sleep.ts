@@ -14,7 +14,7 @@ import type { Raft } from './raft.js';
  *    have a number that is valid until its next answer. The leader's `sleep` repeats this number.
  *    So a late `sleep` has no effect, also after a restart.
  * 2. The follower gets `peer-lost` when the leader's node is silent, has restarted, or says that it
- *    no longer leads the group. If that node restarts while the follower is awake, the follower
+ *    no longer leads the group. If the follower is awake in the last two cases, it
  *    only makes its number from rule 1 invalid.
  * 3. A leader remembers who may sleep. When it no longer leads them, the effect `wake-others` asks
  *    its node to tell them.
@@ -109,6 +109,16 @@ function sendWake(raft: Raft, member: MemberId): void {
 }
 
 /**
+ * Called while a follower waits beyond its election timeout. The leader may sleep, because its
+ * `sleep` message was lost.
+ */
+export function remindLeader(raft: Raft): void {
+  if (raft.leader === null || raft.nowMs < raft.sleep.reminderDueMs) return;
+  raft.sleep.reminderDueMs = raft.nowMs + raft.settings.electionTimeoutMs;
+  sendWake(raft, raft.leader);
+}
+
+/**
  * Called when a member has heard no leader, and cannot campaign. The leader may sleep, and would
  * never learn that this member waits.
  */
@@ -149,6 +159,12 @@ export function handleSleep(raft: Raft, message: Sleep): void {
   if (isMeant && message.index === raft.lastIndex && isFollowerIdle(raft) && isHeard(raft, message.from))
     fallAsleep(raft);
   else sendWake(raft, message.from);
+}
+
+/** The members that may sleep or wait, because they trust the node of this leader. */
+export function trustingFollowers({ patience, progress, sleep, self }: Raft): MemberId[] {
+  const waiting = patience.isOn ? [...progress.keys()] : [];
+  return [...new Set([...sleep.sleepers, ...waiting])].filter((member) => member !== self);
 }
 
 /** The leader's part of an answer to a heartbeat. */

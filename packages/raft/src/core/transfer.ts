@@ -41,6 +41,15 @@ export function tickTransfer(raft: Raft): void {
   if (raft.transfer !== null && raft.nowMs >= raft.transfer.deadlineMs) endTransfer(raft, false);
 }
 
+/** Whether another voter should lead, because this leader's disk has stalled. */
+export function isHeldUpByDisk(raft: Raft): boolean {
+  const { durableIndex, oldestIssuedAtMs } = raft.writes;
+  const isAhead = (voter: MemberId): boolean => (raft.progress.get(voter)?.match ?? 0) > durableIndex;
+  const isNoWorse = raft.patience.isDiskNoWorse(raft.configuration.voters.some(isAhead) ? oldestIssuedAtMs : null);
+  // A single voter remains the leader, because no other member could lead.
+  return raft.isDiskStalled && !isNoWorse && !raft.isOnlyVoter;
+}
+
 /**
  * A leader that cannot continue steps down at once. It tells the voter with the longest log to
  * campaign, which saves an election timeout.

@@ -1,3 +1,4 @@
+import type { NodeView } from '../core/index.js';
 import type { RaftGroup } from './group.js';
 
 export interface AwakeGroupsInit {
@@ -42,8 +43,8 @@ export class AwakeGroups {
     this.#groups.delete(group);
   }
 
-  /** @param heard as for `RaftGroup.tick` */
-  tick(nowMs: number, heard: ReadonlySet<string> | undefined): void {
+  /** `heard` and `node` are as for `RaftGroup.tick`. */
+  tick(nowMs: number, heard: ReadonlySet<string> | undefined, node: NodeView | undefined): void {
     const { awakeMax, roundMs } = this.#init;
     this.#tickedAtMs = nowMs;
     if (this.#groups.size > awakeMax) this.#crowdedUntilMs = nowMs + crowdedRounds * roundMs;
@@ -54,7 +55,7 @@ export class AwakeGroups {
     }
     for (const group of due) {
       this.#groups.delete(group);
-      if (group.tick(heard, nowMs < this.#crowdedUntilMs)) this.add(group);
+      if (group.tick(heard, nowMs < this.#crowdedUntilMs, node)) this.add(group);
     }
   }
 }

@@ -11,6 +11,7 @@ import {
   type MemberId,
   type Message,
   membersOf,
+  type NodeView,
   nodeOf,
   RaftCore,
   type SnapshotMeta,
@@ -18,6 +19,7 @@ import {
 } from '../core/index.js';
 import { Applier } from './applier.js';
 import { Batch, type PlacedProposal } from './batch.js';
+import type { DiskWatch } from './disk-watch.js';
 import { NoSpaceError, RaftError, UnreadableError } from './errors.js';
 import { type GroupComponents, type GroupInit, withDefaults } from './group-init.js';
 import { falseClaim, isMemberId, messageProblem } from './inbox.js';
@@ -29,7 +31,7 @@ import { Space } from './space.js';
 import { Steps, type Tell } from './steps.js';
 import { Transfers } from './transfers.js';
 import { Watchers } from './watchers.js';
-import { Writer } from './writer.js';
+import { Writer, type WriterEvents } from './writer.js';
 
 /** How long a leader waits for the next append before it tells its followers about a commit. */
 const tellCommitMs = 1;
@@ -45,6 +47,8 @@ export interface GroupLinks {
   readonly woken: () => void;
   /** The members of the group have changed. */
   readonly configured: () => void;
+  /** Counts the writes of all groups. */
+  readonly disk?: DiskWatch;
 }
 
 /**
@@ -95,14 +99,15 @@ export class RaftGroup {
     this.#watchers = new Watchers(core, { group: id, report: this.#report });
     const { storage, machine, random, trace } = components;
     if (trace !== undefined) this.#watchers.add(trace);
-    this.#writer = new Writer(storage, {
+    const written: WriterEvents = {
       send: links.send,
       persisted: (write) => {
         this.#step({ kind: 'persisted', write });
         this.#applier.persisted(write);
       },
       failed: (from, error) => this.#writeFailed(from, error),
-    });
+    };
+    this.#writer = new Writer(storage, written, links.disk);
     this.#applier = new Applier(core, {
       storage,
       machine,
@@ -342,10 +347,11 @@ export class RaftGroup {
    *
    * @param heard the nodes that are heard at present; missing if the group must not sleep
    * @param isCrowded whether the group should sleep as soon as it has no work
+   * @param node missing if the group must not wait for slow peers and writes
    * @returns whether the group needs more ticks. If not, `woken` reports when it does
    */
-  tick(heard?: ReadonlySet<string>, isCrowded?: boolean): boolean {
-    if (!this.#core.isAsleep) this.#step({ kind: 'tick', heard, isCrowded });
+  tick(heard?: ReadonlySet<string>, isCrowded?: boolean, node?: NodeView): boolean {
+    if (!this.#core.isAsleep) this.#step({ kind: 'tick', heard, isCrowded, node });
     this.#reads.tick(this.#components.clock.monotonicMs());
     return !this.#core.isAsleep || this.#reads.isApplyAwaited;
   }
@@ -359,7 +365,17 @@ export class RaftGroup {
     else if (this.leader !== null && nodeOf(this.leader) === node) this.#core.stayAwake();
   }
 
-  /** Called by the host when a node has probably ended, or no longer leads this group. */
+  /**
+   * Called by the host when a node no longer leads this group, or takes part in it. A follower that
+   * is awake does not campaign at once, because it could split the votes with the successor.
+   */
+  peerLeft(node: string): void {
+    this.#core.noteLost(node);
+    this.peerRestarted(node);
+    this.peerChanged(node);
+  }
+
+  /** Called by the host when a node has probably ended. */
   peerLost(node: string): void {
     this.#core.noteLost(node);
     const { leader } = this;

@@ -1,7 +1,8 @@
 import type { Clock, Random, Timer } from '@commitlog/runtime';
-import { defaultSettings, type MemberId, type Message, nodeOf } from '../core/index.js';
+import { defaultSettings, type MemberId, type Message, type NodeView, nodeOf } from '../core/index.js';
 import { AwakeGroups } from './awake-groups.js';
 import type { CommitHints } from './commit-hints.js';
+import { DiskWatch } from './disk-watch.js';
 import { EarlyVotes } from './early-votes.js';
 import { RaftError } from './errors.js';
 import { RaftGroup } from './group.js';
@@ -35,7 +36,10 @@ export interface HostInit {
   readonly awakeMax?: number;
 }
 
-/** Lets groups sleep while they have no work. All nodes of the groups need this. */
+/**
+ * Lets groups sleep while they have no work, and wait for nodes that are only slow. All nodes of
+ * the groups need this.
+ */
 export interface SleepComponents {
   /** Draws the id of this start. */
   readonly random: Random;
@@ -96,6 +100,9 @@ export class RaftHost {
   #isUnderstood = false;
   #ticks = 0;
   #heartbeatDueTick = 0;
+  /** From this time on, the next heartbeats do not wait for their tick. */
+  #heartbeatLateAtMs = Number.POSITIVE_INFINITY;
+  readonly #disk: DiskWatch = new DiskWatch();
   readonly #groups: Map<string, Opened> = new Map();
   readonly #awake: AwakeGroups;
   readonly #packets: Packets;
@@ -191,6 +198,7 @@ export class RaftHost {
     const links = {
       send: (message: Message) => this.#send(id, message),
       wakeOthers: (members: readonly MemberId[]) => this.#wakeOthers(id, members),
+      disk: this.#disk,
       configured: () => {
         this.#isSearchNeeded = true;
       },
@@ -278,10 +286,16 @@ export class RaftHost {
       this.#skippingSinceMs = undefined;
       for (let skipped = 1; skipped < ticks; skipped += 1) this.#tickNeighbours();
       const heard = this.#tickNeighbours();
-      this.#awake.tick(this.#clock.monotonicMs(), heard);
+      this.#awake.tick(this.#clock.monotonicMs(), heard, heard && this.#view());
       // A listener for role changes may have stopped and restarted this host.
       if (this.#isStarted) this.#arm();
     });
+  }
+
+  #view(): NodeView | undefined {
+    if (this.#neighbours === undefined || this.#awake.isEmpty) return undefined;
+    const { alive } = this.#neighbours;
+    return { ranMs: this.#ticks * this.#tickMs, alive, diskSilentMs: this.#disk.silentTicks * this.#tickMs };
   }
 
   #newNeighbours(random: Random): Neighbours {
@@ -297,11 +311,7 @@ export class RaftHost {
           changed: (node) => {
             for (const { group } of this.#groups.values()) group?.peerChanged(node, this.#neighbours?.heard);
           },
-          left: (node, id) => {
-            const group = this.#groups.get(id)?.group;
-            group?.peerLost(node);
-            group?.peerChanged(node);
-          },
+          left: (node, id) => this.#groups.get(id)?.group?.peerLeft(node),
         },
       },
     );
@@ -320,20 +330,32 @@ export class RaftHost {
     if (isSearchDue && !this.#isUnderstood) this.#isUnderstood = this.#sleep?.isUnderstood?.() ?? true;
     if (!this.#isUnderstood) return undefined;
     neighbours.tick();
+    this.#disk.tick();
     if (isSearchDue && this.#isSearchNeeded) {
       this.#nodes = this.#findNodes();
       this.#isSearchNeeded = false;
     }
-    if (this.#ticks >= this.#heartbeatDueTick) {
-      this.#heartbeatDueTick = this.#ticks + this.#electionTimeoutMs / (heartbeatsPerTimeout * this.#tickMs);
-      for (const [node, heartbeat] of neighbours.heartbeats(this.#nodes)) this.#sendHeartbeat(node, heartbeat);
-    }
+    if (this.#ticks >= this.#heartbeatDueTick) this.#sendHeartbeats();
+    else this.#sendLateHeartbeats();
     return neighbours.heard;
   }
 
-  #sendHeartbeat(node: string, heartbeat: NodeHeartbeat): void {
+  #sendHeartbeats(): void {
+    const everyMs = this.#electionTimeoutMs / heartbeatsPerTimeout;
+    this.#heartbeatDueTick = this.#ticks + everyMs / this.#tickMs;
+    this.#heartbeatLateAtMs = this.#clock.monotonicMs() + everyMs + this.#tickMs;
     const reporting = { group: null, report: this.#report };
-    callSafely('send', reporting, () => this.#transport.sendHeartbeat?.(node, heartbeat));
+    for (const [node, heartbeat] of this.#neighbours?.heartbeats(this.#nodes) ?? []) {
+      callSafely('send', reporting, () => this.#transport.sendHeartbeat?.(node, heartbeat));
+    }
+  }
+
+  /**
+   * On an overloaded node, one turn of the event loop can take seconds, and no timer fires in it.
+   * So each packet is an occasion to show that this node is alive.
+   */
+  #sendLateHeartbeats(): void {
+    if (this.#isStarted && this.#clock.monotonicMs() >= this.#heartbeatLateAtMs) this.#sendHeartbeats();
   }
 
   #findNodes(): ReadonlySet<string> {
@@ -367,6 +389,7 @@ export class RaftHost {
   }
 
   #receive(packet: readonly Envelope[]): void {
+    this.#sendLateHeartbeats();
     if (!Array.isArray(packet)) {
       this.#report({ group: null, kind: 'message-dropped', reason: 'a packet must be a list of envelopes' });
       return;
@@ -389,6 +412,7 @@ export class RaftHost {
 
   #flush(): void {
     this.#isFlushing = false;
+    this.#sendLateHeartbeats();
     this.#packets.take((node, lane, packet) => {
       callSafely('send', { group: null, report: this.#report }, () => this.#transport.send(node, lane, packet));
     });

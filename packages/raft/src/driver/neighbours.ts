@@ -11,7 +11,7 @@ export interface NodeHeartbeat {
   readonly heardRound: number;
   /**
    * Groups in which the sender no longer leads, or no longer takes part, although members on the
-   * receiver may sleep. Repeated until the receiver has heard it.
+   * receiver may sleep or wait. Repeated until the receiver has heard it.
    */
   readonly left: readonly string[];
   /** The sender knows no group with a member on the receiver, and sends this only as an answer. */
@@ -64,6 +64,11 @@ export class Neighbours {
   /** The nodes that are not lost. Never changes: there is another set after each change. */
   get heard(): ReadonlySet<string> {
     return this.#heard;
+  }
+
+  /** The nodes that are heard, and not silent. */
+  get alive(): ReadonlySet<string> {
+    return new Set([...this.#heard].filter((node) => !this.isSilent(node)));
   }
 
   /** Whether the heartbeats of a node have stopped for at least one election timeout. */
@@ -119,7 +124,7 @@ export class Neighbours {
     for (const group of left) this.#events.left(node, group);
   }
 
-  /** This node no longer leads a group, or takes part in it, and members on `node` may sleep. */
+  /** This node no longer leads a group, or takes part in it, and members on `node` trust it. */
   leave(group: string, node: string): void {
     const neighbour = this.#neighbour(node);
     neighbour.left.set(group, neighbour.sentRound + 1);

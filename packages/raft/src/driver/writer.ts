@@ -1,4 +1,5 @@
 import type { DurableMessage, WriteNumber } from '../core/index.js';
+import type { DiskWatch } from './disk-watch.js';
 import { NoSpaceError, RaftError } from './errors.js';
 import type { RaftStorage, StorageOperation } from './storage.js';
 
@@ -28,14 +29,16 @@ export interface WriterEvents {
 export class Writer {
   readonly #storage: RaftStorage;
   readonly #events: WriterEvents;
+  readonly #disk: DiskWatch | undefined;
   #queue: Queued[] = [];
   #isWriting = false;
   #isStopped = false;
   #idle: (() => void)[] = [];
 
-  constructor(storage: RaftStorage, events: WriterEvents) {
+  constructor(storage: RaftStorage, events: WriterEvents, disk?: DiskWatch) {
     this.#storage = storage;
     this.#events = events;
+    this.#disk = disk;
   }
 
   add(
@@ -72,12 +75,14 @@ export class Writer {
       let error: unknown = null;
       // Empty operations only have messages that wait for earlier writes, which are on disk by now.
       const operations = group.filter(hasWork).map((queued) => queued.operation);
+      if (operations.length > 0) this.#disk?.began();
       try {
         if (operations.length > 0) await this.#storage.write(operations);
       } catch (thrown) {
         error = judged(thrown, operations);
         done = error instanceof NoSpaceError ? placeOf(group, error.done) : 0;
       }
+      if (operations.length > 0) this.#disk?.ended();
       this.#complete(group.slice(0, done));
       if (error !== null) this.#fail(group.slice(done), error);
     }

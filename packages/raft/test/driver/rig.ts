@@ -1,3 +1,4 @@
+import type { Clock } from '@commitlog/runtime';
 import { SeededRandom, SimulatedClock } from '@commitlog/simulation';
 import {
   type CommitHints,
@@ -11,6 +12,7 @@ import {
   type Problem,
   type RaftGroup,
   RaftHost,
+  type RaftTransport,
   type StateMachine,
 } from '../../src/index.js';
 
@@ -93,11 +95,19 @@ export class DriverRig {
     return new RaftHost(
       { electionTimeoutMs: this.#init.electionTimeoutMs ?? 300 },
       {
-        clock: this.clock,
-        transport: this.network.transport(node),
+        clock: this.clockOf(node),
+        transport: this.transportOf(node),
         ...(isUnderstood && { sleep: { random: new SeededRandom(`start ${node}`), isUnderstood } }),
       },
     );
+  }
+
+  protected clockOf(_node: string): Clock {
+    return this.clock;
+  }
+
+  protected transportOf(node: string): RaftTransport {
+    return this.network.transport(node);
   }
 
   openGroup(host: RaftHost, at: number, id = 'g'): Promise<RaftGroup> {

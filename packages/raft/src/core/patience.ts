@@ -1,0 +1,101 @@
+import { type MemberId, nodeOf } from './member.js';
+
+/*
+ * An overloaded node is late with everything: its timers expire while the messages that they wait
+ * for are in its queues. An election would only add work. So a member that is told how its node
+ * fares (`NodeView`) waits longer, as long as nothing shows a fault:
+ *
+ * 1. A follower does not campaign while its leader's node is alive, unless that node has restarted
+ *    or has said that it no longer leads the group.
+ * 2. A leader counts a silent voter as present while that voter's node is alive.
+ * 3. A late write does not count as stalled while other writes of the node end.
+ * 4. A leader whose write has stalled hands over only to escape a disk that is slower than another
+ *    voter's. Nodes that share a disk stall together.
+ *
+ * Each wait ends after five timeouts, counted in the time in which the node has run. Waiting only
+ * postpones a campaign or a step-down. No vote, commit or read depends on it.
+ */
+
+/** The limit of each wait, in election timeouts; for a write, in multiples of `diskStallMs`. */
+const timeoutsMax = 5;
+
+/** What a node knows about itself and its neighbours at a tick. */
+export interface NodeView {
+  /** A clock that advances by one interval with each tick, however late the tick is. */
+  readonly ranMs: number;
+  /** The nodes whose own heartbeats have arrived within the last election timeout of that clock. */
+  readonly alive: ReadonlySet<string>;
+  /** For how long on that clock the node has had writes in progress, of which none has ended. */
+  readonly diskSilentMs: number;
+}
+
+/** Measures how long something has been awaited, from the first tick that asks about it. */
+export class Wait {
+  #startedAtMs: number | null = null;
+  #firstRanMs = 0;
+
+  /** @param startedAtMs identifies the wait: another value begins a new one. Null for none */
+  lastedMs(startedAtMs: number | null, { ranMs }: NodeView): number {
+    if (startedAtMs !== this.#startedAtMs || startedAtMs === null) this.#firstRanMs = ranMs;
+    this.#startedAtMs = startedAtMs;
+    return ranMs - this.#firstRanMs;
+  }
+
+  /** From now on, this wait counts as too long. */
+  giveUp(startedAtMs: number): void {
+    this.#startedAtMs = startedAtMs;
+    this.#firstRanMs = Number.NEGATIVE_INFINITY;
+  }
+}
+
+/** Decides whether a member waits beyond a timeout. Without a `NodeView` it never does. */
+export class Patience {
+  /** The wait for the leader's next message. */
+  readonly forLeader: Wait = new Wait();
+  readonly #forWrite: Wait = new Wait();
+  readonly #behindVoter: Wait = new Wait();
+  readonly #peerMsMax: number;
+  readonly #diskStallMs: number;
+  #node: NodeView | undefined;
+  #isWriteTooLong = false;
+
+  constructor(settings: { readonly electionTimeoutMs: number; readonly diskStallMs: number }) {
+    this.#peerMsMax = timeoutsMax * settings.electionTimeoutMs;
+    this.#diskStallMs = settings.diskStallMs;
+  }
+
+  /** @param writeIssuedAtMs of the oldest write in progress */
+  tick(node: NodeView | undefined, writeIssuedAtMs: number | null): void {
+    this.#node = node;
+    this.#isWriteTooLong =
+      node !== undefined && this.#forWrite.lastedMs(writeIssuedAtMs, node) >= timeoutsMax * this.#diskStallMs;
+  }
+
+  /** Whether others may wait for this member, too. They must be told when it stops leading. */
+  get isOn(): boolean {
+    return this.#node !== undefined;
+  }
+
+  /** Rules 1 and 2. Call this with each tick. */
+  awaitsPeer(peer: MemberId, heardAtMs: number, wait: Wait): boolean {
+    const node = this.#node;
+    return node !== undefined && wait.lastedMs(heardAtMs, node) < this.#peerMsMax && node.alive.has(nodeOf(peer));
+  }
+
+  /** Rule 3. */
+  get awaitsWrite(): boolean {
+    return this.#node !== undefined && !this.#isWriteTooLong && this.#node.diskSilentMs < this.#diskStallMs;
+  }
+
+  /**
+   * Rule 4. Call this with each tick of a leader. Disks that stall together recover almost
+   * together, so the other voter must have been ahead for a while.
+   *
+   * @param overtakenAtMs when the oldest write was issued, if another voter has stored more
+   */
+  isDiskNoWorse(overtakenAtMs: number | null): boolean {
+    const node = this.#node;
+    if (node === undefined) return false;
+    return this.#behindVoter.lastedMs(overtakenAtMs, node) < this.#diskStallMs / 2 && !this.#isWriteTooLong;
+  }
+}
