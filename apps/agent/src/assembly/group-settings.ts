@@ -107,7 +107,7 @@ function raftSettings(configuration: Configuration): {
   return {
     electionTimeoutMs: configuration['raft.election-timeout'],
     // A leader whose disk stalls for this long is replaced, like one that does not respond.
-    diskStallMs: configuration['raft.election-timeout'],
+    diskStallMs: configuration['raft.disk-timeout'] ?? configuration['raft.election-timeout'],
     heartbeatMs: configuration['raft.heartbeat'],
   };
 }

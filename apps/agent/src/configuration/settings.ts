@@ -63,6 +63,7 @@ interface Settings {
   readonly 'voter.replace-after': Defaulted<number>;
   readonly 'raft.election-timeout': Defaulted<number>;
   readonly 'raft.heartbeat': Defaulted<number>;
+  readonly 'raft.disk-timeout': Setting<number>;
   readonly 'auto-create': Defaulted<boolean>;
   readonly 'segment.max-bytes': Defaulted<number>;
   readonly 'segment.max-age': Defaulted<number>;
@@ -200,13 +201,17 @@ export const settings: Settings = {
   },
   'raft.election-timeout': {
     kind: duration(200, 60_000),
-    what: 'time without a heartbeat, or with a stalled disk, until a new leader is elected; the same on all nodes',
+    what: 'time without a heartbeat until a new leader is elected; the same on all nodes',
     default: '1 s',
   },
   'raft.heartbeat': {
     kind: duration(100, 10_000),
     what: "interval of the leader's heartbeats, at most half of the election timeout; the same on all nodes",
     default: '100 ms',
+  },
+  'raft.disk-timeout': {
+    kind: duration(200, 60_000),
+    what: 'time with a stalled disk until a leader hands over; if not set, the election timeout',
   },
   'auto-create': {
     kind: boolean,

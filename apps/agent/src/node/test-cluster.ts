@@ -50,7 +50,8 @@ const pollMs = 20;
 
 /**
  * A cluster for tests: real agents, real files, real sockets. Resolves when all nodes serve, know
- * each other, and vote (an odd number of them, three at most; the others are learners).
+ * each other, and vote (an odd number of them, three at most; the others are learners). A
+ * busy machine slows it down, but does not change its leaders.
  *
  * ```ts
  * const cluster = await createTestCluster({ nodes: 3 });
@@ -94,6 +95,8 @@ export async function createTestCluster({
         insecure: true,
         'gossip.profile': 'local',
         'voter.stable-for': '100 ms',
+        // All nodes use one disk, so another leader would not be faster.
+        'raft.disk-timeout': '1 min',
         ...(kafka && { 'kafka.listen': `127.0.0.1:${kafkaPorts.get(node)}` }),
         ...how,
         ...settings,

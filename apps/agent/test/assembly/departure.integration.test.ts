@@ -84,8 +84,7 @@ it('transfers a leadership that has arrived during the departure, once', async (
 });
 
 it('does not choose a successor that has just stopped', async () => {
-  // The leader must stay on a busy machine, too.
-  const cluster = await createTestCluster({ nodes: 3, settings: { 'raft.election-timeout': '10 s' } });
+  const cluster = await createTestCluster({ nodes: 3 });
   onTestFinished(() => cluster.stop());
   const { log } = (await cluster.leader()).node;
   const stopped = successorOf(log, '');
@@ -100,7 +99,7 @@ it('does not choose a successor that has just stopped', async () => {
 });
 
 it('a new leader knows which member has transferred the leadership to it', async () => {
-  const cluster = await createTestCluster({ nodes: 3, settings: { 'raft.election-timeout': '10 s' } });
+  const cluster = await createTestCluster({ nodes: 3 });
   onTestFinished(() => cluster.stop());
   const before = (await cluster.leader()).node;
 

@@ -16,7 +16,7 @@ const partitions = [0, 1, 2, 3];
 let cluster: TestCluster;
 
 beforeAll(async () => {
-  cluster = await createTestCluster({ kafka: true, settings: { 'raft.election-timeout': '10 s' } });
+  cluster = await createTestCluster({ kafka: true });
 }, 120_000);
 afterAll(() => cluster.stop());
 

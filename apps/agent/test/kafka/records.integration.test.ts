@@ -13,8 +13,7 @@ let cluster: TestCluster;
 let agents: Agent[];
 
 beforeAll(async () => {
-  // An election would leave the outcome of an append open.
-  const settings = { 'raft.election-timeout': '10 s', 'http.addr': '127.0.0.1:0', 'auto-create': true };
+  const settings = { 'http.addr': '127.0.0.1:0', 'auto-create': true };
   cluster = await createTestCluster({ kafka: true, settings });
   agents = [...cluster.agents.values()];
 });

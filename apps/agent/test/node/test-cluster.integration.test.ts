@@ -281,6 +281,21 @@ describe('createTestCluster', () => {
     const message = /^node n1 did not start within 3000 ms: cannot join a cluster yet.*127\.0\.0\.1:1: /;
     await expect(starting).rejects.toThrow(message);
   });
+
+  it('keeps its leaders while the process gets no time for longer than an election timeout', async () => {
+    await using cluster = await createTestCluster({ nodes: 3 });
+    const { node } = await cluster.leader();
+    const members = [node.log.member, node.system.opened!.member];
+    const standing = () => members.map(({ status }) => [status.term, status.leader]);
+    const before = standing();
+    for (let turn = 0; turn < 2; turn += 1) {
+      // This wakes the group, and needs the answers of a quorum.
+      const confirmed = node.log.confirm();
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1600);
+      await confirmed;
+    }
+    expect(standing()).toEqual(before);
+  });
 });
 
 it('a single node stops without a word about other nodes', async () => {

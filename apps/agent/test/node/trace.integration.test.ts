@@ -5,8 +5,7 @@ import { ask, TraceReader } from './trace-reader.js';
 
 let cluster: TestCluster;
 beforeAll(async () => {
-  // The tests expect one leader, on a busy machine, too.
-  cluster = await createTestCluster({ nodes: 3, settings: { 'raft.election-timeout': '10 s' } });
+  cluster = await createTestCluster({ nodes: 3 });
 });
 afterAll(() => cluster.stop());
 

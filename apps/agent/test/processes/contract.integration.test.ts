@@ -60,8 +60,7 @@ describe('a client of the earlier service, against three processes', () => {
 
   beforeAll(async () => {
     dir = await mkdtemp(join(tmpdir(), 'commitlog-contract-'));
-    // That client does not retry, so a busy machine must not cause elections.
-    cluster = await ProcessCluster.create(dir, ['n1', 'n2', 'n3'], { flags: ['--raft-election-timeout', '5 s'] });
+    cluster = await ProcessCluster.create(dir, ['n1', 'n2', 'n3']);
     recorder = new TraceRecorder(cluster.nodes);
     await cluster.start(...cluster.nodes);
     await cluster.leader(3);

@@ -22,10 +22,7 @@ let cluster: ProcessCluster;
 
 beforeAll(async () => {
   dir = await mkdtemp(join(tmpdir(), 'commitlog-large-'));
-  cluster = await ProcessCluster.create(dir, ['n1', 'n2', 'n3'], {
-    // Elections on a busy machine would repeat the appends, and this test is about memory.
-    flags: ['--raft-election-timeout', '10 s'],
-  });
+  cluster = await ProcessCluster.create(dir, ['n1', 'n2', 'n3']);
   await cluster.start(...cluster.nodes);
   await cluster.leader(3);
 });

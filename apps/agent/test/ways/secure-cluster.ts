@@ -42,8 +42,7 @@ export async function secureCluster() {
       ...{ 'tls.ca': path('ca/ca.crt'), 'tls.cert': certificate, 'tls.key': key, 'acl.policy': path('policy.csv') },
       ...{ listen: any, 'external.listen': any, 'admin-addr': any, 'http.addr': any, 'data-dir': path(nodeId) },
       ...{ 'gossip.keyring': path('keyring'), 'gossip.profile': 'local', 'voter.stable-for': '100 ms' },
-      // An election would leave the outcome of an append open.
-      ...{ 'raft.election-timeout': '5 s', 'small-log.max-bytes': '64 KiB' },
+      'small-log.max-bytes': '64 KiB',
       ...(agents.length === 0 ? { bootstrap: true } : { join: [agents[0]!.address] }),
     } as const;
     agents.push(createAgent(settings, { logger }));
