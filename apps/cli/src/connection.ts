@@ -13,6 +13,8 @@ export interface Connection {
   readonly tls?: { readonly ca: string; readonly cert: string; readonly key: string };
   /** Maximum duration of a call, in ms. */
   readonly deadlineMs: number;
+  /** The user has set no deadline, so appends wait as long as earlier ones succeed. */
+  readonly isPatient?: true;
 }
 
 export interface ConnectionOptions {
@@ -70,6 +72,7 @@ export function connectionOf(options: ConnectionOptions, { world, pathOf, contex
   return {
     servers: servers ?? parsed('SERVERS', addresses, serversDefault),
     deadlineMs: deadline ?? parsed('DEADLINE', duration, deadlineDefault),
+    ...(deadline === undefined && written('DEADLINE') === undefined && { isPatient: true }),
     ...(tls && { tls: { ca: pathOf(tls.ca), cert: pathOf(tls.cert), key: pathOf(tls.key) } }),
   };
 }

@@ -117,12 +117,14 @@ export async function withConnectedLog(
   { world }: Invocation,
   run: (log: Commitlog, signal: AbortSignal) => Promise<void>,
 ): Promise<void> {
-  const { servers, tls, deadlineMs } = connection;
+  const { servers, tls, deadlineMs, isPatient } = connection;
   const signal = world.interruption();
   // Loaded on demand: most commands never need it.
   const { connect } = await import('@commitlog/client');
   try {
-    const connecting = connect({ servers, deadlineMs, ...settings, ...(tls ? { tls } : { insecure: true }) });
+    // The SDK's default is the same time.
+    const deadline = isPatient ? {} : { deadlineMs };
+    const connecting = connect({ servers, ...deadline, ...settings, ...(tls ? { tls } : { insecure: true }) });
     const log = await unlessAborted(connecting, signal);
     if (log === undefined) {
       // A connection attempt cannot be cancelled.

@@ -17,7 +17,7 @@ const tls = { ca: '/here/ca.crt', cert: '/here/me.crt', key: '/here/me.key' };
 
 describe('connection settings', () => {
   it('mutual TLS from flags or environment, with defaults for the rest', () => {
-    const expected = { servers: ['127.0.0.1:7654'], deadlineMs: 10_000, tls };
+    const expected = { servers: ['127.0.0.1:7654'], deadlineMs: 10_000, isPatient: true, tls };
     expect(connection(files)).toEqual(expected);
     expect(connection('', exported)).toEqual(expected);
   });

@@ -11,6 +11,7 @@ import {
   TlsHandshakeError,
 } from '@commitlog/api/client';
 import { type Clock, type Random, sleep, type Timer } from '@commitlog/runtime';
+import { fixedTimeouts, RestartingTimeouts, type Timeouts } from './append/timeouts.js';
 import { ClientTurns } from './append/turns.js';
 import { answerOf, type ClusterAnswer, Directory } from './cluster/directory.js';
 import { LogLocator, type Wanted } from './cluster/log-locator.js';
@@ -22,6 +23,8 @@ import { SharedCalls } from './shared/shared-calls.js';
 export interface ConnectionsInit {
   readonly servers: readonly string[];
   readonly deadlineMs: number;
+  /** Whether appends wait beyond `deadlineMs` while earlier ones succeed. Default: false. */
+  readonly isPatient?: boolean;
 }
 
 export interface ConnectionsComponents {
@@ -64,6 +67,7 @@ export class Connections {
   readonly cluster: Directory;
   readonly calls: SharedCalls;
   readonly turns: ClientTurns;
+  readonly timeouts: Timeouts;
   readonly #init: ConnectionsInit;
   readonly #with: ConnectionsComponents;
   readonly #target: DirectoryTarget;
@@ -97,6 +101,7 @@ export class Connections {
     const hasManyLogs = (): boolean => this.#hasManyLogs;
     this.calls = new SharedCalls({ ownCallsMax }, { ...shared, defer: components.defer, hasManyLogs });
     this.turns = new ClientTurns(components.backgroundClock);
+    this.timeouts = init.isPatient ? new RestartingTimeouts(components.clock) : fixedTimeouts;
     this.#locator = new LogLocator(shared);
     this.cluster.onConnected((added) => {
       for (const directory of ledBy(added, [this.cluster, ...this.#directories])) directory.leaderConnected();

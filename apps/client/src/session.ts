@@ -177,12 +177,12 @@ export class Session {
     const { connections, directory } = this;
     const init = { log, name: producer, deadlineMs, owner, compression };
     const nextAttempt = () => connections.nextAttempt();
-    const { turns } = connections;
+    const { turns, timeouts } = connections;
     const wire = new ProducerWire(init, { client: this.#calls, directory, turns, clock, backgroundClock, nextAttempt });
     const observer = senderObserver?.(log);
     const sender = new Sender(
       { deadlineMs, pendingBytesMax, ...how },
-      { wire, clock, random, defer, ...(observer !== undefined && { observer }) },
+      { wire, clock, random, timeouts, defer, ...(observer !== undefined && { observer }) },
     );
     wire.attach(sender);
     this.#senders.set(sender, wire);
@@ -214,7 +214,7 @@ export class Session {
     return this.#isClosed;
   }
 
-  /** Never throws. Takes at most `deadlineMs`, after which all appends are settled. */
+  /** Never throws. Waits until all appends are settled, which their deadlines limit. */
   close(): Promise<void> {
     this.#closing ??= this.#close();
     return this.#closing;

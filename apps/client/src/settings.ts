@@ -20,8 +20,9 @@ export interface ConnectSettings<T = Uint8Array> {
   /** The log's name, such as `orders` or `shops/orders`. Default `default`. */
   readonly log?: string;
   /**
-   * Maximum duration of a call in ms: 1 to 2^31 − 1. Default 10,000. For a read, the maximum time
-   * without a server.
+   * Maximum duration of a call in ms: 1 to 2^31 − 1. For a read, the maximum time without a
+   * server. Default: 10,000, and for an append that time starts again whenever an earlier one is
+   * acknowledged, so that a busy cluster only slows it down.
    */
   readonly deadlineMs?: number;
   /** Connect with the first call. Default false: {@link connect} waits for a server, or throws. */

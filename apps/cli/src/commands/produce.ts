@@ -235,17 +235,24 @@ async function produce(
 }
 
 /**
- * Waits until the outcome of every record is known. If that takes long, says so and lets Ctrl-C end
- * it.
+ * Waits until the outcome of every record is known. If no acknowledgement arrives for long, says
+ * so and lets Ctrl-C end the wait.
  */
 async function closed(producers: InputProducers, appended: InputReport, { world }: Invocation): Promise<void> {
   const signal = world.interruption();
   const stopWaiting = (): void => producers.abort(signal.reason);
-  const timer = world.clock.after(silentMsMax, () => {
+  let { summary } = appended;
+  const checkSilence = (): void => {
+    if (appended.summary !== summary) {
+      summary = appended.summary;
+      timer = world.clock.after(silentMsMax, checkSilence);
+      return;
+    }
     world.err.write(`${appended.report}Waiting for the acknowledgement of later records. Ctrl-C stops waiting.\n`);
     // If the signal was aborted before, the next Ctrl-C ends the process.
     signal.addEventListener('abort', stopWaiting, { once: true });
-  });
+  };
+  let timer = world.clock.after(silentMsMax, checkSilence);
   try {
     await producers.close();
   } finally {

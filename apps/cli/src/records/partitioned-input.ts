@@ -3,6 +3,9 @@ import { count, range, some } from '../presentation/quantity.js';
 import { table } from '../presentation/table.js';
 import { AppendedInput, type InputPosition, type InputReport, unitOf } from './appended-input.js';
 
+/** Maximum number of partitions in a report for people. */
+const rowsMax = 8;
+
 /**
  * Which part of an input is in a partitioned log. Each partition gets its records without gaps, but
  * a failure may stop the partitions at different lines.
@@ -58,14 +61,18 @@ export class PartitionedInput implements InputReport {
     const certain =
       appendedLines === 0 ? '' : `The input is in the log up to and including ${unit} ${count(appendedLines)}.\n`;
     if (possibleLines === appendedLines) return certain;
-    const rows = this.#sorted.map(([log, { lines }]) => [log, count(lines.appendedLines), count(lines.possibleLines)]);
+    const rows = this.#sorted
+      .slice(0, rowsMax)
+      .map(([log, { lines }]) => [log, count(lines.appendedLines), count(lines.possibleLines)]);
+    const hidden = this.#partitions.size - rows.length;
+    const others = hidden === 0 ? '' : `and ${some(hidden, 'other partition')}. With --json, the error lists all.\n`;
     const columns = [
       { heading: 'partition' },
       { heading: `has its records up to ${unit}`, isNumber: true },
       { heading: 'perhaps up to', isNumber: true },
     ];
     const doubtful = `${unit}s ${range(appendedLines + 1, possibleLines)}`;
-    return `${certain}The log may have some of ${doubtful}. If you repeat them, it gets these twice:\n${table(columns, rows)}`;
+    return `${certain}The log may have some of ${doubtful}. If you repeat them, it gets these twice:\n${table(columns, rows)}${others}`;
   }
 
   get #records(): number {

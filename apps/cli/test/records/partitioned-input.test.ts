@@ -12,3 +12,12 @@ it('counts only the lines before the first gap as appended', () => {
   expect(input.lines).toMatchObject({ appendedLines: 3, possibleLines: 5 });
   expect(input.report).toMatch(/lines 4 to 5.*a\/0 +1 +4\n *a\/1 +5 +5/s);
 });
+
+it('reports a failure in a thousand partitions in a few lines, and keeps all for programs', () => {
+  const input = new PartitionedInput(Buffer.from('\n'));
+  for (let line = 1; line <= 1000; line += 1)
+    input.failed({ outcome: 'unknown' }, { record: line, line, log: `a/${line}` });
+  expect(input.report.trimEnd().split('\n')).toHaveLength(11);
+  expect(input.report).toContain('and 992 other partitions');
+  expect(input.lines.partitions).toHaveLength(1000);
+});

@@ -1,6 +1,7 @@
 import type { Clock, Timer } from '@commitlog/runtime';
 import type { CommitlogError } from '../errors.js';
 import type { PendingAppend } from './pending.js';
+import type { Timeouts } from './timeouts.js';
 
 /** Appends with the same timeout, oldest first. */
 export interface TimedAppends {
@@ -11,6 +12,7 @@ export interface TimedAppends {
 
 export interface DeadlinesComponents {
   readonly clock: Clock;
+  readonly timeouts: Timeouts;
   /** Returns all open appends. */
   readonly appends: () => readonly TimedAppends[];
   readonly reject: (entry: PendingAppend, error: CommitlogError) => void;
@@ -39,12 +41,12 @@ export class Deadlines {
   }
 
   #arm(): void {
-    const { clock, appends } = this.#with;
+    const { clock, appends, timeouts } = this.#with;
     const all = appends();
     let dueMs = Number.POSITIVE_INFINITY;
     for (const { entries, timeoutMs } of all) {
       const oldest = firstOpen(entries);
-      if (oldest !== undefined) dueMs = Math.min(dueMs, oldest.sinceMs + timeoutMs);
+      if (oldest !== undefined) dueMs = Math.min(dueMs, timeouts.dueMsOf(oldest.sinceMs, timeoutMs));
     }
     if (dueMs === Number.POSITIVE_INFINITY) return;
     // A later append with a shorter timeout may be due first.
@@ -53,14 +55,14 @@ export class Deadlines {
   }
 
   #check(): void {
-    const { clock, appends, reject, checked } = this.#with;
+    const { clock, appends, timeouts, reject, checked } = this.#with;
     this.#timer = undefined;
     const nowMs = clock.monotonicMs();
     let first: CommitlogError | undefined;
     for (const { entries, timeoutMs, errorOf } of appends()) {
       for (const entry of entries) {
         if (entry.isOver) continue;
-        if (entry.sinceMs + timeoutMs > nowMs) break;
+        if (timeouts.dueMsOf(entry.sinceMs, timeoutMs) > nowMs) break;
         const error = errorOf();
         first ??= error;
         reject(entry, error);

@@ -1,19 +1,23 @@
 import type { Clock, Timer } from '@commitlog/runtime';
 import type { CommitlogError } from '../errors.js';
+import type { Timeouts } from './timeouts.js';
 
 interface Opener {
   readonly resolve: () => void;
   readonly reject: (error: CommitlogError) => void;
-  readonly deadline: Timer;
+  readonly sinceMs: number;
+  deadline: Timer;
 }
 
-/** The callers that wait until a producer is open. */
+/** The callers that wait until a producer is open. Their timeouts follow the rule for appends. */
 export class Openers {
   readonly #clock: Clock;
+  readonly #timeouts: Timeouts;
   readonly #waiting: Set<Opener> = new Set();
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, timeouts: Timeouts) {
     this.#clock = clock;
+    this.#timeouts = timeouts;
   }
 
   get isEmpty(): boolean {
@@ -22,22 +26,31 @@ export class Openers {
 
   /** @throws CommitlogError from `tooLate` after `deadlineMs`, or the error of {@link settle} */
   wait(deadlineMs: number, tooLate: () => CommitlogError): Promise<void> {
+    const clock = this.#clock;
+    const sinceMs = clock.monotonicMs();
     return new Promise((resolve, reject) => {
-      const deadline = this.#clock.after(deadlineMs, () => {
-        this.#waiting.delete(opener);
-        reject(tooLate());
-      });
-      const opener = { resolve, reject, deadline };
+      const check = (): void => {
+        const leftMs = this.#timeouts.dueMsOf(sinceMs, deadlineMs) - clock.monotonicMs();
+        if (leftMs > 0) opener.deadline = clock.after(leftMs, check);
+        else {
+          this.#waiting.delete(opener);
+          reject(tooLate());
+        }
+      };
+      const opener = { resolve, reject, sinceMs, deadline: clock.after(deadlineMs, check) };
       this.#waiting.add(opener);
     });
   }
 
   /** The producer is open, or cannot be opened. */
   settle(error?: CommitlogError): void {
-    for (const { resolve, reject, deadline } of this.#waiting) {
+    for (const { resolve, reject, sinceMs, deadline } of this.#waiting) {
       deadline.cancel();
-      if (error === undefined) resolve();
-      else reject(error);
+      if (error !== undefined) reject(error);
+      else {
+        this.#timeouts.acknowledged(sinceMs);
+        resolve();
+      }
     }
     this.#waiting.clear();
   }

@@ -3,6 +3,7 @@ import type { RecordInput } from '@commitlog/record';
 import type { Clock, Random } from '@commitlog/runtime';
 import type { CommitlogError } from '../errors.js';
 import type { PendingAppend, PendingBatch } from './pending.js';
+import type { Timeouts } from './timeouts.js';
 
 /** The identity of an open producer, and the number of batches that may be unanswered. */
 export interface ProducerIdentity {
@@ -75,6 +76,8 @@ export interface SenderComponents {
   readonly wire: Wire;
   readonly clock: Clock;
   readonly random: Random;
+  /** Shared by the senders of a client. Default: fixed ones. */
+  readonly timeouts?: Timeouts;
   /**
    * Runs a function after the current turn, including its promises. Appends of one turn are sent
    * together.

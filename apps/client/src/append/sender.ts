@@ -13,6 +13,7 @@ import { Openers } from './openers.js';
 import { type PendingBatch, pendingAppend } from './pending.js';
 import { Refusals } from './refusals.js';
 import type { BatchPosition, ProducerIdentity, SenderComponents, SenderSettings } from './sender-components.js';
+import { fixedTimeouts, type Timeouts } from './timeouts.js';
 import { type NewAppend, Unsent } from './unsent.js';
 
 /**
@@ -67,6 +68,7 @@ export class Sender {
   readonly #inFlight: InFlight;
   readonly #refusals: Refusals;
   readonly #deadlines: Deadlines;
+  readonly #timeouts: Timeouts;
   #phase: Phase = 'closed';
   #identity: ProducerIdentity | undefined;
   /** Start of the last request to open the producer, by the monotonic clock. */
@@ -93,7 +95,8 @@ export class Sender {
     this.#settings = settings;
     this.#with = components;
     this.#backoff = new Backoff(components.random);
-    this.#openers = new Openers(components.clock);
+    this.#timeouts = components.timeouts ?? fixedTimeouts;
+    this.#openers = new Openers(components.clock, this.#timeouts);
     this.#limitRefresh = new LimitRefresh(components, this.#resume);
     this.#unsent = new Unsent(settings.pendingBytesMax, (append, error) => this.#refuseInvalid(append, error));
     this.#inFlight = new InFlight(this.#unsent, components);
@@ -101,6 +104,7 @@ export class Sender {
     this.#refusals = new Refusals(settings, { callers: this.#callers, unsent: this.#unsent, observer });
     this.#deadlines = new Deadlines({
       clock: components.clock,
+      timeouts: this.#timeouts,
       appends: () => this.#timedAppends(),
       reject: (entry, error) => this.#callers.reject(entry, error),
       checked: (error) => {
@@ -379,6 +383,7 @@ export class Sender {
     this.#inFlight.remove(batch);
     if (this.#phase === 'ready') this.#backoff.reset();
     this.#unsent.release(batch);
+    this.#timeouts.acknowledged(batch.entries[0]!.sinceMs);
     this.#callers.resolve(batch.entries, position);
     this.#with.observer?.settled?.(batch, undefined);
     batch.recycle();

@@ -61,7 +61,7 @@ export async function connect<T = Uint8Array>(settings: ConnectSettings<T>): Pro
   requireCodec(codec, 'encode', 'decode');
   const { credentials, close } = await credentialsOf(settings);
   const session = new Session(
-    { log, servers, deadlineMs, pendingBytesMax, compression },
+    { log, servers, deadlineMs, isPatient: settings.deadlineMs === undefined, pendingBytesMax, compression },
     {
       credentials,
       clock: callerClock,

@@ -1,6 +1,7 @@
 import { baseSequenceOf, countOf, records } from '@commitlog/record';
 import { Sender } from '../../src/append/sender.js';
 import type { SenderSettings, Wire } from '../../src/append/sender-components.js';
+import { fixedTimeouts, RestartingTimeouts } from '../../src/append/timeouts.js';
 import type { Appended } from '../../src/record.js';
 import { SeededRandom, VirtualClock } from './network.js';
 
@@ -39,9 +40,15 @@ export interface Outcome {
   outcome?: string | undefined;
 }
 
-/** A sender on a wire that the test controls. */
-export function openSender(settings: Partial<SenderSettings> = {}) {
+/** What the senders of one client share. */
+export function newClient({ isPatient = true } = {}) {
   const clock = new VirtualClock();
+  return { clock, timeouts: isPatient ? new RestartingTimeouts(clock) : fixedTimeouts };
+}
+
+/** A sender on a wire that the test controls. */
+export function openSender(settings: Partial<SenderSettings> = {}, client = newClient({ isPatient: false })) {
+  const { clock, timeouts } = client;
   const wire = new ScriptedWire();
   const sender = new Sender(
     {
@@ -52,7 +59,7 @@ export function openSender(settings: Partial<SenderSettings> = {}) {
       settleMs: 0,
       ...settings,
     },
-    { wire, clock, random: new SeededRandom(1), defer: (work) => clock.after(0, work) },
+    { wire, clock, timeouts, random: new SeededRandom(1), defer: (work) => clock.after(0, work) },
   );
   let epoch = -1;
   const opened = (): void => {

@@ -1,0 +1,52 @@
+import { expect, test } from 'vitest';
+import { newClient, openSender, outcomeOf } from './scripted-wire.js';
+
+const place = (baseOffset: number) => ({ baseOffset, term: 1, timeMs: 0 });
+const record = { value: Buffer.from('tea') };
+
+test('appends wait beyond their deadline while earlier ones are acknowledged, in any log', async () => {
+  const client = newClient();
+  const logs = Array.from({ length: 6 }, () => openSender({ mode: 'stream' }, client));
+  const outcomes = logs.map(({ sender }) => outcomeOf(sender.append(record)));
+  for (const { sender, opened } of logs.slice(0, 5).reverse()) {
+    await client.clock.pass(900);
+    opened();
+    sender.answered(place(0));
+  }
+  await client.clock.pass(999);
+  expect(outcomes).toEqual([...Array(5).fill({ offset: 0 }), {}]);
+  await client.clock.pass(1);
+  expect(outcomes[5]).toEqual({ code: 'DEADLINE_EXCEEDED', outcome: 'not-applied' });
+});
+
+test('an append to a stopped log fails, although later appends to another log succeed', async () => {
+  const client = newClient();
+  const [stopped, busy] = [openSender({}, client), openSender({}, client)];
+  const outcome = outcomeOf(stopped.sender.append(record));
+  for (let offset = 0; offset < 24; offset += 1) {
+    const appended = outcomeOf(busy.sender.append(record));
+    await client.clock.pass(0);
+    busy.opened();
+    busy.sender.answered(place(offset));
+    await client.clock.pass(50);
+    expect(appended).toEqual({ offset });
+  }
+  expect(outcome).toEqual({ code: 'DEADLINE_EXCEEDED', outcome: 'not-applied' });
+});
+
+test('producers wait to be opened while earlier ones are opened', async () => {
+  const client = newClient();
+  const logs = Array.from({ length: 4 }, () => openSender({ isNamed: true }, client));
+  const results = logs.map(({ sender }) =>
+    sender.open().then(
+      () => 'open',
+      ({ code }) => `${code} at ${client.clock.nowMs}`,
+    ),
+  );
+  for (const { opened } of logs.slice(0, 3)) {
+    await client.clock.pass(900);
+    opened();
+  }
+  await client.clock.pass(2000);
+  expect(await Promise.all(results)).toEqual(['open', 'open', 'open', 'DEADLINE_EXCEEDED at 3700']);
+});
