@@ -1,6 +1,5 @@
 import { fileURLToPath } from 'node:url';
 import { defineConfig, type ViteUserConfig } from 'vitest/config';
-import { testSeed } from './scripts/seed.mjs';
 import { TestResults } from './scripts/test-results.js';
 
 /** Shared test settings: tests run from source, and each suite writes its results as JSON. */
@@ -9,8 +8,6 @@ const shared: ViteUserConfig = defineConfig({
   test: {
     // Both tiers: see scripts/test-tiers.mjs.
     include: ['test/**/*.test.ts'],
-    // Programs that the tests start use the same seed.
-    env: { COMMITLOG_SEED: `${testSeed()}` },
     pool: 'forks',
     // Loading the modules again for each test file takes longer than many of the tests.
     isolate: false,

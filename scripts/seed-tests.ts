@@ -3,6 +3,8 @@ import { testSeed } from './seed.mjs';
 
 /** Property tests always run the same cases, unless `--seed` or COMMITLOG_SEED asks for others. */
 fc.configureGlobal({ seed: testSeed() });
+// For the programs that the tests start.
+process.env.COMMITLOG_SEED = `${testSeed()}`;
 
 /** `pnpm test:node` chose a version of Node.js: the tests must run on it. */
 const expectedVersion = process.env.TEST_NODE_VERSION;

@@ -48,7 +48,7 @@ const env = { ...process.env, COMMITLOG_SEED: `${seed}`, TEST_NODE_VERSION: proc
 async function run(...projects) {
   const report = join(temporaryDirectory('commitlog-results-').path, 'vitest.json');
   const args = [
-    ...['run', ...paths, '--config=scripts/all-tests.config.ts', `--outputFile=${report}`, '--passWithNoTests'],
+    ...['run', ...paths, '--config=scripts/all-tests.config.ts', `--outputFile=${report}`],
     ...projects.map((name) => `--project=${name}`),
   ];
   // With a terminal as their output, both runs would redraw it.
@@ -71,7 +71,11 @@ function countsOf(/** @type {TestFile[]} */ files) {
 }
 
 // The tests of the apps mostly wait, and those of the packages mostly compute.
-const runs = await Promise.all([run('apps'), run('packages', 'isolated')]);
+const wanted = testFiles(tier).filter((file) => paths.length === 0 || paths.some((path) => file.includes(path)));
+const runs = await Promise.all([
+  ...(wanted.some((file) => file.startsWith('apps/')) ? [run('apps')] : []),
+  ...(wanted.some((file) => !file.startsWith('apps/')) ? [run('packages', 'isolated')] : []),
+]);
 const files = runs.flatMap((each) => each.files);
 for (const folder of testedFolders()) {
   const testResults = files.filter(({ name }) => normalize(name).startsWith(join(root, folder, '/')));
