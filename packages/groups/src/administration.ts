@@ -20,6 +20,7 @@ import {
 import { emptyRoster } from './kafka-members.js';
 import type { Roster } from './kafka-protocol.js';
 import { describedKafkaMembers, kafkaOwnersOf } from './kafka-shares.js';
+import { cursorGrowth } from './key-limits.js';
 import { leaseMs } from './lease.js';
 import type { IndexedLog, LogIndex } from './log-index.js';
 import type { LogPositions } from './log-positions.js';
@@ -201,12 +202,16 @@ export class GroupAdministration {
       }),
     );
     if (!request.isDryRun && moves.length > 0) {
-      for (const { stored } of moves) if (stored === undefined) await rounds.requireRoom();
       // The revision of the write is not known yet. This is the lowest that it can be.
       const nextRevision = (await revisionOf(store)) + 1;
       signal?.throwIfAborted();
       await rounds.run({
         ...{ groups: [name], isCreating: named.length > 0 },
+        growth: (find) =>
+          cursorGrowth(
+            requireGroup(find, name),
+            moves.flatMap(({ stored }) => (stored === undefined ? 1 : [])),
+          ),
         change: (find) => {
           const group = requireGroup(find, name);
           if (!isResetNeeded(group, request.unchangedSince, { moves, deleted, isNew })) return () => undefined;

@@ -305,7 +305,7 @@ export class GroupCoordinator {
     this.#asked.add(key);
     const { positions, clock, logger } = this.#with;
     try {
-      if (cursor === undefined) await this.#rounds.requireRoom();
+      if (cursor === undefined) await this.#rounds.requireRoom(group);
       // A new log has only records that the group must get.
       const isNew = isNewer(log, group);
       const start = cursor === undefined ? (isNew ? 'start' : from) : { offset: cursor };

@@ -15,6 +15,7 @@ import {
   type Synced,
   type SyncRequest,
 } from './kafka-protocol.js';
+import { cursorGrowth, type Growth, memberGrowth } from './key-limits.js';
 import type { IndexedLog, LogIndex } from './log-index.js';
 import type { Rounds } from './rounds.js';
 
@@ -37,7 +38,7 @@ export interface Committed extends Commit {
 
 interface KafkaStep<Answer> {
   readonly isCreating?: boolean;
-  readonly growth?: (group: Group) => readonly number[];
+  readonly growth?: (group: Group) => Growth;
   readonly change: (group: Group | undefined, nowMs: number) => Answer;
 }
 
@@ -63,7 +64,7 @@ export class KafkaGroups {
   join(name: string, request: JoinRequest, signal?: AbortSignal): Promise<Joined> {
     return this.#ask(name, signal, {
       isCreating: request.memberId === '',
-      growth: ({ kafka }) => [kafka.growthBy(request)],
+      growth: (group) => memberGrowth(group, group.kafka.growthBy(request)),
       send: (group, ticket, nowMs) => {
         takeFromNativeMembers(group, nowMs, 'INCONSISTENT_GROUP_PROTOCOL');
         group.kafka.join(request, ticket, nowMs);
@@ -74,7 +75,7 @@ export class KafkaGroups {
   /** @param signal as for {@link join} */
   sync(name: string, request: SyncRequest, signal?: AbortSignal): Promise<Synced> {
     return this.#ask(name, signal, {
-      growth: ({ kafka }) => [kafka.growthByShares(request.shares)],
+      growth: (group) => memberGrowth(group, group.kafka.growthByShares(request.shares)),
       send: ({ kafka }, ticket, nowMs) => kafka.sync(request, ticket, nowMs),
     });
   }
@@ -105,7 +106,11 @@ export class KafkaGroups {
     }
     await this.#run(name, {
       isCreating: claim.generation < 0,
-      growth: (group) => commits.map((commit) => growthBy(commit, group)),
+      growth: (group) =>
+        cursorGrowth(
+          group,
+          commits.map((commit) => growthBy(commit, group)),
+        ),
       change: (found, nowMs) => {
         const group = existing(found);
         // Kafka's answer to a commit from outside a group that has members.
@@ -228,7 +233,7 @@ export class KafkaGroups {
       ...{ groups: [name], isCreating, isKafka: true },
       growth: (find) => {
         const group = find(name);
-        return (group && growth?.(group).filter((bytes) => bytes > 0)) ?? [];
+        return group && growth?.(group);
       },
       change: (find, nowMs) => {
         const group = find(name);

@@ -6,8 +6,6 @@ import type { Clock } from '@commitlog/runtime';
 export interface KeyCountInit {
   /** Keys that begin with this text are counted. */
   readonly prefix: string;
-  /** Maximum number of keys. */
-  readonly max: number;
   /** A larger value counts as several keys. */
   readonly valueBytes: number;
   /** Interval between two counts, in ms. */
@@ -36,10 +34,10 @@ export class KeyCount {
   /**
    * Counts further keys.
    *
-   * @param sizes of their values, in bytes. Default: one small value
-   * @returns whether they are within the limit
+   * @param sizes of their values, in bytes
+   * @returns whether there are at most `max` keys with them. Otherwise they are not counted
    */
-  async hasRoom(sizes: readonly number[] = [1]): Promise<boolean> {
+  async hasRoom(sizes: readonly number[], max: number): Promise<boolean> {
     const nowMs = this.#clock.monotonicMs();
     if (nowMs - this.#countedAtMs >= this.#init.everyMs) {
       this.#countedAtMs = nowMs;
@@ -47,21 +45,26 @@ export class KeyCount {
       this.#count = this.#counted();
     }
     const counted = await this.#count;
-    const created = sizes.reduce((sum, bytes) => sum + this.#weightOf(bytes), this.#created);
-    if (counted + created > this.#init.max) return false;
+    const created = this.#created + this.#weightOf(sizes);
+    if (counted + created > max) return false;
     this.#created = created;
     return true;
   }
 
-  #weightOf(bytes: number): number {
-    return Math.ceil(bytes / this.#init.valueBytes);
+  /** Takes back keys that {@link hasRoom} has counted, and that were not created. */
+  release(sizes: readonly number[]): void {
+    this.#created = Math.max(this.#created - this.#weightOf(sizes), 0);
+  }
+
+  #weightOf(sizes: readonly number[]): number {
+    return sizes.reduce((sum, bytes) => sum + Math.ceil(bytes / this.#init.valueBytes), 0);
   }
 
   async #counted(): Promise<number> {
     let count = 0;
     const range = { prefix: this.#init.prefix, ...ownCopy };
     for await (const { entries } of pagesOf(range, { store: this.#store, clock: this.#clock })) {
-      for (const { value } of entries) count += this.#weightOf(value.length);
+      count += this.#weightOf(entries.map(({ value }) => value.length));
     }
     return count;
   }

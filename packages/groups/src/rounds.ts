@@ -22,14 +22,13 @@ import {
 } from './group-records.js';
 import { emptyRoster } from './kafka-members.js';
 import { KeyCount } from './key-count.js';
+import { cursorGrowth, type Growth, keysMax, type Need, noRoom } from './key-limits.js';
 import { memberTimeoutMsDefault } from './lease.js';
 import type { LogIndex } from './log-index.js';
 import { Office } from './office.js';
 import { remember, subscriptionLimits } from './subscriptions.js';
 
-/** Maximum number of groups and cursors. They fit their share of the store (`budgets.ts`). */
-export const cursorsMax = 200_000;
-/** The part of that share for one value. */
+/** A larger value counts as several groups or cursors. */
 const valueBytes = 448;
 const recountMs = 10_000;
 /**
@@ -69,8 +68,8 @@ export interface Step<Answer> {
   readonly isCreating: boolean;
   /** Whether it comes from a Kafka client, whose groups expire. Default: false. */
   readonly isKafka?: boolean;
-  /** The sizes in bytes of the values that it adds. Without room for them, the step fails. */
-  readonly growth?: (find: FindGroup) => readonly number[];
+  /** The values that it adds. Without room for them, the step fails. */
+  readonly growth?: (find: FindGroup) => Growth | undefined;
   /**
    * Changes the groups at once. Returns a function that makes the answer when the changes are
    * stored.
@@ -105,10 +104,7 @@ export class Rounds {
   constructor(node: string, components: RoundsComponents) {
     this.#with = components;
     this.#office = new Office(node, components.store);
-    this.#count = new KeyCount(
-      { prefix: groupKeys.prefix, max: cursorsMax, valueBytes, everyMs: recountMs },
-      components,
-    );
+    this.#count = new KeyCount({ prefix: groupKeys.prefix, valueBytes, everyMs: recountMs }, components);
   }
 
   /**
@@ -139,8 +135,13 @@ export class Rounds {
   }
 
   /** @throws ApiError `RESOURCE_EXHAUSTED` unless the store has room for one more cursor */
-  async requireRoom(): Promise<void> {
-    if (!(await this.#count.hasRoom())) throw storeFull();
+  async requireRoom(group: Group): Promise<void> {
+    const growth = cursorGrowth(group, [1]);
+    if (!(await this.#hasRoom(growth))) throw noRoom(growth);
+  }
+
+  #hasRoom({ sizes, need }: Omit<Growth, 'group'>): Promise<boolean> {
+    return this.#count.hasRoom(sizes, keysMax[need]);
   }
 
   async #run(): Promise<void> {
@@ -189,13 +190,18 @@ export class Rounds {
       const group = this.#groups.get(name);
       return group?.isDeleted === true ? undefined : group;
     };
-    const tooLarge = await this.#withoutRoom(steps, find);
+    const claims = await this.#claimRoom(steps, find);
     const nowMs = clock.monotonicMs();
     const groups = [...creators.keys()].flatMap((name) => this.#groups.get(name) ?? []);
     const records = new Map(groups.map((group) => [group, group.record]));
-    const outcomes = steps.map((step) =>
-      tooLarge.has(step) ? { error: storeFull() } : attempt(() => step.change(find, nowMs)),
-    );
+    const outcomes = steps.map((step) => {
+      const claim = claims.get(step);
+      if (claim instanceof ApiError) return { error: claim };
+      const outcome = attempt(() => step.change(find, nowMs));
+      // Otherwise a client that repeats a refused request would use up the room of the others.
+      if ('error' in outcome && claim !== undefined) this.#count.release(claim.sizes);
+      return outcome;
+    });
     for (const group of groups) group.settle(nowMs);
     const unused = this.#sweep(nowMs);
     await this.#storeRecords(records);
@@ -210,13 +216,16 @@ export class Rounds {
     for (const { name } of unused) this.#groups.delete(name);
   }
 
-  async #withoutRoom(steps: readonly Waiting[], find: FindGroup): Promise<ReadonlySet<Waiting>> {
-    const refused = new Set<Waiting>();
+  /** @returns for each step that adds values, the room that it has got, or its refusal */
+  async #claimRoom(steps: readonly Waiting[], find: FindGroup): Promise<ReadonlyMap<Waiting, Growth | ApiError>> {
+    const claims = new Map<Waiting, Growth | ApiError>();
     for (const step of steps) {
-      const sizes = attempt(() => step.growth?.(find) ?? []);
-      if ('value' in sizes && sizes.value.length > 0 && !(await this.#count.hasRoom(sizes.value))) refused.add(step);
+      const found = attempt(() => step.growth?.(find));
+      if ('error' in found || found.value === undefined) continue;
+      const growth = { ...found.value, sizes: found.value.sizes.filter((bytes) => bytes > 0) };
+      if (growth.sizes.length > 0) claims.set(step, (await this.#hasRoom(growth)) ? growth : noRoom(growth));
     }
-    return refused;
+    return claims;
   }
 
   /** Stores the records that have changed. Cursors may rely on them, so they go first. */
@@ -243,14 +252,15 @@ export class Rounds {
     if (kept === subscriptions && isComplete) return [];
     const record = { ...group.record, subscriptions: kept };
     const value = encodeGroup(record);
-    if (kept !== subscriptions && (value.length <= valueBytes || (await this.#count.hasRoom([value.length])))) {
+    const growth = cursorGrowth(group, [value.length]);
+    if (kept !== subscriptions && (value.length <= valueBytes || (await this.#hasRoom(growth)))) {
       group.record = record;
       return [{ kind: 'put', key: groupKeys.group(group.name), value }];
     }
     if (!this.#overLimit.has(group)) {
       const message =
         'a consumer group cannot remember more patterns: its lag may miss new logs while its members are down';
-      logger.warn({ group: group.name, limits: { ...subscriptionLimits, cursorsMax } }, message);
+      logger.warn({ group: group.name, limits: { ...subscriptionLimits, cursorsMax: keysMax[growth.need] } }, message);
     }
     this.#overLimit.add(group);
     return [];
@@ -263,7 +273,10 @@ export class Rounds {
     const found = await store.get(groupKeys.group(name));
     if (found === undefined && creator === undefined) return undefined;
     if (found === undefined && !isNativeGroupName(name) && this.#with.hasKafka?.() === false) return notUpgraded(name);
-    if (found === undefined && !(await this.#count.hasRoom())) return storeFull();
+    if (found === undefined) {
+      const growth = { group: name, need: await this.#needToCreate(name), sizes: [1] };
+      if (!(await this.#hasRoom(growth))) return noRoom(growth);
+    }
     const stored =
       found === undefined
         ? { cursors: new Map(), latest: new Map(), revision: 0, roster: emptyRoster }
@@ -275,6 +288,13 @@ export class Rounds {
     for (const log of stored.cursors.keys()) if (await this.#isPurged(log)) group.forget(log);
     this.#groups.set(name, group);
     return undefined;
+  }
+
+  /** `billing.replay` only holds further cursors of `billing`. */
+  async #needToCreate(name: string): Promise<Need> {
+    const owner = name.replace(/\.replay$/, '');
+    const isReplay = owner !== name && (await this.#with.store.get(groupKeys.group(owner))) !== undefined;
+    return isReplay ? 'firstCursors' : 'newGroup';
   }
 
   async #partsOf(name: string): Promise<StoredParts> {
@@ -312,11 +332,6 @@ export class Rounds {
     this.#with.onSweep();
     return unused;
   }
-}
-
-function storeFull(): ApiError {
-  const message = `the cluster has ${cursorsMax} groups and cursors: delete groups that are no longer used`;
-  return new ApiError('RESOURCE_EXHAUSTED', message);
 }
 
 function notUpgraded(name: string): ApiError {

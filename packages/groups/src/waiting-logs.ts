@@ -2,8 +2,8 @@ import { decodeLog, keys, ownCopy } from '@commitlog/catalog/internal';
 import type { SystemStore } from '@commitlog/cluster';
 import { type Clock, sleep } from '@commitlog/runtime';
 import type { Group } from './group.js';
+import { keysMax } from './key-limits.js';
 import type { IndexedLog } from './log-index.js';
-import { cursorsMax } from './rounds.js';
 import { type ConsumeRules, isPrefix } from './selections.js';
 import { isBacklog, subscribersOf } from './subscriptions.js';
 
@@ -47,7 +47,7 @@ export async function* waitingLogs(
     for (const log of new Set([...patterns].flatMap((pattern) => matching(sorted, pattern)))) {
       if (group.begun.has(log.id)) continue;
       checked += 1;
-      if (checked > cursorsMax) return;
+      if (checked > keysMax.existingGroup) return;
       if (checked % pageLogs === 0) await sleep(0, clock);
       if (log.deadLettersOf !== undefined && !sources.has(log.deadLettersOf)) {
         const source = await store.get(keys.log(log.deadLettersOf), ownCopy);

@@ -43,7 +43,7 @@ it('refuses only commits that need room while the store is full', async () => {
   using full = vi.spyOn(KeyCount.prototype, 'hasRoom').mockResolvedValue(false);
   await commit(2, 'def');
   await expect(commit(3, 'x'.repeat(1000))).rejects.toMatchObject({ code: 'RESOURCE_EXHAUSTED' });
-  expect(full).toHaveBeenCalledExactlyOnceWith([997]);
+  expect(full).toHaveBeenCalledExactlyOnceWith([997], 250_000);
 });
 
 it('gives a member of the SDK a committed offset beyond the end as the end', async () => {

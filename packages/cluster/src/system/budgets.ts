@@ -12,8 +12,8 @@ export const budgets: Readonly<Record<'logs' | 'deletedLogs' | 'groups' | 'reser
   logs: 96 * mebibyte,
   /** 100,000 small logs with names of 100 characters. */
   deletedLogs: 96 * mebibyte,
-  /** 200,000 consumer groups and cursors of 640 bytes. A larger one counts as several. */
-  groups: 128 * mebibyte,
+  /** 250,000 consumer groups and cursors of 640 bytes. A larger one counts as several. */
+  groups: 160 * mebibyte,
   /**
    * For what is never refused: up to 16 replicas for each existing log, the marks of deletions,
    * records of nodes, sessions, and what crashes and replays add to existing cursors.
