@@ -9,6 +9,7 @@ inputs:
         proto/commitlog/system,
         proto/commitlog/requests,
         proto/commitlog/inspection,
+        proto/commitlog/coordinator,
         proto/commitlog/peer,
       ]
 plugins:

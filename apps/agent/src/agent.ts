@@ -11,7 +11,7 @@ import {
   type ServiceDefinition,
   tracing,
 } from '@commitlog/api';
-import { inspectionV1, membershipV1, raftV1, requestsV1, systemV1 } from '@commitlog/api/peer';
+import { coordinatorV1, inspectionV1, membershipV1, raftV1, requestsV1, systemV1 } from '@commitlog/api/peer';
 import { searchNames } from '@commitlog/catalog/internal';
 import { AgentError, DataDirectory, type Identity } from '@commitlog/cluster';
 import {
@@ -386,6 +386,7 @@ export class Agent {
     server.serveFrames((frames, principal) => this.#node?.raftFrames(frames, principal) ?? Promise.reject(notOpen()));
     serve(systemV1.SystemServiceDefinition, (node) => node.systemService);
     serve(requestsV1.RequestServiceDefinition, (node) => node.requestService);
+    serve(coordinatorV1.CoordinatorServiceDefinition, (node) => node.coordinatorService);
     const membership = openedLater(membershipV1.MembershipServiceDefinition, () => this.#node?.membershipService);
     server.serve(membershipV1.MembershipServiceDefinition, {
       ...membership,

@@ -5,6 +5,7 @@
  *
  * @packageDocumentation
  */
+export * as coordinatorV1 from './generated/commitlog/coordinator/v1/coordinator.js';
 export * as inspectionV1 from './generated/commitlog/inspection/v1/inspection.js';
 export * as membershipV1 from './generated/commitlog/membership/v1/membership.js';
 export * as peerV1 from './generated/commitlog/peer/v1/handshake.js';

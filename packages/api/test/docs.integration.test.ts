@@ -16,7 +16,7 @@ import {
   permissionOf,
   replicasV1,
 } from '../src/index.js';
-import { inspectionV1, membershipV1, raftV1, requestsV1, systemV1 } from '../src/peer.js';
+import { coordinatorV1, inspectionV1, membershipV1, raftV1, requestsV1, systemV1 } from '../src/peer.js';
 import { TestCa } from './certificates.js';
 
 const packageDirectory = fileURLToPath(new URL('..', import.meta.url));
@@ -77,6 +77,7 @@ describe('docs/reference/api.md', () => {
       systemV1.SystemServiceDefinition,
       requestsV1.RequestServiceDefinition,
       inspectionV1.InspectionServiceDefinition,
+      coordinatorV1.CoordinatorServiceDefinition,
     ];
     const kindOf = ({ requestStream, responseStream }: MethodDefinition): string =>
       requestStream ? 'two-way stream' : responseStream ? 'server stream' : 'unary';

@@ -17,7 +17,7 @@ import {
   requirementOf,
   type ServiceDefinition,
 } from '../src/index.js';
-import { inspectionV1, membershipV1, raftV1, requestsV1, systemV1 } from '../src/peer.js';
+import { coordinatorV1, inspectionV1, membershipV1, raftV1, requestsV1, systemV1 } from '../src/peer.js';
 import { permissionField } from '../src/service.js';
 
 const files = fileDescriptors().map((bytes) => fromBinary(FileDescriptorProtoSchema, bytes));
@@ -29,6 +29,7 @@ const definitions: readonly ServiceDefinition[] = [
   adminV1.AdminServiceDefinition,
   replicasV1.ReplicasServiceDefinition,
   inspectionV1.InspectionServiceDefinition,
+  coordinatorV1.CoordinatorServiceDefinition,
   raftV1.RaftServiceDefinition,
   membershipV1.MembershipServiceDefinition,
   systemV1.SystemServiceDefinition,

@@ -32,7 +32,15 @@ export { ProtocolUpgrade } from './members/protocol-upgrade.js';
 export type { ReconcilerInit } from './members/reconciler.js';
 export { setRecordLimit } from './members/record-limit.js';
 export { Removals } from './members/removals.js';
-export { isDiskFull, isGone, type RosterComponents, storageHintOf, storageTags, tagNames } from './members/roster.js';
+export {
+  isDiskFull,
+  isGone,
+  isMissing,
+  type RosterComponents,
+  storageHintOf,
+  storageTags,
+  tagNames,
+} from './members/roster.js';
 export { knownIdentity, settleIdentity } from './members/settle-identity.js';
 export { setTargetVoters } from './members/target-voters.js';
 export { VoterClocks } from './members/voter-clocks.js';

@@ -1,6 +1,6 @@
 import type { KeyValue } from '@commitlog/kv';
 import * as z from 'zod';
-import type { Roster } from './kafka-protocol.js';
+import type { Profile, Roster, Share } from './kafka-protocol.js';
 
 /** Keys in the store of the system group. */
 export const groupKeys = {
@@ -180,7 +180,7 @@ const cursorRecord = z.looseObject({
   crashes: crashesRecord.optional(),
   metadata: z.string().optional(),
 });
-const profileRecord = z.looseObject({
+export const profileRecord: z.ZodType<Profile> = z.looseObject({
   instanceId: z.string().optional(),
   sessionTimeoutMs: z.number(),
   rebalanceTimeoutMs: z.number(),
@@ -191,7 +191,7 @@ const profileRecord = z.looseObject({
   host: z.string(),
   subject: z.string(),
 });
-const shareRecord = z.looseObject({
+export const shareRecord: z.ZodType<Share> = z.looseObject({
   assignment: z.string(),
   partitions: z.array(z.object({ topic: z.string(), partitions: z.array(z.number()) })),
 });

@@ -24,6 +24,7 @@ export {
   type StoredCursor,
   type StoredGroup,
 } from './group-records.js';
+export { answerKafkaCall, type KafkaCoordinator, remoteKafkaCoordinator, type SendKafkaCall } from './kafka-calls.js';
 export type { Committed } from './kafka-groups.js';
 export {
   type Commit,

@@ -10,6 +10,7 @@ import {
   type replicasV1,
 } from '@commitlog/api';
 import type {
+  coordinatorV1,
   Features,
   FramesHandler,
   inspectionV1,
@@ -22,9 +23,10 @@ import type { NodeLogs } from '@commitlog/broker';
 import { Broker, withAddress } from '@commitlog/broker';
 import { toApiError } from '@commitlog/broker/internal';
 import { partitionedNameOf } from '@commitlog/catalog/internal';
-import { type Gossip, type Identity, Reconciler, type SystemGroup } from '@commitlog/cluster';
+import { type Forwarding, type Gossip, type Identity, Reconciler, type SystemGroup } from '@commitlog/cluster';
 import {
   GossipKeys,
+  isMissing,
   type NodeAddresses,
   openRepaired,
   PeerConnections,
@@ -44,6 +46,7 @@ import type { ReplicatedLog } from '@commitlog/replicated-log';
 import type { Configuration } from '../configuration/settings.js';
 import { type ClientServices, clientServices } from '../grpc/client-services.js';
 import { ClusterView } from '../grpc/cluster-view.js';
+import { coordinatorService } from '../grpc/coordinator-service.js';
 import type { LogHandlers } from '../grpc/log-service.js';
 import { membershipService } from '../grpc/membership-service.js';
 import { inspectionService, replicasService } from '../grpc/replicas-service.js';
@@ -76,6 +79,7 @@ export class ClusterNode implements ClientServices {
   readonly membershipService: Handlers<typeof membershipV1.MembershipServiceDefinition>;
   readonly systemService: Handlers<typeof systemV1.SystemServiceDefinition>;
   readonly requestService: CompleteHandlers<typeof requestsV1.RequestServiceDefinition>;
+  readonly coordinatorService: Handlers<typeof coordinatorV1.CoordinatorServiceDefinition>;
   readonly inspectionService: Handlers<typeof inspectionV1.InspectionServiceDefinition>;
   /** The logs for HTTP clients. */
   readonly streams: ClusterStreams;
@@ -190,6 +194,7 @@ export class ClusterNode implements ClientServices {
     this.raftFrames = (frames, principal) => transport.serveFrames(frames, principal);
     this.systemService = system.service;
     this.requestService = requestService(broker, logs.seals);
+    this.coordinatorService = coordinatorService(this.groups, system);
     const inspector = inspectionService({ store: system.store, replicas: logs.replicas, clock });
     this.inspectionService = inspector;
     this.replicasService = replicasService({
@@ -300,6 +305,11 @@ export class ClusterNode implements ClientServices {
     return this.#parts.gossip;
   }
 
+  /** Passes calls on to other nodes. */
+  get forwarding(): Forwarding {
+    return this.#parts.forwarding;
+  }
+
   /** What all nodes of the cluster can do. */
   get features(): Features {
     return this.#parts.features;
@@ -327,6 +337,11 @@ export class ClusterNode implements ClientServices {
   /** Whether this node was removed. It does not learn of a removal while it is disconnected. */
   get isRemoved(): boolean {
     return this.removed.has(this.identity.nodeId);
+  }
+
+  /** Whether a node is down or cut off, and not merely slow. */
+  isMissing(node: string): boolean {
+    return isMissing(this.gossip.member(node), this.#parts.host.isHeard(node));
   }
 
   /** Takes part in the cluster. Call this when the services are served. */

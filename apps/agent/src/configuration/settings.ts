@@ -135,7 +135,7 @@ export const settings: Settings = {
     what: 'certificate for HTTP clients, followed by any intermediate ones, if not that of tls.cert (PEM)',
   },
   'http.tls-key': { kind: path('a PEM file'), what: 'private key of http.tls-cert (PEM)' },
-  'kafka.listen': { kind: listenAddress, what: "address for Kafka's clients; off by default; set it on all nodes" },
+  'kafka.listen': { kind: listenAddress, what: "address for Kafka's clients; off by default" },
   'kafka.advertise': {
     kind: address,
     what: "address or name that Kafka's clients connect to; by default that of kafka.listen, or the host of advertise",

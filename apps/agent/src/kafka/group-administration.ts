@@ -20,15 +20,14 @@ export function groupAdministrationHandlers(client: KafkaClient, components: Gro
   const calls = new GroupCalls(client, components);
   const { caller } = client;
   return {
-    // Clients ask every broker, and join the lists. So only the coordinator names groups.
     async ListGroups({ statesFilter }) {
       try {
-        if (!calls.isCoordinator) {
-          // Without a coordinator that clients reach, an empty list would be wrong.
+        if (!calls.listsGroups) {
+          // Without a coordinator, an empty list would be wrong.
           calls.findCoordinator();
           return { groups: [] };
         }
-        const rosters = await components.node.groups.administration.rosters((name) => caller.mayUse(name, viewActions));
+        const rosters = await calls.coordinator().administration.rosters((name) => caller.mayUse(name, viewActions));
         const wanted = new Set(statesFilter.map((state) => state.toLowerCase()));
         const groups = Array.from(rosters, ([groupId, { phase, protocolType }]) => {
           return { groupId, protocolType, groupState: states[phase] };

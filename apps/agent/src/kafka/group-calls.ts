@@ -1,6 +1,5 @@
 import { ApiError, anyGroupNameProblem, isAnyGroupName } from '@commitlog/api';
-import type { GroupCoordinator } from '@commitlog/groups';
-import { GroupRefusal } from '@commitlog/groups/internal';
+import { GroupRefusal, type KafkaCoordinator, remoteKafkaCoordinator } from '@commitlog/groups/internal';
 import { errorCodes, KafkaError, type KafkaErrorCode } from '@commitlog/kafka';
 import { KvError } from '@commitlog/kv';
 import { nodeOf } from '@commitlog/raft';
@@ -9,6 +8,7 @@ import type { ClusterNode } from '../assembly/cluster-node.js';
 import type { KafkaBroker } from './brokers.js';
 import type { KafkaClient } from './client.js';
 import { kafkaErrorOf } from './errors.js';
+import { EarlierCoordinator, senderTo } from './group-forwarding.js';
 import { Pace } from './pace.js';
 
 export interface GroupComponents {
@@ -51,21 +51,32 @@ export class GroupCalls {
   }
 
   /**
-   * Runs a request on a group, if the client has one of the permissions and has asked the
-   * coordinator.
+   * Whether this node is the one broker that names groups, because clients join the lists of all.
+   * That is the coordinator, or the first broker if the coordinator is none.
+   */
+  get listsGroups(): boolean {
+    const { brokers } = this.#client;
+    const leader = this.#leader();
+    if (leader === undefined) return false;
+    const [first] = brokers.of(leader) === undefined ? brokers.all().keys() : [leader];
+    return first === this.#with.node.identity.nodeId;
+  }
+
+  /**
+   * Runs a request on a group, if the client has one of the permissions and has asked the right
+   * broker.
    *
    * @returns the fields of the response: those of `call`, or the error
    */
   async run<Fields>(
     group: string,
     actions: readonly string[],
-    call: (coordinator: GroupCoordinator) => Promise<Fields>,
+    call: (coordinator: KafkaCoordinator) => Promise<Fields>,
   ): Promise<Partial<Fields> & { readonly errorCode?: number }> {
     try {
       const fields = await this.#pace.run(() => {
         this.requireAccess(group, actions);
-        if (!this.isCoordinator) throw new KafkaError('NOT_COORDINATOR', 'another node coordinates the groups');
-        return call(this.#with.node.groups);
+        return call(this.coordinator());
       });
       return fields as Partial<Fields> & object;
     } catch (error) {
@@ -82,30 +93,44 @@ export class GroupCalls {
     throw new KafkaError('GROUP_AUTHORIZATION_FAILED', message);
   }
 
-  /** The leader of the system group. @throws KafkaError `COORDINATOR_NOT_AVAILABLE` */
+  /**
+   * The broker to which the client sends its requests: the coordinator, or this node if the
+   * coordinator has no listener for the client.
+   *
+   * @throws KafkaError `COORDINATOR_NOT_AVAILABLE`
+   */
   findCoordinator(): KafkaBroker {
-    const { system, gossip } = this.#with.node;
     const { brokers } = this.#client;
-    const member = system.opened?.member.leader ?? null;
-    const leader = member === null ? undefined : nodeOf(member);
-    const broker = leader === undefined ? undefined : brokers.of(leader);
-    if (broker !== undefined) return broker;
-    // The id 0 is that of a listener which is starting.
-    if (leader === undefined || gossip.member(leader)?.status !== 'alive' || brokers.idOf(leader) === 0) {
-      throw new KafkaError('COORDINATOR_NOT_AVAILABLE', 'the cluster is choosing a coordinator: try again');
+    const leader = this.#leader();
+    const broker = leader && (brokers.of(leader) ?? brokers.of(this.#with.node.identity.nodeId));
+    if (broker) return broker;
+    throw new KafkaError('COORDINATOR_NOT_AVAILABLE', 'the cluster is choosing a coordinator: try again');
+  }
+
+  /** @throws KafkaError `NOT_COORDINATOR` if the client must look for the coordinator again */
+  coordinator(): KafkaCoordinator {
+    const { node, clock } = this.#with;
+    const { caller, brokers } = this.#client;
+    if (this.isCoordinator) return node.groups;
+    const leader = this.#leader();
+    if (leader === undefined || brokers.of(leader) !== undefined) {
+      throw new KafkaError('NOT_COORDINATOR', 'another node coordinates the groups');
     }
-    // Not a fatal code, which would end all consumers while nodes get their listeners in turn.
-    const message = `node "${leader}" coordinates the consumer groups, but has no listener for this Kafka client: set kafka.listen on every node, and kafka.external-listen if any node has it`;
-    const error = new KafkaError('COORDINATOR_NOT_AVAILABLE', message);
-    this.#warn(error);
-    throw error;
+    const coordinator = (): string | undefined => this.#leader();
+    return remoteKafkaCoordinator(senderTo(leader, { caller, forwarding: node.forwarding, coordinator, clock }));
   }
 
   /** @throws the error itself if it is a defect */
   errorOf(error: unknown, group?: string): KafkaError {
     const converted = groupErrorOf(error);
-    if (loggedCodes.has(converted.code)) this.#warn(converted, group);
+    if (loggedCodes.has(converted.code) || error instanceof EarlierCoordinator) this.#warn(converted, group);
     return converted;
+  }
+
+  /** The node that leads the system group, and so coordinates the groups. */
+  #leader(): string | undefined {
+    const member = this.#with.node.system.opened?.member.leader ?? null;
+    return member === null ? undefined : nodeOf(member);
   }
 
   #warn({ code, message }: KafkaError, group?: string): void {

@@ -25,7 +25,7 @@ export function groupOffsetHandlers(client: KafkaClient, components: GroupCompon
   const calls = new GroupCalls(client, components);
   const pace = new Pace({ clock: components.clock, signal: client.caller.signal });
   const locate = <Partition extends Indexed>(topics: readonly { name: string; partitions: readonly Partition[] }[]) =>
-    locatePartitions(topics, client, { ...components, pace });
+    locatePartitions(topics, client, { ...components, pace, isCurrent: !calls.isCoordinator });
   return {
     async OffsetCommit({ groupId, generationIdOrMemberEpoch: generation, memberId, groupInstanceId, topics }) {
       // Kafka's tools reset a group by commits without a generation.
@@ -92,17 +92,19 @@ export function groupOffsetHandlers(client: KafkaClient, components: GroupCompon
 /**
  * Finds the logs of partitions that the client may consume.
  *
+ * @param options `isCurrent` is for a node that does not lead the catalog. Otherwise it could find
+ *   the offsets of a deleted topic under the name of a new one
  * @throws ApiError if the catalog cannot answer
  */
 async function locatePartitions<Partition extends Indexed>(
   wanted: readonly { readonly name: string; readonly partitions: readonly Partition[] }[],
   { caller, topics }: KafkaClient,
-  { node, pace }: GroupComponents & { readonly pace: Pace },
+  { node, pace, isCurrent }: GroupComponents & { readonly pace: Pace; readonly isCurrent: boolean },
 ): Promise<readonly Located<Partition>[]> {
   const { catalog } = node.logs;
   const found = new Map<string, Promise<Topic>>();
   const idOf = async (topic: string, partition: number): Promise<string> => {
-    if (!found.has(topic)) found.set(topic, topics.find(topic));
+    if (!found.has(topic)) found.set(topic, topics.find(topic, { isCurrent }));
     const name = logOf(await found.get(topic)!, partition);
     if (!caller.mayUse(name, ['consume'], true)) throw new KafkaError('TOPIC_AUTHORIZATION_FAILED', 'expected consume');
     const entry = await withCatalog(async () => (await catalog.find(name)) ?? catalog.find(name, { isCurrent: true }));

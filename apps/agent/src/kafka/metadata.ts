@@ -1,11 +1,12 @@
 import { ApiError } from '@commitlog/api';
-import type { Broker, LogLocation } from '@commitlog/broker';
+import type { Broker } from '@commitlog/broker';
 import { errorCodes, type Handlers, KafkaError, type RequestOf, type ResponseOf } from '@commitlog/kafka';
 import type { Clock } from '@commitlog/runtime';
-import type { KafkaBroker } from './brokers.js';
+import type { ClusterNode } from '../assembly/cluster-node.js';
 import type { KafkaClient } from './client.js';
 import { kafkaErrorOf } from './errors.js';
 import { Pace } from './pace.js';
+import { partitionOf } from './partition-leader.js';
 import type { Topic } from './topics.js';
 
 export interface MetadataComponents {
@@ -14,6 +15,7 @@ export interface MetadataComponents {
   readonly clusterId: string;
   readonly clock: Clock;
   readonly broker: Pick<Broker, 'session'>;
+  readonly node: Pick<ClusterNode, 'isMissing'>;
   /** Whether the first use of a name creates its log. */
   readonly createsLogs: boolean;
   /** Waits briefly. @throws KafkaError if this node should not tell clients about the cluster */
@@ -22,7 +24,6 @@ export interface MetadataComponents {
 
 type WantedTopic = NonNullable<RequestOf<'Metadata'>['topics']>[number];
 type TopicAnswer = NonNullable<ResponseOf<'Metadata'>['topics']>[number];
-type PartitionAnswer = NonNullable<TopicAnswer['partitions']>[number];
 
 /** A topic, or the answer that refuses it. */
 type Found = { readonly topic: Topic } | { readonly topic?: undefined; readonly refusal: TopicAnswer };
@@ -72,9 +73,13 @@ export function metadataHandlers(client: KafkaClient, components: MetadataCompon
   const describe = async (topic: Topic, isNamed: boolean): Promise<TopicAnswer> => {
     const isForAppend = isNamed && caller.mayUse(topic.logs[0]!, ['produce']);
     const locations = await locator.locate(topic.logs, { isForAppend });
-    const brokers = client.brokers.all();
+    const nodes = {
+      brokers: client.brokers.all(),
+      idOf: (node: string) => client.brokers.idOf(node),
+      isMissing: (node: string) => components.node.isMissing(node),
+    };
     const partitions = locations.map((location, index) =>
-      partitionOf(index, location instanceof ApiError ? undefined : location, brokers, client),
+      partitionOf(index, location instanceof ApiError ? undefined : location, nodes),
     );
     return { name: topic.name, topicId: topic.id, partitions };
   };
@@ -92,25 +97,4 @@ export function metadataHandlers(client: KafkaClient, components: MetadataCompon
       return { clusterId, controllerId: brokers.get(self)?.nodeId, brokers: [...brokers.values()], topics: answers };
     },
   };
-}
-
-/**
- * Names the known leader, otherwise a replica that is up, otherwise any broker. That broker passes
- * requests on, so a client never waits for a leader in vain.
- */
-function partitionOf(
-  partitionIndex: number,
-  location: LogLocation | undefined,
-  up: ReadonlyMap<string, KafkaBroker>,
-  { brokers }: KafkaClient,
-): PartitionAnswer {
-  const { leader = '', nodes = [] } = location ?? {};
-  const idsOf = (some: readonly string[]): number[] => some.flatMap((node) => brokers.idOf(node) || []);
-  const isrNodes = idsOf(nodes.filter((node) => up.has(node)));
-  const others = isrNodes.length > 0 ? isrNodes : idsOf([...up.keys()]);
-  const leaderId = up.get(leader)?.nodeId ?? others[partitionIndex % others.length];
-  if (leaderId === undefined) return { partitionIndex, leaderId: -1, errorCode: errorCodes.LEADER_NOT_AVAILABLE };
-  if (nodes.length === 0) return { partitionIndex, leaderId, replicaNodes: [leaderId], isrNodes: [leaderId] };
-  const offlineReplicas = idsOf(nodes.filter((node) => !up.has(node)));
-  return { partitionIndex, leaderId, replicaNodes: idsOf(nodes), isrNodes, offlineReplicas };
 }

@@ -1,4 +1,4 @@
-import { ApiChannel, ChannelCredentials, groupsV1 } from '@commitlog/api';
+import { ApiChannel, ApiError, ChannelCredentials, groupsV1 } from '@commitlog/api';
 import { errorCodes } from '@commitlog/kafka';
 import { nodeClock, nodeRandom } from '@commitlog/runtime/node';
 import { Admin, Consumer, stringDeserializers } from '@platformatic/kafka';
@@ -177,7 +177,13 @@ function handlersOn(agent: Agent, grants: string[], side: 'inside' | 'outside' =
     clusterId: node.identity.clusterId,
     clock: nodeClock,
   });
-  const client = { caller, topics, session: sessionOn(agent), brokers: new Brokers(side, node), host: '127.0.0.1' };
+  // Only this node has a listener outside.
+  const withOutside = (name: string) => {
+    const known = node.gossip.member(name);
+    return name === node.identity.nodeId ? { ...known!, tags: { ...known!.tags, 'kafka-out': 'outside:9094' } } : known;
+  };
+  const brokers = new Brokers(side, { gossip: { member: withOutside, members: () => node.gossip.members() } });
+  const client = { caller, topics, session: sessionOn(agent), brokers, host: '127.0.0.1' };
   const logger = { debug() {}, info() {}, warn: vi.fn<(fields: object, message: string) => void>(), error() {} };
   const components = { node, logger, clock: nodeClock, random: nodeRandom };
   const tables = [groupMemberHandlers, groupOffsetHandlers, groupAdministrationHandlers];
@@ -185,44 +191,56 @@ function handlersOn(agent: Agent, grants: string[], side: 'inside' | 'outside' =
   return { warn: logger.warn, ask: (name: string, request: object) => handlers[name](request, { version: 7 }) };
 }
 
-it('checks the permissions for the group and each partition, before their existence', async () => {
-  await topicNamed('guarded');
-  const coordinator = agents().find(({ node }) => node.system.isLeader)!;
-  const { ask } = handlersOn(coordinator, ['join guarded', 'consume guarded/0']);
-  const partition = (partitionIndex: number) => ({ partitionIndex, committedOffset: 5, committedMetadata: null });
-  const topics = ['guarded', 'absent'].map((name) => ({ name, partitions: [0, 1].map(partition) }));
-  const commit = async (groupId: string) => {
-    const answer = await ask('OffsetCommit', { groupId, generationIdOrMemberEpoch: -1, memberId: '', topics });
-    return JSON.stringify(answer)
-      .match(/(?<="errorCode":)\d+/g)!
-      .map(Number);
-  };
-  const { TOPIC_AUTHORIZATION_FAILED: noTopic, GROUP_AUTHORIZATION_FAILED: noGroup } = errorCodes;
-  expect(await commit('guarded')).toEqual([0, noTopic, noTopic, noTopic]);
-  expect(await commit('other')).toEqual([noGroup, noGroup, noGroup, noGroup]);
-  expect(await commit('a\nb')).toContain(errorCodes.INVALID_GROUP_ID);
-  expect(await ask('ListGroups', { statesFilter: ['empty'] })).toMatchObject({ groups: [{ groupId: 'guarded' }] });
-  for (const name of ['JoinGroup', 'SyncGroup', 'Heartbeat', 'LeaveGroup', 'OffsetDelete']) {
-    expect(await ask(name, { groupId: 'other' })).toMatchObject({ errorCode: noGroup });
-  }
-  expect(await ask('DescribeGroups', { groups: ['other'] })).toMatchObject({ groups: [{ errorCode: noGroup }] });
-  expect(await ask('DeleteGroups', { groupsNames: ['guarded'] })).toMatchObject({ results: [{ errorCode: noGroup }] });
-  const all = { groups: [{ groupId: 'guarded', topics: null }] };
-  expect((await ask('OffsetFetch', all)).groups[0].topics).toMatchObject([{ partitions: [{ committedOffset: 5 }] }]);
-  expect((await handlersOn(coordinator, ['join guarded']).ask('OffsetFetch', all)).groups[0].topics).toEqual([]);
+// The coordinator has no listener outside, so another node passes those requests on.
+it.each(['inside', 'outside'] as const)(
+  'checks the permissions for group and partitions before their existence, %s',
+  async (side) => {
+    await topicNamed('guarded');
+    const asked = agents().find(({ node }) => node.system.isLeader === (side === 'inside'))!;
+    const { ask } = handlersOn(asked, ['join guarded', 'consume guarded/0'], side);
+    const partition = (partitionIndex: number) => ({ partitionIndex, committedOffset: 5, committedMetadata: null });
+    const topics = ['guarded', 'absent'].map((name) => ({ name, partitions: [0, 1].map(partition) }));
+    const commit = async (groupId: string) => {
+      const answer = await ask('OffsetCommit', { groupId, generationIdOrMemberEpoch: -1, memberId: '', topics });
+      return JSON.stringify(answer)
+        .match(/(?<="errorCode":)\d+/g)!
+        .map(Number);
+    };
+    const { TOPIC_AUTHORIZATION_FAILED: noTopic, GROUP_AUTHORIZATION_FAILED: noGroup } = errorCodes;
+    expect(await commit('guarded')).toEqual([0, noTopic, noTopic, noTopic]);
+    expect(await commit('other')).toEqual([noGroup, noGroup, noGroup, noGroup]);
+    expect(await commit('a\nb')).toContain(errorCodes.INVALID_GROUP_ID);
+    expect(await ask('ListGroups', { statesFilter: ['empty'] })).toMatchObject({ groups: [{ groupId: 'guarded' }] });
+    for (const name of ['JoinGroup', 'SyncGroup', 'Heartbeat', 'LeaveGroup', 'OffsetDelete']) {
+      expect(await ask(name, { groupId: 'other' })).toMatchObject({ errorCode: noGroup });
+    }
+    expect(await ask('DescribeGroups', { groups: ['other'] })).toMatchObject({ groups: [{ errorCode: noGroup }] });
+    expect(await ask('DeleteGroups', { groupsNames: ['guarded'] })).toMatchObject({
+      results: [{ errorCode: noGroup }],
+    });
+    const all = { groups: [{ groupId: 'guarded', topics: null }] };
+    expect((await ask('OffsetFetch', all)).groups[0].topics).toMatchObject([{ partitions: [{ committedOffset: 5 }] }]);
+    expect((await handlersOn(asked, ['join guarded'], side).ask('OffsetFetch', all)).groups[0].topics).toEqual([]);
+  },
+);
+
+it('sends a client to the coordinator if that has a listener for it', async () => {
+  const other = agents().find(({ node }) => !node.system.isLeader)!;
+  const { ask } = handlersOn(other, ['join billing']);
+  const [found] = (await ask('FindCoordinator', { coordinatorKeys: ['billing'] })).coordinators;
+  expect(`${found.host}:${found.port}`).toBe(agents().find(({ node }) => node.system.isLeader)!.kafkaAddress);
+  expect(await ask('ListGroups', { statesFilter: [] })).toEqual({ groups: [] });
+  expect(await ask('Heartbeat', { groupId: 'billing' })).toEqual({ errorCode: errorCodes.NOT_COORDINATOR });
 });
 
-it('tells the client and the log if the coordinator has no listener for the client', async () => {
-  const other = agents().find(({ node }) => !node.system.isLeader)!;
-  const { ask, warn } = handlersOn(other, ['join billing'], 'outside');
+it('tells the client and the log if a coordinator of an earlier release has no listener for it', async () => {
+  const { node } = agents().find((agent) => agent.node.system.isLeader)!;
+  const unknown = new ApiError('UNIMPLEMENTED', 'no such method');
+  using _ = vi.spyOn(node.coordinatorService, 'callKafkaGroups').mockRejectedValue(unknown);
+  const { ask, warn } = handlersOn(agents().find((agent) => agent.node !== node)!, ['join billing'], 'outside');
   const errorCode = errorCodes.COORDINATOR_NOT_AVAILABLE;
-  const errorMessage = expect.stringContaining('set kafka.listen on every node');
-  expect(await ask('FindCoordinator', { coordinatorKeys: ['billing'] })).toMatchObject({
-    coordinators: [{ errorCode, errorMessage }],
-  });
-  expect(await ask('ListGroups', { statesFilter: [] })).toEqual({ errorCode });
-  expect(warn).toHaveBeenCalledWith(expect.anything(), errorMessage);
-  expect(await ask('Heartbeat', { groupId: 'billing' })).toEqual({ errorCode: errorCodes.NOT_COORDINATOR });
+  expect(await ask('Heartbeat', { groupId: 'billing', memberId: 'a', generationId: 1 })).toEqual({ errorCode });
+  expect(warn).toHaveBeenCalledWith(expect.anything(), expect.stringContaining('upgrade that node'));
 });
 
 it('continues at its commits when the coordinator stops', async () => {

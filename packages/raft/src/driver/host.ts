@@ -165,6 +165,11 @@ export class RaftHost {
     return this.#neighbours?.isSilent(node) ?? false;
   }
 
+  /** Whether another node has sent a heartbeat within 1.5 election timeouts. Needs `sleep`. */
+  isHeard(node: string): boolean {
+    return this.#neighbours?.heard.has(node) ?? false;
+  }
+
   /**
    * Closes all groups, including those being opened. Call `transfer` first to hand over leadership.
    */

@@ -181,3 +181,14 @@ test('a node is silent after an election timeout without its heartbeats', async 
   expect(isSilent()).toBe(true);
   await rig.stop();
 });
+
+test('a node is heard only while its heartbeats arrive', async () => {
+  const rig = await sleeping();
+  const isHeard = () => rig.hosts[0]!.isHeard(nodeOf(rig.members[1]!));
+  await rig.pass(1000);
+  expect([isHeard(), rig.hosts[0]!.isHeard('never-heard')]).toEqual([true, false]);
+  await rig.hosts[1]!.stop();
+  await rig.pass(1000);
+  expect(isHeard()).toBe(false);
+  await rig.stop();
+});

@@ -122,8 +122,9 @@ export interface AppendRequest {
     | undefined;
   /**
    * The batch is from a Kafka producer, which has not called OpenProducer. Its id is from 2^51 to
-   * below 2^52, and its sequences have 31 bits. The log registers the id with its first batch, and a
-   * higher epoch with the batch that has sequence 0. Servers of earlier releases ignore this field.
+   * below 2^52, and its sequences have 31 bits. The log registers the id with its first batch, and
+   * a higher epoch with the batch that has sequence 0. Servers of earlier releases ignore this
+   * field.
    */
   registersProducer?:
     | boolean
