@@ -29,8 +29,8 @@ function request(name: ApiName, version: number, body: object = {}, correlationI
   return Buffer.concat(writer.finish());
 }
 
-const topicData = (bytes: number): object[] => [
-  { name: 'a', partitionData: [{ index: 2, records: Buffer.alloc(bytes) }] },
+const topicData = (bytes: number, name = 'a'): object[] => [
+  { name, partitionData: [{ index: 2, records: Buffer.alloc(bytes) }] },
 ];
 const produce = (id: number, bytes = 0, acks = -1): Buffer =>
   request('Produce', 7, { acks, topicData: topicData(bytes) }, id);
@@ -274,6 +274,104 @@ describe('limits', () => {
     await busy.send(rest, start);
     for (const { connection } of peers) connection.closeIfStalled();
     expect(peers.map(({ closes }) => closes.length)).toEqual([1, 1, 1, 0, 0, 0]);
+  });
+});
+
+describe('a shared budget', () => {
+  const budgetBytes = 4e6;
+  const produceTo = (topic: string, bytes: number, version = 7): Buffer =>
+    request('Produce', version, { acks: -1, topicData: topicData(bytes, topic) });
+  const join = (bytes: number): Buffer =>
+    request('JoinGroup', 2, { protocols: [{ name: 'p', metadata: Buffer.alloc(bytes) }] });
+
+  /** Sends as a socket does: in chunks, and only while the connection reads. */
+  class Sender extends Peer {
+    #rest: Buffer;
+
+    constructor(budget: MemoryBudget, ...frames: Buffer[]) {
+      super({}, { budget });
+      this.#rest = Buffer.concat(frames);
+      this.flow();
+    }
+
+    flow(): void {
+      for (; !this.isPaused && this.#rest.length > 0; this.#rest = this.#rest.subarray(16_384))
+        this.connection.receive(this.#rest.subarray(0, 16_384));
+    }
+  }
+  const senders = (count: number, budget: MemoryBudget, ...frames: Buffer[]): Sender[] =>
+    Array.from({ length: count }, () => new Sender(budget, ...frames));
+
+  it.each<[string, Buffer[]]>([
+    ['large JoinGroups wait', [join(1e6)]],
+    ['producers wait for a busy log', Array(4).fill(produceTo('busy', 2e5))],
+    ['producers of a newer version wait', Array(4).fill(produceTo('busy', 2e5, 9))],
+    ['producers of small batches wait', Array(40).fill(produceTo('busy', 1e4))],
+    ['producers have slow links', [produceTo('busy', 1e6).subarray(0, 70_000)]],
+  ])('serves other topics and consumers while %s', (_, frames) => {
+    const budget = new MemoryBudget(budgetBytes);
+    senders(16, budget, ...frames);
+    expect(budget.usedBytes).toBeLessThan(budgetBytes);
+    const producer = new Sender(budget, produceTo('other', 2e5), produceTo('other', 2e5, 9));
+    const consumer = new Sender(budget, request('Fetch', 4));
+    expect(producer.calls).toHaveLength(2);
+    expect(consumer.calls[0]!.context.answerBytesMax()).toBeGreaterThan(0);
+  });
+
+  it('serves a producer while consumers do not read their answers', async () => {
+    const budget = new MemoryBudget(budgetBytes);
+    for (const consumer of senders(8, budget, request('Fetch', 4))) {
+      consumer.isReading = false;
+      await consumer.answer(0, { responses: [{ partitions: [{ records: Buffer.alloc(1e6) }] }] });
+    }
+    expect([budget.freeBytes, new Sender(budget, produceTo('a', 1e6)).calls.length]).toEqual([0, 1]);
+  });
+
+  it('lets the producers of a busy log go on in turn, and does not close them', async () => {
+    const budget = new MemoryBudget(budgetBytes);
+    const peers = senders(6, budget, produceTo('busy', 9e5));
+    for (const [at, peer] of peers.entries()) {
+      for (const each of peers) each.flow();
+      for (const { connection } of [...peers, ...peers]) connection.closeIfStalled();
+      expect(peers.map(({ calls }) => calls.length)).toEqual(peers.map((_, other) => (other < at + 2 ? 1 : 0)));
+      await peer.answer(0);
+    }
+    expect([peers.flatMap(({ closes }) => closes), budget.usedBytes]).toEqual([[], 0]);
+  });
+
+  it('does not count a pause as the time in which a client has stalled', async () => {
+    const budget = new MemoryBudget(1000);
+    const frame = produce(0, 2e5);
+    const first = await new Peer({}, { budget }).send(frame);
+    const second = await new Peer({}, { budget }).send(frame.subarray(0, 100));
+    second.connection.closeIfStalled();
+    await second.send(frame.subarray(100, 1e5));
+    await first.answer(0);
+    second.connection.closeIfStalled();
+    expect(second).toMatchObject({ isPaused: false, closes: [] });
+  });
+
+  it('reserves nothing for a request behind a long poll of its own connection', () => {
+    const budget = new MemoryBudget(budgetBytes);
+    senders(4, budget, request('JoinGroup', 2), produceTo('a', 9e5));
+    expect(new Sender(budget, produceTo('a', 9e5)).calls).toHaveLength(1);
+  });
+
+  it('counts a request whose work goes on after its answer', async () => {
+    const budget = new MemoryBudget(budgetBytes);
+    const peer = await new Peer({ pendingBytesMax: 1e5 }, { budget }).send(produce(0, 1e5), produce(1));
+    let fail = (): void => {};
+    peer.calls[0]!.context.countUntil!(
+      new Promise((_, reject) => {
+        fail = reject;
+      }),
+    );
+    await peer.answer(0);
+    expect([peer.frames.length, peer.calls.length, budget.usedBytes > 1e5]).toEqual([1, 1, true]);
+    fail();
+    await settle();
+    await peer.answer(1);
+    expect(budget.usedBytes).toBe(0);
   });
 });
 

@@ -2,12 +2,13 @@ import type { Buffer } from 'node:buffer';
 import { setMaxListeners } from 'node:events';
 import { KafkaError } from '../errors.js';
 import { defaultLimits, type Limits, requireLimit } from '../limits.js';
-import { type ApiName, apiNames, type DecodedRequest, decodeRequest } from '../messages/frames.js';
+import { type ApiName, apiNames, type DecodedRequest, decodeRequest, firstTopicOf } from '../messages/frames.js';
 import { byteLengthOf } from '../messages/writer.js';
 import { type Answer, answerApiVersions, dispatch } from './dispatch.js';
 import { FrameQueue } from './frame-queue.js';
 import type { HandlerName, Handlers, RequestContext } from './handlers.js';
 import { MemoryBudget } from './memory-budget.js';
+import type { Reservation } from './reservations.js';
 import { SaslExchange, type SaslPlain } from './sasl.js';
 
 /** The socket of a connection. */
@@ -38,16 +39,24 @@ export interface ConnectionParts {
   readonly budget?: MemoryBudget | undefined;
 }
 
-/** A request, from its start until its answer is sent. */
+/** A request, from its start until its answer is sent and its work has ended. */
 interface Call {
   readonly name: ApiName | undefined;
-  /** The memory of the request, and later of its answer. */
-  bytes: number;
+  readonly reservation: Reservation | undefined;
+  /** The number of tasks that need the request: its handler, and those of `countUntil`. */
+  tasks: number;
+  requestBytes: number;
+  answerBytes: number;
   answer: Answer | undefined;
 }
 
-/** A connection may always receive this much, so that small requests and its end are noticed. */
+/**
+ * A connection may always receive this much, so that its end is noticed, and run one request of
+ * this size, so that heartbeats and commits never wait for other clients.
+ */
 const readAheadBytes = 65_536;
+/** The first topic of a Produce request is sought in this many bytes. */
+const headBytes = 1024;
 /** Estimated memory of a decoded array element. */
 const elementBytes = 64;
 /** These may wait for long, which is useless once the client has left. */
@@ -67,6 +76,10 @@ export class KafkaConnection {
   readonly #running: Call[] = [];
   /** Calls whose answers the transport is sending. */
   readonly #unsent = new Set<Call>();
+  /** Calls that have tasks. */
+  readonly #working = new Set<Call>();
+  /** For the first frame of the input. */
+  #reservation: Reservation | undefined;
   #pendingBytes = 0;
   #startedCount = 0;
   #failure: KafkaError | undefined;
@@ -113,10 +126,10 @@ export class KafkaConnection {
     if (this.signal.aborted) return;
     this.#closing.abort(reason);
     this.#budget.add(-this.#input.byteLength);
-    this.#budget.endTurn(this.#advance);
+    this.#releaseReservation();
     this.#input.clear();
     // A running handler keeps its request in memory until it returns.
-    for (const call of [...this.#running.splice(0), ...this.#unsent]) if (call.answer) this.#resize(call, 0);
+    for (const call of [...this.#running.splice(0), ...this.#unsent]) this.#dropAnswer(call);
     this.#unsent.clear();
     this.#transport.close(reason);
   }
@@ -157,9 +170,8 @@ export class KafkaConnection {
     this.#running.shift();
     this.#unsent.add(call);
     const onSent = (): void => {
-      call.answer = undefined;
       this.#unsent.delete(call);
-      this.#resize(call, 0);
+      this.#dropAnswer(call);
       this.#advance();
     };
     if (call.answer.parts.length === 0) onSent();
@@ -168,23 +180,60 @@ export class KafkaConnection {
   }
 
   #startNext(): boolean {
-    // The limit for the next frame depends on the result of a running authentication.
-    if (this.#failure !== undefined || (!this.#sasl.allowsRequests && this.#running.length > 0)) return false;
-    this.#checkFrameLength();
-    if (!this.#input.hasFrame || !this.#hasCapacity()) return false;
-    const name = this.#sasl.expectsBareToken ? undefined : apiNames.get(this.#input.apiKey);
-    const earlier = this.#running[0];
-    if (earlier !== undefined && (earlier.name !== name || !this.#pipelined.includes(name))) return false;
-
-    const call: Call = { name, bytes: 0, answer: undefined };
+    if (!this.#admitNext() || !this.#input.hasFrame) return false;
+    const [name, reservation] = [this.#nextName(), this.#reservation];
+    const call: Call = { name, reservation, tasks: 1, requestBytes: 0, answerBytes: 0, answer: undefined };
+    this.#reservation = undefined;
     const queuedBytes = this.#input.byteLength;
     const frame = this.#input.shift();
-    this.#resize(call, frame.length);
+    this.#grow(call, frame.length);
     this.#budget.add(this.#input.byteLength - queuedBytes);
     this.#running.push(call);
+    this.#working.add(call);
     this.#startedCount += 1;
     void this.#run(call, frame);
     return true;
+  }
+
+  /** Whether the first frame may be received whole, and started. Asks for its memory if needed. */
+  #admitNext(): boolean {
+    // The limit for the next frame depends on the result of a running authentication.
+    if (this.#failure !== undefined || (!this.#sasl.allowsRequests && this.#running.length > 0)) return false;
+    this.#checkFrameLength();
+    if (this.#reservation?.isGranted) return true;
+    if (!this.#input.hasFrame && this.#input.byteLength < readAheadBytes) return false;
+    const [name, bytes] = [this.#nextName(), this.#input.frameBytes!];
+    const isIdle = this.#running.length + this.#unsent.size + this.#working.size === 0;
+    const needsMemory = isIdle ? bytes > readAheadBytes : this.#mayOverlap(name);
+    if (!needsMemory) {
+      // A request that waits for its own connection must not keep others waiting.
+      this.#releaseReservation();
+      return isIdle;
+    }
+    this.#reservation ??= this.#budget.reservations.reserve(this.#subjectOf(name), bytes, this.#advance);
+    return this.#reservation.isGranted;
+  }
+
+  #nextName(): ApiName | undefined {
+    return this.#sasl.expectsBareToken ? undefined : apiNames.get(this.#input.apiKey);
+  }
+
+  /** Whether a request may start before the earlier ones have ended. */
+  #mayOverlap(name: ApiName | undefined): boolean {
+    const earlier = this.#running[0];
+    if (earlier !== undefined && (earlier.name !== name || !this.#pipelined.includes(name))) return false;
+    const pending = Math.max(this.#running.length + this.#unsent.size, this.#working.size);
+    return pending < this.#limits.pendingRequestsMax && this.#freeBytes() > 0 && !this.#budget.reservations.isScarce;
+  }
+
+  /** What a request may wait for: the logs of its topic, or the same as others of its kind. */
+  #subjectOf(name: ApiName | undefined): string {
+    return name === 'Produce' ? `Produce ${firstTopicOf(this.#input.head(headBytes))}` : `${name}`;
+  }
+
+  #releaseReservation(): void {
+    this.#reservation?.release();
+    this.#reservation = undefined;
   }
 
   #checkFrameLength(): void {
@@ -203,20 +252,23 @@ export class KafkaConnection {
   /** An invalid request closes the connection synchronously, so that no later request starts. */
   async #run(call: Call, frame: Buffer): Promise<void> {
     try {
-      call.answer = await this.#answer(call, frame);
-      this.#failure ??= call.answer.failure;
+      const answer = await this.#answer(call, frame);
+      if (!this.signal.aborted) {
+        call.answer = answer;
+        call.answerBytes = byteLengthOf(answer.parts);
+        this.#count(call.answerBytes);
+        this.#failure ??= answer.failure;
+      }
     } catch (error) {
       this.close(error);
     }
-    this.#resize(call, this.signal.aborted ? 0 : byteLengthOf(call.answer!.parts));
-    this.#budget.endTurn(this.#advance);
-    this.#advance();
+    this.#endTask(call);
   }
 
   #answer(call: Call, frame: Buffer): Answer | Promise<Answer> {
     if (this.#sasl.expectsBareToken) return this.#sasl.bareToken(frame);
     const request = decodeRequest(frame, this.#limits.elementsMax);
-    this.#resize(call, call.bytes + request.elements * elementBytes);
+    this.#grow(call, request.elements * elementBytes);
     if (request.name === 'ApiVersions') return answerApiVersions(request, this.#handlers);
     if (request.name === 'SaslHandshake') return this.#sasl.handshake(request);
     if (request.name === 'SaslAuthenticate') return this.#sasl.authenticate(request);
@@ -231,41 +283,64 @@ export class KafkaConnection {
       spend: (bytes: number): void => {
         spentBytes += bytes;
         quota.isUsedUp = spentBytes >= this.#limits.decompressedBytesMax;
-        // Bytes that a finished call adds would never be freed.
-        if (call.bytes > 0) this.#resize(call, call.bytes + bytes);
+        this.#grow(call, bytes);
       },
     };
-    return { version, clientId, signal: this.signal, quota, answerBytesMax: () => this.#freeBytes() };
+    const countUntil = (work: Promise<unknown>): void => {
+      call.tasks += 1;
+      const end = (): void => this.#endTask(call);
+      // The handler reports the errors of its work.
+      work.then(end, end);
+    };
+    return { version, clientId, signal: this.signal, quota, answerBytesMax: () => this.#freeBytes(), countUntil };
   }
 
-  #resize(call: Call, bytes: number): void {
-    this.#pendingBytes += bytes - call.bytes;
-    this.#budget.add(bytes - call.bytes);
-    call.bytes = bytes;
+  #grow(call: Call, bytes: number): void {
+    // Bytes that a finished call adds would never be freed.
+    if (call.tasks === 0) return;
+    call.requestBytes += bytes;
+    this.#count(bytes);
+  }
+
+  #endTask(call: Call): void {
+    call.tasks -= 1;
+    if (call.tasks === 0) {
+      this.#working.delete(call);
+      this.#count(-call.requestBytes);
+      call.requestBytes = 0;
+      call.reservation?.release();
+    }
+    this.#advance();
+  }
+
+  #dropAnswer(call: Call): void {
+    this.#count(-call.answerBytes);
+    call.answerBytes = 0;
+    call.answer = undefined;
+  }
+
+  #count(bytes: number): void {
+    this.#pendingBytes += bytes;
+    this.#budget.add(bytes);
   }
 
   #freeBytes(): number {
-    return Math.max(0, Math.min(this.#limits.pendingBytesMax - this.#pendingBytes, this.#budget.freeBytes));
-  }
-
-  #hasCapacity(): boolean {
-    const pending = this.#running.length + this.#unsent.size;
-    return pending === 0 || (pending < this.#limits.pendingRequestsMax && this.#freeBytes() > 0);
+    const ownBytes = this.#limits.pendingBytesMax - this.#pendingBytes;
+    return Math.max(0, Math.min(ownBytes, this.#budget.roomBeyond(this.#pendingBytes)));
   }
 
   #pauseOrResume(): boolean {
     if (this.#wantsInput() !== this.#isPaused) return false;
     this.#isPaused = !this.#isPaused;
+    // The client is not to blame for the time of a pause.
+    if (typeof this.#awaited === 'number') this.#awaited = undefined;
     if (this.#isPaused) this.#transport.pause();
     else this.#transport.resume();
     return true;
   }
 
   #wantsInput(): boolean {
-    if (this.#input.byteLength < readAheadBytes) return true;
-    if (!this.#sasl.allowsRequests && this.#running.length > 0) return false;
-    if (this.#input.hasFrame || !this.#hasCapacity()) return false;
-    return this.#budget.freeBytes > 0 || this.#budget.takeTurn(this.#advance);
+    return this.#input.byteLength < readAheadBytes || (!this.#input.hasFrame && this.#admitNext());
   }
 
   #isFinished(): boolean {

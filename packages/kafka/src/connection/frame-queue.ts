@@ -29,9 +29,15 @@ export class FrameQueue {
     return this.byteLength >= lengthBytes + (this.frameBytes ?? 0);
   }
 
-  /** The request key of the first frame, which must be complete; −1 if it is too short. */
+  /** The request key of the first frame, once it has arrived; −1 if the frame is too short. */
   get apiKey(): number {
     return this.frameBytes! < 2 ? -1 : this.#peek(lengthBytes + 2).readInt16BE(lengthBytes);
+  }
+
+  /** What has arrived of the first frame, without its length, up to `bytesMax`. */
+  head(bytesMax: number): Buffer {
+    const end = Math.min(lengthBytes + Math.min(this.frameBytes!, bytesMax), this.byteLength);
+    return this.#peek(end).subarray(lengthBytes, end);
   }
 
   /** Removes the first frame, which must be complete. Copies it only if it spans chunks. */

@@ -36,6 +36,11 @@ export interface RequestContext {
   readonly quota: DecompressionQuota;
   /** The bytes that the limits leave for an answer now, possibly 0. Use it to size a Fetch. */
   readonly answerBytesMax: () => number;
+  /**
+   * Counts the request against the limits until `work` settles, even after its answer. Call it
+   * before the handler returns, if work goes on after a timeout. Every connection provides it.
+   */
+  readonly countUntil?: (work: Promise<unknown>) => void;
 }
 
 /** Reports errors by codes in its response. If it throws, the connection closes. */

@@ -1,20 +1,24 @@
 import { requireLimit } from '../limits.js';
+import { Reservations, wakeLater } from './reservations.js';
 
 /**
- * Memory that connections share for received requests and unsent answers. While it is used up, each
- * connection works on one request at a time, and they take turns to receive large requests. Without
- * turns, incomplete requests could fill the budget and wait for each other.
+ * Memory that connections share for received requests and unsent answers. The requests for one
+ * topic, or of one other kind, get at most half of it. While it is used up, each connection still
+ * has a small share.
  */
 export class MemoryBudget {
+  /** For connections: decides which requests they may receive. */
+  readonly reservations: Reservations;
   readonly #bytesMax: number;
   #usedBytes = 0;
-  /** The connections that wait for memory, as functions that wake them. The first has its turn. */
+  /** The callers of `takeTurn`. The first has its turn. */
   readonly #queue = new Set<() => void>();
 
   /** @throws RangeError unless `bytesMax` is a positive integer */
   constructor(bytesMax: number) {
     requireLimit('bytesMax', bytesMax);
     this.#bytesMax = bytesMax;
+    this.reservations = new Reservations(bytesMax);
   }
 
   get usedBytes(): number {
@@ -25,6 +29,11 @@ export class MemoryBudget {
     return Math.max(0, this.#bytesMax - this.#usedBytes);
   }
 
+  /** For connections: how much more one of them may use. A slow one leaves most to the others. */
+  roomBeyond(pendingBytes: number): number {
+    return Math.floor(Math.max(0, this.freeBytes / 8, this.#bytesMax / 256 - pendingBytes));
+  }
+
   /** Counts bytes as used. A negative number frees them. */
   add(bytes: number): void {
     this.#usedBytes += bytes;
@@ -33,13 +42,21 @@ export class MemoryBudget {
     this.#queue.clear();
   }
 
-  /** For connections: whether the caller may exceed the budget. If not, it is woken later. */
+  /**
+   * Whether the caller may exceed the budget. If not, it is woken later.
+   *
+   * @deprecated Connections take no turns: they use `reservations`.
+   */
   takeTurn(wake: () => void): boolean {
     this.#queue.add(wake);
     return this.#first() === wake;
   }
 
-  /** For connections: ends the caller's turn, or its wait for one. */
+  /**
+   * Ends the caller's turn, or its wait for one.
+   *
+   * @deprecated As {@link takeTurn}.
+   */
   endTurn(wake: () => void): void {
     if (!this.#queue.delete(wake)) return;
     const next = this.#first();
@@ -49,9 +66,4 @@ export class MemoryBudget {
   #first(): (() => void) | undefined {
     return this.#queue.values().next().value;
   }
-}
-
-/** One connection must not run in the middle of another's step. */
-function wakeLater(wake: () => void): void {
-  void Promise.resolve().then(wake);
 }

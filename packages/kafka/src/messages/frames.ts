@@ -49,6 +49,24 @@ export function decodeRequest(frame: Buffer, elementsMax: number): DecodedReques
   return { name, version, correlationId, clientId, body, elements: reader.elements } as DecodedRequest;
 }
 
+/** The first topic of a Produce request; `undefined` if the beginning of its frame has none. */
+export function firstTopicOf(head: Buffer): string | undefined {
+  const reader = new Reader(head, Number.POSITIVE_INFINITY);
+  try {
+    const [, version] = [reader.int(2), reader.int(2), reader.int(4), reader.string()];
+    reader.isFlexible = version >= apis.Produce.flexibleFrom;
+    reader.skipTaggedFields();
+    // The transactional id, acks and the timeout.
+    if (version >= 3) reader.string();
+    reader.int(2);
+    reader.int(4);
+    return (reader.arrayLength() > 0 && reader.string()) || undefined;
+  } catch (error) {
+    if (error instanceof KafkaError) return undefined;
+    throw error;
+  }
+}
+
 /** Returns the parts of a frame, with its length. Long byte arrays are not copied. */
 export function encodeResponse<Name extends ApiName>(
   header: RequestHeader<Name>,
