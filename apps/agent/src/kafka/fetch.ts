@@ -3,23 +3,26 @@ import {
   errorCodes,
   type Handlers,
   KafkaError,
-  type MemoryBudget,
   type RequestContext,
   type RequestOf,
   type ResponseOf,
 } from '@commitlog/kafka';
 import type { Clock, Timer } from '@commitlog/runtime';
 import type { KafkaClient } from './client.js';
+import type { EndWatches } from './end-watches.js';
 import { readErrorOf } from './errors.js';
-import { PartitionReader, type ReadAhead } from './partition-reader.js';
+import { PartitionReader } from './partition-reader.js';
+import { ReadAhead } from './read-ahead.js';
+import type { ReadMemory } from './read-memory.js';
 import { recordRulesOf } from './topic-settings.js';
 import { logOf, type Topic } from './topics.js';
 
 export interface FetchComponents {
   readonly broker: Pick<Broker, 'session'>;
   readonly clock: Clock;
-  /** The memory of all connections. */
-  readonly budget: MemoryBudget;
+  /** All connections share these two. */
+  readonly memory: ReadMemory;
+  readonly watches: EndWatches;
   /** Ends the connection. */
   readonly onDefect: (error: unknown) => void;
 }
@@ -31,15 +34,23 @@ type PartitionAnswer = NonNullable<TopicAnswer['partitions']>[number];
 /** A partition of a request. */
 interface Wanted extends Pick<PartitionRequest, 'partition' | 'partitionMaxBytes'> {
   readonly log: string;
-  source: PartitionReader | KafkaError;
+  source: Known | KafkaError;
   records?: Buffer[];
 }
 
-/** What a connection reads ahead. New records at the ends of logs may add as much again. */
-const heldBytesMax = 4 * 2 ** 20;
-const partitionBytes = { min: 16 * 2 ** 10, max: 2 ** 20 };
-/** Number of partitions that begin a read at the same time. */
-const loadingMax = 32;
+interface Known {
+  readonly reader: PartitionReader;
+  /** The number of the last request that has used it. */
+  lastRequest: number;
+  /** The number of the last request whose answer was filled from it first. */
+  lastFirst: number;
+}
+
+const partitionBytesMax = 2 ** 20;
+/** An answer may have this size even when the memory for answers is used up. */
+const answerBytesMin = 64 * 2 ** 10;
+/** The memory of a reader without a read or records. */
+const readerBytes = 1024;
 const waitMsMax = 30_000;
 /** How long even a Fetch without a wait gives its reads to begin. */
 const loadMsMax = 1000;
@@ -58,45 +69,28 @@ export function fetchHandlers(client: KafkaClient, components: FetchComponents):
   };
 }
 
-class Fetcher implements ReadAhead {
-  readonly onDefect: ReadAhead['onDefect'];
+class Fetcher {
   readonly #client: KafkaClient;
   readonly #with: FetchComponents;
-  /** By topic id and partition, with the number of the last request that has used them. */
-  readonly #readers = new Map<string, { readonly reader: PartitionReader; lastRequest: number }>();
+  readonly #readAhead: ReadAhead;
+  /** By topic id and partition. */
+  readonly #readers = new Map<string, Known>();
   #requests = 0;
-  #heldBytes = 0;
   /** Wakes the request that waits. */
   #wake: (() => void) | undefined;
   #sweep: Timer;
 
   constructor(client: KafkaClient, components: FetchComponents) {
+    const { memory, onDefect } = components;
     this.#client = client;
     this.#with = components;
-    this.onDefect = components.onDefect;
+    this.#readAhead = new ReadAhead({ memory, onDefect, wake: () => this.#wake?.() });
     this.#sweep = this.#sweepLater();
     client.caller.signal.addEventListener('abort', () => {
       this.#sweep.cancel();
       this.#closeUnusedSince(Number.POSITIVE_INFINITY);
-      this.onNews();
+      this.#wake?.();
     });
-  }
-
-  get isFull(): boolean {
-    return this.#heldBytes >= heldBytesMax || (this.#heldBytes > 0 && this.#with.budget.freeBytes === 0);
-  }
-
-  get isOverfull(): boolean {
-    return this.#heldBytes >= (this.#with.budget.freeBytes === 0 ? 1 : 2 * heldBytesMax);
-  }
-
-  add(bytes: number): void {
-    this.#heldBytes += bytes;
-    this.#with.budget.add(bytes);
-  }
-
-  onNews(): void {
-    this.#wake?.();
   }
 
   async fetch(request: RequestOf<'Fetch'>, context: RequestContext): Promise<ResponseOf<'Fetch'>> {
@@ -106,16 +100,15 @@ class Fetcher implements ReadAhead {
     const found = await topics.findEach(names, { areIds: hasIds });
     context.signal.throwIfAborted();
     this.#requests += 1;
-    const count = request.topics.reduce((sum, { partitions }) => sum + partitions.length, 0);
     const byTopic = request.topics.map(({ partitions }, at) =>
-      partitions.map((each) => this.#wanted(found.get(names[at]!)!, each, count)),
+      partitions.map((each) => this.#wanted(found.get(names[at]!)!, each)),
     );
-    // Each partition is the first in turn, so that none starves while memory or answers are full.
     const all = byTopic.flat();
-    const first = this.#requests % Math.max(count, 1);
-    const inTurn = [...all.slice(first), ...all.slice(0, first)];
-    await this.#untilReady(inTurn, request);
-    this.#fill(inTurn, Math.min(request.maxBytes, context.answerBytesMax()));
+    this.#readAhead.isAwaited = true;
+    await this.#untilReady(all, request);
+    this.#fill(all, Math.min(request.maxBytes, Math.max(context.answerBytesMax(), answerBytesMin)));
+    this.#readAhead.isAwaited = false;
+    this.#readAhead.refill();
     const responses = request.topics.map(({ topic, topicId }, at) => ({
       ...{ topic, topicId },
       partitions: byTopic[at]!.map(answerOf),
@@ -123,8 +116,7 @@ class Fetcher implements ReadAhead {
     return { responses };
   }
 
-  /** @param count number of partitions that share the memory */
-  #wanted(topic: Topic | KafkaError, request: PartitionRequest, count: number): Wanted {
+  #wanted(topic: Topic | KafkaError, request: PartitionRequest): Wanted {
     const { partition, partitionMaxBytes, fetchOffset: offset } = request;
     try {
       if (topic instanceof KafkaError) throw topic;
@@ -138,17 +130,17 @@ class Fetcher implements ReadAhead {
       let known = this.#readers.get(key);
       if (known?.lastRequest === this.#requests) throw new KafkaError('INVALID_REQUEST', `"${log}" is named twice`);
       if (known?.reader.offset !== offset) {
+        const { broker, watches, memory } = this.#with;
+        if (known === undefined) memory.addFixed(readerBytes);
         known?.reader.close();
-        const bytesMax = Math.min(Math.max(partitionMaxBytes, 1), partitionBytes.max);
-        const sliceBytes = Math.min(bytesMax, Math.max(Math.floor(heldBytesMax / count), partitionBytes.min));
-        const settings = { log, offset, heldBytesMax: bytesMax, sliceBytes, usesLogAppendTime };
-        const { broker } = this.#with;
-        const reader = new PartitionReader(settings, { broker, caller: this.#client.caller, readAhead: this });
-        known = { reader, lastRequest: 0 };
+        const heldBytesMax = Math.min(Math.max(partitionMaxBytes, 1), partitionBytesMax);
+        const components = { broker, watches, caller: this.#client.caller, owner: this.#readAhead };
+        const reader = new PartitionReader({ log, offset, heldBytesMax, usesLogAppendTime }, components);
+        known = { reader, lastRequest: 0, lastFirst: known?.lastFirst ?? 0 };
         this.#readers.set(key, known);
       }
       known.lastRequest = this.#requests;
-      return { partition, partitionMaxBytes, log, source: known.reader };
+      return { partition, partitionMaxBytes, log, source: known };
     } catch (error) {
       return { partition, partitionMaxBytes, log: '', source: readErrorOf(error) };
     }
@@ -157,20 +149,19 @@ class Fetcher implements ReadAhead {
   /** Waits for enough records, an error, or the end of the request's time. */
   async #untilReady(wanted: readonly Wanted[], { minBytes, maxWaitMs }: RequestOf<'Fetch'>): Promise<void> {
     const { clock } = this.#with;
-    const readers = wanted.flatMap(({ source }) => (source instanceof KafkaError ? [] : source));
+    const readers = wanted.flatMap(({ source }) => (source instanceof KafkaError ? [] : source.reader));
     const waitMs = readers.length < wanted.length || minBytes <= 0 ? 0 : Math.min(maxWaitMs, waitMsMax);
     const beganMs = clock.monotonicMs();
+    this.#readAhead.want(readers);
     while (!this.#client.caller.signal.aborted) {
+      const { isFull, isLoading } = this.#readAhead;
       const bytes = readers.reduce((sum, { heldBytes }) => sum + heldBytes, 0);
-      // Partitions that the client has paused must not keep the memory.
-      if (this.isFull && bytes === 0) this.#closeUnusedSince(this.#requests);
-      const isLoading = this.#start(readers);
-      if (bytes > 0 && (bytes >= minBytes || this.isFull)) return;
-      if (readers.some(({ isFull }) => isFull)) return;
+      if (bytes > 0 && (bytes >= minBytes || isFull)) return;
+      if (readers.some((reader) => reader.isFull)) return;
       const leftMs = beganMs + (isLoading ? Math.max(waitMs, loadMsMax) : waitMs) - clock.monotonicMs();
       if (leftMs <= 0) return;
       await new Promise<void>((resolve) => {
-        const timer = clock.after(leftMs, () => this.onNews());
+        const timer = clock.after(leftMs, () => this.#wake?.());
         this.#wake = () => {
           this.#wake = undefined;
           timer.cancel();
@@ -180,35 +171,30 @@ class Fetcher implements ReadAhead {
     }
   }
 
-  /** Starts as many readers as the limits allow. @returns whether a reader is loading */
-  #start(readers: readonly PartitionReader[]): boolean {
-    let loading = readers.filter(({ state }) => state === 'loading').length;
-    for (const reader of readers) {
-      if (loading >= loadingMax || this.isFull) break;
-      if (reader.state !== 'stopped' || reader.isFull) continue;
-      reader.start();
-      loading += 1;
-    }
-    return loading > 0;
-  }
-
-  /** The first batches of an answer may exceed the limits, or the client would never get them. */
+  /**
+   * The first batch of an answer may exceed the limits, or the client would never get it. Each
+   * partition is the first in turn. The order of the request cannot decide: clients rotate it, too.
+   */
   #fill(wanted: readonly Wanted[], bytesMax: number): void {
-    let bytes = 0;
+    const ready: { readonly each: Wanted; readonly known: Known }[] = [];
     for (const each of wanted) {
-      const { source: reader, log, partitionMaxBytes } = each;
-      if (reader instanceof KafkaError) continue;
+      const { source: known, log } = each;
+      if (known instanceof KafkaError) continue;
+      const { reader } = known;
       // The policy may have changed during the wait.
       const isDenied = reader.heldBytes > 0 && !this.#client.caller.mayUse(log, ['consume'], true);
       const failure = isDenied ? new KafkaError('TOPIC_AUTHORIZATION_FAILED', log) : reader.failure;
       if (failure !== undefined) {
         each.source = failure;
         reader.close();
-        continue;
-      }
-      const before = reader.heldBytes;
-      if (before > 0) each.records = reader.take(Math.min(partitionMaxBytes, bytesMax - bytes), bytes === 0);
-      bytes += before - reader.heldBytes;
+      } else if (reader.heldBytes > 0) ready.push({ each, known });
+    }
+    ready.sort((one, other) => one.known.lastFirst - other.known.lastFirst);
+    let bytes = 0;
+    for (const { each, known } of ready) {
+      if (bytes === 0) known.lastFirst = this.#requests;
+      each.records = known.reader.take(Math.min(each.partitionMaxBytes, bytesMax - bytes), bytes === 0);
+      for (const { length } of each.records) bytes += length;
     }
   }
 
@@ -217,6 +203,7 @@ class Fetcher implements ReadAhead {
       if (lastRequest >= request) continue;
       reader.close();
       this.#readers.delete(key);
+      this.#with.memory.addFixed(-readerBytes);
     }
   }
 
@@ -225,6 +212,7 @@ class Fetcher implements ReadAhead {
     const since = this.#requests;
     return this.#with.clock.after(unusedMs, () => {
       this.#closeUnusedSince(this.#wake === undefined ? since + 1 : Math.min(since + 1, this.#requests));
+      for (const { reader } of this.#readers.values()) reader.closeReadIfQuiet();
       this.#sweep = this.#sweepLater();
     });
   }
@@ -232,7 +220,7 @@ class Fetcher implements ReadAhead {
 
 function answerOf({ partition: partitionIndex, source, records = [] }: Wanted): PartitionAnswer {
   if (source instanceof KafkaError) return { partitionIndex, errorCode: errorCodes[source.code], records };
-  const { startOffset: logStartOffset, endOffset } = source;
+  const { startOffset: logStartOffset, endOffset } = source.reader;
   // There are no open transactions. With another last stable offset, `read_committed` would wait.
   return { partitionIndex, logStartOffset, highWatermark: endOffset, lastStableOffset: endOffset, records };
 }

@@ -13,8 +13,10 @@ import type { Metrics } from '../observability/metrics.js';
 import { grantsOf, type Identity } from '../security/grants.js';
 import { type AuthenticationComponents, auditedMethod, authenticationOf } from './authentication.js';
 import { Brokers, brokerIdOf, brokerTags } from './brokers.js';
+import { EndWatches } from './end-watches.js';
 import { type HandlersComponents, handlersOf } from './handlers.js';
 import { registerKafkaMetrics } from './metrics.js';
+import { ReadMemory } from './read-memory.js';
 import type { KafkaServer, KafkaSocket, KafkaSockets } from './sockets.js';
 import { Topics } from './topics.js';
 
@@ -30,8 +32,10 @@ export interface KafkaListenerComponents extends AuthenticationComponents {
   readonly logger: Logger;
 }
 
-/** The memory of all connections for requests, answers and records that are read ahead. */
-const memoryBytes = 64 * 2 ** 20;
+/** The memory of all connections for requests and answers. */
+const requestMemoryBytes = 64 * 2 ** 20;
+/** For reads and their records. It is separate, so that consumers never delay producers. */
+const readMemoryBytes = 128 * 2 ** 20;
 /** Enough for a topic and a partition of each log. Decoding more would take too long for Raft. */
 const limits = { elementsMax: 2 * logsMax };
 /** A client that takes this long to authenticate, send a request or read an answer is closed. */
@@ -52,6 +56,7 @@ export class KafkaListener {
   readonly #configuration: Configuration;
   readonly #with: KafkaListenerComponents;
   readonly #shared: Omit<HandlersComponents, 'onDefect'>;
+  readonly #budget = new MemoryBudget(requestMemoryBytes);
   readonly #servers: KafkaServer[] = [];
   readonly #connections = new Set<KafkaConnection>();
   readonly #stopping = new AbortController();
@@ -67,9 +72,10 @@ export class KafkaListener {
     this.#configuration = configuration;
     this.#with = components;
     this.#wakeup = new Wakeup({ clock });
+    const memory = new ReadMemory(readMemoryBytes);
     this.#shared = {
       ...{ node, self, clusterId, clock, random, logger, broker: node.broker, batchBytesMax: node.batchBytesMax },
-      budget: new MemoryBudget(memoryBytes),
+      ...{ memory, watches: new EndWatches({ broker: node.broker, memory }) },
       createsLogs: configuration['auto-create'],
       untilInformed: (signal) => this.#untilInformed(signal),
       observeAppend: registerKafkaMetrics(metrics.registry, { clock, connections: () => this.#connections.size }),
@@ -189,7 +195,7 @@ export class KafkaListener {
       if (this.#stopping.signal.aborted) this.#wakeup.ring();
       this.#report(reason, socket.from);
     };
-    const { budget } = this.#shared;
+    const budget = this.#budget;
     const connection = serveStream(socket.stream, limits, { handlers, sasl: authentication?.sasl, budget, onClose });
     this.#connections.add(connection);
     if (authentication === undefined || this.#stopping.signal.aborted) connection.close();

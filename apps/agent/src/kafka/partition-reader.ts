@@ -1,18 +1,19 @@
 import { ApiError } from '@commitlog/api';
 import type { Broker, Caller, Slice } from '@commitlog/broker';
 import { type KafkaError, toKafkaBatches } from '@commitlog/kafka';
+import { type EndWatches, openReadBytes, readClosed, readOptions } from './end-watches.js';
 import { readErrorOf } from './errors.js';
 
-/** The memory that the readers of one connection share. */
-export interface ReadAhead {
-  /** Whether readers should stop loading records. */
+/** Shares the memory of a connection among its readers. */
+export interface ReaderOwner {
+  /** Whether readers must wait for `load`, even at the end of a log. */
   readonly isFull: boolean;
-  /** Whether even new records at the end of a log must be dropped, and read again later. */
+  /** Whether records that arrive must be dropped, and read again later. */
   readonly isOverfull: boolean;
-  /** Counts bytes as held. A negative number frees them. */
-  add(bytes: number): void;
-  /** Called when a reader has something new: records, bounds or an error. */
-  onNews(): void;
+  /** Called after each change of a reader's state or size, with the growth of its sizes. */
+  onChange(reader: PartitionReader, heldBytes: number, usedBytes: number): void;
+  /** Called when a reader has something new: records, bounds, an error, or a need to load. */
+  onNews(reader: PartitionReader): void;
   onDefect(error: unknown): void;
 }
 
@@ -22,35 +23,29 @@ export interface PartitionReaderSettings {
   readonly offset: number;
   /** The reader waits when it holds this much. */
   readonly heldBytesMax: number;
-  /** How much it reads at a time. */
-  readonly sliceBytes: number;
   readonly usesLogAppendTime: boolean;
 }
 
 export interface PartitionReaderComponents {
   readonly broker: Pick<Broker, 'session'>;
   readonly caller: Caller;
-  readonly readAhead: ReadAhead;
+  readonly watches: EndWatches;
+  readonly owner: ReaderOwner;
 }
 
-/** Converted batches. */
-interface Part {
-  readonly records: readonly Buffer[];
-  readonly byteLength: number;
-  readonly nextOffset: number;
-}
+/**
+ * | state | has a read | waits for |
+ * |---|---|---|
+ * | `stopped` | no | `load` |
+ * | `paused` | yes | `load` |
+ * | `loading` | yes | records that exist, or the bounds of the log |
+ * | `following` | yes | new records of a busy log |
+ * | `watching` | no | new records of a quiet log |
+ */
+type State = 'stopped' | 'paused' | 'loading' | 'following' | 'watching';
 
-/** After this time without a leader, a replica refuses to wait: others may have new records. */
-const stallTimeoutMs = 3000;
-const readOptions = {
-  follow: true,
-  decompresses: true,
-  acceptsGaps: true,
-  inherited: false,
-  resumes: true,
-  stallTimeoutMs,
-};
-const closed = new ApiError('CANCELLED', 'the client reads elsewhere');
+/** The memory of a batch besides its bytes. */
+const bufferBytes = 128;
 
 /**
  * Follows one partition for one connection, from one Fetch to the next. So a client that waits
@@ -63,18 +58,26 @@ export class PartitionReader {
   startOffset: number | undefined;
   endOffset: number | undefined;
   heldBytes = 0;
-  /** `loading` until the first records or the end are known; `stopped` until the next `start`. */
-  state: 'stopped' | 'loading' | 'following' = 'stopped';
+  state: State = 'stopped';
   readonly #settings: PartitionReaderSettings;
   readonly #with: PartitionReaderComponents;
-  readonly #held: Part[] = [];
+  /** Converted batches. */
+  #held: Buffer[] = [];
   /** The offset after the records that were read. */
   #nextOffset: number;
   /** The log that has given them. After a pause, its name may belong to another one. */
   #logId: string | undefined;
   #failure: KafkaError | undefined;
-  #read: AbortController | undefined;
-  /** Wakes the read that waits for the client. */
+  #isAtEnd = false;
+  /** Whether the log has had records for this reader since `closeReadIfQuiet`. */
+  #isBusy = false;
+  #sliceBytes = 0;
+  /** A batch may be larger than a slice should be. */
+  #lastSliceBytes = 0;
+  /** What the owner knows. */
+  readonly #counted = { heldBytes: 0, usedBytes: 0 };
+  /** Ends the read or the watch. */
+  #cancel: (() => void) | undefined;
   #resume: (() => void) | undefined;
 
   constructor(settings: PartitionReaderSettings, components: PartitionReaderComponents) {
@@ -94,94 +97,178 @@ export class PartitionReader {
     return this.heldBytes >= this.#settings.heldBytesMax || this.#failure !== undefined;
   }
 
-  start(): void {
-    if (this.state !== 'stopped' || this.isFull) return;
-    this.state = 'loading';
-    this.#read = new AbortController();
-    this.#run(this.#read.signal).catch((error: unknown) => this.#with.readAhead.onDefect(error));
+  get needsLoad(): boolean {
+    return (this.state === 'stopped' || this.state === 'paused') && !this.isFull && this.offset !== undefined;
+  }
+
+  get hasRead(): boolean {
+    return this.state !== 'stopped' && this.state !== 'watching';
+  }
+
+  /** How much the next slice will probably have. */
+  get expectedBytes(): number {
+    return Math.max(this.#sliceBytes, this.#lastSliceBytes);
+  }
+
+  /** Reads the next slice, if `needsLoad`. @param sliceBytes applies if a new read begins */
+  load(sliceBytes: number): void {
+    if (this.state === 'paused') {
+      this.#enter(this.#isAtEnd ? 'following' : 'loading');
+      this.#resume?.();
+      return;
+    }
+    const read = new AbortController();
+    this.#cancel = () => read.abort(readClosed);
+    this.#sliceBytes = Math.min(sliceBytes, this.#settings.heldBytesMax);
+    this.#enter('loading');
+    this.#run(read.signal).catch((error: unknown) => this.#with.owner.onDefect(error));
   }
 
   /**
    * Removes the next batches.
    *
-   * @param mayExceed whether the first ones are returned even if they are larger than `bytesMax`
+   * @param mayExceed whether the first one is returned even if it is larger than `bytesMax`
    */
   take(bytesMax: number, mayExceed: boolean): Buffer[] {
-    const records: Buffer[] = [];
-    let bytes = 0;
-    for (let [part] = this.#held; part !== undefined; [part] = this.#held) {
-      if (bytes + part.byteLength > bytesMax && !(mayExceed && bytes === 0)) break;
-      this.#held.shift();
-      records.push(...part.records);
-      bytes += part.byteLength;
-      this.offset = part.nextOffset;
+    let [count, bytes] = [0, 0];
+    for (const { length } of this.#held) {
+      if (bytes + length > bytesMax && !(mayExceed && count === 0)) break;
+      count += 1;
+      bytes += length;
     }
-    this.#hold(-bytes);
-    this.#resume?.();
-    return records;
+    const batches = this.#held.splice(0, count);
+    if (count > 0) this.offset = offsetAfter(batches.at(-1)!);
+    this.heldBytes -= bytes;
+    this.#enter(this.state);
+    return batches;
+  }
+
+  /** Frees the memory of a read that is not loading, and keeps the records. */
+  closeRead(): void {
+    this.#stop();
+    if (!this.#isAtEnd) return;
+    const end = { log: this.#settings.log, logId: this.#logId, offset: this.endOffset! };
+    this.#cancel = this.#with.watches.watch(end, this.#with.caller, (error) => this.#onWatchEnded(error));
+    this.#enter('watching');
+  }
+
+  /** Call this at an interval. */
+  closeReadIfQuiet(): void {
+    if (this.state === 'following' && !this.#isBusy) this.closeRead();
+    this.#isBusy = false;
+  }
+
+  /** Frees all its memory. The next `load` reads the dropped records again. */
+  drop(): void {
+    this.#nextOffset = this.offset ?? this.#nextOffset;
+    this.#held = [];
+    this.heldBytes = 0;
+    this.#failure = undefined;
+    this.#stop();
   }
 
   close(): void {
     this.offset = undefined;
-    this.#read?.abort(closed);
-    this.#held.length = 0;
-    this.#failure = undefined;
-    this.#hold(-this.heldBytes);
-    this.#resume?.();
+    this.drop();
   }
 
   async #run(signal: AbortSignal): Promise<void> {
     try {
       await this.#follow(signal, false).catch((error: unknown) => {
-        if (!(error instanceof ApiError) || error.code !== 'OFFSET_OUT_OF_RANGE') throw error;
+        if (signal.aborted || !(error instanceof ApiError) || error.code !== 'OFFSET_OUT_OF_RANGE') throw error;
         // The client would give up its position. This node may know an earlier log of that name.
         return this.#follow(signal, true);
       });
     } catch (error) {
       if (!signal.aborted) this.#failure = readErrorOf(error);
     }
-    this.state = 'stopped';
-    this.#with.readAhead.onNews();
+    // Another read may have begun.
+    if (signal.aborted) return;
+    this.#stop();
+    this.#with.owner.onNews(this);
   }
 
-  /** Returns when memory is short, because an open read holds some, too. */
   async #follow(signal: AbortSignal, linearizable: boolean): Promise<void> {
-    const { broker, caller, readAhead } = this.#with;
-    const { log, sliceBytes: maxBytes } = this.#settings;
-    const from = { offset: this.#nextOffset };
-    const options = { ...readOptions, from, maxBytes, linearizable };
-    const call = { log, logId: this.#logId };
-    const slices = broker.session({ ...caller, signal }).read(call, options);
-    for await (const slice of slices) {
+    const { broker, caller, owner } = this.#with;
+    const options = { ...readOptions, from: { offset: this.#nextOffset }, maxBytes: this.#sliceBytes, linearizable };
+    const call = { log: this.#settings.log, logId: this.#logId };
+    for await (const slice of broker.session({ ...caller, signal }).read(call, options)) {
       if (signal.aborted) return;
-      this.#logId ??= slice.logId;
-      this.startOffset = slice.startOffset ?? this.startOffset;
-      this.endOffset = slice.endOffset;
-      if (readAhead.isOverfull) return;
-      this.#convert(slice);
-      const isAtEnd = slice.nextOffset >= slice.endOffset;
-      if (isAtEnd || slice.bytes.length > 0) this.state = 'following';
-      if (!isAtEnd && readAhead.isFull) return;
-      readAhead.onNews();
-      while (this.isFull) {
+      this.#accept(slice);
+      owner.onNews(this);
+      if (!signal.aborted && this.state === 'paused') {
         await new Promise<void>((resolve) => {
           this.#resume = resolve;
         });
       }
+      if (signal.aborted) return;
     }
   }
 
-  #convert({ bytes }: Slice): void {
-    const { usesLogAppendTime } = this.#settings;
-    const part = toKafkaBatches(bytes, { firstOffset: this.#nextOffset, usesLogAppendTime });
-    if (part.byteLength === 0) return;
-    this.#held.push(part);
-    this.#nextOffset = part.nextOffset;
-    this.#hold(part.byteLength);
+  #accept({ bytes, logId, startOffset, nextOffset, endOffset }: Slice): void {
+    const { owner } = this.#with;
+    this.#logId ??= logId;
+    this.startOffset = startOffset ?? this.startOffset;
+    this.endOffset = endOffset;
+    this.#isAtEnd = nextOffset >= endOffset;
+    if (bytes.length > 0) {
+      this.#isBusy = true;
+      this.#lastSliceBytes = bytes.length;
+      if (owner.isOverfull) {
+        this.#stop();
+        return;
+      }
+      this.#convert(bytes);
+    }
+    if (!this.#isAtEnd) this.#enter(bytes.length > 0 ? 'paused' : 'loading');
+    else if (!this.#isBusy) this.closeRead();
+    else this.#enter(this.isFull || owner.isFull ? 'paused' : 'following');
   }
 
-  #hold(bytes: number): void {
-    this.heldBytes += bytes;
-    this.#with.readAhead.add(bytes);
+  #convert(bytes: Buffer): void {
+    const { usesLogAppendTime } = this.#settings;
+    const part = toKafkaBatches(bytes, { firstOffset: this.#nextOffset, usesLogAppendTime });
+    for (const batch of part.records) this.#held.push(batch);
+    this.#nextOffset = part.nextOffset;
+    this.heldBytes += part.byteLength;
   }
+
+  #onWatchEnded(error: unknown): void {
+    // Other errors may depend on the caller. The next read of this one finds them, too.
+    const failure = error instanceof ApiError ? readErrorOf(error) : undefined;
+    if (failure?.code === 'NOT_LEADER_OR_FOLLOWER') this.#failure = failure;
+    this.#isBusy = true;
+    this.#stop();
+    this.#with.owner.onNews(this);
+  }
+
+  #stop(): void {
+    this.#cancel?.();
+    this.#resume?.();
+    this.#cancel = undefined;
+    this.#resume = undefined;
+    this.#enter('stopped');
+  }
+
+  #enter(state: State): void {
+    this.state = state;
+    const { heldBytes } = this;
+    const usedBytes = heldBytes + this.#held.length * bufferBytes + this.#readBytes();
+    const growth = [heldBytes - this.#counted.heldBytes, usedBytes - this.#counted.usedBytes] as const;
+    this.#counted.heldBytes = heldBytes;
+    this.#counted.usedBytes = usedBytes;
+    this.#with.owner.onChange(this, ...growth);
+  }
+
+  /** A read keeps its last slice, and loads the next one in advance. */
+  #readBytes(): number {
+    if (!this.hasRead) return 0;
+    if (this.state === 'loading') return openReadBytes + 3 * this.expectedBytes;
+    return openReadBytes + this.#lastSliceBytes + (this.#isAtEnd ? 0 : this.expectedBytes);
+  }
+}
+
+/** The base offset of a batch of Kafka, plus the offset delta of its last record, plus 1. */
+function offsetAfter(batch: Buffer): number {
+  return Number(batch.readBigInt64BE(0)) + batch.readInt32BE(23) + 1;
 }

@@ -127,6 +127,8 @@ class Appends {
         batch.settled.catch(() => {});
         batches.push(batch);
       }
+      // After a timeout, the batches may still be in memory.
+      context.countUntil?.(Promise.allSettled(batches.map(({ settled }) => settled)));
       queued.push({ name, batches });
     }
     return queued;

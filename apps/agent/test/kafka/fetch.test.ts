@@ -1,0 +1,240 @@
+import { setMaxListeners } from 'node:events';
+import { setImmediate as settle } from 'node:timers/promises';
+import { ApiError } from '@commitlog/api';
+import type { Broker, Caller, ReadOptions, Slice } from '@commitlog/broker';
+import { errorCodes, type RequestContext, type RequestOf } from '@commitlog/kafka';
+import { encodeBatch, stampBatch } from '@commitlog/record';
+import { untilAborted } from '@commitlog/runtime';
+import { SeededRandom, SimulatedClock } from '@commitlog/simulation';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import type { KafkaClient } from '../../src/kafka/client.js';
+import { EndWatches } from '../../src/kafka/end-watches.js';
+import { fetchHandlers } from '../../src/kafka/fetch.js';
+import { ReadMemory } from '../../src/kafka/read-memory.js';
+
+const range = (length: number): number[] => Array.from({ length }, (_, at) => at);
+
+/** A log in memory. Each batch has one record. */
+class Log {
+  readonly batches: Buffer[] = [];
+  failure: ApiError | undefined;
+  openReads = 0;
+  /** Whether the next slice takes another turn of the event loop. */
+  isSlow = (): boolean => false;
+  readonly #waiting: (() => void)[] = [];
+
+  append(count: number, valueBytes: number): void {
+    for (const _ of range(count)) {
+      const batch = encodeBatch([{ value: Buffer.alloc(valueBytes) }]);
+      const baseOffset = this.batches.length;
+      stampBatch(batch, { index: baseOffset + 1, term: 1, baseOffset, appendTime: 1 });
+      this.batches.push(batch);
+    }
+    this.wake();
+  }
+
+  wake(): void {
+    for (const wake of this.#waiting.splice(0)) wake();
+  }
+
+  async *read({ from, maxBytes = 0 }: ReadOptions, signal: AbortSignal): AsyncGenerator<Slice> {
+    let { offset } = from as { offset: number };
+    const sliceOf = (parts: Buffer[]): Slice => {
+      offset += parts.length;
+      return { bytes: Buffer.concat(parts), nextOffset: offset, endOffset: this.batches.length };
+    };
+    this.openReads += 1;
+    try {
+      yield sliceOf([]);
+      for (;;) {
+        while (this.isSlow()) await settle();
+        if (this.failure !== undefined) throw this.failure;
+        const next = this.batches[offset];
+        if (next) yield sliceOf(this.batches.slice(offset, offset + Math.max(Math.floor(maxBytes / next.length), 1)));
+        else await untilAborted(new Promise<void>((resolve) => this.#waiting.push(resolve)), signal);
+      }
+    } finally {
+      this.openReads -= 1;
+    }
+  }
+}
+
+/** A node with one topic. After the test, its consumers must leave no read and no memory behind. */
+function nodeWith(partitions: number, memoryBytes = 2 ** 27) {
+  const logs = range(partitions).map(() => new Log());
+  const clock = new SimulatedClock();
+  const memory = new ReadMemory(memoryBytes);
+  const session = ({ signal }: Caller) => ({
+    read: ({ log }: { log: string }, options: ReadOptions) => logs[Number(log)]!.read(options, signal),
+  });
+  const broker = { session } as unknown as Broker;
+  const watches = new EndWatches({ broker, memory });
+  const topic = { name: 't', id: 'id', logs: range(partitions).map(String), settings: {} };
+  const connections: AbortController[] = [];
+  const defects: unknown[] = [];
+  const openReads = (): number => logs.reduce((sum, log) => sum + log.openReads, 0);
+  onTestFinished(async () => {
+    for (const connection of connections) connection.abort();
+    for (const log of logs) log.isSlow = () => false;
+    await settle();
+    expect([defects, openReads(), memory.usedBytes]).toEqual([[], 0, 0]);
+  });
+
+  function consumer() {
+    const connection = new AbortController();
+    const { signal } = connection;
+    connections.push(connection);
+    setMaxListeners(0, signal);
+    const topics = { findEach: async () => new Map([['t', topic]]) };
+    const client = { caller: { signal, mayUse: () => true }, session: { require() {} }, topics };
+    const components = { broker, clock, memory, watches, onDefect: (error: unknown) => defects.push(error) };
+    const { Fetch } = fetchHandlers(client as unknown as KafkaClient, components);
+    const offsets = logs.map(() => 0);
+    /** Checks that no record is skipped or repeated. @returns the error code of each partition */
+    async function fetch({
+      order = range(partitions),
+      maxBytes = 2 ** 26,
+      partitionMaxBytes = 2 ** 20,
+      minBytes = 1,
+    } = {}) {
+      const asked = order.map((partition) => ({ partition, fetchOffset: offsets[partition], partitionMaxBytes }));
+      const request = { sessionId: 0, minBytes, maxWaitMs: 500, maxBytes, topics: [{ topic: 't', partitions: asked }] };
+      const context = { version: 12, signal, answerBytesMax: () => 2 ** 23 };
+      const { responses } = await Fetch!(request as unknown as RequestOf<'Fetch'>, context as RequestContext);
+      const answers = responses![0]!.partitions!;
+      for (const { partitionIndex: at, records } of answers) {
+        const bases = (records as Buffer[]).map((batch) => Number(batch.readBigInt64BE(0)));
+        if (bases.length > 0) expect(bases).toEqual(bases.map((_, count) => offsets[at!]! + count));
+        offsets[at!]! += bases.length;
+      }
+      await settle();
+      return answers.map(({ errorCode = 0 }) => errorCode);
+    }
+    return { offsets, fetch, close: () => connection.abort() };
+  }
+  return { logs, clock, memory, openReads, consumer };
+}
+
+describe('a backlog', () => {
+  it.each([
+    { name: 'slices grow in the conversion', partitions: 2, limits: { partitionMaxBytes: 3200 } },
+    { name: 'a batch exceeds the limit of a partition', partitions: 2, limits: { partitionMaxBytes: 10 } },
+    { name: 'an answer has room for few partitions', partitions: 4, limits: { maxBytes: 5000 } },
+    { name: 'the memory has room for few partitions', partitions: 24, memoryBytes: 2 ** 17 },
+  ])('advances in all partitions together when $name', async ({ partitions, limits, memoryBytes }) => {
+    for (const step of [0, 1, partitions - 1]) {
+      const { logs, consumer } = nodeWith(partitions, memoryBytes);
+      for (const log of logs) log.append(60, 1000);
+      const { offsets, fetch } = consumer();
+      // librdkafka rotates the partitions of its requests.
+      for (let turn = 0; !offsets.includes(60); turn += step)
+        await fetch({ ...limits, order: range(partitions).map((at) => (at + turn) % partitions) });
+      expect(Math.min(...offsets)).toBeGreaterThanOrEqual(30);
+    }
+  });
+
+  it('advances while the client has paused the partitions that were read ahead', async () => {
+    const { logs, consumer } = nodeWith(4, 2 ** 18);
+    for (const log of logs) log.append(10, 30_000);
+    const { offsets, fetch } = consumer();
+    await fetch({ maxBytes: 1 });
+    for (const _ of range(10)) if (offsets[3]! < 10) await fetch({ order: [3] });
+    expect(offsets[3]).toBe(10);
+  });
+
+  it('is answered before it has the minimum size if the memory is full', async () => {
+    const { logs, consumer } = nodeWith(2, 2 ** 18);
+    for (const log of logs) log.append(10, 30_000);
+    const { offsets, fetch } = consumer();
+    await fetch({ minBytes: 2 ** 20 });
+    expect(Math.min(...offsets)).toBeGreaterThan(0);
+  });
+
+  it('loses its read-ahead to other consumers, and is read again without a gap', async () => {
+    const memoryBytes = 2 ** 21;
+    const { logs, memory, consumer } = nodeWith(2, memoryBytes);
+    for (const log of logs) log.append(40, 5000);
+    const consumers = range(24).map(consumer);
+    for (const { fetch } of consumers) {
+      await fetch({ maxBytes: 1 });
+      expect(memory.usedBytes).toBeLessThanOrEqual(memoryBytes * 1.02);
+    }
+    for (const { offsets, fetch } of [consumers[0]!, consumers[23]!, consumer()]) {
+      for (const _ of range(20)) if (offsets.some((offset) => offset < 40)) await fetch();
+      expect(offsets).toEqual([40, 40]);
+    }
+  });
+});
+
+it.each(range(5))('gives each consumer every record of growing logs, with seed %i', async (seed) => {
+  const random = new SeededRandom(seed);
+  const { logs, consumer } = nodeWith(1 + random.below(6), 2 ** (16 + random.below(6)));
+  const consumers = range(3).map(consumer);
+  for (const log of logs) log.isSlow = () => random.chance(0.5);
+  for (const _ of range(3)) {
+    for (const log of logs) log.append(random.below(6), random.pick([10, 5000, 60_000]));
+    // The clock stands still, so a Fetch that overlooks a record never ends.
+    const drained = consumers.map(async ({ offsets, fetch }) => {
+      const isBehind = (at: number): boolean => offsets[at]! < logs[at]!.batches.length;
+      while (logs.some((_log, at) => isBehind(at))) {
+        const order = range(logs.length).filter(() => random.chance(0.8));
+        if (order.some(isBehind)) await fetch({ order, maxBytes: random.pick([1, 20_000, 2 ** 26]) });
+      }
+    });
+    await Promise.all(drained);
+  }
+  expect(consumers.map(({ offsets }) => offsets)).toEqual(consumers.map(() => logs.map((log) => log.batches.length)));
+});
+
+describe('idle consumers', () => {
+  it('share one read for each log, even after the first has left', async () => {
+    const { logs, memory, openReads, consumer } = nodeWith(10);
+    const consumers = range(20).map(consumer);
+    const answered = Promise.all(consumers.map(({ fetch }) => fetch()));
+    await settle();
+    expect([openReads(), memory.usedBytes]).toEqual([10, (10 * 16 + 200) * 1024]);
+    consumers.shift()!.close();
+    logs[7]!.append(1, 10);
+    await answered;
+    expect(consumers.map(({ offsets }) => offsets[7])).toEqual(consumers.map(() => 1));
+  });
+
+  it('share a read again when the log has become quiet', async () => {
+    const { logs, clock, openReads, consumer } = nodeWith(1);
+    const consumers = range(3).map(consumer);
+    const fetchAll = (minBytes: number) => Promise.all(consumers.map(({ fetch }) => fetch({ minBytes })));
+    logs[0]!.append(1, 10);
+    await fetchAll(1);
+    expect(openReads()).toBe(3);
+    for (const _ of range(3)) {
+      clock.advance(20_000);
+      await fetchAll(0);
+    }
+    expect(openReads()).toBe(1);
+    logs[0]!.append(1, 10);
+    await fetchAll(1);
+    expect(consumers.map(({ offsets }) => offsets)).toEqual([[2], [2], [2]]);
+  });
+
+  it('get all new records when the memory is too small for their reads', async () => {
+    const { logs, consumer } = nodeWith(30, 2 ** 17);
+    const { offsets, fetch } = consumer();
+    for (const count of [1, 2, 3]) {
+      for (const log of logs) log.append(1, 100);
+      while (offsets.some((offset) => offset < count)) await fetch();
+    }
+    expect(offsets).toEqual(logs.map(() => 3));
+  });
+
+  it.each([
+    ['UNAVAILABLE', errorCodes.NOT_LEADER_OR_FOLLOWER],
+    ['LOG_NOT_FOUND', errorCodes.UNKNOWN_TOPIC_OR_PARTITION],
+  ] as const)('learn of the error %s', async (code, errorCode) => {
+    const { logs, consumer } = nodeWith(2);
+    const answered = Promise.all(range(2).map(() => consumer().fetch()));
+    await settle();
+    logs[1]!.failure = new ApiError(code, 'planted');
+    logs[1]!.wake();
+    expect(await answered).toEqual(range(2).map(() => [0, errorCode]));
+  });
+});
