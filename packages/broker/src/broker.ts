@@ -35,7 +35,7 @@ export class Broker {
     this.#parts = {
       ...routed,
       uses: this.#uses,
-      sdkBytes: { count: 0 },
+      unansweredBytes: { sdk: 0, others: 0 },
       attempts: new OpenAttempts(),
       leaders: new LogLeaders(routed),
       locations: new LogLocations(routed),

@@ -66,8 +66,19 @@ export class LogHandlers implements Handlers<typeof logV1.LogDefinition> {
   ): Promise<void> {
     const { sessionOf, addressOf, clock } = this.#with;
     const session = sessionOf(context);
-    const produce = async (request: logV1.ProduceRequest): Promise<number> =>
-      (await session.append({ log: request.log }, batchOf(requireValue(request)), { needsPrevious: true })).baseOffset;
+    /** The error of a record that has not reached the session, which cannot know of it. */
+    let invalid: { readonly error: unknown } | undefined;
+    const produce = async (request: logV1.ProduceRequest): Promise<number> => {
+      if (invalid !== undefined) throw invalid.error;
+      let batch: Buffer;
+      try {
+        batch = batchOf(requireValue(request));
+      } catch (error) {
+        invalid = { error };
+        throw error;
+      }
+      return (await session.append({ log: request.log }, batch, { needsPrevious: true })).baseOffset;
+    };
     try {
       await answerProduceStream(requests, produce, responses, inFlightMax, clock);
     } catch (error) {

@@ -29,6 +29,8 @@ const locatedMax = 1000;
 const readsMax = 10_000;
 /** Maximum size of the unanswered requests on one stream, in bytes. Further ones are refused. */
 const unansweredBytesMax = 128 * 1024 * 1024;
+/** Maximum number of logs for which a stream remembers such a refusal: those of a cluster. */
+const refusedMax = 20_000;
 /** What a request needs besides its batch, in bytes. */
 const requestBytes = 1024;
 /** Maximum size of the responses that all reads of a stream prepare at the same time, in bytes. */
@@ -88,10 +90,8 @@ export class ManyLogsService implements Handlers<typeof manyLogsV1.ManyLogsDefin
     const resultOf = async (bytes: number, work: () => Promise<AppendResult>): Promise<AppendResult> => {
       unansweredBytes += bytes;
       try {
-        if (unansweredBytes > unansweredBytesMax) {
-          // Reading no further requests instead would let one log hold up the others.
-          throw new ApiError('OVERLOADED', 'too many appends of this stream are unanswered', { retryAfterMs: 100 });
-        }
+        // Reading no further requests instead would let one log hold up the others.
+        if (unansweredBytes > unansweredBytesMax) throw overloaded();
         return await work();
       } catch (error) {
         return { $case: 'error', value: statusOf(error) };
@@ -101,14 +101,20 @@ export class ManyLogsService implements Handlers<typeof manyLogsV1.ManyLogsDefin
     };
     /** The last response for each log that has unanswered batches. */
     const last = new Map<string, Promise<AppendResult>>();
+    /** The logs whose last batch has exceeded the limit. */
+    const refused = new Set<string>();
     const append = async (number: bigint, request: logV1.AppendRequest): Promise<void> => {
       const { log, batch } = request;
       const before = last.get(log);
       const ended = observeAppend(context);
-      const appended = resultOf(
-        batch.length + requestBytes,
-        async () => (await answerAppend(session, request, context, addressOf)).result,
-      );
+      const bytes = batch.length + requestBytes;
+      if (unansweredBytes + bytes > unansweredBytesMax && refused.size < refusedMax) refused.add(log);
+      const appended = resultOf(bytes, async () => {
+        // The session does not know of that refusal.
+        if (request.needsPrevious && refused.has(log)) throw overloaded();
+        refused.delete(log);
+        return (await answerAppend(session, request, context, addressOf)).result;
+      });
       const inOrder = before === undefined ? appended : Promise.all([appended, before]).then(([result]) => result);
       last.set(log, inOrder);
       const result = await inOrder;
@@ -245,6 +251,10 @@ class OpenRead {
 function statusOf(error: unknown): rpc.Status {
   if (error instanceof ApiError) return toStatus(error);
   throw error;
+}
+
+function overloaded(): ApiError {
+  return new ApiError('OVERLOADED', 'too many appends of this stream are unanswered', { retryAfterMs: 100 });
 }
 
 function missing(field: string): ApiError {

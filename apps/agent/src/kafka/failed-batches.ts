@@ -13,6 +13,8 @@ export interface Admitted {
 interface Numbered {
   readonly number: SequenceNumber;
   failure?: KafkaError;
+  /** When it failed, also for good. */
+  failedMs?: number;
 }
 
 /** A failure of a batch without a sequence. */
@@ -36,6 +38,8 @@ const repeated: readonly KafkaErrorCode[] = [
 const quietMs = 50;
 /** Ends the refusals for a client that never pauses. */
 const refusingMsMax = 1000;
+/** After this time, a producer has sent its failed batch again, perhaps to another node. */
+const forgetMs = 60_000;
 const partitionsMax = 4096;
 
 /**
@@ -64,15 +68,10 @@ export class FailedBatches {
     return number === undefined ? this.#admitUnnumbered(partition) : this.#admitNumbered(partition, number);
   }
 
-  /**
-   * Call this when the answer with a partition's error leaves.
-   *
-   * @param mayHaveOthers whether the client sends requests without waiting for answers
-   */
-  told(partition: string, mayHaveOthers: boolean): void {
+  /** Call this when the answer with a partition's error leaves. */
+  told(partition: string): void {
     const failed = this.#unnumbered.get(partition);
     if (failed === undefined) return;
-    if (!mayHaveOthers) this.#unnumbered.delete(partition);
     failed.lastMs = this.#clock.monotonicMs();
     failed.toldMs ??= failed.lastMs;
   }
@@ -81,13 +80,17 @@ export class FailedBatches {
     const last = this.#numbered.get(partition);
     const own: Numbered = { number };
     remember(this.#numbered, partition, own);
+    const nowMs = this.#clock.monotonicMs();
+    const isRecent = last !== undefined && nowMs - (last.failedMs ?? nowMs) < forgetMs;
     // A batch that comes again is the producer's oldest one.
-    const needsPrevious = last !== undefined && follows(number, last.number);
+    const needsPrevious = isRecent && follows(number, last.number);
     if (needsPrevious && last.failure !== undefined) {
       own.failure = last.failure;
+      own.failedMs = nowMs;
       throw behind(last.failure);
     }
     const failed = (error: KafkaError): void => {
+      own.failedMs = this.#clock.monotonicMs();
       if (repeated.includes(error.code)) own.failure = error;
     };
     return { needsPrevious, failed };

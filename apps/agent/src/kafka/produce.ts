@@ -67,9 +67,6 @@ class Appends {
   #queued: Promise<unknown> = Promise.resolve();
   /** Resolves when they are answered. */
   #answered: Promise<unknown> = Promise.resolve();
-  #runningCount = 0;
-  /** Whether the client has ever sent a request before it had the previous answer. */
-  #isPipelining = false;
 
   constructor(client: KafkaClient, components: ProduceComponents) {
     this.#client = client;
@@ -78,8 +75,6 @@ class Appends {
   }
 
   produce(request: RequestOf<'Produce'>, context: RequestContext): Promise<ResponseOf<'Produce'>> {
-    this.#isPipelining ||= this.#runningCount > 0;
-    this.#runningCount += 1;
     // The lookup of a topic may wait, and later requests must not overtake this one.
     const queued = this.#queued.then(() => this.#queue(request, context));
     // As in Kafka, the timeout begins when the earlier requests are answered.
@@ -98,11 +93,10 @@ class Appends {
         .finally(() => timer.cancel())
         .then(resolve, reject);
     });
-    this.#runningCount -= 1;
     for (const { partition, outcome, giveUp } of batches) {
       // The client will send the batch again, so the node should not append it, too.
       if (outcome === undefined) giveUp?.();
-      if (outcome?.baseOffset === undefined) this.#failures.told(partition, this.#isPipelining);
+      if (outcome?.baseOffset === undefined) this.#failures.told(partition);
     }
     const responses = topics.map((topic) => ({
       name: topic.name,

@@ -51,6 +51,13 @@ describe('of an idempotent producer', () => {
     expect(sent).toEqual([false, true, false, false]);
   });
 
+  it('forgets a failure after a minute', () => {
+    const { clock, send } = connection();
+    send(0, 'NO_LEADER');
+    clock.advance(60_000);
+    expect(send(900, 'ok')).toBe('ok');
+  });
+
   it('reports a gap that no failure explains, or whose batch comes again', () => {
     const { send } = connection();
     send(0, 'MESSAGE_TOO_LARGE');
@@ -70,11 +77,11 @@ describe('without a sequence', () => {
     clock.advance(5000);
     expect([send(undefined, 'ok'), send(undefined, 'ok', { partition: 'tea/1' })]).toEqual([again, 'ok']);
     for (let answer = 0; answer < 3; answer += 1) {
-      failures.told('tea/0', true);
+      failures.told('tea/0');
       clock.advance(40);
       expect(send(undefined, 'ok')).toBe(again);
     }
-    failures.told('tea/0', true);
+    failures.told('tea/0');
     clock.advance(80);
     expect(send(undefined, 'ok')).toBe('ok');
   });
@@ -83,17 +90,15 @@ describe('without a sequence', () => {
     const { clock, failures, send } = connection();
     send(undefined, 'NO_SPACE');
     const results = Array.from({ length: 100 }, () => {
-      failures.told('tea/0', true);
+      failures.told('tea/0');
       clock.advance(10);
       return send(undefined, 'ok');
     });
     expect(results.indexOf('ok')).toBe(99);
   });
 
-  it('refuses nothing more if the client waits for each answer, or will not send the batch again', () => {
-    const { failures, send } = connection();
-    send(undefined, 'NO_LEADER');
-    failures.told('tea/0', false);
+  it('refuses nothing more if the client will not send the batch again', () => {
+    const { send } = connection();
     expect(send(undefined, 'MESSAGE_TOO_LARGE')).toBe('MESSAGE_TOO_LARGE');
     expect(send(undefined, 'ok')).toBe('ok');
   });

@@ -14,8 +14,8 @@ export interface AppendOptions {
   readonly group?: string | undefined;
   /**
    * The batch's producer was not opened: it has an id from `randomProducerId`, its own epoch, and
-   * sequences of 31 bits, as in Kafka. The log registers it with its first batch. If that does
-   * not have sequence 0, it first waits a second for earlier ones.
+   * sequences of 31 bits, as in Kafka. The log registers it with its first batch. A batch after
+   * a gap first waits for the earlier ones.
    */
   readonly registersProducer?: boolean | undefined;
   /**

@@ -41,8 +41,13 @@ export class AppendOrder {
    */
   add(log: string, append: QueuedAppend): Promise<Appended> {
     if (this.#isClosed) return Promise.reject(closed());
-    this.#failed.delete(log);
-    return (this.#queues.get(log) ?? this.#newQueue(log)).add(append);
+    return this.#queueOf(log).add(append);
+  }
+
+  /** Fails an append at once, so that a later one that needs it fails, too. */
+  refuse(log: string, error: ApiError): Promise<never> {
+    this.#queueOf(log).skip();
+    return Promise.reject(error);
   }
 
   /** Sends an append to another node. Call this from `send`. @throws ApiError `OVERLOADED` */
@@ -67,6 +72,11 @@ export class AppendOrder {
     this.#isClosed = true;
     for (const queue of [...this.#queues.values()]) if (!queue.isIdle) queue.giveUp(closed());
     for (const stream of this.#streams.values()) stream.end();
+  }
+
+  #queueOf(log: string): AppendQueue {
+    this.#failed.delete(log);
+    return this.#queues.get(log) ?? this.#newQueue(log);
   }
 
   #newQueue(log: string): AppendQueue {

@@ -107,6 +107,12 @@ export class AppendQueue {
     });
   }
 
+  /** Notes an append that has failed before it was added. */
+  skip(): void {
+    this.#last = { hasFailed: true };
+    this.#advance();
+  }
+
   /** Fails the appends that wait. Those in flight get no further attempt. */
   giveUp(error: unknown): void {
     for (const { entry } of this.#sent) entry.isGivenUp = true;

@@ -11,7 +11,7 @@ import type { LogPeer } from '../routing/log-peer.js';
 import type { Appender, LocalAppender, Target } from '../routing/routes.js';
 import { AppendOrder, type AppendOrderComponents } from './append-order.js';
 import type { Attempt } from './append-queue.js';
-import { FirstBatch } from './first-batch.js';
+import { EarlyBatch, type EarlyBatchComponents } from './early-batch.js';
 import type { OpenAttempts } from './open-attempts.js';
 import { Patience, type Waits } from './patience.js';
 import { requireContentType, requireKeys } from './record-rules.js';
@@ -26,22 +26,25 @@ import {
 } from './replica-appends.js';
 import type { StreamUses } from './stream-uses.js';
 
-export interface AppendsComponents extends AppendOrderComponents {
+export interface AppendsComponents extends AppendOrderComponents, EarlyBatchComponents {
   /** An append starts the time to live of a log again. */
   readonly uses: Pick<StreamUses, 'use'>;
   readonly attempts: OpenAttempts;
   readonly leaders: Pick<LogLeaders, 'successorOf'>;
   /** Whether this node gives up its leaderships, because it stops. */
   readonly isStopping: () => boolean;
-  /** The size of the SDK's unanswered batches, in all sessions. */
-  readonly sdkBytes: { count: number };
+  /** The size of the unanswered appends of all sessions. */
+  readonly unansweredBytes: Record<Sender, number>;
 }
 
+/** The SDK sends refused batches again in order, and learns of a new leader from a refusal. */
+type Sender = 'sdk' | 'others';
+
 /**
- * Up to this size, the SDK's batches wait for room in their log, as those of other clients do.
- * Beyond it, they wait in the SDK. The front ends limit the other batches: they stop reading.
+ * Up to these sizes, a node's appends wait for room in their logs. Beyond that, the SDK's wait in
+ * the SDK. Other clients are slowed down long before, because the front ends stop reading.
  */
-const sdkBytesMax = 64 * 2 ** 20;
+const waitingBytesMax: Readonly<Record<Sender, number>> = { sdk: 64 * 2 ** 20, others: 512 * 2 ** 20 };
 
 /**
  * The appends of one session. Each passes the same checks, in this order: permission, protocol
@@ -62,48 +65,48 @@ export class Appends {
 
   async append(call: AppendCall, batch: Buffer, options: AppendOptions = {}): Promise<Appended> {
     const log = this.#admit(call, options.group);
-    this.#requireKnown(batch, options);
-    const { sdkBytes } = this.#with;
+    const unknown = this.#unknownKind(batch, options);
+    if (unknown !== undefined) return await this.#order.refuse(log, unknown);
+    const { registersProducer = false, needsPrevious = false } = options;
     const isNumbered = hasProducer(batch);
     const followsLeaders = log === defaultLog || isNumbered;
-    // The SDK sends its batches again in order, and learns of a new leader from a refusal.
-    const isOfSdk = isNumbered && !options.registersProducer;
-    const waits = (): Waits => ({
-      forRoom: !isOfSdk || sdkBytes.count <= sdkBytesMax,
-      forLeader: !isOfSdk && this.#findsLeader(call, followsLeaders),
-    });
-    const first = options.registersProducer ? new FirstBatch(this.#with) : undefined;
+    const sender = isNumbered && !registersProducer ? 'sdk' : 'others';
+    const waits = (): Waits => this.#waitsOf(sender, call, followsLeaders);
+    const early = registersProducer ? new EarlyBatch(log, needsPrevious, this.#with) : undefined;
     // The log refuses a batch that the client has stamped.
     const isClean = isUnstamped(batch);
-    const send = (appender: Appender, { chain, needsPrevious }: Attempt): Promise<Appended> => {
+    const send = (appender: Appender, attempt: Attempt): Promise<Appended> => {
       const sent = isClean ? unstamped(batch) : batch;
       if (appender.replica === undefined) {
         this.#requireStaying(appender, followsLeaders);
-        return this.#order.passOn(log, sent, { ...options, needsPrevious, logId: call.logId }, appender);
+        const passed = { ...options, needsPrevious: attempt.needsPrevious, logId: call.logId };
+        return this.#order.passOn(log, sent, passed, appender);
       }
       const here = (beginsAnywhere?: boolean): Promise<Appended> =>
-        this.#appendHere(appender, sent, options, { chain, beginsAnywhere });
-      return first === undefined ? here() : first.attempt(here);
+        this.#appendHere(appender, sent, options, { chain: attempt.chain, beginsAnywhere });
+      return early === undefined ? here() : early.attempt(here);
     };
-    const bytes = isOfSdk ? batch.length : 0;
-    sdkBytes.count += bytes;
+    const { unansweredBytes } = this.#with;
+    unansweredBytes[sender] += batch.length;
     try {
-      const { needsPrevious = false } = options;
       return await this.#order.add(log, { wanted: call, hasProducer: isNumbered, needsPrevious, waits, send });
     } finally {
-      sdkBytes.count -= bytes;
+      unansweredBytes[sender] -= batch.length;
     }
   }
 
   async appendValue(call: AppendCall, value: Uint8Array): Promise<number> {
     const log = this.#admit(call);
+    const { unansweredBytes } = this.#with;
     const patience = new Patience(log, this.#caller, this.#with);
     for (;;) {
+      unansweredBytes.others += value.length;
       try {
         return await this.#appendValueOnce(log, call, value);
       } catch (error) {
-        const waits = { forRoom: true, forLeader: this.#findsLeader(call, log === defaultLog) };
-        if (!(await patience.wait(error, waits))) throw error;
+        if (!(await patience.wait(error, this.#waitsOf('others', call, log === defaultLog)))) throw error;
+      } finally {
+        unansweredBytes.others -= value.length;
       }
     }
   }
@@ -143,10 +146,14 @@ export class Appends {
     return await this.#passOn(log, appender, (peer) => peer.appendValue(log, value));
   }
 
-  /** Whether this node waits for a new leader, instead of the client or the node that asks. */
-  #findsLeader({ elsewhere }: AppendCall, followsLeaders: boolean): boolean {
-    const isSentAway = elsewhere === 'redirect' || (followsLeaders && this.#with.isStopping());
-    return this.#caller.timesForwarded === 0 && !isSentAway;
+  /** @param followsLeaders whether the client expects `NOT_LEADER` from a node that stops */
+  #waitsOf(sender: Sender, { elsewhere }: AppendCall, followsLeaders: boolean): Waits {
+    const { unansweredBytes, isStopping, logs } = this.#with;
+    const mayWait = unansweredBytes[sender] <= waitingBytesMax[sender];
+    const findsLeader = sender === 'sdk' || elsewhere === 'redirect' || (followsLeaders && isStopping());
+    // Only the first node passes an append to a new leader. Releases with one log accept none.
+    const passesOn = this.#caller.timesForwarded === 0 && logs() !== undefined;
+    return { forRoom: mayWait, forLeader: mayWait && !findsLeader && passesOn };
   }
 
   /**
@@ -166,10 +173,10 @@ export class Appends {
    * Refuses an append until all nodes know its kind. The error is retryable, because the
    * client may have learned of the upgrade from another node a moment earlier than this one.
    */
-  #requireKnown(batch: Buffer, { registersProducer }: AppendOptions): void {
+  #unknownKind(batch: Buffer, { registersProducer }: AppendOptions): ApiError | undefined {
     const { features } = this.#with;
-    if (!features.has('compression') && isCompressed(batch)) throw notYet('compressed batches');
-    if (registersProducer && !features.has('kafka')) throw notYet("Kafka's producers");
+    if (!features.has('compression') && isCompressed(batch)) return notYet('compressed batches');
+    return registersProducer && !features.has('kafka') ? notYet("Kafka's producers") : undefined;
   }
 
   /**

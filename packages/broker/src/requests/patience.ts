@@ -21,6 +21,8 @@ export interface Waits {
 const holdMsMax = 20_000;
 /** The refusal must reach the caller before its deadline, after which the outcome is unknown. */
 const answerMs = 250;
+/** Busy nodes can seem to be down for a moment. */
+const doubtMs = 1000;
 const delayMs = { first: 5, max: 100 };
 
 /**
@@ -32,6 +34,8 @@ export class Patience {
   readonly #caller: Caller;
   readonly #with: PatienceComponents;
   #sinceMs: number | undefined;
+  /** When a leader could last be expected. */
+  #hopefulMs: number | undefined;
   #delayMs = delayMs.first;
 
   constructor(log: string, caller: Caller, components: PatienceComponents) {
@@ -43,6 +47,7 @@ export class Patience {
   /** Call this when the log has accepted an append. */
   reset(): void {
     this.#sinceMs = undefined;
+    this.#hopefulMs = undefined;
     this.#delayMs = delayMs.first;
   }
 
@@ -63,8 +68,10 @@ export class Patience {
     const needsLeader = code === 'NOT_LEADER' || code === 'NO_LEADER';
     if (!(needsLeader ? forLeader : forRoom && code === 'OVERLOADED')) return false;
     this.#sinceMs ??= clock.monotonicMs();
-    if (clock.monotonicMs() - this.#sinceMs >= holdMsMax) return false;
+    const sinceMs = this.#sinceMs;
+    if (clock.monotonicMs() - sinceMs >= holdMsMax) return false;
     if (clock.wallMs() + this.#delayMs + answerMs >= this.#caller.deadlineMs) return false;
-    return !needsLeader || (await router.expectsLeader(this.#log));
+    if (!needsLeader || (await router.expectsLeader(this.#log))) this.#hopefulMs = clock.monotonicMs();
+    return clock.monotonicMs() - (this.#hopefulMs ?? sinceMs) < doubtMs;
   }
 }

@@ -262,10 +262,8 @@ export class LogRouter {
   async expectsLeader(name: string): Promise<boolean> {
     const { self, logs, main, isDown } = this.#with;
     const catalog = logs()?.catalog;
-    // Releases with only one log accept no calls that are passed on.
-    if (catalog === undefined) return false;
     // If the lookup fails, so will the next attempt, with the better error.
-    const entry = name === defaultLog ? undefined : await catalog.find(name).catch(() => undefined);
+    const entry = name === defaultLog ? undefined : await catalog?.find(name).catch(() => undefined);
     const voters = entry?.replicas.filter(({ state, isJoining }) => isKept(state) && !isJoining) ?? [];
     const nodes =
       voters.length > 0

@@ -137,13 +137,39 @@ describe.each(['leader', 'follower'] as const)('on the %s', (role) => {
     const numbered = (via: Session, id: number, baseSequence: number) =>
       send(via, `${id}.${baseSequence}`, { registersProducer: true }, { producerId: 2 ** 51 + id, baseSequence });
     const sent = [numbered(session, 1, 1)];
-    await nodes.system.pass(500);
+    await nodes.system.pass(5000);
     sent.push(numbered(other, 1, 0), numbered(session, 2, 57), numbered(session, 2, 58), numbered(session, 2, 57));
     expect(new Set(await nodes.system.result(Promise.all(sent)))).toEqual(new Set(['ok']));
     nodes.protocol = 14;
     expect(await nodes.system.result(numbered(session, 3, 57))).toBe('UNKNOWN_PRODUCER');
     expect(await nodes.valuesOf(log)).toEqual(['first', '1.0', '1.1', '2.57', '2.58']);
   });
+});
+
+it('holds the batch of a Kafka producer until the earlier one has come through another node', async () => {
+  await start();
+  const [direct, other] = [await sessionOn('leader'), await sessionOn('follower')];
+  const numbered = (via: Session, baseSequence: number, needsPrevious = false) =>
+    send(via, `${baseSequence}`, { registersProducer: true, needsPrevious }, { producerId: 2 ** 51, baseSequence });
+  await nodes.system.result(numbered(other, 0));
+  const early = numbered(direct, 2);
+  await nodes.system.pass(3000);
+  expect(await nodes.system.result(Promise.all([numbered(other, 1), early]))).toEqual(['ok', 'ok']);
+  const gaps = Promise.all([numbered(direct, 9, true), numbered(other, 9)]);
+  expect(await nodes.system.result(gaps)).toEqual(['SEQUENCE_GAP', 'SEQUENCE_GAP']);
+  expect(await nodes.valuesOf(log)).toEqual(['first', '0', '1', '2']);
+});
+
+it('lets a Kafka producer go on within a second in a log that was created again', async () => {
+  await start();
+  const { catalog, clock } = nodes.system;
+  await nodes.system.result(catalog.delete('orders'));
+  log = await nodes.create('orders');
+  const session = await sessionOn('leader');
+  const beganMs = clock.monotonicMs();
+  const sent = send(session, 'a', { registersProducer: true }, { producerId: 2 ** 51, baseSequence: 57 });
+  expect(await nodes.system.result(sent)).toBe('ok');
+  expect(clock.monotonicMs() - beganMs).toBeLessThan(1000);
 });
 
 it('holds a single record while the leadership is transferred', async () => {
@@ -170,7 +196,7 @@ it('appends a batch again that a new leader has replaced', async () => {
   expect(await nodes.valuesOf(log)).toEqual(['first', 'a', 'b', 'c']);
 });
 
-it('refuses at once when most nodes of the log are down', async () => {
+it('refuses after a second when most nodes of the log are down', async () => {
   await start();
   const { member } = await nodes.leader(log);
   const session = await sessionOn('leader');
@@ -179,7 +205,7 @@ it('refuses at once when most nodes of the log are down', async () => {
   const beganMs = nodes.system.clock.monotonicMs();
   const sent = Promise.all([send(session, 'a'), send(session, 'b')]);
   expect(await nodes.system.result(sent)).toEqual(['NO_LEADER', 'NO_LEADER']);
-  expect(nodes.system.clock.monotonicMs() - beganMs).toBeLessThan(100);
+  expect(nodes.system.clock.monotonicMs() - beganMs).toBeLessThan(1200);
 });
 
 it('refuses all held batches after 20 s, before the deadline, or when they are given up', async () => {

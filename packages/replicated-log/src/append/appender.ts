@@ -90,6 +90,8 @@ export class Appender {
   #waitingBytes = 0;
   /** Size of these and of the appends in flight. */
   #pendingBytes = 0;
+  /** The largest append that found no room. Smaller ones leave that much, or it would starve. */
+  #refusedBytes = 0;
   #leadership: Leadership | undefined;
   #isRunning = false;
   #end: ReplicatedLogError | undefined;
@@ -158,7 +160,11 @@ export class Appender {
     if (!group.isLeader) throw notLeader(group.leader);
     // If nothing is waiting, accept a batch of any size. Otherwise the limit could refuse a batch
     // in every attempt.
-    if (this.#pendingBytes > 0 && this.#pendingBytes + bytes > pendingBytesMax) throw overloaded(pendingBytesMax);
+    if (this.#pendingBytes > 0 && this.#pendingBytes + Math.max(bytes, this.#refusedBytes) > pendingBytesMax) {
+      this.#refusedBytes = Math.min(Math.max(bytes, this.#refusedBytes), pendingBytesMax / 4);
+      throw overloaded(pendingBytesMax);
+    }
+    if (this.#pendingBytes === 0 || bytes >= this.#refusedBytes) this.#refusedBytes = 0;
     if (wanted.kind === 'data') format.admitData(wanted.batch, wanted.isRequest);
   }
 

@@ -244,3 +244,17 @@ test('refuses nothing because of the outdated log of a paused leader', async () 
   expect(await valuesIn(log)).toEqual(['0 tea', '1 milk', '2 sugar']);
   await logs.stop();
 });
+
+test('keeps room for a large batch that was refused, until it comes again', async () => {
+  const logs = await new Logs('starving', { pendingBytesMax: 8000 }).startAll();
+  const log = await logs.leading();
+  const send = (bytes: number) =>
+    log.append(batchOf(['x'.repeat(bytes)])).then(
+      () => 'ok',
+      ({ code }) => code,
+    );
+  const sent = [send(6500), send(1500), send(10)];
+  expect(await logs.settled(Promise.all(sent))).toEqual(['ok', 'overloaded', 'overloaded']);
+  expect(await logs.settled(Promise.all([send(1500), send(5000), send(10)]))).toEqual(['ok', 'ok', 'ok']);
+  await logs.stop();
+});
