@@ -26,6 +26,7 @@ export interface SdkConnection extends SdkLog {
 
 interface SdkCompactionRun {
   readonly recordsBefore: number;
+  readonly recordsAfter: number;
 }
 
 interface SdkTable extends Iterable<[string, Uint8Array]> {
@@ -56,8 +57,15 @@ interface SdkProducer extends Pick<SdkLog, 'append'> {
 
 export interface SdkLog {
   append(value: Uint8Array): Promise<{ readonly offset: number }>;
-  read(options: object): AsyncIterable<{ readonly offset: number; readonly value: Uint8Array }>;
+  read(options: object): AsyncIterable<SdkStoredRecord>;
   close(): Promise<void>;
+}
+
+interface SdkStoredRecord {
+  readonly offset: number;
+  readonly key?: Buffer | undefined;
+  readonly value: Uint8Array;
+  readonly isTombstone?: boolean;
 }
 
 /**

@@ -1,10 +1,8 @@
 import { deepStrictEqual } from 'node:assert';
-import { join } from 'node:path';
-import { pathToFileURL } from 'node:url';
 import type { ProcessCluster } from '../cluster.js';
-import { connectSdk, type SdkConnection, type SdkConsumer } from '../sdk.js';
+import type { SdkConnection, SdkConsumer } from '../sdk.js';
 import { until } from '../until.js';
-import { currentRelease } from './release.js';
+import { connectRelease, currentRelease } from './release.js';
 
 const inputs = ['mixed/0', 'mixed/1'];
 const output = 'mixed-results';
@@ -26,9 +24,7 @@ export class MixedGroup {
 
   /** @param release the directory of a release that has consumer groups */
   static async start(cluster: ProcessCluster, release: string): Promise<MixedGroup> {
-    const connect = (dir: string): Promise<SdkConnection> =>
-      connectSdk(pathToFileURL(join(dir, 'apps/client/dist/index.js')).href, cluster, { deadlineMs: 60_000 });
-    const clients = { old: await connect(release), new: await connect(currentRelease) };
+    const clients = { old: await connectRelease(release, cluster), new: await connectRelease(currentRelease, cluster) };
     for (const log of [...inputs, output]) await clients.old.logs.create(log, {});
     const group = new MixedGroup(clients);
     group.#join('old');

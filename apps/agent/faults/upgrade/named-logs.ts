@@ -1,11 +1,8 @@
 import { deepStrictEqual } from 'node:assert';
-import { execFile } from 'node:child_process';
-import { join } from 'node:path';
-import { promisify } from 'node:util';
 import type { ProcessCluster } from '../cluster.js';
+import { runCommand } from './command-line.js';
 import { currentRelease } from './release.js';
 
-const execute = promisify(execFile);
 /** By their names: a log in a shared group, and one with a group of its own. */
 const replicasOf = { small: 3, own: 5 };
 const names = Object.keys(replicasOf);
@@ -59,16 +56,7 @@ export class NamedLogs {
     return Object.fromEntries(logs.filter(({ log }) => log !== 'default').map(({ log, records }) => [log, records]));
   }
 
-  /** Runs the command line of a release. @throws Error unless it exits with 0 */
-  async #run(release: string, line: string, input = ''): Promise<string> {
-    const { ca, cert, key } = this.#cluster.tlsFiles('writer');
-    const env = {
-      ...{ COMMITLOG_TLS_CA: ca, COMMITLOG_TLS_CERT: cert, COMMITLOG_TLS_KEY: key, COMMITLOG_DEADLINE: '1min' },
-      COMMITLOG_SERVERS: this.#cluster.nodes.map((node) => this.#cluster.addressOf(node)).join(','),
-    };
-    const args = [join(release, 'apps/cli/dist/main.js'), ...line.split(' ')];
-    const running = execute(process.execPath, args, { cwd: this.#cluster.dir, env });
-    running.child.stdin!.end(input);
-    return (await running).stdout;
+  #run(release: string, line: string, input?: string): Promise<string> {
+    return runCommand(this.#cluster, release, line, input);
   }
 }

@@ -1,53 +1,58 @@
 import { deepStrictEqual, rejects } from 'node:assert';
-import { join } from 'node:path';
-import { pathToFileURL } from 'node:url';
+import { protocolNumbers } from '@commitlog/api/peer';
 import type { ProcessCluster } from '../cluster.js';
-import { connectSdk, type SdkConnection, type SdkPartitionedLog } from '../sdk.js';
-import { currentRelease } from './release.js';
+import type { SdkConnection, SdkPartitionedLog } from '../sdk.js';
+import { connectRelease, currentRelease, protocolOf } from './release.js';
 
 const name = 'keyed';
 const partitions = 3;
 const keys = ['tea', 'coffee', 'water', 'milk', 'wine', 'café', ''];
 
-/** A partitioned log of a release that stores only its partitions, through an upgrade. */
+/** A partitioned log through an upgrade. */
 export class PartitionedLog {
   readonly #old: SdkConnection;
   readonly #new: SdkConnection;
+  /** Whether the old release stores only the partitions, as ordinary logs. */
+  readonly #needsAdoption: boolean;
   /** Number of records with each key. */
   #count = 0;
 
-  private constructor(old: SdkConnection, current: SdkConnection) {
+  private constructor(old: SdkConnection, current: SdkConnection, needsAdoption: boolean) {
     this.#old = old;
     this.#new = current;
+    this.#needsAdoption = needsAdoption;
   }
 
   /** Call this while all nodes run the release. */
   static async start(cluster: ProcessCluster, release: string): Promise<PartitionedLog> {
-    const connect = (dir: string): Promise<SdkConnection> =>
-      connectSdk(pathToFileURL(join(dir, 'apps/client/dist/index.js')).href, cluster, { deadlineMs: 60_000 });
-    const log = new PartitionedLog(await connect(release), await connect(currentRelease));
+    const needsAdoption = (await protocolOf(release)) < protocolNumbers.partitionedLogs;
+    const old = await connectRelease(release, cluster);
+    const log = new PartitionedLog(old, await connectRelease(currentRelease, cluster), needsAdoption);
     await log.work();
-    await rejects(log.#new.partitioned(name), { code: 'UNSUPPORTED' });
+    if (needsAdoption) await rejects(log.#new.partitioned(name), { code: 'UNSUPPORTED' });
     return log;
   }
 
   /** Both SDKs append. Call this while at least one node runs the release. */
   async work(): Promise<void> {
     for (const client of [this.#old, this.#new]) await this.#append(await client.partitioned(name, partitions));
+    if (!this.#needsAdoption) return;
     await rejects(this.#new.partitioned('hashed', 2, { hash: 'murmur2' }), { code: 'UNSUPPORTED' });
     await rejects(this.#new.logs.adopt(name, { partitions }), { code: 'UNSUPPORTED' });
     await this.#new.logs.delete(`${name}/1`);
     await this.#new.logs.undelete(`${name}/1`);
   }
 
-  /** Adopts the partitions in the upgraded cluster, checks them, and removes them. */
+  /** Adopts the partitions in the upgraded cluster if needed, checks them, and removes them. */
   async finish(): Promise<void> {
     const old = await this.#old.partitioned(name, partitions);
-    await rejects(this.#new.partitioned(name), { code: 'LOG_NOT_FOUND', message: /adopt/ });
-    await this.#new.logs.adopt(name, { partitions });
+    if (this.#needsAdoption) {
+      await rejects(this.#new.partitioned(name), { code: 'LOG_NOT_FOUND', message: /adopt/ });
+      await this.#new.logs.adopt(name, { partitions });
+    }
     const adopted = await this.#new.partitioned(name);
     for (const log of [old, adopted, await this.#old.partitioned(name, partitions)]) await this.#append(log);
-    await this.#changeOnePartition();
+    if (this.#needsAdoption) await this.#changeOnePartition();
 
     const found = new Map(keys.map((key) => [key, [] as string[]]));
     for await (const { partition, key, value } of adopted.read()) {
@@ -59,7 +64,8 @@ export class PartitionedLog {
     }
 
     await this.#new.partitioned('hashed', 2, { hash: 'murmur2' });
-    await rejects(this.#old.partitioned('hashed', 2), { code: 'LOG_EXISTS', message: /murmur2/ });
+    const hashed = this.#old.partitioned('hashed', 2);
+    await (this.#needsAdoption ? rejects(hashed, { code: 'LOG_EXISTS', message: /murmur2/ }) : hashed);
     for (const log of [name, 'hashed']) await this.#new.logs.delete(log);
     for (const client of [this.#old, this.#new]) await client.close();
   }

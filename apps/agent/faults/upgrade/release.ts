@@ -3,8 +3,10 @@ import { existsSync } from 'node:fs';
 import { mkdir, rename, rm } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
+import type { ProcessCluster } from '../cluster.js';
+import { connectSdk, type SdkConnection } from '../sdk.js';
 
 const run = promisify(execFile);
 const root = fileURLToPath(new URL('../../../..', import.meta.url));
@@ -51,6 +53,17 @@ async function fullHashOf(commit: string): Promise<string> {
 
 /** The agent of a runnable release. */
 export const programOf = (release: string): readonly string[] => [join(release, 'apps/agent/dist/main.js')];
+
+/** The highest protocol number of a runnable release. */
+export async function protocolOf(release: string): Promise<number> {
+  const { peerProtocol } = await import(pathToFileURL(join(release, 'packages/api/dist/index.js')).href);
+  return peerProtocol.max;
+}
+
+/** Connects the SDK of a runnable release to all nodes of a cluster. */
+export function connectRelease(release: string, cluster: ProcessCluster): Promise<SdkConnection> {
+  return connectSdk(pathToFileURL(join(release, 'apps/client/dist/index.js')).href, cluster, { deadlineMs: 60_000 });
+}
 
 /** Where this source tree is, which is built already. */
 export const currentRelease: string = dirname(join(root, 'package.json'));

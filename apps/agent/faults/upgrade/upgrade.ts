@@ -1,16 +1,18 @@
 import { readFile } from 'node:fs/promises';
 import { ApiError, adminV1, logV1 } from '@commitlog/api';
-import { peerProtocol } from '@commitlog/api/peer';
+import { peerProtocol, protocolNumbers } from '@commitlog/api/peer';
 import { recordBytesMaxLargest } from '@commitlog/record';
 import { type NodeProcess, ProcessCluster } from '../cluster.js';
 import { type Judgement, judge } from '../judge.js';
 import { Load } from '../load.js';
 import { isCaughtUp } from '../stage.js';
 import { until } from '../until.js';
+import { KafkaListeners } from './kafka-topics.js';
+import { KeyedData } from './keyed-data.js';
 import { MixedGroup } from './mixed-group.js';
 import { NamedLogs } from './named-logs.js';
 import { PartitionedLog } from './partitioned-log.js';
-import { currentRelease, programOf, runnableRelease } from './release.js';
+import { currentRelease, programOf, protocolOf, runnableRelease } from './release.js';
 import { SdkClient } from './sdk-client.js';
 import { requireProducersKnown, requireSound, requireWhole, type WrittenData, writeData } from './written-data.js';
 
@@ -33,13 +35,17 @@ export interface UpgradeResult extends Judgement {
 export async function upgradeFrom(commit: string, dir: string, say: (step: string) => void): Promise<UpgradeResult> {
   say(`making ${commit} runnable`);
   const release = await runnableRelease(commit);
-  const cluster = await ProcessCluster.create(dir, ['n1', 'n2', 'n3'], { flags: ['--segment-max-bytes', '1 MiB'] });
+  const names = ['n1', 'n2', 'n3'];
+  const hasKeyedData = (await protocolOf(release)) >= protocolNumbers.compaction;
+  const kafka = hasKeyedData ? await KafkaListeners.choose(names) : undefined;
+  const settings = { flags: ['--segment-max-bytes', '1 MiB'], ...(kafka && { flagsOf: kafka.flagsOf }) };
+  const cluster = await ProcessCluster.create(dir, names, settings);
   try {
     for (const node of cluster.nodes) node.program = programOf(release);
     await cluster.start(...cluster.nodes);
     say(`${commit} writes data`);
     const written = await writeData(cluster);
-    return { from: commit, ...(await underLoad(cluster, release, written, say)) };
+    return { from: commit, ...(await underLoad(cluster, { release, kafka }, written, say)) };
   } finally {
     await cluster.stop();
   }
@@ -47,12 +53,13 @@ export async function upgradeFrom(commit: string, dir: string, say: (step: strin
 
 async function underLoad(
   cluster: ProcessCluster,
-  release: string,
+  { release, kafka }: { readonly release: string; readonly kafka: KafkaListeners | undefined },
   written: WrittenData,
   say: (step: string) => void,
 ): Promise<Omit<UpgradeResult, 'from'>> {
   const named = (await statusOf(cluster)).store && new NamedLogs(cluster, release);
   await named?.write();
+  const keyed = kafka && (await KeyedData.write(cluster, release, kafka));
   const group = named && (await MixedGroup.start(cluster, release));
   const partitioned = named && (await PartitionedLog.start(cluster, release));
   const load = await Load.start(cluster, { writers: 4, recordsPerBatch: 10 });
@@ -71,6 +78,7 @@ async function underLoad(
   await named?.useMixed();
   await group?.work();
   await partitioned?.work();
+  await keyed?.work();
   await replace(cluster, first!, release, written);
   for (const node of [first!, ...others]) {
     say(`${node.name} runs this release`);
@@ -87,6 +95,7 @@ async function underLoad(
   await until('every node votes in the key-value store', async () => (await statusOf(cluster)).store?.voters === 3);
   await group?.finish();
   await partitioned?.finish();
+  await keyed?.finish();
   // Of the old SDK's readers, none can read what comes now.
   for (const client of clients) await client.stop();
   let afterUpgrade = 'the old release serves again';
@@ -103,6 +112,7 @@ async function underLoad(
   await load.collect();
   const judgement = judge(load.history);
   await named?.requireWhole();
+  await keyed?.requireRestored();
   say('the log has no work, and sleeps');
   await requireSleep(cluster);
   const errors = clients.flatMap((client) => client.errors);
