@@ -105,6 +105,11 @@ const upgradedFrom = [...new Set([released[0], released.at(-1)])];
 const everyUpgradePassed = ({ upgrades }) =>
   upgrades.length === upgradedFrom.length && upgrades.every((/** @type {{ passed: boolean }} */ each) => each.passed);
 
+/** @type {Verdict} */
+const noReleaseBreaks = ({ releases }) =>
+  releases.length === released.length &&
+  releases.every((/** @type {{ breaks: string[] }} */ each) => each.breaks.length === 0);
+
 /** Without `npxGit` and `packages`, which build again, and `commands`, which takes minutes. */
 const installChecks = ['tarballNpm', 'tarballPnpm', 'gitNpm', 'esbuild', 'vite', 'typesStrict', 'commonjs', 'links'];
 
@@ -158,9 +163,15 @@ export const steps = [
   {
     name: 'proto',
     of: 'api',
-    what: '.proto files: format, style and compatibility; generated code is up to date',
+    what: '.proto files: format and style; generated code is up to date',
     command: `${suiteOf('@commitlog/api')} proto:check`,
     judged: 'exit',
+  },
+  {
+    name: 'compatibility',
+    what: 'the declarations, RPCs, commands, settings, error codes and metrics of each release still exist',
+    command: `${pnpm} test:compatibility --json`,
+    judged: noReleaseBreaks,
   },
   {
     name: 'fuzz',

@@ -18,13 +18,16 @@ export const packageFolders = ['packages', 'apps'];
  * @property {Record<string, string>} scripts
  */
 
-/** @returns {Package[]} every package of the workspace, in the order of their folders */
-export function workspacePackages() {
+/**
+ * @param {string} tree the root of this workspace, or of a copy of another commit
+ * @returns {Package[]} every package of the workspace, in the order of their folders
+ */
+export function workspacePackages(tree = root) {
   const folders = packageFolders.flatMap((parent) =>
-    readdirSync(join(root, parent)).map((child) => `${parent}/${child}`),
+    readdirSync(join(tree, parent)).map((child) => `${parent}/${child}`),
   );
   return folders.flatMap((folder) => {
-    const path = join(root, folder, 'package.json');
+    const path = join(tree, folder, 'package.json');
     if (!existsSync(path)) return [];
     const { private: isPrivate = false, ...manifest } = JSON.parse(readFileSync(path, 'utf8'));
     const { name, exports = {}, dependencies = {}, scripts = {} } = manifest;

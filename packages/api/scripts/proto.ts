@@ -1,11 +1,9 @@
 /**
  * Generates code from the `.proto` files, and checks them:
  *
- * proto.ts generate writes src/generated
- *   proto.ts check checks format, style, compatibility with released.binpb, and that src/generated
- *   is up to date
- *   proto.ts accept writes released.binpb and first-members.json: from now on, clients rely on the
- *   current files
+ *   proto.ts generate  writes src/generated
+ *   proto.ts check     checks format, style, and that src/generated is up to date
+ *   proto.ts accept    adds the new messages and services to first-members.json, at a release
  */
 import { execFileSync } from 'node:child_process';
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -15,7 +13,6 @@ import { fileURLToPath } from 'node:url';
 import { type FirstMembers, membersIn, withLaterMembersOptional } from './later-members.js';
 
 const home = fileURLToPath(new URL('..', import.meta.url));
-const released = 'released.binpb';
 const firstMembersPath = join(home, 'first-members.json');
 const firstMembers: FirstMembers = JSON.parse(readFileSync(firstMembersPath, 'utf8'));
 const generated = 'src/generated';
@@ -77,15 +74,13 @@ function staleFiles(): string[] {
 function check(): void {
   buf(home, 'format', '--diff', '--exit-code');
   buf(home, 'lint');
-  buf(home, 'breaking', '--against', released);
   const stale = staleFiles();
   for (const path of stale) console.error(`${generated}/${path} does not match the .proto files: run proto:generate`);
   if (stale.length > 0) process.exitCode = 1;
-  else console.log('proto: formatted, style and compatibility are fine, and the generated code is up to date');
+  else console.log('proto: format and style are fine, and the generated code is up to date');
 }
 
 function accept(): void {
-  buf(home, 'build', '-o', released, '--exclude-source-info');
   const members = { ...membersIn(filesIn(join(home, generated))), ...firstMembers };
   writeFileSync(firstMembersPath, `${JSON.stringify(members, Object.keys(members).sort(), 2)}\n`);
 }

@@ -347,7 +347,11 @@ export class Metrics {
 
   #ofSecurity({ tls, audit }: MetricsComponents): void {
     if (tls === undefined || audit === undefined) return;
-    const remaining = (of: string, what: string, read: () => number | undefined): void => {
+    const remaining = (
+      of: 'certificate' | 'authority' | 'revocations',
+      what: string,
+      read: () => number | undefined,
+    ): void => {
       this.#gauge(`commitlog_tls_${of}_remaining_seconds`, `Seconds until ${what}.`, () => {
         const days = read();
         return days && days * secondsPerDay;

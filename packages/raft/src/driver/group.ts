@@ -47,7 +47,7 @@ export interface GroupLinks {
   readonly woken: () => void;
   /** The members of the group have changed. */
   readonly configured: () => void;
-  /** Counts the writes of all groups. */
+  /** @internal Counts the writes of all groups. */
   readonly disk?: DiskWatch;
 }
 
