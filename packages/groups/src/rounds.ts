@@ -22,7 +22,7 @@ import {
 } from './group-records.js';
 import { emptyRoster } from './kafka-members.js';
 import { KeyCount } from './key-count.js';
-import { cursorGrowth, type Growth, keysMax, type Need, noRoom } from './key-limits.js';
+import { cursorGrowth, type Growth, keysMax, type Need, noRoom, plainGrowth } from './key-limits.js';
 import { memberTimeoutMsDefault } from './lease.js';
 import type { LogIndex } from './log-index.js';
 import { Office } from './office.js';
@@ -68,8 +68,8 @@ export interface Step<Answer> {
   readonly isCreating: boolean;
   /** Whether it comes from a Kafka client, whose groups expire. Default: false. */
   readonly isKafka?: boolean;
-  /** The values that it adds. Without room for them, the step fails. */
-  readonly growth?: (find: FindGroup) => Growth | undefined;
+  /** The values that it adds, or only their sizes. Without room for them, the step fails. */
+  readonly growth?: (find: FindGroup) => Growth | readonly number[] | undefined;
   /**
    * Changes the groups at once. Returns a function that makes the answer when the changes are
    * stored.
@@ -135,8 +135,8 @@ export class Rounds {
   }
 
   /** @throws ApiError `RESOURCE_EXHAUSTED` unless the store has room for one more cursor */
-  async requireRoom(group: Group): Promise<void> {
-    const growth = cursorGrowth(group, [1]);
+  async requireRoom(group?: Group): Promise<void> {
+    const growth = group === undefined ? plainGrowth('', [1]) : cursorGrowth(group, [1]);
     if (!(await this.#hasRoom(growth))) throw noRoom(growth);
   }
 
@@ -222,7 +222,8 @@ export class Rounds {
     for (const step of steps) {
       const found = attempt(() => step.growth?.(find));
       if ('error' in found || found.value === undefined) continue;
-      const growth = { ...found.value, sizes: found.value.sizes.filter((bytes) => bytes > 0) };
+      const wanted = 'need' in found.value ? found.value : plainGrowth(step.groups[0] ?? '', found.value);
+      const growth = { ...wanted, sizes: wanted.sizes.filter((bytes) => bytes > 0) };
       if (growth.sizes.length > 0) claims.set(step, (await this.#hasRoom(growth)) ? growth : noRoom(growth));
     }
     return claims;

@@ -7,7 +7,7 @@ import { Reservations, wakeLater } from './reservations.js';
  * has a small share.
  */
 export class MemoryBudget {
-  /** For connections: decides which requests they may receive. */
+  /** @internal For connections: decides which requests they may receive. */
   readonly reservations: Reservations;
   readonly #bytesMax: number;
   #usedBytes = 0;
