@@ -305,11 +305,13 @@ export class ReplicatedLog extends ServedLog {
   }
 
   /**
-   * Campaigns at once instead of after an election timeout. Call this on one member of a new log,
-   * when it is opened for the first time.
+   * Call this when a member of a new log is opened for the first time.
+   *
+   * @param first campaigns at once instead of after an election timeout, and the others wait for
+   * it. Default: this member
    */
-  found(): void {
-    this.#group.found();
+  found(first?: MemberId): void {
+    this.#group.found(first);
   }
 
   /**

@@ -325,8 +325,9 @@ export class HostedLog {
     this.#open = { replica, log: replicated, changes, leaderReturn, departures };
     if (replicated.member.state !== 'failed') this.#failures.opened();
     departures?.checkAll();
-    // The others need not wait for an election timeout.
-    if (isNew && founders?.[0] === memberOf(replica)) replicated.found();
+    // A log that moves is frozen meanwhile, so its other founders do not wait for the first one.
+    const first = founders?.[0];
+    if (isNew && first !== undefined && (!isCopied || first === memberOf(replica))) replicated.found(first);
   }
 
   /** The log with the Raft group to which a replica belongs. Moves and recoveries change that. */

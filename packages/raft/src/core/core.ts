@@ -3,7 +3,7 @@ import { sendRead } from './appends.js';
 import type { PlacedConfiguration } from './configuration.js';
 import { persisted, storageFull, storageReady, writeFailed } from './durability.js';
 import type { Effect, Input, Role, StoredState } from './effect.js';
-import { campaignFirst, doubtLeader, handlePeerLost, hurryElections, tickElection } from './election.js';
+import { doubtLeader, found, handlePeerLost, hurryElections, tickElection } from './election.js';
 import type { Entry, Index, Term } from './entry.js';
 import { type EntryFormat, plainFormat } from './entry-format.js';
 import { checkFollowersRoom, maybeOffer } from './full-disk.js';
@@ -343,7 +343,7 @@ function apply(raft: Raft, input: Input): void {
       handlePeerLost(raft, input.member);
       return;
     case 'found':
-      campaignFirst(raft);
+      found(raft, input.first);
       return;
     case 'persisted':
       persisted(raft, input.write);

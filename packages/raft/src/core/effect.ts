@@ -160,10 +160,10 @@ export type Input =
    */
   | { readonly kind: 'peer-lost'; readonly member: MemberId }
   /**
-   * The first member of a new group has started. It can have no leader yet, so it campaigns at
-   * once, without a pre-vote.
+   * A member of a new group has started. The first one, by default this one, campaigns at once and
+   * without a pre-vote, because it can have no leader yet. The others wait for it.
    */
-  | { readonly kind: 'found' }
+  | { readonly kind: 'found'; readonly first?: MemberId | undefined }
   /** All writes up to `write` are synced. */
   | { readonly kind: 'persisted'; readonly write: WriteNumber }
   /**

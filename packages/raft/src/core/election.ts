@@ -20,8 +20,10 @@ import { transfer } from './transfer.js';
 /** Called with each tick of a member that does not lead. */
 export function tickElection(raft: Raft): void {
   const isAwaited = awaitsLeader(raft);
+  const isFounding = awaitsFirstElection(raft);
   const isDue = raft.nowMs >= campaignDueMs(raft) && !isBackingOff(raft);
   if (isDue && isAwaited) remindLeader(raft);
+  else if (isDue && isFounding) prolongFirstElection(raft);
   else if (isDue) campaign(raft, 'heard no leader');
   else if (raft.role === 'follower' && raft.isAloneFromStart && raft.isPromotable) campaign(raft, 'the only voter');
 }
@@ -72,10 +74,33 @@ export function doubtLeader(raft: Raft): void {
   raft.patience.forLeader.giveUp(raft.leaderHeardAtMs);
 }
 
-/** The first member of a new group campaigns before any election timeout has passed. */
-export function campaignFirst(raft: Raft): void {
-  const isNew = raft.term === raft.startTerm && raft.leader === null && raft.vote === null;
+/**
+ * The first member of a new group campaigns before any election timeout has passed. The others wait
+ * for it.
+ */
+export function found(raft: Raft, first: MemberId = raft.self): void {
+  if (raft.leader !== null) return;
+  raft.founding ??= { first, lastIndex: raft.lastIndex };
+  const isNew = first === raft.self && raft.term === raft.startTerm && raft.vote === null;
   if (isNew && raft.isPromotable) campaignForVote(raft, 'the first member of a new group', false);
+}
+
+/** Whether a new group's first election may only be slow (`patience.ts`). Called with each tick. */
+function awaitsFirstElection(raft: Raft): boolean {
+  const { founding, patience } = raft;
+  // Each leader appends an entry.
+  if (founding === null || raft.leader !== null || raft.lastIndex !== founding.lastIndex) return false;
+  const isFirst = founding.first === raft.self;
+  if (isFirst && raft.role !== 'candidate') return false;
+  const awaited = isFirst ? [...otherVoters(raft)] : [founding.first];
+  return awaited.some((member) => patience.awaitsPeer(member, 0, patience.forFirstElection));
+}
+
+/** The first member asks again in the same term, which needs no write. The others only wait. */
+function prolongFirstElection(raft: Raft): void {
+  if (raft.role !== 'candidate') return;
+  raft.resetElectionDeadline();
+  requestVotes(raft, false);
 }
 
 /**
@@ -119,6 +144,10 @@ function campaignForPreVote(raft: Raft, cause: string): void {
 function campaignForVote(raft: Raft, cause: string, isTransfer: boolean): void {
   becomeCandidate(raft, cause);
   raft.outbox.isHardStateDirty = true;
+  requestVotes(raft, isTransfer);
+}
+
+function requestVotes(raft: Raft, isTransfer: boolean): void {
   for (const voter of otherVoters(raft)) {
     const { term, lastIndex, terms } = raft;
     raft.sendDurable({ kind: 'request-vote', term, lastIndex, lastTerm: terms.lastTerm, isTransfer }, voter);

@@ -11,6 +11,9 @@ import { type MemberId, nodeOf } from './member.js';
  * 3. A late write does not count as stalled while other writes of the node end.
  * 4. A leader whose write has stalled hands over only to escape a disk that is slower than another
  *    voter's. Nodes that share a disk stall together.
+ * 5. In a new group, the other members do not campaign while the first member's node is alive, and
+ *    the first member begins no second term while another voter's node is alive. Nodes that create
+ *    many groups open each at different times, and clients were told that the first member leads.
  *
  * Each wait ends after five timeouts, counted in the time in which the node has run. Waiting only
  * postpones a campaign or a step-down. No vote, commit or read depends on it.
@@ -52,6 +55,7 @@ export class Wait {
 export class Patience {
   /** The wait for the leader's next message. */
   readonly forLeader: Wait = new Wait();
+  readonly forFirstElection: Wait = new Wait();
   readonly #forWrite: Wait = new Wait();
   readonly #behindVoter: Wait = new Wait();
   readonly #peerMsMax: number;
@@ -76,7 +80,7 @@ export class Patience {
     return this.#node !== undefined;
   }
 
-  /** Rules 1 and 2. Call this with each tick. */
+  /** Rules 1, 2 and 5. Call this with each tick. */
   awaitsPeer(peer: MemberId, heardAtMs: number, wait: Wait): boolean {
     const node = this.#node;
     return node !== undefined && wait.lastedMs(heardAtMs, node) < this.#peerMsMax && node.alive.has(nodeOf(peer));

@@ -91,6 +91,8 @@ export class Raft {
   transfer: { readonly to: MemberId; readonly deadlineMs: number; isSent: boolean } | null = null;
   /** The last leader that told this member to campaign, and the term of that campaign. */
   predecessor: { readonly member: MemberId; readonly term: Term } | null = null;
+  /** In a new group: the member that should lead first, and the end of the log before it does. */
+  founding: { readonly first: MemberId; readonly lastIndex: Index } | null = null;
 
   readonly sleep: SleepState;
   readonly patience: Patience;

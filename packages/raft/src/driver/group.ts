@@ -324,11 +324,13 @@ export class RaftGroup {
   }
 
   /**
-   * Campaigns at once instead of after an election timeout. Call this on one member of a new group,
-   * when it is opened for the first time. Later it changes nothing.
+   * Call this when a member of a new group is opened for the first time. Later it changes nothing.
+   *
+   * @param first campaigns at once instead of after an election timeout. The others wait for it
+   * while its node is alive, for up to five timeouts. Default: this member
    */
-  found(): void {
-    this.#step({ kind: 'found' });
+  found(first?: MemberId): void {
+    this.#step({ kind: 'found', first });
   }
 
   /** The nodes of the other members. */

@@ -258,3 +258,51 @@ describe('slow disks', () => {
     expect(await rig.msUntil('a step-down', () => !leader.isLeader)).toBeLessThan(limitMs + timeoutMs);
   });
 });
+
+describe('a new group', () => {
+  /** Opens the members at these places. The first one is on the node `a`. */
+  async function found(rig: SlowRig, ...places: number[]): Promise<RaftGroup[]> {
+    const members = await Promise.all(places.map((at) => rig.openGroup(rig.hosts[at]!, at, 'new')));
+    for (const member of members) member.found(rig.members[0]);
+    return members;
+  }
+
+  test.each([
+    ['the first member', [1, 2], [0]],
+    ['the other members', [0], [1, 2]],
+  ])('has one election, won by the first member, if %s open late', async (_who, early, late) => {
+    const { rig } = await busyGroup();
+    const members = await found(rig, ...early);
+    const { term } = (await rig.openGroup(rig.hosts[0]!, 0, 'untouched')).status;
+    await rig.pass(4 * timeoutMs);
+    members.push(...(await found(rig, ...late)));
+    await rig.until('a leader', () => members.every(({ leader }) => leader !== null));
+    for (const { leader, status } of members) expect([leader, status.term]).toEqual([rig.members[0], term + 1]);
+  });
+
+  test('writes its votes once if they take longer than a timeout', async () => {
+    const { rig } = await busyGroup();
+    rig.carriesMessage = (_from, _to, { group, message }) => group !== 'new' || message?.kind !== 'vote-granted';
+    const members = await found(rig, 0, 1, 2);
+    const { term } = members[0]!.status;
+    await rig.pass(3 * timeoutMs);
+    rig.carriesMessage = () => true;
+    await rig.until('a leader', () => members[0]!.isLeader);
+    expect(members[0]!.status.term).toBe(term);
+  });
+
+  test('elects another member after five timeouts if the first one never opens', async () => {
+    const { rig } = await busyGroup();
+    const members = await found(rig, 1, 2);
+    const ms = await rig.msUntil('a leader', () => members.some(({ isLeader }) => isLeader));
+    expect(ms).toBeLessThan(limitMs + failoverMs);
+  });
+
+  test('does not wait for a first member whose node is silent', async () => {
+    const { rig } = await busyGroup();
+    rig.cut((from, to) => from === 'a' || to === 'a');
+    const members = await found(rig, 1, 2);
+    const ms = await rig.msUntil('a leader', () => members.some(({ isLeader }) => isLeader));
+    expect(ms).toBeLessThan(timeoutMs + failoverMs);
+  });
+});
