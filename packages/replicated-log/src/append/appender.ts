@@ -240,7 +240,7 @@ export class Appender {
     return group.isLeader ? group.status.term : undefined;
   }
 
-  /** Proposes everything that waits. Registrations of producers divide a set, and do not wait. */
+  /** Proposes everything that waits. Some registrations divide a set, but its parts do not wait. */
   #proposeSet(leadership: Leadership): void {
     let outcome: Promise<unknown> | undefined;
     while (this.#waiting.length > 0) outcome = this.#proposePart(leadership) ?? outcome;
@@ -257,18 +257,17 @@ export class Appender {
   }
 
   /**
-   * Checks the waiting appends, up to the first that opens a producer: its id may be its position,
-   * which is not known yet.
+   * Checks the waiting appends, up to the first that opens a producer whose id is its position,
+   * which is not known yet. Producers with random ids share a proposal, and so its messages.
    *
    * @returns the outcome of the last entry, if there is one
    */
   #proposePart(leadership: Leadership): Promise<unknown> | undefined {
     const judged: Accepted[] = [];
-    const waiting = this.#waiting;
-    const registering = waiting.findIndex(({ wanted }) => wanted.kind === 'open');
-    const taken = registering < 0 ? waiting.length : registering + 1;
-    this.#waiting = waiting.slice(taken);
-    for (const each of waiting.slice(0, taken)) {
+    let taken = 0;
+    for (const each of this.#waiting) {
+      if (judged.at(-1)?.item.registration?.id === 0) break;
+      taken += 1;
       this.#waitingBytes -= each.bytes;
       try {
         if (each.isOver) this.#drop(each);
@@ -279,6 +278,7 @@ export class Appender {
         each.reject(error);
       }
     }
+    this.#waiting = this.#waiting.slice(taken);
     const placed = this.#with.group.proposeAll(judged.map(({ entry }) => entry));
     const itemsOf = new Map<Reign, InFlight[]>();
     for (const [at, { reign, item, batch, entry, link }] of judged.entries()) {

@@ -230,3 +230,22 @@ test('does not fence a producer when the new registration is lost with its leade
   expect(outcomes).toEqual(['not-applied', 'not-applied']);
   await expectEverywhere(logs, ['0 tea']);
 });
+
+test.each(['index', 'random'] as const)(
+  'keeps the order of openings that arrive together (%s)',
+  async (producerIds) => {
+    const logs = await new Logs('together', { producerIds }).startAll();
+    const log = await logs.leading();
+    const open = (name: string) => log.openProducer({ name });
+    const [first, other, second] = await logs.settled(Promise.all([open('one'), open('two'), open('one')]));
+    expect(second).toEqual({ producerId: first.producerId, producerEpoch: first.producerEpoch + 1 });
+    expect(other.producerId).not.toBe(first.producerId);
+    const sent = [log.append(batchOf(['a'], second)), open('one'), log.append(batchOf(['late'], second, 1))];
+    expect(await logs.settled(Promise.allSettled(sent))).toMatchObject([
+      { value: { baseOffset: 0 } },
+      { value: { producerEpoch: first.producerEpoch + 2, lastOffset: 0 } },
+      { reason: { code: 'fenced' } },
+    ]);
+    await expectEverywhere(logs, ['0 a']);
+  },
+);
