@@ -291,7 +291,28 @@ async function renameWhenClosed(from: string, to: string): Promise<void> {
   await rename(from, to);
 }
 
-async function syncDirectory(directory: string): Promise<void> {
+/** The running sync of each directory, and the next one if a caller waits for it. */
+const directorySyncs = new Map<string, { next?: Promise<void>; readonly running: Promise<void> }>();
+
+/**
+ * Calls that arrive during a sync of their directory share the next one. A node that creates many
+ * replicas would otherwise sync their common parents once for each.
+ */
+function syncDirectory(directory: string): Promise<void> {
+  const path = resolve(directory);
+  const syncs = directorySyncs.get(path);
+  if (syncs === undefined) {
+    const running = syncDirectoryNow(path).finally(() => directorySyncs.delete(path));
+    directorySyncs.set(path, { running });
+    return running;
+  }
+  // The running sync may have missed the caller's change, and its error concerns its own callers.
+  const again = (): Promise<void> => syncDirectory(path);
+  syncs.next ??= syncs.running.then(again, again);
+  return syncs.next;
+}
+
+async function syncDirectoryNow(directory: string): Promise<void> {
   if (isWindows) {
     // Windows refuses this sync. A missing directory is still an error.
     await stat(directory);

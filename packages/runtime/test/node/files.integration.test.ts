@@ -82,6 +82,20 @@ test.runIf(process.platform === 'linux')('syncs every name on the path of a dire
   expect(synced).toEqual([join(directory, 'x/y'), join(directory, 'x')]);
 });
 
+test.runIf(process.platform === 'linux')('calls during the sync of a directory share a later one', async () => {
+  const handle = await fs.promises.open(directory, 'r');
+  const prototype = Object.getPrototypeOf(handle) as fs.promises.FileHandle;
+  await handle.close();
+  let later: Promise<unknown> | undefined;
+  const sync = vi.spyOn(prototype, 'sync').mockImplementationOnce(() => {
+    later = Promise.all(Array.from({ length: 50 }, () => nodeFiles.syncDirectory(directory)));
+    return Promise.reject(new Error('I/O error'));
+  });
+  await expect(nodeFiles.syncDirectory(directory)).rejects.toThrow('I/O error');
+  await later;
+  expect(sync).toHaveBeenCalledTimes(2);
+});
+
 test('names the file that is in the way of a directory', async () => {
   await writeFile(join(directory, 'file'), '');
   await expect(nodeFiles.makeDirectory(join(directory, 'file'))).rejects.toMatchObject({ code: 'EEXIST' });
