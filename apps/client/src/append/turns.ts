@@ -10,10 +10,10 @@ export interface TurnsSettings {
   readonly queueMs: number;
   /** The places grow by at most this factor after each second without an answer. */
   readonly growthMax: number;
+  /** Number of requests that never wait. */
+  readonly placesMin: number;
 }
 
-/** Number of requests that never wait. */
-const placesMin = 8;
 const placesMax = 4096;
 /** The fastest answer is forgotten at this rate, in ms per ms: the way may have become longer. */
 const forgetting = 0.0005;
@@ -32,13 +32,14 @@ export class Turns {
   readonly #clock: Clock;
   readonly #running = new Set<Turn>();
   readonly #waiting = new Set<() => void>();
-  #places: number = placesMin;
+  #places: number;
   #fastest = { ms: Number.POSITIVE_INFINITY, atMs: 0 };
   #hasAnswer = false;
   #timer: Timer | undefined;
 
   constructor(settings: TurnsSettings, clock: Clock) {
     this.#settings = settings;
+    this.#places = settings.placesMin;
     this.#clock = clock;
   }
 
@@ -74,7 +75,8 @@ export class Turns {
     const fastestMs = this.#fastest.ms + forgetting * (atMs - this.#fastest.atMs);
     if (ms < fastestMs) this.#fastest = { ms, atMs };
     this.#hasAnswer = true;
-    if (ms > 2 * fastestMs + this.#settings.queueMs) this.#places = Math.max(placesMin, this.#places - 0.5);
+    const { queueMs, placesMin } = this.#settings;
+    if (ms > 2 * fastestMs + queueMs) this.#places = Math.max(placesMin, this.#places - 0.5);
     else if (this.#waiting.size > 0) this.#places = Math.min(placesMax, this.#places + 0.5);
   }
 
@@ -108,10 +110,13 @@ export class Turns {
   }
 }
 
-/** Openings may wait longer in the server, where they share transactions of the catalog. */
-const ofOpens: TurnsSettings = { queueMs: 200, growthMax: 2 };
+/**
+ * Openings that begin together share a lookup, a transaction of the catalog, its confirmation, and
+ * the writes of a carrier. They get more places, and may wait longer in the server.
+ */
+const ofOpens: TurnsSettings = { queueMs: 200, growthMax: 2, placesMin: 128 };
 /** All logs of a silent leader must send: only an unanswered batch makes a log seek a new one. */
-const ofAppends: TurnsSettings = { queueMs: 20, growthMax: Number.POSITIVE_INFINITY };
+const ofAppends: TurnsSettings = { queueMs: 20, growthMax: Number.POSITIVE_INFINITY, placesMin: 8 };
 /** Number of leaders that are remembered. Servers may get a new address with each restart. */
 const leadersMax = 1024;
 

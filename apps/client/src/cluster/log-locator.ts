@@ -33,6 +33,8 @@ interface Lookup {
   /** `undefined`: any server. */
   readonly server: string | undefined;
   readonly isForAppend: boolean;
+  /** Whether the server may have to choose the servers of these logs first. */
+  readonly mayPlace: boolean;
   readonly asked: Asked[];
 }
 
@@ -46,6 +48,13 @@ const logsMax = 1000;
 const askMs = 1000;
 /** If a server takes longer, another one is asked, too: the first may be paused. In ms. */
 const patienceMs = 250;
+/**
+ * Both times grow by this for each log that the server may have to place, in ms. A second server
+ * would place the same logs, and the transactions of both would conflict.
+ */
+const placeMs = 20;
+/** They grow by at most this, in ms. */
+const placeMsMax = 3000;
 /** Delay before the second lookup about a log without a leader, in ms. It doubles each time. */
 const firstPauseMs = 100;
 /** Time for which the servers are asked for the next leader, in ms. */
@@ -139,11 +148,13 @@ export class LogLocator {
     for (const asked of this.#next.splice(0)) {
       const { isForAppend } = asked;
       const server = this.#serverFor(asked);
-      const key = `${isForAppend} ${server}`;
+      // Logs that seek their next leader must not wait for these.
+      const mayPlace = isForAppend && asked.servers.length === 0;
+      const key = `${isForAppend} ${mayPlace} ${server}`;
       let lookup = lookups.get(key);
       if (lookup === undefined || lookup.asked.length === logsMax) {
         if (lookup !== undefined) void this.#answer(lookup);
-        lookup = { server, isForAppend, asked: [] };
+        lookup = { server, isForAppend, mayPlace, asked: [] };
         lookups.set(key, lookup);
       }
       lookup.asked.push(asked);
@@ -161,9 +172,10 @@ export class LogLocator {
   }
 
   /** Never throws. */
-  async #answer({ server, isForAppend, asked }: Lookup): Promise<void> {
+  async #answer(lookup: Lookup): Promise<void> {
+    const { asked } = lookup;
     try {
-      const answers = await this.#answersTo(new Set(asked.map(({ log }) => log)), server, isForAppend);
+      const answers = await this.#answersTo(lookup);
       for (const { log, resolve, reject } of asked) {
         const answer = answers.get(log)!;
         if (answer instanceof ApiError) reject(answer);
@@ -174,17 +186,19 @@ export class LogLocator {
     }
   }
 
-  async #answersTo(logs: ReadonlySet<string>, server: string | undefined, isForAppend: boolean): Promise<Answers> {
+  async #answersTo({ server, isForAppend, mayPlace, asked }: Lookup): Promise<Answers> {
     const { clock, cluster } = this.#with;
+    const request = { logs: [...new Set(asked.map(({ log }) => log))], forAppend: isForAppend };
+    const extraMs = mayPlace ? Math.min(placeMsMax, placeMs * request.logs.length) : 0;
     let timer: Timer | undefined;
-    const first = this.#call([...logs], server, isForAppend);
+    const first = this.#call(request, server, askMs + extraMs);
     const second = new Promise<void>((resolve) => {
-      timer = clock.after(patienceMs, resolve);
+      timer = clock.after(patienceMs + extraMs, resolve);
       // A server that stops refuses the call, and appends are waiting for its successor.
       first.catch(() => resolve());
     }).then(() => {
       const other = [...cluster.connected].find((address) => address !== server);
-      return this.#call([...logs], other, isForAppend);
+      return this.#call(request, other, askMs + extraMs);
     });
     try {
       return await Promise.any([first, second]);
@@ -195,9 +209,13 @@ export class LogLocator {
     }
   }
 
-  async #call(logs: string[], server: string | undefined, forAppend: boolean): Promise<Answers> {
+  async #call(
+    { logs, forAppend }: manyLogsV1.LocateLogsRequest,
+    server: string | undefined,
+    timeoutMs: number,
+  ): Promise<Answers> {
     const { log: client, manyLogs, cluster } = this.#with;
-    const settings = { timeoutMs: askMs, ...(server !== undefined && { metadata: { [serverKey]: server } }) };
+    const settings = { timeoutMs, ...(server !== undefined && { metadata: { [serverKey]: server } }) };
     try {
       const response = await manyLogs.locateLogs({ logs, forAppend }, settings);
       cluster.setClusterServers(response.servers.map(({ rpcAddr }) => rpcAddr));

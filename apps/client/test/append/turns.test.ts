@@ -5,7 +5,7 @@ import { VirtualClock } from './network.js';
 /** Logs that always have another request. */
 function load(logs: number, answerMsOf: (log: number, running: number) => number) {
   const clock = new VirtualClock();
-  const turns = new Turns({ queueMs: 20, growthMax: 2 }, clock);
+  const turns = new Turns({ queueMs: 20, growthMax: 2, placesMin: 8 }, clock);
   const state = { clock, running: 0, served: Array.from({ length: logs }, () => 0) };
   for (let log = 0; log < logs; log += 1) {
     const request = (): void => {
@@ -48,4 +48,10 @@ test('a silent server does not delay the appends to another', () => {
   const turns = new ClientTurns(new VirtualClock());
   for (let log = 0; log < 8; log += 1) turns.appendsTo('n1').begin();
   expect(['n1', 'n2'].map((leader) => turns.appendsTo(leader).delays(() => {}))).toEqual([true, false]);
+});
+
+test('the producers of a hundred partitions are opened together', () => {
+  const { opens } = new ClientTurns(new VirtualClock());
+  for (let log = 0; log < 99; log += 1) opens.begin();
+  expect(opens.delays(() => {})).toBe(false);
 });

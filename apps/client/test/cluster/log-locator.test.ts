@@ -154,3 +154,18 @@ test('asks a server of an earlier release about each log, and for the servers of
   expect(asked.slice(1).map(({ logs }) => logs)).toEqual([['one'], ['two']]);
   expect([...reported]).toEqual(['n1:1', 'n2:1', 'n3:1']);
 });
+
+test('gives a server time to place many new logs, before it asks another one', async () => {
+  const { clock, asked, locator } = given((log, server) =>
+    server === 'n2:1' && log !== 'old' ? new Promise<never>(() => {}) : ledBy('n3'),
+  );
+  const isForAppend = true;
+  const placed = Promise.all(Array.from({ length: 100 }, (_, at) => locator.locate(wanted(`${at}`, { isForAppend }))));
+  const old = locator.locate(wanted('old', { servers: ['n1:1', 'n2:1'], isForAppend }));
+  await clock.pass(2000);
+  expect(leaderOf(await old)).toBe('n3');
+  expect(asked.map(({ logs, server }) => `${logs.length} ${server}`)).toEqual(['100 n2:1', '1 n2:1']);
+  await clock.pass(500);
+  expect(asked.at(-1)!.server).toBe('n1:1');
+  expect(await placed).toHaveLength(100);
+});
