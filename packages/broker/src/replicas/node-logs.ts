@@ -219,6 +219,11 @@ export class NodeLogs {
     return this.#system.isFullFollower;
   }
 
+  /** Whether this node knows a leader of the catalog. */
+  get hasCatalogLeader(): boolean {
+    return Boolean(this.#system.opened?.member.leader);
+  }
+
   start(): void {
     this.replicas.start();
     this.#placer.start();
@@ -236,7 +241,7 @@ export class NodeLogs {
         () => true,
         () => false,
       );
-    const isCurrent = Boolean(this.#system.opened?.member.leader) && !this.isFullFollower && (await confirm());
+    const isCurrent = this.hasCatalogLeader && !this.isFullFollower && (await confirm());
     return { isOutdated: !isCurrent, ...(await healthOf(this.catalog.entries(), this.#nodes())) };
   }
 

@@ -20,6 +20,8 @@ export interface LogLocationsComponents {
 
 /** Time for which an answer waits for the leader of the catalog, in ms. */
 const catalogMsMax = 500;
+/** Before an append, it waits this many times as long, as long as the catalog has a leader. */
+const waitsMax = 20;
 /** Number of missing logs per answer whose errors name similar logs. Finding those takes time. */
 const explainedMax = 10;
 
@@ -49,11 +51,11 @@ export class LogLocations {
   ): Promise<readonly (LogLocation | ApiError)[]> {
     const logs = this.#with.logs();
     if (logs === undefined) throw new ApiError('UNIMPLEMENTED', 'a node runs a release that has only one log');
-    const search = new Search(logs, caller, this.#with);
+    const search = new Search(logs, { caller, isForAppend }, this.#with);
     const locations: Promise<LogLocation | ApiError>[] = [];
     for (const [at, name] of names.entries()) {
       if (at % logsPerTurn === logsPerTurn - 1) await this.#pause();
-      const location = withCatalog(() => search.locate(name, isForAppend), name).catch((error: unknown) =>
+      const location = withCatalog(() => search.locate(name), name).catch((error: unknown) =>
         refusal(this.#with.router.appendError(error, name, caller)),
       );
       // Avoid an unhandled rejection: a defect is thrown below.
@@ -73,19 +75,26 @@ export class LogLocations {
 class Search {
   readonly #logs: Logs;
   readonly #caller: Caller;
+  readonly #isForAppend: boolean;
   readonly #with: LogLocationsComponents;
   /** Resolves when this node's copy of the catalog has every change from before the search. */
   #isCurrent: Promise<unknown> | undefined;
   #missing = 0;
 
-  constructor(logs: Logs, caller: Caller, components: LogLocationsComponents) {
+  constructor(
+    logs: Logs,
+    { caller, isForAppend }: { readonly caller: Caller; readonly isForAppend: boolean },
+    components: LogLocationsComponents,
+  ) {
     this.#logs = logs;
     this.#caller = caller;
+    this.#isForAppend = isForAppend;
     this.#with = components;
   }
 
   /** @throws ApiError if the caller cannot use the log; errors of the catalog */
-  async locate(given: string, isForAppend: boolean): Promise<LogLocation> {
+  async locate(given: string): Promise<LogLocation> {
+    const isForAppend = this.#isForAppend;
     const { mayUse } = this.#caller;
     if (!mayUse(requireLogName(given))) await refusePartitioned(given, this.#caller, () => this.#logs.catalog);
     const name = new Permissions(this.#caller).requireUser(given, isForAppend ? 'produce' : 'consume');
@@ -131,12 +140,21 @@ class Search {
     return new ApiError('LOG_NOT_FOUND', `there is no log "${name}"`, { metadata: { log: name } });
   }
 
-  /** Waits for the leader of the catalog, but not for long: the other logs wait for this one. */
+  /**
+   * Waits for the leader of the catalog, but not for long: the other logs wait for this one. Before
+   * an append, a catalog that is only slow gets more time. Otherwise the client would ask another
+   * node to place the same logs, or begin at a node that does not lead them.
+   */
   async #soon<T>(work: () => Promise<T>): Promise<T> {
     let timer: Timer | undefined;
     const late = new Promise<never>((_, reject) => {
-      const error = new ApiError('NO_LEADER', 'the catalog of logs does not answer: try again');
-      timer = this.#with.clock.after(catalogMsMax, () => reject(error));
+      const wait = (waits: number): void => {
+        timer = this.#with.clock.after(catalogMsMax, () => {
+          if (this.#isForAppend && this.#logs.hasCatalogLeader === true && waits < waitsMax) wait(waits + 1);
+          else reject(new ApiError('NO_LEADER', 'the catalog of logs does not answer: try again'));
+        });
+      };
+      wait(1);
     });
     try {
       return await Promise.race([work(), late]);

@@ -21,6 +21,8 @@ export interface Logs {
   readonly isCatchingUp?: boolean;
   /** Whether that copy gets no changes, because the disk is full. */
   readonly isFullFollower?: boolean;
+  /** Whether this node knows a leader of the catalog. */
+  readonly hasCatalogLeader?: boolean;
 }
 
 /** Where a log is. */

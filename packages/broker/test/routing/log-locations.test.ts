@@ -19,12 +19,13 @@ function given(leaders: Readonly<Record<string, readonly [string, number]>> = {}
     const [leader, term] = leaders[id] ?? [];
     return leader && { member: { appliedIndex: 1, leader: memberId(leader, 'disk'), status: { term } } };
   };
+  const logs = { catalog, replicas: { openReplicaOf }, hasCatalogLeader: true };
   const locations = new LogLocations({
-    logs: () => ({ catalog, replicas: { openReplicaOf } }) as never,
+    logs: () => logs as never,
     router: { wouldCreate: () => false, appendError: (error) => error },
     clock,
   });
-  return { catalog, clock, locations };
+  return { catalog, clock, logs, locations };
 }
 
 const codesOf = (found: readonly object[]) => found.map((each) => (each instanceof ApiError ? each.code : each));
@@ -69,4 +70,22 @@ it('finds logs with records while the catalog has no leader', async () => {
   for (let turn = 0; turn < 100; turn += 1) await Promise.resolve();
   clock.advance(1000);
   expect(codesOf(await located)).toEqual(['NO_LEADER', { nodes, leader: 'n1', term: 0 }]);
+});
+
+it.each([
+  ['names the leader of a new log although the catalog is slow', 3000, true, { nodes, leader: 'n1', term: 0 }],
+  ['does not wait for a new log while the catalog has no leader', 1000, false, 'NO_LEADER'],
+  ['waits for a new log for ten seconds at most', 11_000, true, 'NO_LEADER'],
+])('%s', async (_name, activationMs, hasCatalogLeader, expected) => {
+  const { catalog, clock, logs, locations } = given();
+  await catalog.create('new', {});
+  logs.hasCatalogLeader = hasCatalogLeader;
+  const activate = catalog.activate.bind(catalog);
+  catalog.activate = (id) => new Promise((resolve) => clock.after(activationMs, () => resolve(activate(id))));
+  const located = locations.locate(['new'], context, { isForAppend: true });
+  for (let passedMs = 0; passedMs <= activationMs; passedMs += 500) {
+    for (let turn = 0; turn < 100; turn += 1) await Promise.resolve();
+    clock.advance(500);
+  }
+  expect(codesOf(await located)).toEqual([expected]);
 });

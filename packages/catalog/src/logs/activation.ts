@@ -6,7 +6,7 @@ import { founding } from '../placement/founding.js';
 import { spareVoters } from '../placement/logs-health.js';
 import { chooseFounders, isInService, type Nodes, nodesOf, type Zones } from '../placement/placement.js';
 import { encodeLog, entryOf, keys, readEntry } from '../records/catalog-records.js';
-import type { CatalogEntry, CatalogLog } from '../records/catalog-types.js';
+import type { CatalogEntry, CatalogLog, LogPartition } from '../records/catalog-types.js';
 import { transact } from '../records/transact.js';
 import { defaultSettings } from './log-settings.js';
 
@@ -34,20 +34,27 @@ export interface Activated {
  */
 export class Activation {
   readonly #with: ActivationComponents;
+  /** The carriers that are being read or created, by place. Many new logs ask at the same time. */
+  readonly #finding = new Map<number, Promise<CatalogEntry>>();
 
   constructor(components: ActivationComponents) {
     this.#with = components;
   }
 
   /**
-   * @param first the node that should lead at first, if it stores the log. Default: any
+   * @param wanted the node that should lead at first, if it stores the log. Default: the nodes take
+   * turns for the partitions of a log, and any node leads another log
    * @throws CatalogError `unavailable`; errors of the store
    */
-  async plan(log: CatalogLog, first?: string): Promise<Activated> {
+  async plan(log: CatalogLog, wanted?: string): Promise<Activated> {
     const { random, nodes, zones, isSharing } = this.#with;
+    const dealt = wanted === undefined && log.partition !== undefined ? dealtTo(log.partition, nodes()) : undefined;
+    const first = wanted ?? dealt;
     const isShared = isSharing?.() === true && canShare(log);
     const carrier = isShared ? await this.#usableCarrier(first) : undefined;
-    if (carrier === undefined) return founding(log, { random, nodes: nodes(), zones: zones?.(), first });
+    if (carrier === undefined) {
+      return founding(log, { random, nodes: beginningWith(dealt, nodes()), zones: zones?.(), first });
+    }
     const active: CatalogLog = { ...log, state: 'active', carrier: carrier.log.id };
     return {
       entry: { log: active, carrier: carrier.log, replicas: carrier.replicas },
@@ -71,8 +78,15 @@ export class Activation {
     return undefined;
   }
 
+  #carrierAt(place: number, names: readonly string[], known: Nodes): Promise<CatalogEntry> {
+    const running =
+      this.#finding.get(place) ?? this.#findCarrier(place, names, known).finally(() => this.#finding.delete(place));
+    this.#finding.set(place, running);
+    return running;
+  }
+
   /** Creates the carrier if there is none yet: on the node at this place, and the next ones. */
-  async #carrierAt(place: number, names: readonly string[], known: Nodes): Promise<CatalogEntry> {
+  async #findCarrier(place: number, names: readonly string[], known: Nodes): Promise<CatalogEntry> {
     const { store, clock, random, zones } = this.#with;
     const id = carrierIdAt(place);
     let isCurrent = false;
@@ -87,6 +101,21 @@ export class Activation {
       return { result: entry, transaction: { if: [{ key: keys.log(id), modRevision: 0 }], do: operations } };
     });
   }
+}
+
+/**
+ * The node whose turn it is to lead a partition. The first partition's node follows from the id, so
+ * that many logs with few partitions are spread, too.
+ */
+function dealtTo({ of: id, index }: LogPartition, nodes: Nodes): string | undefined {
+  const up = [...nodes.keys()].filter((node) => nodes.get(node) === 'up').sort();
+  const start = Buffer.from(id).reduce((sum, byte) => sum + byte, 0);
+  return up[(start + index) % up.length];
+}
+
+/** Founders are chosen in the order of the nodes. */
+function beginningWith(first: string | undefined, nodes: Nodes): Nodes {
+  return new Map([...nodes].sort(([one], [other]) => Number(other === first) - Number(one === first)));
 }
 
 /** The carrier for the node at a place in the order of names, before it has replicas. */
