@@ -152,7 +152,7 @@ export interface Groups {
   /** The groups that this client may join or administer, ordered by name. */
   list(options?: { readonly prefix?: string }): AsyncIterable<GroupSummary>;
   /**
-   * Needs the permission `join` or `admin` for the group.
+   * Needs the permission `join` or `admin` for `group:NAME`.
    *
    * @param options `lag: false` lets the server omit `end`, `lag`, `lagMs` and `deadLetters`, for
    * which it must read each log
@@ -160,16 +160,16 @@ export interface Groups {
   describe(name: string, options?: { readonly lag?: boolean }): Promise<GroupDetails>;
   /**
    * Moves cursors, also backwards. Members continue from there, but Kafka clients must be stopped
-   * first. Needs `admin`.
+   * first. Needs `admin` for `group:NAME`, and `consume` for the logs.
    */
   reset(name: string, options: ResetOptions): Promise<readonly MovedCursor[]>;
   /**
    * Lets a group process its pending dead letters again. Iterate to the end: each step is a call.
-   * Needs `admin`.
+   * Needs `admin` for `group:NAME`, and `consume` for the logs.
    */
   replay(name: string, options?: ReplayOptions): AsyncIterable<ReplayStep>;
   /**
-   * Deletes a group with its cursors. Needs `admin`.
+   * Deletes a group with its cursors. Needs `admin` for `group:NAME`, and `consume` for its logs.
    *
    * @throws CommitlogError if the group has members: stop them first
    */

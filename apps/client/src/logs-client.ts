@@ -45,7 +45,7 @@ interface Found {
 }
 
 const requireNewLogSettings = optionsCheck<NewLogSettings>('contentType', 'ttl', 'partitions');
-const requireTokenSettings = optionsCheck<TokenSettings>('ttl', 'groups');
+const requireTokenSettings = optionsCheck<TokenSettings>('ttl', 'groups', 'adminGroups');
 
 /** A deleted log that forks read keeps its name, so it is listed with the existing logs. */
 const withForkSources = { deleted: false, forkSources: true };
@@ -225,11 +225,12 @@ export class LogsClient implements Logs {
     requireSettings(settings, "{ logs: 'chat/*', allow: 'consume' }");
     requireTokenSettings(settings);
     this.#session.components.unknownOptions?.check('logs.createToken', settings);
-    const { logs, allow, groups = [], ttl = '1h' } = settings;
+    const { logs, allow, groups = [], adminGroups = [], ttl = '1h' } = settings;
     const request = {
       logs: [logs].flat(),
       actions: [allow].flat(),
       groups: [groups].flat(),
+      adminGroups: [adminGroups].flat(),
       ttlMs: BigInt(msOf('ttl', ttl)),
     };
     const { token, expireTimeMs, logs: covered } = await this.#call((client, how) => client.createToken(request, how));

@@ -13,6 +13,11 @@ export interface TokenSettings {
   readonly allow: TokenAction | readonly TokenAction[];
   /** The consumer groups that a Kafka client may join with it: names, and prefixes with `*`. */
   readonly groups?: string | readonly string[];
+  /**
+   * The consumer groups that it may administer, without any permission for the logs with these
+   * names. Names, and prefixes with `*`.
+   */
+  readonly adminGroups?: string | readonly string[];
   /** How long the token is valid, up to 90 days; default one hour. */
   readonly ttl?: Duration;
 }

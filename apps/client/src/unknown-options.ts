@@ -100,7 +100,7 @@ const known: { readonly [Call in keyof OptionsOf]: Record<keyof NonNullable<Opti
   'logs.adopt': { partitions: true, hash: true },
   'logs.list': { prefix: true, deleted: true, forkSources: true, partitioned: true },
   'logs.undelete': { as: true, force: true },
-  'logs.createToken': { logs: true, allow: true, groups: true, ttl: true },
+  'logs.createToken': { logs: true, allow: true, groups: true, adminGroups: true, ttl: true },
   'groups.list': { prefix: true },
   'groups.reset': { to: true, logs: true, dryRun: true },
   'groups.replay': { logs: true, toSource: true, onWaiting: true },

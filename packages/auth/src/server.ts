@@ -10,6 +10,7 @@ export {
   type AccessControlSettings,
   openAccessControl,
 } from './acl/access-control.js';
+export { formerSourceOf, groupRuleName, type NameKind, parseRuleName } from './acl/names.js';
 export type { Decision } from './acl/policy.js';
 export { type Audit, type AuditEvent, type AuditRecord, AuditTrail, type AuditTrailSettings } from './audit.js';
 export {

@@ -5,8 +5,8 @@
  */
 
 export { toStoreError, withCatalog } from './calls/catalog-errors.js';
-export { anyAction } from './calls/permissions.js';
-export { formerSourceOf, isSourceDenied } from './calls/source-denials.js';
+export { anyAction, groupPermissionsText, mayUseGroup } from './calls/permissions.js';
+export { deadLetterSourceOf, isSourceDenied } from './calls/source-denials.js';
 export { localSession, type RecordSession } from './local-session.js';
 export { partitionPermissionsText } from './partitioned-administration.js';
 export { StallWatch } from './reads/stall-watch.js';

@@ -200,5 +200,5 @@ export class PartitionedAdministration {
 
 /** Ends a denial for a partitioned log. */
 export function partitionPermissionsText(name: string): string {
-  return `a partitioned log has the permissions of its partitions, so a rule must name "${name}/*"`;
+  return `a partitioned log has the denials of its name and the permissions of its partitions, so a rule must name "${name}/*"`;
 }

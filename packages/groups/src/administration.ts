@@ -1,4 +1,5 @@
 import { ApiError, type groupsV1, type Principal } from '@commitlog/api';
+import { groupRuleName } from '@commitlog/auth/server';
 import { anyAction } from '@commitlog/broker/internal';
 import { ownCopy, partitionNames } from '@commitlog/catalog/internal';
 import type { SystemStore } from '@commitlog/cluster';
@@ -27,7 +28,7 @@ import type { LogPositions } from './log-positions.js';
 import { requireAnyGroupName, requireFrom, requireWish } from './requests.js';
 import { reportedResults } from './restored-cursors.js';
 import type { FindGroup, Rounds } from './rounds.js';
-import { isPrefix, matcherOf } from './selections.js';
+import { isPrefix, matcherOf, mayConsume } from './selections.js';
 import { isBacklog, subscribersOf } from './subscriptions.js';
 
 export interface GroupAdministrationComponents {
@@ -79,7 +80,7 @@ export class GroupAdministration {
     const groups: groupsV1.GroupSummary[] = [];
     for await (const entry of this.#records(prefix, after)) {
       const { group } = parseGroupKey(entry.key);
-      if (!this.#with.access.has(principal, ['join', 'admin'], group)) continue;
+      if (!this.#with.access.has(principal, ['join', 'admin'], group, 'group')) continue;
       groups.push(await this.#summaryOf(group, decodeGroup(entry).createdMs));
       if (groups.length === wanted) return { groups, next: group, revision };
     }
@@ -112,7 +113,7 @@ export class GroupAdministration {
     await index.loaded();
     // An administrator of the group also sees these names in the answer to a reset.
     const mayKnow = (log: IndexedLog): boolean =>
-      access.has(principal, anyAction, log.name) || access.has(principal, ['admin'], group);
+      access.has(principal, anyAction, log.name) || access.has(principal, ['admin'], group, 'group');
     const { record, members, owners, slowHandlers, cursors } = await rounds.run({
       ...{ groups: [group], isCreating: false },
       change: (find, nowMs) => {
@@ -179,7 +180,12 @@ export class GroupAdministration {
     const to = requireFrom(request.to);
     access.requireOnGroup(principal, ['admin'], name);
     await index.loaded();
-    const named = this.#named(wish.patterns.filter((pattern) => !isPrefix(pattern)));
+    const names = wish.patterns.filter((pattern) => !isPrefix(pattern));
+    // Before the lookup, whose error tells whether a log exists.
+    if (!access.mayChangeAnyCursor(principal, name)) {
+      for (const log of names) access.requireConsumer(principal, log, index);
+    }
+    const named = this.#named(names);
     const { known, deleted, isNew } = await rounds.run({
       ...{ groups: [name], isCreating: false },
       change: (find) => {
@@ -195,8 +201,10 @@ export class GroupAdministration {
     const chosen = known.filter(({ log }) => isWanted(log));
     const isKnown = new Set(known.map(({ log }) => log.id));
     const added = named.filter(({ id }) => !isKnown.has(id)).map((log) => ({ log, stored: undefined }));
+    const cursors = sorted(within(request.only, [...chosen, ...added]));
+    this.#requireCursors(principal, name, cursors, 'the reset includes this one: name the other logs');
     const moves = await Promise.all(
-      sorted(within(request.only, [...chosen, ...added])).map(async ({ log, stored }) => {
+      cursors.map(async ({ log, stored }) => {
         const { offset } = await this.#asking.run(() => positions.find(log.name, to, log.id));
         return { log, stored, offset };
       }),
@@ -248,6 +256,7 @@ export class GroupAdministration {
         const found = requireUnused(find, group, nowMs);
         requireUnchanged(found, unchangedSince);
         const cursors = this.#cursorsOf(found);
+        this.#requireCursors(principal, group, cursors, 'the deletion would remove this one');
         if (within(only, cursors).length < cursors.length) {
           throw new ApiError('ABORTED', `group "${group}" has begun another log, so it was not deleted: try again`);
         }
@@ -255,6 +264,16 @@ export class GroupAdministration {
         return () => ({});
       },
     });
+  }
+
+  /** Refuses the whole change if one of its cursors is denied. @throws ApiError `PERMISSION_DENIED` */
+  #requireCursors(principal: Principal, group: string, cursors: readonly CursorOf[], advice: string): void {
+    const { access } = this.#with;
+    if (access.mayChangeAnyCursor(principal, group)) return;
+    const denied = cursors.find(({ log }) => !mayConsume(principal, log, this.#with));
+    if (denied === undefined) return;
+    const rule = `admin for "${groupRuleName(group)}" changes only cursors in logs that the client may read`;
+    throw access.denial(principal, ['consume'], denied.log.name, 'log', `: ${rule}, and ${advice}`);
   }
 
   /** Waits for one lease if all members are only known from the store: they may have died. */

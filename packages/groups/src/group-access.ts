@@ -1,9 +1,9 @@
 import { ApiError, type Principal, partitionName, type Security } from '@commitlog/api';
-import { subjectOf } from '@commitlog/auth/server';
-import { isSourceDenied, partitionPermissionsText } from '@commitlog/broker/internal';
+import { type NameKind, subjectOf } from '@commitlog/auth/server';
+import { groupPermissionsText, isSourceDenied, partitionPermissionsText } from '@commitlog/broker/internal';
 import type { LogIndex } from './log-index.js';
 
-/** Decides who may do what. The names of groups and logs stand in the same column of the policy. */
+/** Decides who may do what with groups and their logs. */
 export class GroupAccess {
   readonly #security: Security;
 
@@ -21,11 +21,19 @@ export class GroupAccess {
   }
 
   /** Whether a caller has at least one of these permissions on a group or log. */
-  has(principal: Principal, actions: readonly string[], name: string): boolean {
+  has(principal: Principal, actions: readonly string[], name: string, kind: NameKind = 'log'): boolean {
     if (this.#security === 'insecure') return true;
     const { authorizer } = this.#security;
-    if (authorizer.isAnyAllowed !== undefined) return authorizer.isAnyAllowed(principal, actions, name);
-    return actions.some((action) => authorizer.isAllowed(principal, action, name));
+    if (authorizer.isAnyAllowed !== undefined) return authorizer.isAnyAllowed(principal, actions, name, kind);
+    return actions.some((action) => authorizer.isAllowed(principal, action, name, kind));
+  }
+
+  /**
+   * Whether an administrator of a group may change its cursors in all logs. A rule without `group:`
+   * allows that. With a rule for groups alone, it needs `consume` for each log.
+   */
+  mayChangeAnyCursor(principal: Principal, group: string): boolean {
+    return this.has(principal, ['admin'], group, 'log');
   }
 
   /** Whether a caller may not read the dead letters of a log, because a rule denies that log. */
@@ -35,7 +43,7 @@ export class GroupAccess {
 
   /** @throws ApiError `PERMISSION_DENIED`, which is audited */
   requireOnGroup(principal: Principal, actions: readonly string[], group: string): void {
-    this.#require(principal, actions, group, 'group');
+    this.#require(principal, actions, group, 'group', `: ${groupPermissionsText(group)}`);
   }
 
   /** @throws ApiError `PERMISSION_DENIED`, which is audited */
@@ -62,12 +70,16 @@ export class GroupAccess {
     } else this.requireOnLog(principal, 'consume', name);
   }
 
-  #require(principal: Principal, actions: readonly string[], name: string, kind: 'group' | 'log', advice = ''): void {
-    if (this.has(principal, actions, name)) return;
+  #require(principal: Principal, actions: readonly string[], name: string, kind: NameKind, advice = ''): void {
+    if (!this.has(principal, actions, name, kind)) throw this.denial(principal, actions, name, kind, advice);
+  }
+
+  /** Audits a denial, and returns its error. @param advice ends the message */
+  denial(principal: Principal, actions: readonly string[], name: string, kind: NameKind, advice: string): ApiError {
     const [action] = actions as [string];
     // Only this method audits.
-    if (this.#security !== 'insecure') this.#security.authorizer.isAllowed(principal, action, name);
+    if (this.#security !== 'insecure') this.#security.authorizer.isAllowed(principal, action, name, kind);
     const message = `"${subjectOf(principal)}" may not ${actions.join(' or ')} on ${kind} "${name}"${advice}`;
-    throw new ApiError('PERMISSION_DENIED', message, { metadata: { action, [kind]: name } });
+    return new ApiError('PERMISSION_DENIED', message, { metadata: { action, [kind]: name } });
   }
 }

@@ -1,6 +1,5 @@
 import type { Principal } from '@commitlog/api';
-import { subjectOf } from '@commitlog/auth/server';
-import { formerSourceOf } from '@commitlog/broker/internal';
+import { formerSourceOf, subjectOf } from '@commitlog/auth/server';
 import type { Selection } from './group.js';
 import type { GroupAccess } from './group-access.js';
 import type { IndexedLog, LogIndex } from './log-index.js';

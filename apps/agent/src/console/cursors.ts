@@ -3,12 +3,12 @@ import { anyAction } from '@commitlog/broker/internal';
 import type { ActionResults } from '@commitlog/console';
 import { findPartitioned } from './named-log.js';
 import { invalid, type Parameters, wholeNumber } from './parameters.js';
-import { type ConsoleRequest, requirePermission } from './request.js';
+import { type ConsoleRequest, requireGroupAdmin } from './request.js';
 
 /*
- * A token for the log `billing` also names the group `billing`, which may read unrelated logs. So
- * the token must cover each log whose cursor changes. The coordinator may be another node, and
- * knows only the subject. This node checks the logs, and limits the change to them.
+ * A group may read logs that its token does not name. So the token must cover each log whose cursor
+ * changes. The coordinator may be another node, and knows only the subject. This node checks the
+ * logs, and limits the change to them.
  */
 
 const pageLogs = 1000;
@@ -16,7 +16,7 @@ const pageLogs = 1000;
 export async function resetGroup(request: ConsoleRequest): Promise<ActionResults['reset-group']> {
   const { parameters, context, services } = request;
   const { group = '', log } = parameters;
-  requirePermission(request, 'admin', group);
+  requireGroupAdmin(request, group);
   // The dry run would tell whether the log exists.
   if (log !== undefined && !log.endsWith('*') && !(await findPartitioned(log, request))) requireLog(log, request);
   const wanted = { group, logs: log === undefined ? [] : [log], to: placeOf(parameters) };
@@ -36,7 +36,7 @@ export async function resetGroup(request: ConsoleRequest): Promise<ActionResults
 export async function deleteGroup(request: ConsoleRequest): Promise<ActionResults['delete-group']> {
   const { parameters, context, services } = request;
   const { group = '' } = parameters;
-  requirePermission(request, 'admin', group);
+  requireGroupAdmin(request, group);
   const ids: string[] = [];
   let after = '';
   do {

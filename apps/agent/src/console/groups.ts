@@ -1,4 +1,5 @@
 import { ApiError, type groupsV1, partitionsMax } from '@commitlog/api';
+import { groupPermissionsText, mayUseGroup } from '@commitlog/broker/internal';
 import type { GroupAnswer, GroupsAnswer, ShownCursor, ShownGroup } from '@commitlog/console';
 import { inTurns, partitionedNameOf } from './named-log.js';
 import type { ConsoleRequest } from './request.js';
@@ -19,7 +20,7 @@ export async function groupsOf(request: ConsoleRequest): Promise<GroupsAnswer> {
     context.signal.throwIfAborted();
     const { groups, next } = await services.groupsService.listGroups({ prefix, after, limit: pageGroups }, context);
     // The service knows what the subject may do. The visitor's token may allow less.
-    const usable = groups.filter(({ group }) => context.mayUse(group, ['join', 'admin']));
+    const usable = groups.filter(({ group }) => mayUseGroup(context, group, ['join', 'admin']));
     const room = pageGroups - found.length;
     for (const { group: name, members, logs } of usable.slice(0, room)) found.push({ name, members, logs });
     after = usable.length > room ? usable[room - 1]!.group : next;
@@ -38,8 +39,11 @@ export async function groupsOf(request: ConsoleRequest): Promise<GroupsAnswer> {
 export async function groupOf(request: ConsoleRequest): Promise<GroupAnswer> {
   const { parameters, context } = request;
   const { group: name = '', after = '' } = parameters;
-  if (!context.mayUse(name, ['join', 'admin'])) {
-    throw new ApiError('PERMISSION_DENIED', `you may not use the consumer group "${name}"`);
+  if (!mayUseGroup(context, name, ['join', 'admin'])) {
+    throw new ApiError(
+      'PERMISSION_DENIED',
+      `you may not use the consumer group "${name}": ${groupPermissionsText(name)}`,
+    );
   }
   const { logs, members, next } = await pageOf(name, after, request);
   const wholes = await inTurns(logs, request, ({ log }) => partitionedOf(log, request));
@@ -64,7 +68,7 @@ export async function groupOf(request: ConsoleRequest): Promise<GroupAnswer> {
     members: members.map(({ host, subject, assigned }) => ({ host, subject, logs: assigned })),
     logs: shown,
     next,
-    isAdmin: context.mayUse(name, ['admin']),
+    isAdmin: mayUseGroup(context, name, ['admin']),
   };
 }
 

@@ -1,4 +1,4 @@
-import { anyAction } from '@commitlog/broker/internal';
+import { anyAction, mayUseGroup } from '@commitlog/broker/internal';
 import type { CatalogEntry, CatalogLog, PartitionedLog } from '@commitlog/catalog';
 import type { LogAnswer, ShownLog } from '@commitlog/console';
 import type { GroupCursor } from '@commitlog/groups/internal';
@@ -116,7 +116,7 @@ async function cursorsOf(
   const found = new Map(ids.map((id): [string, GroupCursor[]] => [id, []]));
   // This node may have no copy of the store yet.
   for (const cursor of await cursorsIn(new Set(ids)).catch(() => [])) {
-    if (context.mayUse(cursor.group, ['join', 'admin'])) found.get(cursor.log)!.push(cursor);
+    if (mayUseGroup(context, cursor.group, ['join', 'admin'])) found.get(cursor.log)!.push(cursor);
   }
   return found;
 }

@@ -1,5 +1,6 @@
 import { ApiError, defaultLog, requireLogName } from '@commitlog/api';
-import { anyAction, formerSourceOf, withCatalog } from '@commitlog/broker/internal';
+import { formerSourceOf } from '@commitlog/auth/server';
+import { anyAction, withCatalog } from '@commitlog/broker/internal';
 import type { CatalogEntry, CatalogLog, PartitionedLog } from '@commitlog/catalog';
 import { contentTypeOf } from '@commitlog/catalog/internal';
 import type { LogAnswer, LogsAnswer, ShownSettings } from '@commitlog/console';

@@ -1,6 +1,6 @@
 import { ApiError } from '@commitlog/api';
 import type { ActionResults } from '@commitlog/console';
-import { type ConsoleRequest, requirePermission } from './request.js';
+import { type ConsoleRequest, requireGroupAdmin, requirePermission } from './request.js';
 
 const pageLogs = 1000;
 
@@ -11,7 +11,7 @@ const pageLogs = 1000;
 export async function replayGroup(request: ConsoleRequest): Promise<ActionResults['replay-group']> {
   const { parameters, context, services } = request;
   const { group = '', after: continuation = '' } = parameters;
-  requirePermission(request, 'admin', group);
+  requireGroupAdmin(request, group);
   const [after = '', ...within] = continuation.split(' ');
   const page = await services.groupsService.describeGroup({ group, after, limit: pageLogs, omitsLag: true }, context);
   const at = page.logs.findIndex(({ deadLetterLog }) => deadLetterLog !== undefined);

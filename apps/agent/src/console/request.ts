@@ -1,5 +1,6 @@
 import { ApiError, type adminV1, type CallContext } from '@commitlog/api';
 import type { Broker } from '@commitlog/broker';
+import { groupPermissionsText, mayUseGroup } from '@commitlog/broker/internal';
 import type { Catalog, CatalogEntry } from '@commitlog/catalog';
 import type { LogRisk, NameSearch } from '@commitlog/catalog/internal';
 import type { GroupCursor } from '@commitlog/groups/internal';
@@ -51,4 +52,11 @@ export function requirePermission(
 ): void {
   if (visitor.may(action, name)) return;
   throw new ApiError('PERMISSION_DENIED', `${visitor.subject} has no permission to ${action} "${pattern}"`);
+}
+
+/** @throws ApiError `PERMISSION_DENIED`, which is audited */
+export function requireGroupAdmin({ visitor }: ConsoleRequest, group: string): void {
+  if (mayUseGroup(visitor, group, ['admin'], { isRequired: true })) return;
+  const advice = `${groupPermissionsText(group)}, and a token with --admin-group`;
+  throw new ApiError('PERMISSION_DENIED', `${visitor.subject} has no permission to admin "${group}": ${advice}`);
 }

@@ -1,14 +1,7 @@
 import { setMaxListeners } from 'node:events';
 import { ApiError, type CallContext } from '@commitlog/api';
 import { consolePage } from '@commitlog/console';
-import {
-  type Body,
-  BodyMemory,
-  type GatewayComponents,
-  readBody,
-  type StreamAction,
-  StreamError,
-} from '@commitlog/http';
+import { type Body, BodyMemory, type GatewayComponents, readBody, StreamError } from '@commitlog/http';
 import { TaskLimit } from '@commitlog/runtime';
 import type { HttpAccess } from '../http/access.js';
 import { actions } from './actions.js';
@@ -96,10 +89,7 @@ export function consoleRoutes({
               peer: remoteAddress,
               deadlineMs: clock.wallMs() + timeoutMs,
               signal: ended.signal,
-              mayUse: (log, wanted, isRequired) =>
-                isRequired && wanted
-                  ? wanted.some((action) => visitor.may(action as StreamAction, log))
-                  : visitor.mayUse(log, wanted),
+              mayUse: visitor.mayUse,
               timesForwarded: 0,
             };
             const sent = Object.entries({ ...(request.query as object), ...(body && parametersIn(`${body.bytes}`)) });

@@ -1,4 +1,4 @@
-import type { Security } from '@commitlog/api';
+import type { CallContext, Security } from '@commitlog/api';
 import {
   AuthError,
   anonymous,
@@ -23,8 +23,8 @@ export interface HttpAccessComponents {
 
 /** A visitor whose rights can also be asked for without an audit event. */
 export interface HttpVisitor extends Visitor {
-  /** Whether the visitor may do at least one of these. */
-  readonly mayUse: (log: string, actions?: readonly string[]) => boolean;
+  /** Whether the visitor may do at least one of these, to a log or a consumer group. */
+  readonly mayUse: CallContext['mayUse'];
 }
 
 const anyone: Principal = { kind: 'client', subject: anonymous };
@@ -121,7 +121,7 @@ export class HttpAccess {
     return {
       subject,
       may: (action, log) => mayUse(log, [action], true),
-      mayUse: (log, actions) => mayUse(log, actions),
+      mayUse,
       ...(token !== undefined && { expiresAtMs: token.expiresAtMs }),
       done,
     };

@@ -1,3 +1,4 @@
+import { mayUseGroup } from '@commitlog/broker/internal';
 import { metadataOf, type Phase, type Roster } from '@commitlog/groups/internal';
 import { errorCodes, type Handlers, type ResponseOf } from '@commitlog/kafka';
 import type { KafkaClient } from './client.js';
@@ -27,7 +28,9 @@ export function groupAdministrationHandlers(client: KafkaClient, components: Gro
           calls.findCoordinator();
           return { groups: [] };
         }
-        const rosters = await calls.coordinator().administration.rosters((name) => caller.mayUse(name, viewActions));
+        const rosters = await calls
+          .coordinator()
+          .administration.rosters((name) => mayUseGroup(caller, name, viewActions));
         const wanted = new Set(statesFilter.map((state) => state.toLowerCase()));
         const groups = Array.from(rosters, ([groupId, { phase, protocolType }]) => {
           return { groupId, protocolType, groupState: states[phase] };
@@ -46,7 +49,7 @@ export function groupAdministrationHandlers(client: KafkaClient, components: Gro
           ...descriptionOf(await kafka.describe(groupId)),
           ...(includeAuthorizedOperations && {
             authorizedOperations:
-              operations.read | operations.describe | (caller.mayUse(groupId, ['admin']) ? operations.delete : 0),
+              operations.read | operations.describe | (mayUseGroup(caller, groupId, ['admin']) ? operations.delete : 0),
           }),
         }))),
       }));

@@ -1,4 +1,6 @@
 import { ApiError, anyGroupNameProblem, isAnyGroupName } from '@commitlog/api';
+import { groupRuleName } from '@commitlog/auth/server';
+import { mayUseGroup } from '@commitlog/broker/internal';
 import { GroupRefusal, type KafkaCoordinator, remoteKafkaCoordinator } from '@commitlog/groups/internal';
 import { errorCodes, KafkaError, type KafkaErrorCode } from '@commitlog/kafka';
 import { KvError } from '@commitlog/kv';
@@ -87,9 +89,10 @@ export class GroupCalls {
   /** Audits a denial. @throws KafkaError */
   requireAccess(group: string, actions: readonly string[]): void {
     if (!isAnyGroupName(group)) throw new KafkaError('INVALID_GROUP_ID', anyGroupNameProblem(group));
-    const { mayUse } = this.#client.caller;
-    if (mayUse(group, actions) || mayUse(group, actions.slice(0, 1), true)) return;
-    const message = `expected the permission ${actions.join(' or ')} for the group "${group}": add it to the policy, and to the token`;
+    const { caller } = this.#client;
+    if (mayUseGroup(caller, group, actions) || mayUseGroup(caller, group, actions.slice(0, 1), { isRequired: true }))
+      return;
+    const message = `expected the permission ${actions.join(' or ')} for "${groupRuleName(group)}": add it to the policy, and to the token`;
     throw new KafkaError('GROUP_AUTHORIZATION_FAILED', message);
   }
 
@@ -149,6 +152,9 @@ function groupErrorOf(error: unknown): KafkaError {
   if (error instanceof KvError) return new KafkaError('NOT_COORDINATOR', error.message);
   if (error instanceof ApiError && error.code === 'GROUP_NOT_FOUND') {
     return new KafkaError('GROUP_ID_NOT_FOUND', error.message);
+  }
+  if (error instanceof ApiError && error.code === 'PERMISSION_DENIED') {
+    return new KafkaError('GROUP_AUTHORIZATION_FAILED', error.message);
   }
   if (error instanceof ApiError && error.code === 'GROUP_IN_USE')
     return new KafkaError('NON_EMPTY_GROUP', error.message);

@@ -1,4 +1,4 @@
-import { withCatalog } from '@commitlog/broker/internal';
+import { deadLetterSourceOf, isSourceDenied, withCatalog } from '@commitlog/broker/internal';
 import { type Commit, type Committed, kafkaLimits } from '@commitlog/groups/internal';
 import { errorCodes, type Handlers, KafkaError, type KafkaErrorCode, type RequestOf } from '@commitlog/kafka';
 import type { KafkaClient } from './client.js';
@@ -98,7 +98,7 @@ export function groupOffsetHandlers(client: KafkaClient, components: GroupCompon
  */
 async function locatePartitions<Partition extends Indexed>(
   wanted: readonly { readonly name: string; readonly partitions: readonly Partition[] }[],
-  { caller, topics }: KafkaClient,
+  { caller, security, topics }: KafkaClient,
   { node, pace, isCurrent }: GroupComponents & { readonly pace: Pace; readonly isCurrent: boolean },
 ): Promise<readonly Located<Partition>[]> {
   const { catalog } = node.logs;
@@ -109,6 +109,10 @@ async function locatePartitions<Partition extends Indexed>(
     if (!caller.mayUse(name, ['consume'], true)) throw new KafkaError('TOPIC_AUTHORIZATION_FAILED', 'expected consume');
     const entry = await withCatalog(async () => (await catalog.find(name)) ?? catalog.find(name, { isCurrent: true }));
     if (entry === undefined) throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `there is no log "${name}"`);
+    const source = await deadLetterSourceOf(entry.log, catalog);
+    if (source !== undefined && isSourceDenied(security, caller.principal, source)) {
+      throw new KafkaError('TOPIC_AUTHORIZATION_FAILED', `the policy denies the source of "${name}"`);
+    }
     return entry.log.id;
   };
   const located = wanted.flatMap(({ name: topic, partitions }) =>

@@ -181,7 +181,7 @@ export class KafkaListener {
       ended.signal.addEventListener('abort', () => session.close());
       const topics = new Topics(caller, { catalog: node.logs.catalog, clusterId: node.identity.clusterId, clock });
       return handlersOf(
-        { caller, session, topics, brokers, host: socket.from.host },
+        { caller, security, session, topics, brokers, host: socket.from.host },
         { ...this.#shared, onDefect: close },
       );
     };

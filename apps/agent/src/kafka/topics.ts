@@ -1,6 +1,6 @@
 import { defaultLog, isLogName, partitionName } from '@commitlog/api';
 import type { Caller } from '@commitlog/broker';
-import { anyAction, withCatalog } from '@commitlog/broker/internal';
+import { anyAction, partitionPermissionsText, withCatalog } from '@commitlog/broker/internal';
 import type { Catalog, CatalogLog, LogSettings, PartitionedLog } from '@commitlog/catalog';
 import { partitionNames } from '@commitlog/catalog/internal';
 import { KafkaError } from '@commitlog/kafka';
@@ -61,7 +61,7 @@ export class Topics {
     if (topic !== undefined && this.#mayKnow(topic.logs)) return topic;
     // For the audit log.
     this.#caller.mayUse(name, ['consume'], true);
-    const message = `the policy has no rule for the topic "${name}": a rule names a partitioned log as "${name}/*"`;
+    const message = `the policy does not allow the topic "${name}": ${partitionPermissionsText(name)}`;
     throw new KafkaError('TOPIC_AUTHORIZATION_FAILED', message);
   }
 
@@ -70,7 +70,7 @@ export class Topics {
     if (topic === undefined) throw new KafkaError('UNKNOWN_TOPIC_ID', `there is no topic with the id ${id}`);
     if (this.#mayKnow(topic.logs)) return topic;
     this.#caller.mayUse(topic.logs[0]!, ['consume'], true);
-    throw new KafkaError('TOPIC_AUTHORIZATION_FAILED', `the policy has no rule for the topic with the id ${id}`);
+    throw new KafkaError('TOPIC_AUTHORIZATION_FAILED', `the policy does not allow the topic with the id ${id}`);
   }
 
   /**

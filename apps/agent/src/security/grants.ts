@@ -1,5 +1,5 @@
 import type { Principal, Security } from '@commitlog/api';
-import type { VerifiedToken } from '@commitlog/auth/server';
+import { groupRuleName, type VerifiedToken } from '@commitlog/auth/server';
 import type { Caller } from '@commitlog/broker';
 
 /** An authenticated client of HTTP or Kafka's protocol. */
@@ -15,17 +15,18 @@ export interface Identity {
 
 /** The permissions of a client: what both its token and the policy allow. */
 export function grantsOf({ principal, token, method, peer }: Identity, security: Security): Caller['mayUse'] {
-  return (log, actions = ['produce', 'consume'], isRequired = false) => {
-    const included = token === undefined ? actions : actions.filter((action) => token.includes(action, log));
+  return (log, actions = ['produce', 'consume'], isRequired = false, kind = 'log') => {
+    const included = token === undefined ? actions : actions.filter((action) => token.includes(action, log, kind));
     if (security === 'insecure') return included.length > 0;
     if (included.length === 0) {
-      const why = `the token does not include ${actions.join(' or ')} on "${log}"`;
+      const why = `the token does not include ${actions.join(' or ')} on "${kind === 'group' ? groupRuleName(log) : log}"`;
       if (isRequired) security.onRefused?.({ method, peer, principal, why });
       return false;
     }
     const { authorizer } = security;
     // Only `isAllowed` audits a denial.
-    if (!isRequired && authorizer.isAnyAllowed !== undefined) return authorizer.isAnyAllowed(principal, included, log);
-    return included.some((action) => authorizer.isAllowed(principal, action, log));
+    if (!isRequired && authorizer.isAnyAllowed !== undefined)
+      return authorizer.isAnyAllowed(principal, included, log, kind);
+    return included.some((action) => authorizer.isAllowed(principal, action, log, kind));
   };
 }

@@ -236,17 +236,18 @@ it('a token for one log shows and changes nothing else, although its creator may
   await expect(answerTo('/console/create-log', { log: 'chat', partitions: 2 }, isChat)).rejects.toThrow('"chat/*"');
   for (const action of ['delete-group', 'reset-group', 'replay-group']) {
     const request = answerTo(`/console/${action}`, { group: 'orders' }, isChat);
-    await expect(request).rejects.toMatchObject(refused);
+    const message = expect.stringMatching(/^root has no permission to admin "orders": .*"group:orders"/);
+    await expect(request).rejects.toMatchObject({ ...refused, message });
   }
 });
 
 it('lets the broker check all partitions of a log, and audits its denial', async () => {
   const audited: string[] = [];
-  const mayUse = (name: string): boolean => name === 'orders/0';
-  const may = (action: string, name: string): boolean => {
-    if (!mayUse(name)) audited.push(`${action} ${name}`);
-    return mayUse(name);
+  const mayUse = (name: string, actions?: string[], isRequired = false): boolean => {
+    if (name !== 'orders/0' && isRequired) audited.push(`${actions} ${name}`);
+    return name === 'orders/0';
   };
+  const may = (action: string, name: string): boolean => mayUse(name, [action], true);
   const sessionOf = (caller: Caller) => {
     const require = (action: string): void => {
       if (!caller.mayUse('orders/1', [action], true)) throw new ApiError('PERMISSION_DENIED', 'needs "orders/*"');

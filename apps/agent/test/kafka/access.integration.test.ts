@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { createAuthority, saveIssued } from '@commitlog/auth';
 import { errorCodes } from '@commitlog/kafka';
 import { nodeClock, nodeFiles, nodeRandom } from '@commitlog/runtime/node';
+import { offsetCommitV8 } from '@platformatic/kafka';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { type Agent, createAgent } from '../../src/index.js';
 import { connected, kafkajs, sessionOn } from './clients.js';
@@ -14,6 +15,12 @@ const world = { files: nodeFiles, clock: nodeClock, random: nodeRandom, crypto }
 const policy = `p, root, *, *, allow
 p, shop, orders/*, produce, allow
 p, shop, orders/0, consume, allow
+p, intern, *, *, allow
+p, intern, orders, *, deny
+p, ops, group:*, admin, allow
+p, ops, orders/0, consume, allow
+p, ops, secret*, consume, allow
+p, ops, secret, consume, deny
 `;
 const denied = { errorCode: errorCodes.TOPIC_AUTHORIZATION_FAILED };
 const audited: object[] = [];
@@ -93,6 +100,42 @@ it('does not tell a client without a permission whether a topic exists', async (
     expect(await wire.fetch(topic, [0])).toMatchObject([denied]);
     expect(await wire.offsetAt(topic, -1)).toMatchObject(denied);
   }
+});
+
+it('applies a denial of a topic to its partitions', async () => {
+  await createLogs();
+  const wire = await wireTo(agent.kafkaAddress!, await certificateOf('intern'));
+  expect((await wire.metadata(null)).topics.map(({ name }) => name)).toEqual(['default', 'secret']);
+  expect(await wire.produce('orders', 1, ['x'])).toMatchObject(denied);
+  expect(await wire.fetch('orders', [0, 0])).toMatchObject([denied, denied]);
+  expect(await wire.offsetAt('orders', -1)).toMatchObject(denied);
+});
+
+it('lets an administrator of groups delete no topic, and only readable offsets', async () => {
+  await createLogs();
+  const { administration } = agent.node.groups;
+  for (const [group, log] of Object.entries({ secret: 'orders/0', wider: 'orders' })) {
+    const request = { group, to: { $case: 'start', value: true }, isDryRun: false } as const;
+    const reset = () => administration.reset({ ...request, logs: [log] }, { kind: 'client', subject: 'root' });
+    await expect.poll(() => reset().then(Boolean, String), { timeout: 60_000 }).toBe(true);
+  }
+  const admin = await connected(kafkajs([agent.kafkaAddress!], { ssl: (await certificateOf('ops')).tls }).admin());
+  await expect(admin.deleteTopics({ topics: ['secret'] })).rejects.toMatchObject({ code: denied.errorCode });
+  await expect(admin.deleteGroups(['wider'])).rejects.toMatchObject({
+    groups: [{ errorCode: errorCodes.GROUP_AUTHORIZATION_FAILED }],
+  });
+  await admin.deleteGroups(['secret']);
+  expect((await admin.listGroups()).groups.map(({ groupId }) => groupId)).toEqual(['wider']);
+});
+
+it('changes no offset in the dead letters of a denied log', async () => {
+  await createLogs();
+  const { catalog } = agent.node.logs;
+  const { name } = await catalog.openDeadLetters((await catalog.find('secret'))!.log.id);
+  const { connection } = await wireTo(agent.kafkaAddress!, await certificateOf('ops'));
+  const partitions = [{ partitionIndex: 0, committedOffset: 0n, committedLeaderEpoch: -1, committedMetadata: '' }];
+  const commit = offsetCommitV8.api.async(connection, 'letters', -1, '', null, [{ name, partitions }]);
+  await expect(commit).rejects.toMatchObject({ response: { topics: [{ partitions: [denied] }] } });
 });
 
 it('allows a token only what it includes', async () => {

@@ -58,7 +58,14 @@ function handlersOn(name: string, mayUse: (log: string, actions?: readonly strin
     clusterId: node.identity.clusterId,
     clock: nodeClock,
   });
-  const client = { caller, topics, session: node.broker.session(caller), host: '', brokers: {} as Brokers };
+  const client = {
+    caller,
+    security: 'insecure' as const,
+    topics,
+    session: node.broker.session(caller),
+    host: '',
+    brokers: {} as Brokers,
+  };
   const components = { broker: node.broker, clock: nodeClock, batchBytesMax: () => 1000, createsLogs: false };
   const handlers = { ...topicAdministrationHandlers(client, components), ...topicConfigsHandlers(client, components) };
   return async (api: keyof typeof handlers, request: object) =>

@@ -1,5 +1,5 @@
-import { partitionName, partitionsMax } from '@commitlog/api';
-import type { Decision } from '@commitlog/auth';
+import { defaultLog, partitionName, partitionsMax } from '@commitlog/api';
+import type { AccessControl, Decision } from '@commitlog/auth';
 import type { Command } from 'commander';
 import { CommandError, exitStatus } from '../errors.js';
 import type { Invocation } from '../invocation.js';
@@ -10,6 +10,7 @@ import { readText, writeNew } from '../small-file.js';
 const auth = () => import('@commitlog/auth');
 
 const actions = ['produce', 'consume', 'join', 'admin'];
+const groupActions = ['join', 'admin'];
 const policyBytesMax = 1024 * 1024;
 
 interface AclOptions {
@@ -21,6 +22,7 @@ interface AclOptions {
 const examples = `
 Examples:
   commitlog acl check root admin --acl-policy policy.csv
+  commitlog acl check ops admin group:billing --acl-policy policy.csv
   commitlog acl explain till-3 produce orders-eu --acl-policy policy.csv`;
 
 export function aclCommands(parent: Command, invocation: Invocation): void {
@@ -67,7 +69,7 @@ function asking(command: Command): Command {
     .argument('<action>', actions.join(', '))
     .argument(
       '[log]',
-      'name of a log, or for join, of a consumer group; * means all (default: * for join and admin, otherwise the log "default")',
+      'name of a log, or group:NAME for a consumer group; * means all (default: * for join and admin, otherwise the log "default")',
     )
     .option('--partitions <number>', 'the log is partitioned: check all its partitions', integer(1))
     .option('--acl-policy <file>', 'access-control policy (or COMMITLOG_ACL_POLICY)')
@@ -82,36 +84,73 @@ interface Question {
   readonly options: AclOptions;
 }
 
-async function ask(
-  { subject, action, log, options }: Question,
-  invocation: Invocation,
-): Promise<Decision & { subject: string; action: string; log: string }> {
-  const { world, pathOf } = invocation;
-  if (!actions.includes(action)) {
-    throw new CommandError('usage', `unknown action "${action}": expected one of ${actions.join(', ')}`);
+/** A decision, and the log or group that it is about. */
+interface Answer extends Decision {
+  readonly subject: string;
+  readonly action: string;
+  readonly log: string;
+  /** Present if a line decides about both the log and the consumer group with this name. */
+  readonly coversLogAndGroup?: true;
+}
+
+async function ask({ subject, action, log, options }: Question, invocation: Invocation): Promise<Answer> {
+  const { formerSourceOf, groupRuleName, parseRuleName } = await auth();
+  const written = log ?? (action === 'admin' || action === 'join' ? '*' : 'default');
+  const { name, isGroupOnly } = parseRuleName(written);
+  const expected = isGroupOnly ? groupActions : actions;
+  if (!expected.includes(action)) {
+    const what = `${isGroupOnly ? 'a group has no' : 'unknown'} action "${action}"`;
+    throw new CommandError('usage', `${what}: expected one of ${expected.join(', ')}`);
   }
+  const kind = isGroupOnly || action === 'join' ? 'group' : 'log';
   const { partitions } = options;
-  const isForLog = log !== undefined && !log.endsWith('*') && action !== 'join';
+  const isForLog = log !== undefined && !log.endsWith('*') && kind === 'log';
   if (partitions !== undefined && (!isForLog || partitions > partitionsMax)) {
     throw new CommandError('usage', `--partitions needs the name of a log, and a number up to ${partitionsMax}`);
   }
+  const access = await openPolicy(options, invocation);
+  const decide = (each: string): Decision => {
+    const source = action === 'consume' ? formerSourceOf(each) : each;
+    // A node finds the source of dead letters in the catalog. Here, only their name tells it.
+    const isSourceDenied = source !== each && access.isDenied({ kind: 'client', subject }, action, source);
+    return access.explain(subject, action, isSourceDenied ? source : each, kind);
+  };
+  const note = (text: string): void => void invocation.world.err.write(`commitlog: ${text}\n`);
+  const names = Array.from({ length: partitions ?? 0 }, (_, index) => partitionName(name, index));
+  const partition = names.find((each) => !decide(each).isAllowed) ?? names[0];
+  const decision = decide(partition ?? name);
+  if (!decision.isAllowed) invocation.status = exitStatus.negative;
+  const answer = { subject, action, log: partition ?? written, ...decision };
+  if (partition !== undefined) return answer;
+  // The policy does not tell which logs are partitioned.
+  const first = partitionName(name, 0);
+  if (isForLog && name !== defaultLog && decide(first).isAllowed !== decision.isAllowed) {
+    note(
+      `"${first}" is ${decision.isAllowed ? 'denied' : 'allowed'}. If "${name}" is a partitioned log, add --partitions`,
+    );
+  }
+  const line = lineForBoth(access, subject, name);
+  if (line === undefined || (action !== 'admin' && line.number !== decision.line?.number)) return answer;
+  note(
+    `line ${line.number} covers both the log and the consumer group "${name}". A rule for the group alone names "${groupRuleName(name)}"`,
+  );
+  return { ...answer, coversLogAndGroup: true };
+}
+
+/** Only `admin` is an action of both, and a line that decides about the log has no `group:`. */
+function lineForBoth(access: AccessControl, subject: string, name: string): Decision['line'] {
+  if (name === '*') return undefined;
+  const log = access.explain(subject, 'admin', name, 'log');
+  const group = access.explain(subject, 'admin', name, 'group');
+  return group.line !== undefined && group.isAllowed === log.isAllowed ? log.line : undefined;
+}
+
+async function openPolicy(options: AclOptions, { world, pathOf }: Invocation): Promise<AccessControl> {
   const policy = options.aclPolicy ?? world.environment.COMMITLOG_ACL_POLICY;
   if (!policy) throw new CommandError('usage', '--acl-policy is missing: name the policy file');
   const model = options.aclModel ?? (world.environment.COMMITLOG_ACL_MODEL || undefined);
   const { AuditTrail, defaultModelPath, openAccessControl } = await auth();
   const audit = new AuditTrail({}, { clock: world.clock, write: () => {} });
   const settings = { policy: pathOf(policy), model: model === undefined ? defaultModelPath : pathOf(model) };
-  const access = await openAccessControl(settings, { ...world, audit });
-  const isDenied = (name: string): boolean => !access.explain(subject, action, name).isAllowed;
-  let about = log ?? (action === 'admin' || action === 'join' ? '*' : 'default');
-  if (partitions !== undefined) {
-    const names = Array.from({ length: partitions }, (_, index) => partitionName(about, index));
-    about = names.find(isDenied) ?? names[0]!;
-  } else if (isForLog && isDenied(about) && !isDenied(partitionName(about, 0))) {
-    // The policy does not tell which logs are partitioned.
-    world.err.write(`commitlog: "${about}/0" is allowed. If "${about}" is a partitioned log, add --partitions\n`);
-  }
-  const decision = access.explain(subject, action, about);
-  if (!decision.isAllowed) invocation.status = exitStatus.negative;
-  return { subject, action, log: about, ...decision };
+  return await openAccessControl(settings, { ...world, audit });
 }

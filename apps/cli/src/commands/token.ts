@@ -10,6 +10,7 @@ interface CreateOptions extends ConnectionOptions {
   readonly log: string[];
   readonly allow: TokenAction[];
   readonly group?: string[];
+  readonly adminGroup?: string[];
   readonly ttl: number;
 }
 
@@ -34,6 +35,11 @@ export function tokenCommands(parent: Command, invocation: Invocation): void {
       'consumer group that a Kafka client may join, or a prefix followed by *; can be repeated',
       listOf(nonEmpty),
     )
+    .option(
+      '--admin-group <name>',
+      'consumer group that it may reset and delete, or a prefix followed by *; can be repeated',
+      listOf(nonEmpty),
+    )
     .addOption(
       new Option('--ttl <time>', 'how long it is valid, up to 90d').argParser(duration).default(3_600_000, '1h'),
     )
@@ -47,9 +53,15 @@ Examples:
   commitlog token create --log orders --allow consume --group billing --ttl 30d
   curl --cacert ca/ca.crt -H "Authorization: Bearer $(commitlog token create --log chat/42 --allow consume)" https://localhost:7656/streams/chat/42`,
     )
-    .action(({ log, allow, group = [], ttl, ...options }: CreateOptions) =>
+    .action(({ log, allow, group = [], adminGroup = [], ttl, ...options }: CreateOptions) =>
       withRequests(options, invocation, async ({ logs }) => {
-        const created = await logs.createToken({ logs: log, allow, groups: group, ttl: `${ttl}ms` });
+        const created = await logs.createToken({
+          logs: log,
+          allow,
+          groups: group,
+          adminGroups: adminGroup,
+          ttl: `${ttl}ms`,
+        });
         for (const name of log.filter((each) => !created.logs.includes(each))) {
           invocation.world.err.write(`commitlog: "${name}" is a partitioned log, so the token is for "${name}/*"\n`);
         }

@@ -4,7 +4,7 @@ import { writePrivateFile } from './private-file.js';
 
 const policy = `p, admin, *, produce, allow
 p, admin, *, consume, allow
-p, admin, *, join, allow
+p, admin, group:*, join, allow
 p, admin, *, admin, allow
 p, reader, *, consume, allow
 `;

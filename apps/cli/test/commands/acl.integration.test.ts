@@ -86,3 +86,43 @@ it('checks all partitions of a partitioned log', async () => {
   expect(await explain('--partitions', '2')).toMatchObject({ status: 0 });
   expect(await explain('--partitions', '3')).toMatchObject({ status: 1, out: expect.stringContaining('orders/2:') });
 });
+
+it('denies the partitions and dead letters of a denied log', async () => {
+  const { dir, run } = await policy();
+  await writeFile(
+    join(dir, 'policy.csv'),
+    'p, a, o*, consume, allow\np, a, os, *, deny\np, a, plain, consume, allow\n',
+  );
+  for (const asked of [['os', '--partitions', '2'], ['os/1'], ['os/1.dead'], ['os.dead']]) {
+    expect(await run('acl', 'explain', 'a', 'consume', ...asked)).toMatchObject({
+      status: 1,
+      out: expect.stringContaining('line 2'),
+    });
+  }
+  expect(await run('acl', 'check', 'a', 'consume', 'other.dead')).toEqual({ status: 0, out: 'allowed\n', err: '' });
+  expect(await run('acl', 'check', 'a', 'consume', 'plain')).toMatchObject({
+    status: 0,
+    err: expect.stringContaining('"plain/0" is denied'),
+  });
+});
+
+it('says when a line covers both a log and a group', async () => {
+  const { dir, run } = await policy();
+  const rules = ['new, group:billing, admin', 'old, group:billing, admin', 'old, bill*, admin', 'any, bill*, *'];
+  await writeFile(join(dir, 'policy.csv'), rules.map((rule) => `p, ${rule}, allow\n`).join(''));
+  expect(await run('acl', 'check', 'new', 'admin', 'group:billing')).toEqual({ status: 0, out: 'allowed\n', err: '' });
+  expect(await run('acl', 'check', 'new', 'admin', 'billing')).toEqual({ status: 1, out: 'denied\n', err: '' });
+  const err =
+    'commitlog: line 3 covers both the log and the consumer group "billing". A rule for the group alone names "group:billing"\n';
+  for (const name of ['billing', 'group:billing']) {
+    expect(await run('acl', 'check', 'old', 'admin', name)).toEqual({ status: 0, out: 'allowed\n', err });
+  }
+  expect(lastLine((await run('acl', 'check', 'any', 'join', 'billing', '--json')).out)).toMatchObject({
+    isAllowed: true,
+    coversLogAndGroup: true,
+  });
+  expect(await run('acl', 'check', 'new', 'consume', 'group:billing')).toMatchObject({
+    status: 2,
+    err: expect.stringContaining('expected one of join, admin'),
+  });
+});

@@ -21,8 +21,9 @@ export interface CallContext {
    *
    * @param isRequired audits a denial. For handlers that refuse a single request of a call then: an
    * error that ends the call is audited in any case. Default: false
+   * @param kind `group` if `log` is the name of a consumer group
    */
-  readonly mayUse: (log: string, actions?: readonly string[], isRequired?: boolean) => boolean;
+  readonly mayUse: (log: string, actions?: readonly string[], isRequired?: boolean, kind?: 'log' | 'group') => boolean;
   /**
    * Runs `check` after each change of the policy, for handlers that check permissions themselves.
    * Other work runs between checks, so each should make one decision. An exception ends the call.

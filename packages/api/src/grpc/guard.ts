@@ -95,13 +95,19 @@ export class Guard {
    *
    * @param isRequired whether the call is refused without a grant, so that the denial is audited
    */
-  mayUse(log: string, actions: readonly string[] = ['produce', 'consume'], isRequired = false): boolean {
+  mayUse(
+    log: string,
+    actions: readonly string[] = ['produce', 'consume'],
+    isRequired = false,
+    kind?: 'log' | 'group',
+  ): boolean {
     if (this.#security === 'insecure' || this.#isForwarded) return true;
     const principal = this.#principal;
     if (principal === undefined) return false;
     const { authorizer } = this.#security;
-    if (authorizer.isAnyAllowed !== undefined && !isRequired) return authorizer.isAnyAllowed(principal, actions, log);
-    return actions.some((action) => authorizer.isAllowed(principal, action, log));
+    if (authorizer.isAnyAllowed !== undefined && !isRequired)
+      return authorizer.isAnyAllowed(principal, actions, log, kind);
+    return actions.some((action) => authorizer.isAllowed(principal, action, log, kind));
   }
 
   /** Adds a step to {@link recheck}. Returns a function that removes it. */

@@ -24,14 +24,15 @@ export interface Authorizer {
    * it should cache. The implementation audits denials.
    *
    * @param log name of the log, or `*` for the whole cluster
+   * @param kind `group` if that is the name of a consumer group, which `join` implies
    */
-  isAllowed(principal: Principal, action: string, log: string): boolean;
+  isAllowed(principal: Principal, action: string, log: string, kind?: 'log' | 'group'): boolean;
 
   /**
    * Whether the principal may do at least one of these. Denials are not audited. Default: asks
    * `isAllowed` for each action.
    */
-  isAnyAllowed?(principal: Principal, actions: readonly string[], log: string): boolean;
+  isAnyAllowed?(principal: Principal, actions: readonly string[], log: string, kind?: 'log' | 'group'): boolean;
 
   /** Whether a rule denies this, as opposed to no rule allowing it. Not audited. Default: false. */
   isDenied?(principal: Principal, action: string, log: string): boolean;

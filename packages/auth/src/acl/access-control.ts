@@ -6,6 +6,7 @@ import { type Principal, subjectOf } from '../principal.js';
 import { Recent } from '../recent.js';
 import { textOf } from '../small-file.js';
 import { WatchedFiles } from '../watched-files.js';
+import type { NameKind } from './names.js';
 import { type Decision, isDeniedExpressly, Policy } from './policy.js';
 
 /** Settings of {@link openAccessControl}. */
@@ -139,9 +140,10 @@ export class AccessControl {
    * @param action one of the settings' actions; `node` for nodes only, `authenticated` for all
    *   principals
    * @param log name of a log or consumer group, or `*` for the whole cluster
+   * @param kind `group` if that is the name of a group, which `join` implies
    */
-  isAllowed(principal: Principal, action: string, log: string): boolean {
-    const decision = this.#decide(principal, action, log);
+  isAllowed(principal: Principal, action: string, log: string, kind: NameKind = 'log'): boolean {
+    const decision = this.#decide(principal, action, log, kind);
     if (decision.isAllowed) return true;
     const subject = subjectOf(principal);
     this.#audit.record({ kind: 'access-denied', subject, action, log, reason: decision.reason });
@@ -149,13 +151,13 @@ export class AccessControl {
   }
 
   /** Whether a principal may do at least one of these now. Denials are not audited. */
-  isAnyAllowed(principal: Principal, actions: readonly string[], log: string): boolean {
-    return actions.some((action) => this.#decide(principal, action, log).isAllowed);
+  isAnyAllowed(principal: Principal, actions: readonly string[], log: string, kind: NameKind = 'log'): boolean {
+    return actions.some((action) => this.#decide(principal, action, log, kind).isAllowed);
   }
 
   /** Whether a line of the policy denies this, as opposed to no line allowing it. Not audited. */
   isDenied(principal: Principal, action: string, log: string): boolean {
-    return isDeniedExpressly(this.#decide(principal, action, log));
+    return isDeniedExpressly(this.#decide(principal, action, log, 'log'));
   }
 
   /**
@@ -163,8 +165,8 @@ export class AccessControl {
    *
    * @param subject a client's common name, or a node's SPIFFE id
    */
-  explain(subject: string, action: string, log: string): Decision {
-    return this.#ask(subject, action, log);
+  explain(subject: string, action: string, log: string, kind: NameKind = 'log'): Decision {
+    return this.#ask(subject, action, log, kind);
   }
 
   /**
@@ -177,7 +179,7 @@ export class AccessControl {
     return () => void this.#listeners.delete(listener);
   }
 
-  #decide(principal: Principal, action: string, log: string): Decision {
+  #decide(principal: Principal, action: string, log: string, kind: NameKind): Decision {
     if (action === 'authenticated') return { isAllowed: true, reason: 'every authenticated principal may' };
     if (action === 'node') {
       return principal.kind === 'node'
@@ -186,18 +188,18 @@ export class AccessControl {
     }
     const subject = subjectOf(principal);
     // Actions and subjects contain no NUL, so different requests have different keys.
-    const key = `${action}\0${subject}\0${log}`;
+    const key = `${kind}\0${action}\0${subject}\0${log}`;
     const remembered = this.#decisions.get(key);
     if (remembered !== undefined) return remembered;
-    const decision = this.#ask(subject, action, log);
+    const decision = this.#ask(subject, action, log, kind);
     if (key.length <= keyCharactersMax && !`${subject}${log}`.includes('\0')) this.#decisions.set(key, decision);
     return decision;
   }
 
-  #ask(subject: string, action: string, log: string): Decision {
+  #ask(subject: string, action: string, log: string, kind: NameKind): Decision {
     if (!this.#actions.has(action)) return { isAllowed: false, reason: `there is no action "${action}"` };
     if (/^role:/i.test(subject)) return { isAllowed: false, reason: 'a role cannot make requests' };
-    return this.#policy!.decide(subject, action, log);
+    return this.#policy!.decide(subject, action, log, kind);
   }
 
   async #apply([model, policy]: readonly Buffer[]): Promise<void> {

@@ -8,6 +8,11 @@ export function isLogPattern(text: string): boolean {
   return parts.every((part) => /^\w[\w.-]{0,248}$/.test(part)) && !name.includes('..');
 }
 
+/** Whether a text is the name of a consumer group, or a prefix followed by `*`. */
+export function isGroupPattern(text: string): boolean {
+  return /^[^*]{0,255}\*$|^[^*]{1,255}$/.test(text);
+}
+
 /** Whether a pattern includes a log. */
 export function includesLog(pattern: string, log: string): boolean {
   return pattern.endsWith('*') ? log.startsWith(pattern.slice(0, -1)) : log === pattern;

@@ -52,6 +52,10 @@ export interface AccessModel {
   readonly hasAnyAction: boolean;
   /** Whether rules that deny have an effect. */
   readonly heedsDeny: boolean;
+  /** Whether a request is allowed if no rule applies. */
+  readonly allowsByDefault: boolean;
+  /** Whether the first rule that applies decides, so that a denial can have exceptions. */
+  readonly hasPriorities: boolean;
 }
 
 const sections = ['request_definition', 'policy_definition', 'role_definition', 'policy_effect', 'matchers'];
@@ -127,6 +131,8 @@ export function readModel(text: string, path: string): AccessModel {
     hasLiteralActions: isComparedLiterally(matcher, action),
     hasAnyAction: isComparedWithAny(matcher, ofAction),
     heedsDeny: hasEffectField && effect !== effects[0],
+    allowsByDefault: effect === effects[1],
+    hasPriorities: effect === effects[3],
   };
 }
 

@@ -8,8 +8,9 @@ import {
   subjectProblem,
 } from '../principal.js';
 import { requireComplete } from './ending.js';
-import { isLogPattern } from './log-pattern.js';
+import { isGroupPattern, isLogPattern } from './log-pattern.js';
 import type { AccessModel } from './model-file.js';
+import { parseRuleName } from './names.js';
 import { isWithoutValues, valuesOf } from './policy-csv.js';
 
 /** One rule (`p`) or role membership (`g`, `g2`, …) of a policy. */
@@ -20,7 +21,10 @@ export interface PolicyLine {
   readonly text: string;
   /** Name of the definition in the model that the line belongs to. */
   readonly kind: string;
+  /** Without the `group:` of a name. */
   readonly values: string[];
+  /** Whether the line names consumer groups alone, as in `group:billing`. */
+  readonly isGroupOnly: boolean;
 }
 
 /**
@@ -63,7 +67,7 @@ export async function readPolicy(
     try {
       if (line.text.length > lineCharactersMax) throw new Error(`it is longer than ${lineCharactersMax} characters`);
       const [kind = '', ...values] = valuesOf(line.text);
-      lines.push(checkLine({ ...line, kind, values }, model, actions));
+      lines.push(checkLine({ ...line, kind, ...parsedValues(kind, values, model) }, model, actions));
     } catch (error) {
       problems.push(`line ${line.number}: ${wordsOf(error)}: ${line.text.slice(0, 80)}`);
     }
@@ -74,6 +78,17 @@ export async function readPolicy(
   const named = problems.slice(0, problemsMax);
   if (problems.length > named.length) named.push(`and ${problems.length - named.length} more`);
   throw new AuthError('policy', `${path}: ${named.join('; ')}`, { path });
+}
+
+function parsedValues(
+  kind: string,
+  values: string[],
+  { objectAt, roles }: AccessModel,
+): Pick<PolicyLine, 'values' | 'isGroupOnly'> {
+  const at = kind === 'p' ? objectAt : roles.get(kind)?.field === 'object' ? 0 : undefined;
+  if (at === undefined || at >= values.length) return { values, isGroupOnly: false };
+  const { name, isGroupOnly } = parseRuleName(values[at]!);
+  return { values: values.with(at, name), isGroupOnly };
 }
 
 function problemsOfWhole(lines: readonly PolicyLine[], model: AccessModel): string[] {
@@ -113,7 +128,7 @@ function withEffect(line: PolicyLine, { fields }: AccessModel): PolicyLine {
 
 /** @throws Error that says what is wrong with the line */
 function checkLine(line: PolicyLine, model: AccessModel, actions: ReadonlySet<string>): PolicyLine {
-  const { kind, values } = line;
+  const { kind, values, isGroupOnly } = line;
   const role = model.roles.get(kind);
   if (role !== undefined) {
     requireCount(values, role.valueCount, role.valueCount);
@@ -121,13 +136,14 @@ function checkLine(line: PolicyLine, model: AccessModel, actions: ReadonlySet<st
       requireNameOrPattern(values[0]!);
       requirePossibleName(values[1]!);
     }
-    if (role.field === 'object') requireKnownObject(values[0]!, model);
+    if (role.field === 'object') requireKnownObject(values[0]!, isGroupOnly, model);
   } else if (kind === 'p') {
     const optional = model.fields.at(-1) === 'eft' ? 1 : 0;
     requireCount(values, model.fields.length - optional, model.fields.length);
     requireKnownSubject(values[model.subjectAt]!, model);
-    requireKnownObject(values[model.objectAt]!, model);
+    requireKnownObject(values[model.objectAt]!, isGroupOnly, model);
     requireKnownAction(values[model.actionAt]!, model, actions);
+    if (isGroupOnly) requireGroupAction(values[model.actionAt]!);
     requireKnownEffect(values[model.fields.indexOf('eft')], model);
     requirePriority(values[model.fields.indexOf('priority')]);
   } else {
@@ -176,13 +192,25 @@ function requirePriority(priority: string | undefined): void {
   throw new Error(`expected an integer for the priority, found "${priority}"`);
 }
 
-function requireKnownObject(object: string, { isLiteral, hasPrefixPatterns }: AccessModel): void {
+function requireKnownObject(object: string, isGroup: boolean, { isLiteral, hasPrefixPatterns }: AccessModel): void {
   if (!isLiteral && !hasPrefixPatterns) return;
   if (isLiteral && object.endsWith('*') && object !== '*') {
-    throw new Error(`this model compares whole names, so "${object}" matches no log: use a model with keyMatch`);
+    throw new Error(
+      `this model compares whole names, so "${object}" matches no ${isGroup ? 'group' : 'log'}: use a model with keyMatch`,
+    );
+  }
+  if (isGroup) {
+    // A denial for " billing" would silently do nothing.
+    if (isGroupPattern(object) && !/^\s/.test(object)) return;
+    throw new Error(`expected the name of a group or a prefix followed by "*" right after "group:", found "${object}"`);
   }
   if (isLogPattern(object)) return;
-  throw new Error(`"${object}" is neither the name of a log nor a prefix followed by "*"`);
+  throw new Error(`"${object}" is neither the name of a log nor a prefix followed by "*", nor "group:" with a name`);
+}
+
+function requireGroupAction(action: string): void {
+  if (action !== 'produce' && action !== 'consume') return;
+  throw new Error(`expected join or admin for a group, found "${action}": a rule for its logs allows that`);
 }
 
 function requireKnownAction(

@@ -4,6 +4,7 @@ import type { GiveWay } from '../give-way.js';
 import { anonymous } from '../principal.js';
 import { Recent } from '../recent.js';
 import { type AccessModel, readModel } from './model-file.js';
+import { type NameKind, partitionedLogOf } from './names.js';
 import { linesMax, type PolicyLine, readPolicy } from './policy-file.js';
 import { Roles } from './roles.js';
 
@@ -24,28 +25,41 @@ export interface PolicySource {
   readonly path: string;
 }
 
+/** The rules for one kind of name. */
+interface Rules {
+  readonly ofAll: Enforcer;
+  /** Decides about requests without an identity. */
+  readonly ofAnonymous: Enforcer;
+}
+
+interface Request {
+  readonly subject: string;
+  readonly action: string;
+  readonly kind: NameKind;
+}
+
 /** A checked model with its policy. Immutable. */
 export class Policy {
   readonly lineCount: number;
-  readonly #enforcer: Enforcer;
-  /** Decides about requests without an identity. */
-  readonly #ofAnonymous: Enforcer;
+  readonly #rules: Readonly<Record<NameKind, Rules>>;
   /** Lines by the identity of their values: Casbin returns the array that it was given. */
   readonly #lines: ReadonlyMap<readonly string[], PolicyLine>;
+  /** The place of each rule in the order of priorities, by the number of its line. */
+  readonly #ranks: ReadonlyMap<number, number>;
   readonly #path: string;
-  readonly #asksForAny: boolean;
+  readonly #model: AccessModel;
 
   private constructor(
-    enforcers: { readonly ofAll: Enforcer; readonly ofAnonymous: Enforcer },
+    rules: Readonly<Record<NameKind, Rules>>,
     lines: readonly PolicyLine[],
     path: string,
-    asksForAny: boolean,
+    model: AccessModel,
   ) {
-    this.#enforcer = enforcers.ofAll;
-    this.#ofAnonymous = enforcers.ofAnonymous;
+    this.#rules = rules;
     this.#lines = new Map(lines.map((line) => [line.values, line]));
+    this.#ranks = new Map(rulesIn(rules.group.ofAll).policy.map((values, at) => [this.#lines.get(values)!.number, at]));
     this.#path = path;
-    this.#asksForAny = asksForAny;
+    this.#model = model;
     this.lineCount = lines.length;
   }
 
@@ -61,34 +75,57 @@ export class Policy {
   ): Promise<Policy> {
     const checked = readModel(model.text, model.path);
     const lines = await readPolicy(policy.text, policy.path, checked, actions, giveWay);
-    let ofAll: Enforcer;
-    let ofAnonymous: Enforcer;
+    // A name without `group:` stands for both the log and the group, so groups have all lines.
+    const ofLogs = lines.filter(({ isGroupOnly }) => !isGroupOnly);
+    let group: Rules;
+    let log: Rules;
     try {
-      ofAll = await enforcerOf(lines, checked);
-      ofAnonymous = await enforcerOf(await linesForAnonymous(lines, checked), checked);
+      group = await rulesOf(lines, checked);
+      log = ofLogs.length === lines.length ? group : await rulesOf(ofLogs, checked);
     } catch (error) {
       throw new AuthError('policy', `${model.path}: Casbin cannot use it: ${wordsOf(error)}`, { path: model.path });
     }
-    await tryEach(ofAll, lines, checked, { model: model.path, policy: policy.path }, giveWay);
-    return new Policy({ ofAll, ofAnonymous }, lines, policy.path, checked.isLiteral);
+    await tryEach(group.ofAll, lines, checked, { model: model.path, policy: policy.path }, giveWay);
+    return new Policy({ log, group }, lines, policy.path, checked);
+  }
+
+  /**
+   * A denial of a partitioned log's name covers its partitions and their dead letters. A rule that
+   * allows the name does not. `join` is always about a group.
+   */
+  decide(subject: string, action: string, name: string, kind: NameKind = 'log'): Decision {
+    const request: Request = { subject, action, kind: action === 'join' ? 'group' : kind };
+    const own = this.#decideByName(request, name);
+    const partitioned = request.kind === 'log' && !isDeniedExpressly(own) ? partitionedLogOf(name) : undefined;
+    if (partitioned === undefined) return own;
+    const whole = this.#decideByName(request, partitioned);
+    return isDeniedExpressly(whole) && !this.#isException(own, whole) ? whole : own;
+  }
+
+  /** Whether a rule with a higher priority makes an exception to a denial. */
+  #isException({ line }: Decision, denial: Decision): boolean {
+    if (!this.#model.hasPriorities || line === undefined) return false;
+    return this.#ranks.get(line.number)! < this.#ranks.get(denial.line!.number)!;
   }
 
   /**
    * A model that compares whole names gives `*` no meaning. Its policies use `*` for all logs, so
    * this also asks for the log `*`. A denial of either wins.
    */
-  decide(subject: string, action: string, log: string): Decision {
-    const named = this.#ask(subject, log, action);
-    if (!this.#asksForAny || log === '*' || isDeniedExpressly(named)) return named;
-    const any = this.#ask(subject, '*', action);
+  #decideByName(request: Request, name: string): Decision {
+    const named = this.#ask(request, name);
+    if (!this.#model.isLiteral || name === '*' || isDeniedExpressly(named)) return named;
+    const any = this.#ask(request, '*');
     return isDeniedExpressly(any) || any.isAllowed ? any : named;
   }
 
-  #ask(subject: string, object: string, action: string): Decision {
+  #ask({ subject, action, kind }: Request, object: string): Decision {
     const isAnonymous = subject === anonymous;
-    let answer: [boolean, string[]];
+    const enforcer = this.#rules[kind][isAnonymous ? 'ofAnonymous' : 'ofAll'];
+    let answer: [boolean, string[]] = [this.#model.allowsByDefault, []];
     try {
-      answer = (isAnonymous ? this.#ofAnonymous : this.#enforcer).enforceExSync(subject, object, action);
+      // Without rules, Casbin runs the matcher with empty values, which as patterns match all.
+      if (rulesIn(enforcer).policy.length > 0) answer = enforcer.enforceExSync(subject, object, action);
     } catch (error) {
       return { isAllowed: false, reason: `the policy could not be evaluated: ${wordsOf(error)}` };
     }
@@ -103,6 +140,16 @@ export class Policy {
     const { number, text } = line;
     return { isAllowed, line: { number, text }, reason: `line ${number} of ${this.#path} ${verb} it: ${text}` };
   }
+}
+
+async function rulesOf(lines: readonly PolicyLine[], model: AccessModel): Promise<Rules> {
+  const ofAll = await enforcerOf(lines, model);
+  return { ofAll, ofAnonymous: await enforcerOf(await linesForAnonymous(lines, model), model) };
+}
+
+/** The values of the rules, in the order in which Casbin tries them. */
+function rulesIn(enforcer: Enforcer): { policy: string[][] } {
+  return enforcer.getModel().model.get('p')!.get('p')!;
 }
 
 async function enforcerOf(lines: readonly PolicyLine[], model: AccessModel): Promise<Enforcer> {
@@ -142,7 +189,7 @@ async function tryEach(
   paths: { readonly model: string; readonly policy: string },
   giveWay: GiveWay,
 ): Promise<void> {
-  const rules = enforcer.getModel().model.get('p')!.get('p')!;
+  const rules = rulesIn(enforcer);
   const all = rules.policy;
   for (const { number, values } of lines.filter(({ kind }) => kind === 'p')) {
     await giveWay();

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { Clock, Files, Random } from '@commitlog/runtime';
 import { decodeProtectedHeader, errors, type JWSHeaderParameters, type JWTPayload, jwtVerify, SignJWT } from 'jose';
+import type { NameKind } from '../acl/names.js';
 import { AuthError } from '../errors.js';
 import { externalPrefix, externalSubjectProblem } from '../principal.js';
 import { Recent } from '../recent.js';
@@ -57,7 +58,7 @@ export interface VerifiedToken {
    * Whether the token itself includes this. The policy decides, too. Returns `false` once the
    * cluster's key that signed it is removed.
    */
-  includes(action: string, log: string): boolean;
+  includes(action: string, log: string, kind?: NameKind): boolean;
 }
 
 /** A token, or the reason why it is refused. The reason may be told to the sender. */
@@ -115,16 +116,17 @@ export class Tokens {
   }
 
   /** @throws AuthError `token` for invalid rights or times; `token-keys` without keys */
-  async create({ subject, logs, allow, join, ttlMs: wantedMs }: TokenRequest): Promise<CreatedToken> {
+  async create({ subject, logs, allow, join, adminGroups, ttlMs: wantedMs }: TokenRequest): Promise<CreatedToken> {
     if (this.#keys === undefined) throw new AuthError('token-keys', 'this cluster has no keys for tokens');
-    const problem = rightsProblem({ logs, allow, join }, actions);
+    const problem = rightsProblem({ logs, allow, join, adminGroups }, actions);
     if (problem !== undefined) throw new AuthError('token', problem);
     if (!(wantedMs >= ttlMs.min && wantedMs <= ttlMs.max)) {
       throw new AuthError('token', `expected a time to live of 1 s to ${ttlDaysMax} days, got ${wantedMs} ms`);
     }
     const { id, secret } = this.#keys.signing;
     const expiresAtS = Math.ceil((this.#clock.wallMs() + wantedMs) / 1000);
-    const token = await new SignJWT({ ...(logs && { logs }), ...(allow && { allow }), ...(join && { join }) })
+    // Claims without a value are omitted.
+    const token = await new SignJWT({ logs, allow, join, admin_groups: adminGroups })
       .setProtectedHeader({ alg: 'HS256', typ: 'JWT', kid: id })
       .setIssuer(this.#settings.cluster)
       .setSubject(subject)
@@ -167,8 +169,8 @@ export class Tokens {
       const { payload } = await jwtVerify(text, secret, options);
       const token = verifiedOf(id, payload, subjectIn(payload));
       // A live read verifies its token once, and asks this before each event.
-      const includes = (action: string, log: string): boolean =>
-        this.#keys?.find(kid) !== undefined && token.includes(action, log);
+      const includes = (action: string, log: string, kind?: NameKind): boolean =>
+        this.#keys?.find(kid) !== undefined && token.includes(action, log, kind);
       return { token: { ...token, includes }, keyId: kid };
     }
     const { issuer: external } = this.#settings;
@@ -193,10 +195,20 @@ function subjectIn({ sub }: JWTPayload): string {
 }
 
 function verifiedOf(id: string, { exp, ...claims }: JWTPayload, subject: string): VerifiedToken {
-  const rights = { logs: textsIn(claims, 'logs'), allow: textsIn(claims, 'allow'), join: textsIn(claims, 'join') };
+  const rights = {
+    logs: textsIn(claims, 'logs'),
+    allow: textsIn(claims, 'allow'),
+    join: textsIn(claims, 'join'),
+    adminGroups: textsIn(claims, 'admin_groups'),
+  };
   const problem = rightsProblem(rights, actions);
   if (problem !== undefined) throw new AuthError('token', problem);
-  return { id, subject, expiresAtMs: exp! * 1000, includes: (action, log) => hasRight(rights, action, log) };
+  return {
+    id,
+    subject,
+    expiresAtMs: exp! * 1000,
+    includes: (action, log, kind) => hasRight(rights, action, log, kind),
+  };
 }
 
 /** @throws AuthError `token` */

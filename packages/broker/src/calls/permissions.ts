@@ -1,5 +1,5 @@
 import { ApiError, requireLogName } from '@commitlog/api';
-import { subjectOf } from '@commitlog/auth/server';
+import { groupRuleName, subjectOf } from '@commitlog/auth/server';
 import type { Caller } from './call.js';
 
 export type Action = 'produce' | 'consume' | 'admin';
@@ -14,6 +14,25 @@ export interface SessionOptions {
 
 /** A caller may know of a log, in lists and hints, if it has one of these permissions. */
 export const anyAction: readonly string[] = ['produce', 'consume', 'admin'];
+
+/**
+ * Whether a caller has one of these permissions for a consumer group.
+ *
+ * @param options `isRequired` audits a denial
+ */
+export function mayUseGroup(
+  { mayUse }: Pick<Caller, 'mayUse'>,
+  group: string,
+  actions: readonly string[],
+  { isRequired = false }: { readonly isRequired?: boolean } = {},
+): boolean {
+  return mayUse(group, actions, isRequired, 'group');
+}
+
+/** Ends a denial for a consumer group. */
+export function groupPermissionsText(group: string): string {
+  return `a rule of the policy names it as "${groupRuleName(group)}"`;
+}
 
 /**
  * The permission checks of one caller. They come before the lookup, so that a denial does not tell
@@ -65,8 +84,8 @@ export class Permissions {
 
   /** For the producers of a consumer group. Audits a denial. */
   requireMember(group: string): void {
-    if (this.#caller.mayUse(group, ['join'], true)) return;
-    throw this.denied(`not join the consumer group "${group}"`, { group });
+    if (mayUseGroup(this.#caller, group, ['join'], { isRequired: true })) return;
+    throw this.denied(`not join the consumer group "${group}": ${groupPermissionsText(group)}`, { group });
   }
 
   /** @param what continues the sentence after `"subject" may` */

@@ -1,5 +1,5 @@
 import { ApiError, defaultLog, type Principal, type Security } from '@commitlog/api';
-import { subjectOf } from '@commitlog/auth/server';
+import { formerSourceOf, subjectOf } from '@commitlog/auth/server';
 import type { Catalog, CatalogLog } from '@commitlog/catalog';
 import { withCatalog } from './catalog-errors.js';
 
@@ -25,11 +25,6 @@ export async function deadLetterSourceOf(
   if (root?.deadLettersOf === undefined) return undefined;
   if (root.deadLettersOf === defaultLog) return defaultLog;
   return (await logOf(root.deadLettersOf))?.name ?? formerSourceOf(root.name);
-}
-
-/** The name of the source of a dead-letter log that has outlived it. */
-export function formerSourceOf(name: string): string {
-  return name.replace(/(\.[0-9a-f]{8}(-\d)?)?\.dead$/, '');
 }
 
 /** Whether a principal may not read the dead letters of a source. Nothing is audited. */

@@ -78,7 +78,11 @@ export class Replay {
     const progress = await this.#progressOf(of);
     if (progress === undefined) return nothing;
     const isToSource = wantsSource || knownEnd !== undefined || !progress.takesReplays || !hasGroupReplays();
-    const isAdminEnough = !isToSource && access.has(principal, ['admin'], group);
+    const isReadable = [source, letters].some(({ name }) => access.has(principal, ['consume'], name));
+    const isAdminEnough =
+      !isToSource &&
+      access.has(principal, ['admin'], group, 'group') &&
+      (isReadable || access.mayChangeAnyCursor(principal, group));
     if (
       access.isDenied(principal, source.name) ||
       !(isAdminEnough || access.has(principal, ['consume'], letters.name))
@@ -175,7 +179,7 @@ export class Replay {
     const cursors = await cursorsIn(new Set([source.id]), this.#with);
     const others = cursors.map((cursor) => cursor.group).filter((name) => name !== group);
     if (isWanted && others.length === 0) return [];
-    const known = others.filter((name) => access.has(this.#caller.principal, ['join', 'admin'], name));
+    const known = others.filter((name) => access.has(this.#caller.principal, ['join', 'admin'], name, 'group'));
     const names = known.slice(0, namedMax).map((name) => `"${name}"`);
     if (names.length < others.length) names.push(`${others.length - names.length} not named here`);
     const older = hasGroupReplays() ? `members of "${group}"` : 'nodes of the cluster';

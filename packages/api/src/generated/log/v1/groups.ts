@@ -3993,8 +3993,8 @@ export const DeleteGroupResponse: MessageFns<DeleteGroupResponse> = {
 /**
  * Every server answers. All methods can be repeated.
  *
- * Permissions apply to the name of a group as to the name of a log: `join` to be a member, `admin`
- * to reset and delete. Members also need `consume` on their logs.
+ * The policy names a group as `group:billing`: `join` to be a member, `admin` to reset, replay and
+ * delete. Both also need `consume` on the logs whose cursors change.
  */
 export type GroupsDefinition = typeof GroupsDefinition;
 export const GroupsDefinition = {

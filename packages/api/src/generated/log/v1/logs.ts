@@ -568,11 +568,17 @@ export interface CreateTokenRequest {
    * followed by `*`.
    */
   groups?: string[] | undefined;
+  /**
+   * The consumer groups that the token may administer, without any permission for the logs with
+   * these names: up to 32 names, and prefixes followed by `*`. Earlier releases ignore it.
+   */
+  adminGroups?: string[] | undefined;
 }
 
 /** {@link CreateTokenRequest} as it is received: with the fields that a sender may leave out. */
 export interface DecodedCreateTokenRequest extends CreateTokenRequest {
   groups: string[];
+  adminGroups: string[];
 }
 
 export interface CreateTokenResponse {
@@ -4929,7 +4935,7 @@ export const PurgePartitionedLogResponse: MessageFns<PurgePartitionedLogResponse
 };
 
 function createBaseCreateTokenRequest(): DecodedCreateTokenRequest {
-  return { logs: [], actions: [], ttlMs: 0n, groups: [] };
+  return { logs: [], actions: [], ttlMs: 0n, groups: [], adminGroups: [] };
 }
 
 export const CreateTokenRequest: MessageFns<CreateTokenRequest, DecodedCreateTokenRequest> = {
@@ -4948,6 +4954,9 @@ export const CreateTokenRequest: MessageFns<CreateTokenRequest, DecodedCreateTok
     }
     for (const v of (message.groups ?? [])) {
       writer.uint32(106).string(v!);
+    }
+    for (const v of (message.adminGroups ?? [])) {
+      writer.uint32(114).string(v!);
     }
     return writer;
   },
@@ -4997,6 +5006,14 @@ export const CreateTokenRequest: MessageFns<CreateTokenRequest, DecodedCreateTok
             message.groups.push(reader.string());
             continue;
           }
+          case 14: {
+            if (tag !== 114) {
+              break;
+            }
+
+            message.adminGroups.push(reader.string());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -5018,6 +5035,7 @@ export const CreateTokenRequest: MessageFns<CreateTokenRequest, DecodedCreateTok
     message.actions = object.actions?.map((e) => e) || [];
     message.ttlMs = (object.ttlMs !== undefined && object.ttlMs !== null) ? BigInt(object.ttlMs) : 0n;
     message.groups = object.groups?.map((e) => e) || [];
+    message.adminGroups = object.adminGroups?.map((e) => e) || [];
     return message;
   },
 };
