@@ -52,9 +52,10 @@ export interface ReplicasComponents
 const openingMax = 8;
 /**
  * New replicas have no data to read. They wait for the disk and for the catalog, where those that
- * are created at the same time share transactions.
+ * are created at the same time share transactions. With more at a time, all would finish late on a
+ * busy node, and clients would see no progress. The catalog's syncs would wait behind theirs, too.
  */
-const creatingMax = 64;
+const creatingMax = 16;
 /**
  * Enough for the elections, trims and starts of thousands of logs on a full disk. Each replica with
  * work asks for the free space once a second.
