@@ -28,6 +28,7 @@ import type { CarriedIndex } from './carried-index.js';
 import { type ContinuationComponents, continuedLog } from './continuation.js';
 import { deleteDirectory } from './delete-directory.js';
 import { Departures } from './departures.js';
+import { electionReporter } from './election-reporter.js';
 import { GroupChanges } from './group-changes.js';
 import { LeaderReturn } from './leader-return.js';
 import { type LogCompactionComponents, logCompaction } from './log-compaction.js';
@@ -278,6 +279,7 @@ export class HostedLog {
     const files = isCopied
       ? await this.#arrival.copy(log, { ...settings, dir: this.#directoryOf(replica), storageId: replica.id }, newFiles)
       : newFiles;
+    const reportElection = electionReporter(() => this.#entry.log, logger);
     const replicated = await ReplicatedLog.open(
       {
         ...replicaSettings(log, settings, this.#with.carried),
@@ -295,7 +297,8 @@ export class HostedLog {
           if (noted?.disk !== disk) throw new Error(`replica ${replica.id} was removed or created elsewhere meanwhile`);
         },
         // Raft calls this within a step.
-        onRole: () => {
+        onRole: (role, term, leader, cause) => {
+          reportElection(role, term, leader, cause);
           queueMicrotask(() => {
             this.#checkGroup();
             this.#open?.departures?.checkAll();
