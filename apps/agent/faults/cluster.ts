@@ -45,6 +45,8 @@ export interface ProcessSettings {
   readonly program?: readonly string[];
   /** Additional flags for all nodes. */
   readonly flags?: readonly string[];
+  /** Whether gossip and new voters have the timing of users. Default: a faster one. */
+  readonly hasDefaultTiming?: boolean;
   /** Additional flags for one node. */
   readonly flagsOf?: (node: NodeProcess) => readonly string[];
   /**
@@ -76,6 +78,7 @@ export class ProcessCluster {
     this.#settings = {
       program: installedProgram,
       flags: [],
+      hasDefaultTiming: false,
       flagsOf: () => [],
       dataDir: (name) => join(dir, 'data', name),
       placeOf: async () => ({ host: '127.0.0.1', command: [] }),
@@ -157,7 +160,8 @@ export class ProcessCluster {
       '--timeline-remote',
       ...['--tls-ca', `${this.dir}/ca/ca.crt`, '--tls-cert', certificate, '--tls-key', key],
       ...['--acl-policy', `${this.dir}/policy.csv`, '--gossip-keyring', `${this.dir}/keyring`],
-      ...['--gossip-profile', 'local', '--voter-stable-for', '100 ms', ...this.#settings.flags],
+      ...(this.#settings.hasDefaultTiming ? [] : ['--gossip-profile', 'local', '--voter-stable-for', '100 ms']),
+      ...this.#settings.flags,
       ...this.#settings.flagsOf(node),
     ];
     await this.run(node, [...node.command, process.execPath, ...engineOptions, ...node.program, ...flags]);

@@ -2,7 +2,7 @@
  * Disturbs clusters of real processes under load, and checks that no acknowledged record is lost or
  * duplicated.
  *
- *     pnpm cluster:faults [--cycles N] [--records N] [--json] [--keep] [NAME…]
+ *     pnpm cluster:faults [--cycles N] [--records N] [--seconds N] [--json] [--keep] [NAME…]
  *
  * Scenarios that need something missing on this machine are skipped, such as root on Linux for
  * those that mount file systems.
@@ -12,6 +12,10 @@
  * "skipped": [{ "name", "why" }…] }`. `compaction` also has `"revived"`. The exit status is 0 if at
  * least one scenario ran and all that ran have passed. The history of a failed scenario is kept for
  * `pnpm cluster:judge`.
+ *
+ * `overload` lasts for --seconds, by default 120. Instead of `"cycles"` and `"recoveryMs"` it has
+ * `"reordered"`, `"refused"`, `"elections"` and `"peakRssMb"`. If it runs alone, its numbers are
+ * also at the top level.
  */
 import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -22,9 +26,10 @@ import { LoopDisk } from './disk.js';
 import { stopOnInterrupt } from './interrupt.js';
 import { isIsolated, rerunIsolated, whyNotIsolated } from './isolation.js';
 import { installKafkaClients } from './kafka/kafka-load.js';
+import { installOverloadClients } from './overload/overload.js';
 import { interrupt, type Outcome, runScenario } from './run.js';
 import { scenarios } from './scenarios/index.js';
-import { needsOf, type Scenario } from './stage.js';
+import { needsOf, type Setup } from './stage.js';
 
 const { options, names } = readArguments();
 const unknown = names.filter((name) => !scenarios.some((scenario) => scenario.name === name));
@@ -36,7 +41,9 @@ const wanted = scenarios.filter(({ name }) => names.length === 0 || names.includ
 const whyNoNetwork = isIsolated ? undefined : await whyNotIsolated();
 if (!isIsolated && whyNoNetwork === undefined) {
   // The isolated run reaches no registry. Without the clients, only their scenario fails.
-  if (wanted.some(({ hasKafka }) => hasKafka)) await installKafkaClients().catch(console.error);
+  for (const scenario of wanted.filter(({ hasKafka }) => hasKafka)) {
+    await ('isOverload' in scenario ? installOverloadClients() : installKafkaClients()).catch(console.error);
+  }
   process.exit(await rerunIsolated());
 }
 
@@ -60,21 +67,34 @@ for (const scenario of wanted) {
   outcomes.push(outcome);
   console.log(summaryOf(outcome));
 }
-if (options.json) console.log(JSON.stringify({ scenarios: outcomes, skipped }));
+if (options.json) console.log(JSON.stringify({ ...overloadNumbersOf(outcomes), scenarios: outcomes, skipped }));
 process.exit(outcomes.length > 0 && outcomes.every(({ passed }) => passed) ? 0 : 1);
 
 /** The outcome of a scenario that ended with an error, before its records were counted. */
-function failed({ name }: Scenario, error: unknown): Outcome {
+function failed({ name }: Setup, error: unknown): Outcome {
   console.log(`${name}:`, error);
   const recoveryMs = { p50: 0, p99: 0, max: 0 };
   return { name, cycles: 0, acknowledged: 0, lost: 0, duplicated: 0, passed: false, recoveryMs };
 }
 
-function summaryOf({ name, cycles, acknowledged, lost, duplicated, revived, passed, recoveryMs }: Outcome): string {
+function overloadNumbersOf([outcome, ...others]: readonly Outcome[]): object {
+  if (outcome === undefined || others.length > 0 || !('elections' in outcome)) return {};
+  const { acknowledged, lost, duplicated, reordered, refused, elections, peakRssMb } = outcome;
+  return { acknowledged, lost, duplicated, reordered, refused, elections, peakRssMb };
+}
+
+function summaryOf(outcome: Outcome): string {
+  const { name, acknowledged, lost, duplicated, passed } = outcome;
+  const verdict = `${passed ? 'passed' : 'FAILED'} ${name}`;
+  const records = `${acknowledged} acknowledged, ${lost} lost, ${duplicated} duplicated`;
+  if ('elections' in outcome) {
+    const { reordered, refused, elections, peakRssMb } = outcome;
+    return `${verdict}: ${records}, ${reordered} reordered, ${refused} refused, ${elections} elections; a node used up to ${peakRssMb} MB`;
+  }
+  const { cycles, revived, recoveryMs } = outcome;
   const { p50, p99, max } = recoveryMs;
   const ofKeys = revived === undefined ? '' : `, ${revived} revived`;
-  const counts = `${cycles} cycles, ${acknowledged} acknowledged, ${lost} lost, ${duplicated} duplicated${ofKeys}`;
-  return `${passed ? 'passed' : 'FAILED'} ${name}: ${counts}; recovery took ${p50} ms (p50), ${p99} ms (p99), ${max} ms (max)`;
+  return `${verdict}: ${cycles} cycles, ${records}${ofKeys}; recovery took ${p50} ms (p50), ${p99} ms (p99), ${max} ms (max)`;
 }
 
 function readArguments() {
@@ -84,16 +104,18 @@ function readArguments() {
       options: {
         cycles: { type: 'string' },
         records: { type: 'string' },
+        seconds: { type: 'string' },
         json: { type: 'boolean', default: false },
         keep: { type: 'boolean', default: false },
       },
     });
     const cycles = integerFlag('--cycles', values.cycles, 1, 1000);
     const recordsMin = integerFlag('--records', values.records, 1, 1e9) ?? 10_000;
-    return { options: { cycles, recordsMin, json: values.json, keep: values.keep }, names: positionals };
+    const overloadMs = 1000 * (integerFlag('--seconds', values.seconds, 1, 3600) ?? 120);
+    return { options: { cycles, recordsMin, overloadMs, json: values.json, keep: values.keep }, names: positionals };
   } catch (error) {
     console.error(
-      `${(error as Error).message}\nusage: pnpm cluster:faults [--cycles N] [--records N] [--json] [--keep] [NAME…]`,
+      `${(error as Error).message}\nusage: pnpm cluster:faults [--cycles N] [--records N] [--seconds N] [--json] [--keep] [NAME…]`,
     );
     process.exit(2);
   }

@@ -11,7 +11,8 @@ import { KafkaLoad, kafkaPort } from './kafka/kafka-load.js';
 import { Load } from './load.js';
 import { ManyLogsLoad } from './many-logs-load.js';
 import { Network } from './network.js';
-import { needsOf, type Scenario, type Stage } from './stage.js';
+import { type OverloadOutcome, runOverload } from './overload/overload.js';
+import { needsOf, type OverloadScenario, type Scenario, type Stage } from './stage.js';
 import { TraceRecorder } from './trace-recorder.js';
 import { until } from './until.js';
 import { programOf, runnableRelease } from './upgrade/release.js';
@@ -29,11 +30,15 @@ export interface RunOptions {
   readonly cycles?: number | undefined;
   /** Records that must be acknowledged before the scenario ends. */
   readonly recordsMin: number;
+  /** How long the producers of `overload` begin new topics. */
+  readonly overloadMs: number;
   /** Keeps the directory of a scenario that passed. */
   readonly keep: boolean;
 }
 
-export interface Outcome {
+export type Outcome = CyclesOutcome | ({ readonly name: string } & OverloadOutcome);
+
+interface CyclesOutcome {
   readonly name: string;
   readonly cycles: number;
   readonly acknowledged: number;
@@ -69,7 +74,7 @@ async function cleanUp(): Promise<void> {
  *
  * @throws Error when the scenario does not reach its end
  */
-export async function runScenario(scenario: Scenario, options: RunOptions): Promise<Outcome> {
+export async function runScenario(scenario: Scenario | OverloadScenario, options: RunOptions): Promise<Outcome> {
   const { name } = scenario;
   const dir = await mkdtemp(join(tmpdir(), `commitlog-${name}-`));
   let isKept = options.keep;
@@ -82,6 +87,12 @@ export async function runScenario(scenario: Scenario, options: RunOptions): Prom
     recorder = new TraceRecorder(cluster.nodes);
     await cluster.start(...cluster.nodes);
     await cluster.leader(3);
+    if ('isOverload' in scenario) {
+      const outcome = await runOverload(cluster, options.overloadMs, cleanups);
+      isKept ||= !outcome.passed;
+      if (isKept) console.log(`${name}: its files are in ${dir}`);
+      return { name, ...outcome };
+    }
     const { isSdk, hasReaders, writers = writersDefault } = scenario;
     const load = await Load.start(cluster, { writers, recordsPerBatch, isSdk, hasReaders });
     const manyLogs = scenario.logs === undefined ? undefined : await startManyLogs(cluster, scenario.logs);
@@ -192,7 +203,7 @@ async function judgeAll(histories: ReadonlyMap<string, readonly HistoryEvent[]>,
 }
 
 /** Nodes that do not run yet, on disks of their own if the scenario needs them. */
-async function createCluster(scenario: Scenario, dir: string) {
+async function createCluster(scenario: Scenario | OverloadScenario, dir: string) {
   const { logs, release, hasKafka, flags = [], diskMebibytes = diskMebibytesDefault } = scenario;
   const nodeNames = logs === undefined ? ['n1', 'n2', 'n3'] : ['n1', 'n2', 'n3', 'n4', 'n5'];
   const program = release === undefined ? installedProgram : programOf(await runnableRelease(release));
@@ -204,7 +215,7 @@ async function createCluster(scenario: Scenario, dir: string) {
   if (network !== undefined) cleanups.push(() => network.close());
   const cluster = await ProcessCluster.create(dir, nodeNames, {
     program,
-    flags: [...agentFlags, ...flags],
+    ...('isOverload' in scenario ? { hasDefaultTiming: true } : { flags: [...agentFlags, ...flags] }),
     ...(hasKafka && { flagsOf: ({ host }) => ['--kafka-listen', `${host}:${kafkaPort}`] }),
     ...(disks && { dataDir: (name: string) => join(disks.of({ name }).path, 'data') }),
     ...(network && { placeOf: (name: string) => network.placeOf(name) }),
@@ -215,7 +226,7 @@ async function createCluster(scenario: Scenario, dir: string) {
   return { cluster, disks, network };
 }
 
-function quantilesOf(values: readonly number[]): Outcome['recoveryMs'] {
+function quantilesOf(values: readonly number[]): CyclesOutcome['recoveryMs'] {
   const sorted = values.toSorted((one, other) => one - other);
   const at = (share: number): number => Math.round(sorted[Math.ceil(sorted.length * share) - 1] ?? 0);
   return { p50: at(0.5), p99: at(0.99), max: at(1) };

@@ -17,7 +17,7 @@ export interface SdkConnection extends SdkLog {
     trim(name: string, options: { readonly before: number }): Promise<number>;
     compact(name: string): Promise<readonly { readonly run?: SdkCompactionRun }[]>;
   };
-  log(name: string): SdkLog & SdkProducer;
+  log(name: string): SdkLog & SdkProducer & { producer(): SdkPacedProducer };
   table(name: string, options?: object): Promise<SdkTable>;
   partitioned(name: string, partitions?: number, settings?: object): Promise<SdkPartitionedLog>;
   producer(): SdkProducer;
@@ -53,6 +53,10 @@ export type SdkRecord =
 
 interface SdkProducer extends Pick<SdkLog, 'append'> {
   appendBatch(records: readonly SdkRecord[]): Promise<{ readonly firstOffset: number }>;
+}
+
+interface SdkPacedProducer extends Pick<SdkLog, 'append' | 'close'> {
+  readonly ready: Promise<void>;
 }
 
 export interface SdkLog {

@@ -67,7 +67,15 @@ export interface Scenario {
   readonly cycle: (stage: Stage) => Promise<void>;
 }
 
-export function needsOf({ needs = [] }: Scenario): readonly Need[] {
+/** The part of a scenario that describes its cluster. */
+export type Setup = Omit<Scenario, 'cycles' | 'cycle'>;
+
+/** It runs for a time instead of in cycles, on nodes with default settings. */
+export interface OverloadScenario extends Setup {
+  readonly isOverload: true;
+}
+
+export function needsOf({ needs = [] }: Setup): readonly Need[] {
   return [needs].flat();
 }
 

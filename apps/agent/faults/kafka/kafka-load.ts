@@ -29,6 +29,23 @@ export async function installKafkaClients(): Promise<Record<'java' | 'librdkafka
   };
 }
 
+export type LibrdkafkaSettings = Readonly<
+  Record<'bootstrap.servers' | 'security.protocol' | `ssl.${'ca' | 'certificate' | 'key'}.location`, string>
+>;
+
+/** How clients connect to a cluster: a file for Java, and settings for librdkafka. */
+export async function kafkaSettingsOf(
+  cluster: ProcessCluster,
+): Promise<{ readonly propertiesPath: string; readonly settings: LibrdkafkaSettings }> {
+  const servers = cluster.nodes.map(({ host }) => `${host}:${kafkaPort}`);
+  const { ca, cert, key } = cluster.tlsFiles('writer');
+  const settings = {
+    ...{ 'bootstrap.servers': servers.join(','), 'security.protocol': 'SSL' },
+    ...{ 'ssl.ca.location': ca, 'ssl.certificate.location': cert, 'ssl.key.location': key },
+  };
+  return { propertiesPath: await writeClientProperties(cluster, servers), settings };
+}
+
 /** A process with a producer and a consumer group, which have its name. */
 interface Client {
   readonly name: string;
@@ -69,14 +86,9 @@ export class KafkaLoad {
     } finally {
       await sdk.close();
     }
-    const servers = cluster.nodes.map(({ host }) => `${host}:${kafkaPort}`);
-    const { ca, cert, key } = cluster.tlsFiles('writer');
-    const settings = {
-      ...{ 'bootstrap.servers': servers.join(','), 'security.protocol': 'SSL' },
-      ...{ 'ssl.ca.location': ca, 'ssl.certificate.location': cert, 'ssl.key.location': key },
-    };
+    const { propertiesPath, settings } = await kafkaSettingsOf(cluster);
     const { java, librdkafka } = await installKafkaClients();
-    await this.#run('java', [...java, await writeClientProperties(cluster, servers)]);
+    await this.#run('java', [...java, propertiesPath]);
     await this.#run('librdkafka', [...librdkafka, JSON.stringify(settings)]);
     await this.progress();
   }

@@ -1,4 +1,4 @@
-import type { Scenario } from '../stage.js';
+import type { OverloadScenario, Scenario } from '../stage.js';
 import { addAndRemove } from './add-and-remove.js';
 import { compaction } from './compaction.js';
 import { cutOffLeader } from './cut-off-leader.js';
@@ -14,6 +14,7 @@ import { killLeader } from './kill-leader.js';
 import { longOutage } from './long-outage.js';
 import { manyLogsKill } from './many-logs-kill.js';
 import { oneWayPartition } from './one-way-partition.js';
+import { overload } from './overload.js';
 import { pauseLeader } from './pause-leader.js';
 import { directPowerCut, powerCut } from './power-cut.js';
 import { leaderPowerLoss, totalPowerLoss } from './power-loss.js';
@@ -27,7 +28,7 @@ import { wipeDisk } from './wipe-disk.js';
  * All scenarios, in the order in which they run. A comment in a scenario names the system in which
  * the fault was found.
  */
-export const scenarios: readonly Scenario[] = [
+export const scenarios: readonly (Scenario | OverloadScenario)[] = [
   killLeader,
   killFollower,
   killAll,
@@ -49,6 +50,7 @@ export const scenarios: readonly Scenario[] = [
   rotateCertificates,
   addAndRemove,
   kafkaClients,
+  overload,
   compaction,
   manyLogsKill,
   drainUnderLoad,

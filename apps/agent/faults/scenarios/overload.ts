@@ -1,0 +1,4 @@
+import type { OverloadScenario } from '../stage.js';
+
+/** No fault, but more load than the nodes can take: see `../overload/overload.ts`. */
+export const overload: OverloadScenario = { name: 'overload', needs: 'network', hasKafka: true, isOverload: true };
