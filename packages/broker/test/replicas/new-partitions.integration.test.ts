@@ -8,14 +8,18 @@ async function costOf(count: number, settings: Partial<LogSettings>) {
   const nodes = await LogNodes.open('new partitions', 'abc', 1_000_000, { segmentBytes: 2 ** 20 });
   const { system } = nodes;
   const { logs } = await system.result(system.catalog.partitioned.open('orders', { count, settings }));
-  const cost = { syncs: 0, messages: 0, syncsBeforeElection: 0 };
+  const cost = { syncs: 0, messages: 0, creatingMax: 0 };
+  const { replicas } = nodes.running.get('a')!;
+  let begun = 0;
   for (const disk of [system.disk, ...nodes.disks.values()]) {
     disk.onOperation = ({ method }) => {
       if (method === 'sync' || method === 'syncDirectory') cost.syncs += 1;
+      if (method !== 'makeDirectory' || disk !== nodes.disks.get('a')) return;
+      begun += 1;
+      cost.creatingMax = Math.max(cost.creatingMax, begun - [...replicas.groups()].length);
     };
   }
   nodes.network.onPacket = (packet) => {
-    if (cost.messages === 0) cost.syncsBeforeElection = cost.syncs;
     cost.messages += packet.length;
   };
   const catalog = system.catalogOn(new JoinedStore(system.store, system));
@@ -36,10 +40,10 @@ test('partitions in carriers share their syncs and messages', async () => {
 
 test('a partition with a group of its own needs a fixed number of syncs and messages', async () => {
   const count = 60;
-  const { syncs, messages, syncsBeforeElection } = await costOf(count, { compaction: {} });
+  const { syncs, messages, creatingMax } = await costOf(count, { compaction: {} });
   // Each replica: five files, two directories, two copies of its vote, and two entries.
   expect(syncs / count).toBeLessThan(3 * 11 + 2);
   expect(messages / count).toBeLessThan(30);
   // The first partitions do not wait until all are created.
-  expect(syncsBeforeElection).toBeLessThan(syncs / 3);
+  expect(creatingMax).toBeLessThanOrEqual(16);
 });
