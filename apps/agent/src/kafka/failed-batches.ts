@@ -3,7 +3,7 @@ import type { Clock } from '@commitlog/runtime';
 
 /** A batch that may go to the log. */
 export interface Admitted {
-  /** Its producer has sent the batch before it on this connection. */
+  /** Its producer has sent the batch directly before it on this connection. */
   readonly needsPrevious: boolean;
   /** Call this with its error. */
   readonly failed: (error: KafkaError) => void;
@@ -13,8 +13,6 @@ export interface Admitted {
 interface Numbered {
   readonly number: SequenceNumber;
   failure?: KafkaError;
-  /** When it failed, also for good. */
-  failedMs?: number;
 }
 
 /** A failure of a batch without a sequence. */
@@ -38,8 +36,6 @@ const repeated: readonly KafkaErrorCode[] = [
 const quietMs = 50;
 /** Ends the refusals for a client that never pauses. */
 const refusingMsMax = 1000;
-/** After this time, a producer has sent its failed batch again, perhaps to another node. */
-const forgetMs = 60_000;
 const partitionsMax = 4096;
 
 /**
@@ -80,17 +76,13 @@ export class FailedBatches {
     const last = this.#numbered.get(partition);
     const own: Numbered = { number };
     remember(this.#numbered, partition, own);
-    const nowMs = this.#clock.monotonicMs();
-    const isRecent = last !== undefined && nowMs - (last.failedMs ?? nowMs) < forgetMs;
-    // A batch that comes again is the producer's oldest one.
-    const needsPrevious = isRecent && follows(number, last.number);
+    // Any other batch comes again, or follows those that the producer has sent to another node.
+    const needsPrevious = last !== undefined && follows(number, last.number);
     if (needsPrevious && last.failure !== undefined) {
       own.failure = last.failure;
-      own.failedMs = nowMs;
       throw behind(last.failure);
     }
     const failed = (error: KafkaError): void => {
-      own.failedMs = this.#clock.monotonicMs();
       if (repeated.includes(error.code)) own.failure = error;
     };
     return { needsPrevious, failed };
@@ -121,7 +113,7 @@ function remember<T>(partitions: Map<string, T>, partition: string, value: T): v
 /** Sequences count modulo 2^31. */
 function follows(number: SequenceNumber, last: SequenceNumber): boolean {
   const isSameProducer = number.producerId === last.producerId && number.epoch === last.epoch;
-  return isSameProducer && (number.sequence - last.sequence) << 1 > 0;
+  return isSameProducer && number.sequence === (last.sequence + last.count) % 2 ** 31;
 }
 
 function behind({ code }: KafkaError): KafkaError {

@@ -15,7 +15,7 @@ function connection() {
     try {
       const admitted = failures.admit(
         partition,
-        sequence === undefined ? undefined : { producerId: 7, epoch, sequence },
+        sequence === undefined ? undefined : { producerId: 7, epoch, sequence, count: 5 },
       );
       if (result === 'ok') return 'ok';
       const error = kafkaErrorOf(new ApiError(result, result));
@@ -46,27 +46,26 @@ describe('of an idempotent producer', () => {
   it('makes a batch depend on the unanswered one before it, but not its retry or a new epoch', () => {
     const { failures } = connection();
     const needsPrevious = (epoch: number, sequence: number) =>
-      failures.admit('tea/0', { producerId: 7, epoch, sequence }).needsPrevious;
-    const sent = [needsPrevious(0, 0), needsPrevious(0, 1), needsPrevious(0, 0), needsPrevious(1, 5)];
+      failures.admit('tea/0', { producerId: 7, epoch, sequence, count: 5 }).needsPrevious;
+    const sent = [needsPrevious(0, 0), needsPrevious(0, 5), needsPrevious(0, 0), needsPrevious(1, 5)];
     expect(sent).toEqual([false, true, false, false]);
   });
 
-  it('forgets a failure after a minute', () => {
-    const { clock, send } = connection();
+  it('accepts a producer that has gone on at another node after a failure', () => {
+    const { send } = connection();
     send(0, 'NO_LEADER');
-    clock.advance(60_000);
     expect(send(900, 'ok')).toBe('ok');
   });
 
   it('reports a gap that no failure explains, or whose batch comes again', () => {
     const { send } = connection();
     send(0, 'MESSAGE_TOO_LARGE');
-    expect(send(4, 'SEQUENCE_GAP')).toBe(gap);
+    expect(send(5, 'SEQUENCE_GAP')).toBe(gap);
     send(0, 'NO_LEADER');
-    expect(send(4, 'SEQUENCE_GAP', { partition: 'tea/1' })).toBe(gap);
-    expect([send(4, 'SEQUENCE_GAP'), send(4, 'SEQUENCE_GAP')]).toEqual([again, gap]);
+    expect(send(5, 'SEQUENCE_GAP', { partition: 'tea/1' })).toBe(gap);
+    expect([send(5, 'SEQUENCE_GAP'), send(5, 'SEQUENCE_GAP')]).toEqual([again, gap]);
     send(0, 'NO_LEADER');
-    expect([send(0, 'ok'), send(4, 'SEQUENCE_GAP')]).toEqual(['ok', gap]);
+    expect([send(0, 'ok'), send(5, 'SEQUENCE_GAP')]).toEqual(['ok', gap]);
   });
 });
 

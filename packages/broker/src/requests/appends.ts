@@ -55,6 +55,7 @@ export class Appends {
   readonly #caller: Caller;
   readonly #permissions: Permissions;
   readonly #order: AppendOrder;
+  readonly #early = new Map<string, EarlyBatch>();
 
   constructor(caller: Caller, permissions: Permissions, components: AppendsComponents) {
     this.#caller = caller;
@@ -72,7 +73,8 @@ export class Appends {
     const followsLeaders = log === defaultLog || isNumbered;
     const sender = isNumbered && !registersProducer ? 'sdk' : 'others';
     const waits = (): Waits => this.#waitsOf(sender, call, followsLeaders);
-    const early = registersProducer ? new EarlyBatch(log, needsPrevious, this.#with) : undefined;
+    const init = { log, batch, isAfterOwn: needsPrevious, waiting: this.#early };
+    const early = registersProducer && isNumbered ? new EarlyBatch(init, this.#with) : undefined;
     // The log refuses a batch that the client has stamped.
     const isClean = isUnstamped(batch);
     const send = (appender: Appender, attempt: Attempt): Promise<Appended> => {
@@ -92,6 +94,7 @@ export class Appends {
       return await this.#order.add(log, { wanted: call, hasProducer: isNumbered, needsPrevious, waits, send });
     } finally {
       unansweredBytes[sender] -= batch.length;
+      early?.end();
     }
   }
 

@@ -1,8 +1,19 @@
 import { ApiError } from '@commitlog/api';
 import type { Features } from '@commitlog/api/peer';
+import { baseSequenceOf, producerIdOf } from '@commitlog/record';
 import type { Clock } from '@commitlog/runtime';
 import type { Appended } from '../calls/append-types.js';
 import type { Logs } from '../routing/routes.js';
+
+export interface EarlyBatchInit {
+  readonly log: string;
+  /** Has a producer. */
+  readonly batch: Buffer;
+  /** The batch directly before it came in this session, so no earlier one is on its way. */
+  readonly isAfterOwn: boolean;
+  /** For each log, the batch of this session that may have to wait. */
+  readonly waiting: Map<string, EarlyBatch>;
+}
 
 export interface EarlyBatchComponents {
   readonly logs: () => Logs | undefined;
@@ -13,7 +24,7 @@ export interface EarlyBatchComponents {
 /** How long a batch waits for earlier ones. They may be in the queue of a busy node. */
 const waitMs = 8000;
 /** The same if the earlier ones have probably gone to a deleted log. Each partition waits once. */
-const afterDeletionMs = 500;
+const afterDeletionMs = 1000;
 
 /**
  * A batch of a Kafka producer, which may arrive before earlier ones: a client turns to a new leader
@@ -23,36 +34,51 @@ const afterDeletionMs = 500;
  * The topic may have been created again or restored, or may have forgotten the producer.
  */
 export class EarlyBatch {
-  readonly #log: string;
-  readonly #isAfterOwn: boolean;
+  readonly #init: EarlyBatchInit;
   readonly #with: EarlyBatchComponents;
   #waitsUntilMs: number | undefined;
+  /** An earlier batch is behind this one in the session's queue, so this one must fail. */
+  #isInTheWay = false;
 
-  /** @param isAfterOwn the batch before it came in this session, so a gap is real */
-  constructor(log: string, isAfterOwn: boolean, components: EarlyBatchComponents) {
-    this.#log = log;
-    this.#isAfterOwn = isAfterOwn;
+  /** Call this in the order in which the batches arrive, and `end` after the answer. */
+  constructor(init: EarlyBatchInit, components: EarlyBatchComponents) {
+    this.#init = init;
     this.#with = components;
+    const ahead = init.waiting.get(init.log);
+    if (ahead !== undefined && isBefore(init.batch, ahead.#init.batch)) ahead.#isInTheWay = true;
+    if (ahead === undefined || ahead.#isInTheWay) init.waiting.set(init.log, this);
   }
 
   /** @returns rejects with `OVERLOADED` while the batch waits, so that its queue holds it */
   attempt(append: (beginsAnywhere: boolean) => Promise<Appended>): Promise<Appended> {
     const { features, clock } = this.#with;
-    const hasWaited = this.#waitsUntilMs !== undefined && clock.monotonicMs() >= this.#waitsUntilMs;
-    return append(hasWaited && features.has('anyFirstSequence')).catch(async (error: unknown) => {
-      if (hasWaited || !(error instanceof ApiError)) throw error;
+    const hasWaited = this.#init.isAfterOwn || clock.monotonicMs() >= (this.#waitsUntilMs ?? Number.POSITIVE_INFINITY);
+    const beginsAnywhere = hasWaited && !this.#isInTheWay && features.has('anyFirstSequence');
+    return append(beginsAnywhere).catch(async (error: unknown) => {
+      if (hasWaited || this.#isInTheWay || !(error instanceof ApiError)) throw error;
       const isUnknown = error.code === 'UNKNOWN_PRODUCER';
-      if (!isUnknown && (error.code !== 'SEQUENCE_GAP' || this.#isAfterOwn)) throw error;
+      if (!isUnknown && error.code !== 'SEQUENCE_GAP') throw error;
       this.#waitsUntilMs ??= clock.monotonicMs() + (isUnknown && (await this.#wasDeleted()) ? afterDeletionMs : waitMs);
       throw new ApiError('OVERLOADED', 'the batch waits for earlier ones of its producer', { cause: error });
     });
   }
 
+  end(): void {
+    const { log, waiting } = this.#init;
+    if (waiting.get(log) === this) waiting.delete(log);
+  }
+
   /** Whether a deleted log has the same name. */
   async #wasDeleted(): Promise<boolean> {
-    const listed = this.#with.logs()?.catalog.list({ prefix: this.#log, isDeleted: true, limit: 1 });
+    const { log } = this.#init;
+    const listed = this.#with.logs()?.catalog.list({ prefix: log, isDeleted: true, limit: 1 });
     // Without the catalog, the longer wait is the safe one.
     const page = await listed?.catch(() => undefined);
-    return page?.logs[0]?.name === this.#log;
+    return page?.logs[0]?.name === log;
   }
+}
+
+/** Sequences count modulo 2^31. */
+function isBefore(batch: Buffer, other: Buffer): boolean {
+  return producerIdOf(batch) === producerIdOf(other) && (baseSequenceOf(batch) - baseSequenceOf(other)) << 1 < 0;
 }

@@ -103,6 +103,8 @@ export interface SequenceNumber {
   readonly producerId: number;
   readonly epoch: number;
   readonly sequence: number;
+  /** Number of records. */
+  readonly count: number;
 }
 
 /**
@@ -119,6 +121,7 @@ export function sequenceNumberOf(records: Uint8Array | null): SequenceNumber | u
     producerId,
     epoch: kafka.readInt16BE(fieldAt.producerEpoch),
     sequence: kafka.readInt32BE(fieldAt.baseSequence),
+    count: kafka.readInt32BE(fieldAt.count),
   };
 }
 

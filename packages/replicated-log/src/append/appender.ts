@@ -90,7 +90,7 @@ export class Appender {
   #waitingBytes = 0;
   /** Size of these and of the appends in flight. */
   #pendingBytes = 0;
-  /** The largest append that found no room. Smaller ones leave that much, or it would starve. */
+  /** The largest batch that found no room. Smaller ones leave that much, or it would starve. */
   #refusedBytes = 0;
   #leadership: Leadership | undefined;
   #isRunning = false;
@@ -160,7 +160,8 @@ export class Appender {
     if (!group.isLeader) throw notLeader(group.leader);
     // If nothing is waiting, accept a batch of any size. Otherwise the limit could refuse a batch
     // in every attempt.
-    if (this.#pendingBytes > 0 && this.#pendingBytes + Math.max(bytes, this.#refusedBytes) > pendingBytesMax) {
+    const neededBytes = wanted.kind === 'data' ? Math.max(bytes, this.#refusedBytes) : bytes;
+    if (this.#pendingBytes > 0 && this.#pendingBytes + neededBytes > pendingBytesMax) {
       this.#refusedBytes = Math.min(Math.max(bytes, this.#refusedBytes), pendingBytesMax / 4);
       throw overloaded(pendingBytesMax);
     }
