@@ -115,7 +115,7 @@ async function ask({ subject, action, log, options }: Question, invocation: Invo
     const isSourceDenied = source !== each && access.isDenied({ kind: 'client', subject }, action, source);
     return access.explain(subject, action, isSourceDenied ? source : each, kind);
   };
-  const note = (text: string): void => void invocation.world.err.write(`commitlog: ${text}\n`);
+  const note = (text: string): void => invocation.world.err.write(`commitlog: ${text}\n`);
   const names = Array.from({ length: partitions ?? 0 }, (_, index) => partitionName(name, index));
   const partition = names.find((each) => !decide(each).isAllowed) ?? names[0];
   const decision = decide(partition ?? name);
