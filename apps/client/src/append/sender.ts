@@ -73,6 +73,7 @@ export class Sender {
   #identity: ProducerIdentity | undefined;
   /** Start of the last request to open the producer, by the monotonic clock. */
   #openingSinceMs = 0;
+  #wasOpen = false;
   #isPumpDue = false;
   /**
    * Whether the producer must be given up once all responses have arrived, and the error that
@@ -208,6 +209,10 @@ export class Sender {
   opened(identity: ProducerIdentity): void {
     if (this.#phase !== 'opening') return;
     this.#retryTimer?.cancel();
+    // The nodes may have created the log's replicas for it. A later opening shows no progress.
+    const oldest = this.#wasOpen ? undefined : this.#unsent.batches[0]?.entries[0];
+    if (oldest !== undefined) this.#timeouts.acknowledged(oldest.sinceMs);
+    this.#wasOpen = true;
     this.#identity = identity;
     this.#inFlight.restartSequences();
     this.#phase = 'ready';

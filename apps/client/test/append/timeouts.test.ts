@@ -50,3 +50,15 @@ test('producers wait to be opened while earlier ones are opened', async () => {
   await client.clock.pass(2000);
   expect(await Promise.all(results)).toEqual(['open', 'open', 'open', 'DEADLINE_EXCEEDED at 3700']);
 });
+
+test('the first opening of a producer starts the deadline of its appends again', async () => {
+  const client = newClient();
+  const { sender, opened } = openSender({}, client);
+  const outcome = outcomeOf(sender.append(record));
+  await client.clock.pass(900);
+  opened();
+  await client.clock.pass(999);
+  expect(outcome).toEqual({});
+  await client.clock.pass(1);
+  expect(outcome).toEqual({ code: 'DEADLINE_EXCEEDED', outcome: 'unknown' });
+});
