@@ -151,6 +151,22 @@ tests:
               summary: n3 is more than 5 minutes behind the other nodes
               description: Its disk, its processor or its network is too slow. A new node needs time to copy the logs.
 
+  - name: a node is short of processor time, another one only briefly
+    interval: 1m
+    input_series:
+      - series: commitlog_processor_shortage_ratio{job="a", instance="n1"}
+        values: 0.8x15
+      - series: commitlog_processor_shortage_ratio{job="a", instance="n2"}
+        values: 0.8x5 0.1x10
+    alert_rule_test:
+      - alertname: CommitlogProcessorShortage
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: a, instance: n1 }
+            exp_annotations:
+              summary: n1 is short of processor time
+              description: Its clients are slowed down. Raise its processor limit, or reduce the load.
+
   - name: disks are full and damaged
     interval: 1m
     input_series:

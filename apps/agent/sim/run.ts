@@ -9,6 +9,7 @@ import { dayMs, KnownLog } from './known-log.js';
 import { LogUser } from './log-user.js';
 import type { SimulatedNode } from './node.js';
 import { drawOperationsPlan, OperationsRun } from './operations/operations-run.js';
+import { drawOverloadPlan, OverloadRun } from './overload/overload-run.js';
 import { drawPlan, type Plan, randomOf } from './plan.js';
 import { Sleepers } from './sleepers.js';
 import { states } from './states.js';
@@ -33,13 +34,20 @@ const absentMs = 5000;
 /** One run of a cluster. `seed` determines everything that happens in it. */
 export async function runSeed(seed: string, components: RunComponents): Promise<RunResult> {
   const sometimes = new Sometimes(states);
-  if (drawPlan(seed).hasOperations) {
-    const { run: _, ...operated } = await runWorld((others) => {
-      const world = new World(drawOperationsPlan(seed), { random: randomOf(seed).fork('operations'), ...others });
-      return { world, run: new OperationsRun(world, sometimes) };
+  // These have small clusters of their own.
+  const sideRuns = [
+    { name: 'overload', plan: drawOverloadPlan(seed), Run: OverloadRun },
+    ...(drawPlan(seed).hasOperations
+      ? [{ name: 'operations', plan: drawOperationsPlan(seed), Run: OperationsRun }]
+      : []),
+  ];
+  for (const { name, plan, Run } of sideRuns) {
+    const { run: _, ...side } = await runWorld((others) => {
+      const world = new World(plan, { random: randomOf(seed).fork(name), ...others });
+      return { world, run: new Run(world, sometimes) };
     }, components);
-    if (operated.violation !== null)
-      return { seed, ...operated, acknowledged: 0, logs: 0, vacuous: null, sometimes: sometimes.counts() };
+    if (side.violation !== null)
+      return { seed, ...side, acknowledged: 0, logs: 0, vacuous: null, sometimes: sometimes.counts() };
   }
   const { run, ...result } = await runWorld((others) => {
     const world = new World(drawPlan(seed), { random: randomOf(seed).fork('world'), ...others });

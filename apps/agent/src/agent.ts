@@ -252,6 +252,7 @@ export class Agent {
         gossip: () => this.#node?.gossip.membership,
         isRemoved: (node) => this.#node?.removed.has(node) === true,
         sleepingGroups: () => this.#node?.sleepingGroups,
+        processorShortage: () => this.#node?.processorShortage,
         tls: this.#security.tls,
         audit: this.#security.audit,
         isReady: () => this.#notReady === undefined,

@@ -369,6 +369,28 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
+    name: 'elected-because-slow',
+    trap: 'the timers of a group expire while its messages wait on a starved node, and it elects',
+    patches: [
+      {
+        file: 'packages/raft/src/core/core.ts',
+        find: 'raft.patience.tick(input.node,',
+        replace: 'raft.patience.tick(undefined,',
+      },
+    ],
+  },
+  {
+    name: 'silent-during-a-long-turn',
+    trap: 'a starved node sends its heartbeats only with its timer, and counts as lost',
+    patches: [
+      {
+        file: 'packages/raft/src/driver/host.ts',
+        find: 'this.#clock.monotonicMs() >= this.#heartbeatLateAtMs',
+        replace: 'this.#heartbeatLateAtMs < 0',
+      },
+    ],
+  },
+  {
     name: 'acknowledged-before-the-sync',
     trap: 'a batch counts as durable when it is written, and all nodes lose power',
     patches: [

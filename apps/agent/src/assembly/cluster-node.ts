@@ -324,6 +324,11 @@ export class ClusterNode implements ClientServices {
     return this.#parts.host.sleeping;
   }
 
+  /** The share of the recent time in which due work has waited for the processor, from 0 to 1. */
+  get processorShortage(): number {
+    return this.#parts.host.lateness;
+  }
+
   /** Whether this node has caught up since its start, and its lost replicas are replaced. */
   get hasCaughtUp(): boolean {
     return this.logs.catchUp.isDone;

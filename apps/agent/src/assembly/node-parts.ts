@@ -37,6 +37,7 @@ import { CompactionPace, ReplicatedLog, ScrubPace, type ScrubProblem } from '@co
 import { type Clock, type Datagrams, type Files, type Logger, type Random, Wakeup } from '@commitlog/runtime';
 import type { Configuration } from '../configuration/settings.js';
 import type { Metrics } from '../observability/metrics.js';
+import { processorAlarms } from '../observability/processor-alarms.js';
 import { freeBytesOn } from './free-space.js';
 import {
   batchBytesMaxUnder,
@@ -265,6 +266,7 @@ export async function openParts(
   components.alarms.watch(() => clockAlarms(clocks, [[{ name: logName }, log], ...logs.replicas.open()]));
   components.alarms.watch(() => [...quarantine.alarms(), ...check.alarms()]);
   components.alarms.watch(() => logs.sealer.alarms);
+  components.alarms.watch(() => processorAlarms(host.lateness));
   return {
     identity,
     self,

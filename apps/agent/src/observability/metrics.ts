@@ -36,6 +36,8 @@ export interface MetricsComponents {
   readonly isRemoved: (node: string) => boolean;
   /** Number of Raft groups without work. */
   readonly sleepingGroups: () => number | undefined;
+  /** The share of the recent time in which due work has waited for the processor. */
+  readonly processorShortage: () => number | undefined;
   readonly tls: ServerTls | undefined;
   readonly audit: AuditTrail | undefined;
   readonly isReady: () => boolean;
@@ -115,6 +117,11 @@ export class Metrics {
       'commitlog_raft_sleeping_groups',
       'Number of Raft groups on this node that have no work, and exchange no messages.',
       components.sleepingGroups,
+    );
+    this.#gauge(
+      'commitlog_processor_shortage_ratio',
+      'Share of about the last 10 s in which work that was due has waited for the processor.',
+      components.processorShortage,
     );
     this.#ofLog(components.log);
     registerLogMetrics(this.registry, components.logs);

@@ -10,6 +10,7 @@ const starting: MetricsComponents = {
   gossip: () => undefined,
   isRemoved: () => false,
   sleepingGroups: () => undefined,
+  processorShortage: () => undefined,
   tls: undefined,
   audit: undefined,
   isReady: () => false,

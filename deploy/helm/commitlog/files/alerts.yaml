@@ -77,6 +77,15 @@ groups:
           summary: "{{ $labels.follower }} is more than 5 minutes behind the other nodes"
           description: Its disk, its processor or its network is too slow. A new node needs time to copy the logs.
 
+      - alert: CommitlogProcessorShortage
+        expr: avg_over_time(commitlog_processor_shortage_ratio[2m]) >= 0.5
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} is short of processor time"
+          description: Its clients are slowed down. Raise its processor limit, or reduce the load.
+
       - alert: CommitlogDiskFull
         expr: commitlog_log_storage_refusing == 1
         for: 30s

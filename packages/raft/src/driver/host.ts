@@ -8,6 +8,7 @@ import { RaftError } from './errors.js';
 import { RaftGroup } from './group.js';
 import { checkInit, type GroupComponents, type GroupInit } from './group-init.js';
 import { heartbeatProblem } from './inbox.js';
+import { Lateness } from './lateness.js';
 import { checkMachine } from './machine.js';
 import { Neighbours, type NodeHeartbeat } from './neighbours.js';
 import { Packets } from './packets.js';
@@ -103,6 +104,7 @@ export class RaftHost {
   /** From this time on, the next heartbeats do not wait for their tick. */
   #heartbeatLateAtMs = Number.POSITIVE_INFINITY;
   readonly #disk: DiskWatch = new DiskWatch();
+  readonly #lateness: Lateness = new Lateness();
   readonly #groups: Map<string, Opened> = new Map();
   readonly #awake: AwakeGroups;
   readonly #packets: Packets;
@@ -155,6 +157,14 @@ export class RaftHost {
     let count = 0;
     for (const { group } of this.#groups.values()) if (group !== null && !this.#awake.has(group)) count += 1;
     return count;
+  }
+
+  /**
+   * The share of about the last ten seconds in which this host's timer was overdue, from 0 to 1. It
+   * is high if the process gets less processor time than its work needs.
+   */
+  get lateness(): number {
+    return this.#lateness.share;
   }
 
   /**
@@ -286,8 +296,10 @@ export class RaftHost {
   #tickAfter(ms: number, ticks: number): void {
     this.#timer?.cancel();
     this.#plannedTicks = ticks;
+    const setAtMs = this.#clock.monotonicMs();
     this.#timer = this.#clock.after(ms, () => {
       if (!this.#isStarted) return;
+      this.#lateness.note(ms, this.#clock.monotonicMs() - setAtMs);
       this.#skippingSinceMs = undefined;
       for (let skipped = 1; skipped < ticks; skipped += 1) this.#tickNeighbours();
       const heard = this.#tickNeighbours();
@@ -334,7 +346,7 @@ export class RaftHost {
     this.#ticks += 1;
     if (isSearchDue && !this.#isUnderstood) this.#isUnderstood = this.#sleep?.isUnderstood?.() ?? true;
     if (!this.#isUnderstood) return undefined;
-    neighbours.tick();
+    neighbours.tick(this.#lateness.tickWeight);
     this.#disk.tick();
     if (isSearchDue && this.#isSearchNeeded) {
       this.#nodes = this.#findNodes();

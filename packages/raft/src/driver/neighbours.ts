@@ -80,10 +80,12 @@ export class Neighbours {
   /**
    * Counts ticks instead of milliseconds, because time in which this process did not run proves
    * nothing: the heartbeats may wait in its queues.
+   *
+   * @param weight how much this tick counts
    */
-  tick(): void {
+  tick(weight = 1): void {
     for (const [node, neighbour] of this.#nodes) {
-      neighbour.silentTicks += 1;
+      neighbour.silentTicks += weight;
       if (neighbour.silentTicks < this.#silentTicksMax || !this.#heard.has(node)) continue;
       this.#heard = new Set([...this.#heard].filter((each) => each !== node));
       this.#events.lost(node);

@@ -131,6 +131,26 @@ describe('slow nodes', () => {
     expect(rig.hosts[rig.groups.indexOf(followers[0]!)]!.isSilent(node)).toBe(false);
   });
 
+  test('a host reports for which share of the time its timer is late', async () => {
+    const rig = await new SlowRig().open();
+    rig.keepBusy(await rig.leader());
+    rig.lateMs.set('a', 150);
+    await rig.pass(10_000);
+    // Its timer is late for 150 of 200 ms, and the average has reached 63 % of that.
+    expect(rig.hosts.map(({ lateness }) => lateness)).toEqual([expect.closeTo(0.47, 1), 0, 0]);
+  });
+
+  test('nodes that have been short of processor time give a silent node up to five timeouts', async () => {
+    const { rig, leader, node } = await busyGroup();
+    for (const each of ['a', 'b', 'c']) rig.lateMs.set(each, 200);
+    await rig.pass(10_000);
+    rig.lateMs.clear();
+    rig.cut((from) => from === node);
+    const tookMs = await rig.msUntilReplaced(leader);
+    expect(tookMs).toBeGreaterThan(timeoutMs + 100);
+    expect(tookMs).toBeLessThan(limitMs);
+  });
+
   test('a group that stays silent elects after five timeouts', async () => {
     const { rig, leader, node } = await busyGroup();
     rig.carriesMessage = (from, to) => from !== node && to !== node;

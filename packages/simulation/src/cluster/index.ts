@@ -15,4 +15,5 @@ export {
   storageIdOf,
 } from './member.js';
 export { type RunComponents, runWorld } from './run.js';
+export type { Slowness } from './turns.js';
 export { Violation, World, type WorldPlan } from './world.js';

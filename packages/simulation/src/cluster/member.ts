@@ -3,6 +3,7 @@ import { type Fault, faults } from '../disk/fault.js';
 import { SimulatedDisk } from '../disk/index.js';
 import type { SeededRandom } from '../random.js';
 import type { Sometimes } from '../world/sometimes.js';
+import { type Slowness, Turns } from './turns.js';
 import type { Mortal, Transport, World, WorldPlan } from './world.js';
 
 /** A member of a Raft group, as far as the simulation needs it: see `RaftGroup`. */
@@ -69,6 +70,7 @@ class Process<S extends Service> implements Mortal {
   pause: Promise<void> | undefined;
   host: Host | undefined;
   readonly ended: Promise<'ended'>;
+  turns: Turns | undefined;
   #end = (): void => {};
   /** Timers and packets that wait for the end of a pause. */
   #held: (() => void)[] | undefined;
@@ -80,6 +82,11 @@ class Process<S extends Service> implements Mortal {
   }
 
   run(callback: () => void): void {
+    if (this.turns === undefined) this.#runNow(callback);
+    else this.turns.run(() => this.#runNow(callback));
+  }
+
+  #runNow(callback: () => void): void {
     if (this.isDead) return;
     if (this.#held === undefined) callback();
     else this.#held.push(callback);
@@ -252,6 +259,13 @@ export abstract class SimulatedMember<S extends Service, Plan extends WorldPlan 
         this.world.clock.after(0, () => process.release());
       });
     });
+  }
+
+  /** Gives the process less processor time, or with `undefined` all that it needs. */
+  slowDown(slowness: Slowness | undefined): void {
+    this.world.trace('slowness', { node: this.node, ...slowness });
+    this.#process.turns ??= new Turns(this.world.clock);
+    this.#process.turns.slowness = slowness;
   }
 
   async stop(): Promise<void> {
