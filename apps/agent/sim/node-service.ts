@@ -75,6 +75,7 @@ export class NodeService implements Service {
         metrics: { problem: () => {}, observeAppend: () => () => {}, observeCompaction: () => {} },
         alarms: new Alarms(),
         retention: { checkMs: init.plan.retentionCheckMs },
+        pendingBytesMax: init.plan.pendingBytesMax,
       });
       return new NodeService(node, opened);
     } catch (error) {

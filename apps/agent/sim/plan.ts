@@ -25,6 +25,8 @@ export interface Plan extends ChannelsPlan {
   readonly awaitsLeaders: boolean;
   /** Size up to which logs share a Raft group; 0 if each has its own. */
   readonly smallBytesMax: number;
+  /** Size of the appends that may wait at a leader. Default: that of the product. */
+  readonly pendingBytesMax?: number;
   /** Whether nodes are removed without being drained, and added again with their disks. */
   readonly hasReturns: boolean;
   /** Interval between the checks of retention, in ms. A carrier compacts its segments then. */

@@ -9,6 +9,7 @@ import { dayMs, KnownLog } from './known-log.js';
 import { LogUser } from './log-user.js';
 import type { SimulatedNode } from './node.js';
 import { drawOperationsPlan, OperationsRun } from './operations/operations-run.js';
+import { drawOrderPlan, OrderRun } from './overload/order-run.js';
 import { drawOverloadPlan, OverloadRun } from './overload/overload-run.js';
 import { drawPlan, type Plan, randomOf } from './plan.js';
 import { Sleepers } from './sleepers.js';
@@ -36,6 +37,7 @@ export async function runSeed(seed: string, components: RunComponents): Promise<
   const sometimes = new Sometimes(states);
   // These have small clusters of their own.
   const sideRuns = [
+    { name: 'order', plan: drawOrderPlan(seed), Run: OrderRun },
     { name: 'overload', plan: drawOverloadPlan(seed), Run: OverloadRun },
     ...(drawPlan(seed).hasOperations
       ? [{ name: 'operations', plan: drawOperationsPlan(seed), Run: OperationsRun }]

@@ -7,6 +7,7 @@ export const states: readonly string[] = [
   'all nodes lost power',
   'a process was killed',
   'a process was paused',
+  'a log moved and changed its leader under producers without ids',
   'nodes were slow',
   'one node was starved',
   'all nodes were starved',

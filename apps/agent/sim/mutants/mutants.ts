@@ -369,6 +369,35 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
+    name: 'refused-when-busy',
+    trap: 'a log without room refuses a batch, and later ones pass',
+    patches: [
+      { file: 'packages/broker/src/requests/patience.ts', find: "forRoom && code === 'OVERLOADED'", replace: 'false' },
+    ],
+  },
+  {
+    name: 'refused-during-a-move',
+    trap: 'a log that moves or changes its leader refuses a batch, and later ones pass',
+    patches: [
+      {
+        file: 'packages/broker/src/requests/patience.ts',
+        find: 'needsLeader ? forLeader :',
+        replace: 'needsLeader ? false :',
+      },
+    ],
+  },
+  {
+    name: 'overtaken-while-held',
+    trap: 'the leader accepts a batch behind one that it has refused',
+    patches: [
+      {
+        file: 'packages/replicated-log/src/append/append-chain.ts',
+        find: 'place < this.#firstRefused && ',
+        replace: '',
+      },
+    ],
+  },
+  {
     name: 'elected-because-slow',
     trap: 'the timers of a group expire while its messages wait on a starved node, and it elects',
     patches: [

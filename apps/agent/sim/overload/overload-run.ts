@@ -1,17 +1,14 @@
 import type { Sometimes } from '@commitlog/simulation';
-import { describe, type Slowness, Violation, type World } from '@commitlog/simulation/cluster';
-import { Fleet } from '../fleet.js';
+import { type Slowness, Violation, type World } from '@commitlog/simulation/cluster';
+import type { Fleet } from '../fleet.js';
 import type { SimulatedNode } from '../node.js';
 import { Writer } from '../operations/writer.js';
 import { drawPlan, type Plan } from '../plan.js';
-import { bearsFailure } from '../status.js';
+import { HealthyCluster, slow } from './healthy-cluster.js';
 
-/** Time within which a cluster without faults is healthy, or answers a client. */
-const withinMs = 30_000;
 /** All phases end before the cluster balances its leaders, which it does after a minute. */
 const phaseMs = 8000;
 
-const slow: Slowness = { callbackMs: 5, turnMsMax: 300 };
 /** As measured on nodes with 8 % of a core. */
 const starved: Slowness = { callbackMs: 40, turnMsMax: 2700 };
 
@@ -31,11 +28,13 @@ export function drawOverloadPlan(seed: string): Plan {
 export class OverloadRun {
   readonly #world: World<Plan>;
   readonly #sometimes: Sometimes;
+  readonly #cluster: HealthyCluster;
   readonly #fleet: Fleet;
   readonly #writers: Writer[];
 
   constructor(world: World<Plan>, sometimes: Sometimes) {
-    const fleet = new Fleet({ world, sometimes, mayBeGone: () => false, onStarted: () => {} });
+    this.#cluster = new HealthyCluster(world, sometimes);
+    const { fleet } = this.#cluster;
     this.#world = world;
     this.#sometimes = sometimes;
     this.#fleet = fleet;
@@ -46,7 +45,7 @@ export class OverloadRun {
   async run(): Promise<void> {
     const { random } = this.#world;
     const { nodes } = this.#fleet;
-    await this.#form();
+    await this.#cluster.form(this.#writers);
     const terms = this.#terms();
     const appending = Promise.all(this.#writers.map((writer) => this.#keepAppending(writer)));
     const one = random.pick(nodes);
@@ -58,21 +57,13 @@ export class OverloadRun {
     }
     for (const node of nodes) node.slowDown(undefined);
     this.#world.isHealed = true;
-    await this.#untilAnswered(appending);
-    await this.#untilAnswered(Promise.all(this.#writers.map((writer) => writer.read())));
+    await this.#cluster.untilAnswered(appending);
+    await this.#cluster.untilAnswered(Promise.all(this.#writers.map((writer) => writer.read())));
     for (const [group, term] of this.#terms()) {
       if (term === terms.get(group)) continue;
       throw new Violation('without a fault, no group elects', `${group} went from term ${terms.get(group)} to ${term}`);
     }
     for (const node of nodes) await node.stop();
-  }
-
-  async #form(): Promise<void> {
-    this.#fleet.gossip.start();
-    while (this.#fleet.nodes.length < this.#world.plan.nodes) await this.#fleet.add();
-    await this.#untilHealthy();
-    await this.#untilAnswered(Promise.all(this.#writers.map((writer) => writer.append())));
-    await this.#untilHealthy();
   }
 
   async #phase(state: string, slownessOf: (node: SimulatedNode) => Slowness | undefined): Promise<void> {
@@ -98,25 +89,5 @@ export class OverloadRun {
       for (const [id, { status }] of service!.host.groups) terms.set(id, Math.max(terms.get(id) ?? 0, status.term));
     }
     return terms;
-  }
-
-  async #untilAnswered(calls: Promise<unknown>): Promise<void> {
-    let isAnswered = false;
-    calls.then(
-      () => {
-        isAnswered = true;
-      },
-      (error: unknown) => this.#world.violated('no exception', describe(error)),
-    );
-    if (await this.#world.until(() => isAnswered, withinMs)) return;
-    throw new Violation('every call is answered', this.#fleet.describe());
-  }
-
-  async #untilHealthy(): Promise<void> {
-    const endMs = this.#world.nowMs + withinMs;
-    while (!(await bearsFailure(this.#fleet, this.#world))) {
-      if (this.#world.nowMs >= endMs) throw new Violation('the cluster becomes healthy', this.#fleet.describe());
-      await this.#world.pass(100);
-    }
   }
 }

@@ -69,6 +69,8 @@ export interface ClusterNodeComponents {
   readonly alarms: Alarms;
   /** How often named logs apply their retention. Default: every 30 s. */
   readonly retention?: { readonly checkMs: number };
+  /** @internal Replaces that of named logs, so that a simulation reaches it. */
+  readonly pendingBytesMax?: number | undefined;
   /** Called when the disk or the protocol has failed permanently. */
   readonly onFailed: (error: unknown) => void;
 }
@@ -236,6 +238,7 @@ export async function openParts(
       settings: {
         ...sharedLogSettings(configuration, identity),
         retention,
+        ...(components.pendingBytesMax !== undefined && { pendingBytesMax: components.pendingBytesMax }),
         appendBytesMax: () => batchBytesMaxUnder(log.metadata, founding),
       },
       smallBytesMax: configuration['small-log.max-bytes'],
