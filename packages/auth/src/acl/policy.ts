@@ -99,13 +99,14 @@ export class Policy {
     const partitioned = request.kind === 'log' && !isDeniedExpressly(own) ? partitionedLogOf(name) : undefined;
     if (partitioned === undefined) return own;
     const whole = this.#decideByName(request, partitioned);
-    return isDeniedExpressly(whole) && !this.#isException(own, whole) ? whole : own;
+    return isDeniedExpressly(whole) && !this.#isException(request, name, whole) ? whole : own;
   }
 
-  /** Whether a rule with a higher priority makes an exception to a denial. */
-  #isException({ line }: Decision, denial: Decision): boolean {
-    if (!this.#model.hasPriorities || line === undefined) return false;
-    return this.#ranks.get(line.number)! < this.#ranks.get(denial.line!.number)!;
+  /** Whether a rule with a higher priority overrides a denial. A literal `*` never does. */
+  #isException(request: Request, name: string, denial: Decision): boolean {
+    if (!this.#model.hasPriorities) return false;
+    const { line } = this.#ask(request, name);
+    return line !== undefined && this.#ranks.get(line.number)! < this.#ranks.get(denial.line!.number)!;
   }
 
   /**

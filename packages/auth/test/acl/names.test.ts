@@ -70,6 +70,22 @@ describe('a denial of a partitioned log', () => {
     );
     expect(allowed).toEqual(['a/0', 'ab/1', 'c/0']);
   });
+
+  it.each([
+    [['1, ann, *, *, allow', '2, ann, orders, *, deny'], ['news/0']],
+    [
+      ['1, ann, orders/0, *, allow', '2, ann, orders, *, deny', '3, ann, *, *, allow'],
+      ['orders/0', 'news/0'],
+    ],
+  ])('yields only to the name of a partition if the model compares whole names: %j', async (rules, allowed) => {
+    const model = models.priorities.replace('keyMatch(r.obj, p.obj)', 'r.obj == p.obj');
+    const policy = await read(
+      rules.map((rule) => `p, ${rule}`),
+      model,
+    );
+    const logs = ['orders', 'orders/0', 'orders/1', 'news/0'];
+    expect(logs.filter((log) => policy.decide('ann', 'consume', log).isAllowed)).toEqual(allowed);
+  });
 });
 
 describe('a rule for a group', () => {
