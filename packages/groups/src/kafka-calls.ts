@@ -28,6 +28,7 @@ const callBytesMax = 8 * 2 ** 20;
 
 const group = z.string().refine(isAnyGroupName);
 const log = z.string().regex(/^[^/]+$/);
+const logIds = z.object({ ids: z.array(log) });
 const memberName = z.object({ memberId: z.string(), instanceId: z.string().optional() });
 const claim = memberName.extend({ generation: z.number() });
 const join = z.object({
@@ -71,8 +72,14 @@ const methods = {
   ),
   describe: method(z.object({ group }), ({ kafka }, input) => kafka.describe(input.group)),
   rosters: method(z.object({}), async ({ administration }) => [...(await administration.rosters(() => true))]),
-  delete: method(z.object({ group, subject: z.string() }), ({ administration }, input, signal) =>
-    administration.delete({ group: input.group }, { kind: 'client', subject: input.subject }, signal),
+  delete: method(
+    z.object({ group, subject: z.string(), only: logIds.optional() }),
+    ({ administration }, input, signal) =>
+      administration.delete(
+        { group: input.group, only: input.only },
+        { kind: 'client', subject: input.subject },
+        signal,
+      ),
   ),
 };
 
@@ -126,7 +133,8 @@ export function remoteKafkaCoordinator(send: SendKafkaCall): KafkaCoordinator {
     },
     administration: {
       rosters: async (isWanted) => new Map((await ask('rosters', {})).filter(([name]) => isWanted(name))),
-      delete: (request, principal) => ask('delete', { group: request.group, subject: subjectOf(principal) }),
+      delete: (request, principal) =>
+        ask('delete', { group: request.group, subject: subjectOf(principal), only: request.only }),
     },
   };
 }

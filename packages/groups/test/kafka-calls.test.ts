@@ -67,6 +67,17 @@ it("checks a deletion with the client's subject", async () => {
   expect(await deleteAs('root')).toEqual({});
 });
 
+it('deletes a group only if its cursors are in the logs that the first node has checked', async () => {
+  const { system, coordinator } = await TestGroups.open(['orders']);
+  const { kafka, administration } = remoteOf(coordinator);
+  const log = (await system.catalog.find('orders'))!.log.id;
+  await system.result(kafka.commit('billing', tool, [{ log, offset: 0, metadata: '' }]));
+  const deleteIn = (ids: string[]) =>
+    system.result(administration.delete({ group: 'billing', only: { ids } }, principal));
+  await expect(deleteIn([])).rejects.toMatchObject({ code: 'ABORTED' });
+  expect(await deleteIn([log])).toEqual({});
+});
+
 it('lets the client look for the coordinator again if the store fails', async () => {
   const { coordinator } = await TestGroups.open([]);
   vi.spyOn(coordinator.kafka, 'heartbeat').mockRejectedValue(new KvError('not-leader', 'replaced'));

@@ -54,10 +54,11 @@ function checkedIds(logs: readonly Pick<groupsV1.GroupLog, 'log' | 'logId'>[], r
 }
 
 /** @throws ApiError `PERMISSION_DENIED` */
-function requireLog(log: string, { visitor }: ConsoleRequest): void {
-  // Only `may` audits.
-  if (visitor.mayUse(log, anyAction) || visitor.may('admin', log)) return;
-  const message = `${visitor.subject} has no permission for the log "${log}": use a token for the group and for each log whose cursor changes`;
+function requireLog(log: string, { visitor, parameters: { group = '' } }: ConsoleRequest): void {
+  // With `admin` for a name without `group:`, any permission for the log is enough.
+  if (visitor.mayUse(group, ['admin']) && visitor.mayUse(log, anyAction)) return;
+  if (visitor.may('consume', log)) return;
+  const message = `${visitor.subject} has no permission for the log "${log}": use a token for the group that may consume each log whose cursor changes`;
   throw new ApiError('PERMISSION_DENIED', message);
 }
 

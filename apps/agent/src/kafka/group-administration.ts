@@ -1,6 +1,8 @@
+import type { groupsV1 } from '@commitlog/api';
+import type { Caller } from '@commitlog/broker';
 import { mayUseGroup } from '@commitlog/broker/internal';
-import { metadataOf, type Phase, type Roster } from '@commitlog/groups/internal';
-import { errorCodes, type Handlers, type ResponseOf } from '@commitlog/kafka';
+import { type KafkaCoordinator, metadataOf, type Phase, type Roster } from '@commitlog/groups/internal';
+import { errorCodes, type Handlers, KafkaError, type ResponseOf } from '@commitlog/kafka';
 import type { KafkaClient } from './client.js';
 import { GroupCalls, type GroupComponents, viewActions } from './group-calls.js';
 
@@ -59,13 +61,33 @@ export function groupAdministrationHandlers(client: KafkaClient, components: Gro
     async DeleteGroups({ groupsNames }) {
       const results = Array.from(new Set(groupsNames), async (groupId) => ({
         groupId,
-        ...(await calls.run(groupId, ['admin'], ({ administration }) =>
-          administration.delete({ group: groupId }, caller.principal, caller.signal),
-        )),
+        ...(await calls.run(groupId, ['admin'], async ({ kafka, administration }) => {
+          const only = await checkedLogs(groupId, caller, kafka);
+          return await administration.delete({ group: groupId, only }, caller.principal, caller.signal);
+        })),
       }));
       return { results: await Promise.all(results) };
     },
   };
+}
+
+/**
+ * The logs to which a deletion is limited. The coordinator knows only the subject, so this node
+ * checks the token. `admin` for a name without `group:` needs no permission for the logs.
+ *
+ * @throws KafkaError `GROUP_AUTHORIZATION_FAILED`, which is audited
+ */
+async function checkedLogs(
+  group: string,
+  caller: Caller,
+  kafka: KafkaCoordinator['kafka'],
+): Promise<groupsV1.LogIds | undefined> {
+  if (caller.mayUse(group, ['admin'])) return undefined;
+  const logs = [...(await kafka.committed(group)).values()].flatMap(({ indexed }) => indexed ?? []);
+  const denied = logs.find(({ name }) => !caller.mayUse(name, ['consume'], true));
+  if (denied === undefined) return { ids: logs.map(({ id }) => id) };
+  const message = `expected the permission consume for "${denied.name}": add it to the policy, and to the token`;
+  throw new KafkaError('GROUP_AUTHORIZATION_FAILED', message);
 }
 
 function descriptionOf(roster: Roster | undefined): Description {

@@ -1,0 +1,51 @@
+import { errorCodes, type RequestContext } from '@commitlog/kafka';
+import { SimulatedClock } from '@commitlog/simulation';
+import { describe, expect, it, vi } from 'vitest';
+import { deleteGroup, resetGroup } from '../../src/console/cursors.js';
+import type { ConsoleRequest } from '../../src/console/request.js';
+import type { KafkaClient } from '../../src/kafka/client.js';
+import { groupAdministrationHandlers } from '../../src/kafka/group-administration.js';
+import type { GroupComponents } from '../../src/kafka/group-calls.js';
+
+// The group "billing" has a cursor in the log "orders".
+describe.each([
+  { rights: ['admin group billing', 'produce log orders', 'admin log orders'], isAllowed: false },
+  { rights: ['admin group billing', 'consume log orders'], isAllowed: true, only: { ids: ['id'] } },
+  { rights: ['admin group billing', 'admin log billing', 'admin log orders'], isAllowed: true },
+])('a token with $rights', ({ rights, isAllowed, only }) => {
+  const mayUse = (name: string, actions: readonly string[], _isRequired?: boolean, kind = 'log'): boolean =>
+    actions.some((action) => rights.includes(`${action} ${kind} ${name}`));
+
+  it(`${isAllowed ? 'deletes' : 'does not delete'} the group as a Kafka client`, async () => {
+    const remove = vi.fn<(request: object) => Promise<object>>(async () => ({}));
+    const committed = async () =>
+      new Map([
+        ['id', { indexed: { id: 'id', name: 'orders' } }],
+        ['deleted', {}],
+      ]);
+    const groups = { kafka: { committed }, administration: { delete: remove } };
+    const node = { system: { opened: { member: { isLeader: true } } }, groups };
+    const client = { caller: { mayUse, signal: new AbortController().signal } } as unknown as KafkaClient;
+    const components = { node, clock: new SimulatedClock() } as unknown as GroupComponents;
+    const { DeleteGroups } = groupAdministrationHandlers(client, components);
+    const { results } = await DeleteGroups!({ groupsNames: ['billing'] }, {} as RequestContext);
+    expect(results![0]!.errorCode).toBe(isAllowed ? undefined : errorCodes.GROUP_AUTHORIZATION_FAILED);
+    expect(remove.mock.calls.map(([request]) => request)).toEqual(isAllowed ? [{ group: 'billing', only }] : []);
+  });
+
+  it(`${isAllowed ? 'changes' : 'does not change'} the cursor in the console`, async () => {
+    const answer = async () => ({ logs: [{ log: 'orders', logId: 'id', newCursor: 0n }], next: '' });
+    const request = {
+      parameters: { group: 'billing', to: 'end' },
+      visitor: { subject: 'ops', mayUse, may: (action: string, log: string) => mayUse(log, [action]) },
+      services: { groupsService: { describeGroup: answer, resetGroup: answer, deleteGroup: answer } },
+    } as unknown as ConsoleRequest;
+    for (const change of [resetGroup, deleteGroup]) {
+      const outcome = await change(request).then(
+        () => 'done',
+        ({ code }) => code,
+      );
+      expect(outcome).toBe(isAllowed ? 'done' : 'PERMISSION_DENIED');
+    }
+  });
+});
