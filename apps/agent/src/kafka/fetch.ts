@@ -1,4 +1,6 @@
 import type { Broker } from '@commitlog/broker';
+import { deadLetterSourceOf, isSourceDenied, withCatalog } from '@commitlog/broker/internal';
+import type { Catalog } from '@commitlog/catalog';
 import {
   errorCodes,
   type Handlers,
@@ -19,6 +21,7 @@ import { logOf, type Topic } from './topics.js';
 
 export interface FetchComponents {
   readonly broker: Pick<Broker, 'session'>;
+  readonly node: { readonly logs: { readonly catalog: Pick<Catalog, 'find' | 'findById'> } };
   readonly clock: Clock;
   /** All connections share these two. */
   readonly memory: ReadMemory;
@@ -81,10 +84,10 @@ class Fetcher {
   #sweep: Timer;
 
   constructor(client: KafkaClient, components: FetchComponents) {
-    const { memory, onDefect } = components;
+    const { memory, clock, onDefect } = components;
     this.#client = client;
     this.#with = components;
-    this.#readAhead = new ReadAhead({ memory, onDefect, wake: () => this.#wake?.() });
+    this.#readAhead = new ReadAhead({ memory, clock, onDefect, wake: () => this.#wake?.() });
     this.#sweep = this.#sweepLater();
     client.caller.signal.addEventListener('abort', () => {
       this.#sweep.cancel();
@@ -134,7 +137,8 @@ class Fetcher {
         if (known === undefined) memory.addFixed(readerBytes);
         known?.reader.close();
         const heldBytesMax = Math.min(Math.max(partitionMaxBytes, 1), partitionBytesMax);
-        const components = { broker, watches, caller: this.#client.caller, owner: this.#readAhead };
+        const findSource = (name: string) => this.#findSource(name);
+        const components = { broker, watches, caller: this.#client.caller, owner: this.#readAhead, findSource };
         const reader = new PartitionReader({ log, offset, heldBytesMax, usesLogAppendTime }, components);
         known = { reader, lastRequest: 0, lastFirst: known?.lastFirst ?? 0 };
         this.#readers.set(key, known);
@@ -182,7 +186,7 @@ class Fetcher {
       if (known instanceof KafkaError) continue;
       const { reader } = known;
       // The policy may have changed during the wait.
-      const isDenied = reader.heldBytes > 0 && !this.#client.caller.mayUse(log, ['consume'], true);
+      const isDenied = reader.heldBytes > 0 && !this.#mayConsume(log, reader);
       const failure = isDenied ? new KafkaError('TOPIC_AUTHORIZATION_FAILED', log) : reader.failure;
       if (failure !== undefined) {
         each.source = failure;
@@ -196,6 +200,19 @@ class Fetcher {
       each.records = known.reader.take(Math.min(each.partitionMaxBytes, bytesMax - bytes), bytes === 0);
       for (const { length } of each.records) bytes += length;
     }
+  }
+
+  #mayConsume(log: string, { deadLetterSource: source }: PartitionReader): boolean {
+    const { caller, security } = this.#client;
+    if (!caller.mayUse(log, ['consume'], true)) return false;
+    return source === undefined || !isSourceDenied(security, caller.principal, source);
+  }
+
+  async #findSource(log: string): Promise<string | undefined> {
+    if (this.#client.security === 'insecure') return undefined;
+    const { catalog } = this.#with.node.logs;
+    const entry = await withCatalog(() => catalog.find(log));
+    return entry && (await deadLetterSourceOf(entry.log, catalog));
   }
 
   #closeUnusedSince(request: number): void {

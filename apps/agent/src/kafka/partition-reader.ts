@@ -31,6 +31,8 @@ export interface PartitionReaderComponents {
   readonly caller: Caller;
   readonly watches: EndWatches;
   readonly owner: ReaderOwner;
+  /** Finds the name of the log whose dead letters a log has. */
+  readonly findSource: (log: string) => Promise<string | undefined>;
 }
 
 /**
@@ -57,6 +59,8 @@ export class PartitionReader {
   /** The bounds of the log, once they are known. */
   startOffset: number | undefined;
   endOffset: number | undefined;
+  /** The log whose dead letters the held records are. */
+  deadLetterSource: string | undefined;
   heldBytes = 0;
   state: State = 'stopped';
   readonly #settings: PartitionReaderSettings;
@@ -189,10 +193,14 @@ export class PartitionReader {
   }
 
   async #follow(signal: AbortSignal, linearizable: boolean): Promise<void> {
-    const { broker, caller, owner } = this.#with;
+    const { broker, caller, owner, findSource } = this.#with;
     const options = { ...readOptions, from: { offset: this.#nextOffset }, maxBytes: this.#sliceBytes, linearizable };
     const call = { log: this.#settings.log, logId: this.#logId };
+    let isFirst = true;
     for await (const slice of broker.session({ ...caller, signal }).read(call, options)) {
+      // Before the first slice, this node may not know the log.
+      if (isFirst) this.deadLetterSource = (await findSource(call.log)) ?? this.deadLetterSource;
+      isFirst = false;
       if (signal.aborted) return;
       this.#accept(slice);
       owner.onNews(this);

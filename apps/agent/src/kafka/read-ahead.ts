@@ -1,8 +1,10 @@
+import type { Clock, Timer } from '@commitlog/runtime';
 import type { PartitionReader, ReaderOwner } from './partition-reader.js';
 import type { MemoryHolder, ReadMemory } from './read-memory.js';
 
 export interface ReadAheadComponents {
   readonly memory: ReadMemory;
+  readonly clock: Clock;
   /** Called when a Fetch that waits should look at its readers again. */
   readonly wake: () => void;
   readonly onDefect: (error: unknown) => void;
@@ -15,6 +17,8 @@ const usedBytesMax = 32 * 2 ** 20;
 const sliceBytesMin = 16 * 2 ** 10;
 /** Number of partitions that load at the same time. */
 const loadingMax = 32;
+/** After this time, others no longer wait for a load. The node that it asks may hang. */
+const turnMs = 1000;
 
 /**
  * Decides which readers of a connection load records. They queue for one slice at a time, so all
@@ -31,6 +35,9 @@ export class ReadAhead implements ReaderOwner, MemoryHolder {
   #wanted: ReadonlySet<PartitionReader> = new Set();
   #queue = new Set<PartitionReader>();
   readonly #loading = new Set<PartitionReader>();
+  /** The loads that count against the limits, with the ends of their turns, in that order. */
+  readonly #turns = new Map<PartitionReader, number>();
+  #turnTimer: Timer | undefined;
   /** Readers with a read that is not loading. The first has been unchanged for the longest time. */
   readonly #open = new Set<PartitionReader>();
   readonly #holding = new Set<PartitionReader>();
@@ -70,6 +77,12 @@ export class ReadAhead implements ReaderOwner, MemoryHolder {
 
   onChange(reader: PartitionReader, heldBytes: number, usedBytes: number): void {
     const isLoading = reader.state === 'loading';
+    if (!isLoading) this.#turns.delete(reader);
+    else if (!this.#loading.has(reader)) this.#turns.set(reader, this.#with.clock.monotonicMs() + turnMs);
+    if (this.#turns.size === 0) {
+      this.#turnTimer?.cancel();
+      this.#turnTimer = undefined;
+    }
     include(this.#loading, reader, isLoading);
     this.#open.delete(reader);
     include(this.#open, reader, reader.hasRead && !isLoading);
@@ -123,20 +136,35 @@ export class ReadAhead implements ReaderOwner, MemoryHolder {
       if (reader.needsLoad) reader.load(Math.max(Math.floor(this.#heldBytesMax / this.#wanted.size), sliceBytesMin));
     }
     this.#closeReads(this.#usedBytesMax);
+    if (this.#queue.size > 0) this.#loadAfterTurn();
+  }
+
+  #loadAfterTurn(): void {
+    const { clock } = this.#with;
+    const [firstEndMs] = this.#turns.values();
+    if (firstEndMs === undefined) return;
+    this.#turnTimer ??= clock.after(Math.max(firstEndMs - clock.monotonicMs(), 0), () => {
+      this.#turnTimer = undefined;
+      for (const [reader, endMs] of this.#turns) if (endMs <= clock.monotonicMs()) this.#turns.delete(reader);
+      this.#loadNext();
+    });
   }
 
   /** @returns whether another reader may load */
   #makeRoom(): boolean {
-    if (this.#isSuspended || this.#loading.size >= loadingMax) return false;
+    if (this.#isSuspended) return false;
+    if (this.#turns.size < loadingMax && this.#hasRoom()) return true;
+    // Partitions that the client has paused must keep neither their turns nor the memory.
+    for (const reader of this.#loading) if (!this.#wanted.has(reader)) reader.drop();
+    if (this.#turns.size >= loadingMax) return false;
     if (this.#hasRoom()) return true;
-    // Partitions that the client has paused must not keep the memory.
     for (const reader of this.#holding) if (!this.#wanted.has(reader)) reader.drop();
     return this.#hasRoom();
   }
 
   #hasRoom(): boolean {
     let bytes = this.#heldBytes;
-    for (const { expectedBytes } of this.#loading) bytes += expectedBytes;
+    for (const { expectedBytes } of this.#turns.keys()) bytes += expectedBytes;
     return bytes < this.#heldBytesMax;
   }
 

@@ -2,6 +2,7 @@ import { setMaxListeners } from 'node:events';
 import { setImmediate as settle } from 'node:timers/promises';
 import { ApiError } from '@commitlog/api';
 import type { Broker, Caller, ReadOptions, Slice } from '@commitlog/broker';
+import type { Catalog } from '@commitlog/catalog';
 import { errorCodes, type RequestContext, type RequestOf } from '@commitlog/kafka';
 import { encodeBatch, stampBatch } from '@commitlog/record';
 import { untilAborted } from '@commitlog/runtime';
@@ -19,6 +20,8 @@ class Log {
   readonly batches: Buffer[] = [];
   failure: ApiError | undefined;
   openReads = 0;
+  /** Whether reads never answer. */
+  hangs = false;
   /** Whether the next slice takes another turn of the event loop. */
   isSlow = (): boolean => false;
   readonly #waiting: (() => void)[] = [];
@@ -45,6 +48,7 @@ class Log {
     };
     this.openReads += 1;
     try {
+      if (this.hangs) await untilAborted(new Promise<void>(() => {}), signal);
       yield sliceOf([]);
       for (;;) {
         while (this.isSlow()) await settle();
@@ -70,6 +74,13 @@ function nodeWith(partitions: number, memoryBytes = 2 ** 27) {
   const broker = { session } as unknown as Broker;
   const watches = new EndWatches({ broker, memory });
   const topic = { name: 't', id: 'id', logs: range(partitions).map(String), settings: {} };
+  // Partition 0 has the dead letters of the log "source".
+  const catalog = {
+    find: async (name: string) => ({ log: { name, ...(name === '0' && { deadLettersOf: 'id' }) } }),
+    findById: async () => ({ log: { name: 'source' } }),
+  } as unknown as Catalog;
+  const denied = new Set<string>();
+  const security = { authorizer: { isDenied: (_who: unknown, _action: string, log: string) => denied.has(log) } };
   const connections: AbortController[] = [];
   const defects: unknown[] = [];
   const openReads = (): number => logs.reduce((sum, log) => sum + log.openReads, 0);
@@ -86,9 +97,10 @@ function nodeWith(partitions: number, memoryBytes = 2 ** 27) {
     connections.push(connection);
     setMaxListeners(0, signal);
     const topics = { findEach: async () => new Map([['t', topic]]) };
-    const client = { caller: { signal, mayUse: () => true }, session: { require() {} }, topics };
+    const caller = { signal, principal: { kind: 'client', subject: 'ann' }, mayUse: () => true };
+    const client = { caller, security, session: { require() {} }, topics };
     const components = { broker, clock, memory, watches, onDefect: (error: unknown) => defects.push(error) };
-    const { Fetch } = fetchHandlers(client as unknown as KafkaClient, components);
+    const { Fetch } = fetchHandlers(client as unknown as KafkaClient, { ...components, node: { logs: { catalog } } });
     const offsets = logs.map(() => 0);
     /** Checks that no record is skipped or repeated. @returns the error code of each partition */
     async function fetch({
@@ -112,7 +124,7 @@ function nodeWith(partitions: number, memoryBytes = 2 ** 27) {
     }
     return { offsets, fetch, close: () => connection.abort() };
   }
-  return { logs, clock, memory, openReads, consumer };
+  return { logs, clock, memory, denied, openReads, consumer };
 }
 
 describe('a backlog', () => {
@@ -184,6 +196,47 @@ it.each(range(5))('gives each consumer every record of growing logs, with seed %
     await Promise.all(drained);
   }
   expect(consumers.map(({ offsets }) => offsets)).toEqual(consumers.map(() => logs.map((log) => log.batches.length)));
+});
+
+describe('reads that hang', () => {
+  /** Only the last partition answers. It has one record. */
+  function nodeWithHung(count: number) {
+    const node = nodeWith(count + 1);
+    for (const log of node.logs.slice(0, count)) log.hangs = true;
+    node.logs[count]!.append(1, 10);
+    const { offsets, fetch } = node.consumer();
+    const fetchFor = async (ms: number, order: number[]): Promise<void> => {
+      const answered = fetch({ order });
+      await settle();
+      node.clock.advance(ms);
+      await answered;
+    };
+    return { offsets, fetchFor };
+  }
+
+  it.each([4, 32])('give way at once if the client has paused their %i partitions', async (count) => {
+    const { offsets, fetchFor } = nodeWithHung(count);
+    await fetchFor(1000, range(count));
+    await fetchFor(1000, [count]);
+    expect(offsets[count]).toBe(1);
+  });
+
+  it.each([4, 32])('give way after a second if the client still wants their %i partitions', async (count) => {
+    const { offsets, fetchFor } = nodeWithHung(count);
+    await fetchFor(1000, range(count));
+    for (const _ of range(2)) if (offsets[count] === 0) await fetchFor(1000, range(count + 1));
+    expect(offsets[count]).toBe(1);
+  });
+});
+
+it('keeps back dead letters that were read ahead before their source was denied', async () => {
+  const { logs, denied, consumer } = nodeWith(2);
+  for (const log of logs) log.append(5, 10);
+  const { offsets, fetch } = consumer();
+  await fetch({ order: [0], maxBytes: 1 });
+  denied.add('source');
+  expect(await fetch()).toEqual([errorCodes.TOPIC_AUTHORIZATION_FAILED, 0]);
+  expect(offsets[0]).toBe(1);
 });
 
 describe('idle consumers', () => {
