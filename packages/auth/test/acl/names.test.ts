@@ -1,5 +1,4 @@
 import { readFileSync } from 'node:fs';
-import { partitionName, partitionsMax } from '@commitlog/api';
 import { describe, expect, it } from 'vitest';
 import { Policy } from '../../src/acl/policy.js';
 import { defaultModelPath } from '../../src/index.js';
@@ -25,7 +24,8 @@ function read(lines: readonly string[], model = ours): Promise<Policy> {
 
 describe('a denial of a partitioned log', () => {
   const lines = ['p, ann, *, *, allow', 'p, ann, a/secret, consume, deny'];
-  const last = partitionName('a/secret', partitionsMax - 1);
+  const partitionsMax = 1024;
+  const last = `a/secret/${partitionsMax - 1}`;
   const covered = [last, ...['0', '3.dead', '3.1a2b3c4d-2.dead', '3.dead.dead'].map((end) => `a/secret/${end}`)];
   const others = ['x', '01', '3.bak', '3/0', partitionsMax].map((end) => `a/secret/${end}`);
 
