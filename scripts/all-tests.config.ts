@@ -9,26 +9,31 @@ import { defineConfig, mergeConfig, type TestUserConfig, type ViteUserConfig } f
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import shared from '../vitest.shared.js';
 import { TestResults } from './test-results.js';
-import { testFiles } from './test-tiers.mjs';
+import { isWaiting, testFiles } from './test-tiers.mjs';
 import { root } from './workspace.mjs';
 
 /** A file that replaces modules, or measures or watches its process, needs a process of its own. */
 const needsProcess = /vi\.(mock|doMock|hoisted)\(|memoryUsage|getHeapStatistics|\/proc\/self\/fd|process\.on\(/;
 
 const files = testFiles(process.env.TEST_TIER);
-const apps = files.filter((path) => path.startsWith('apps/'));
-const others = files.filter((path) => !apps.includes(path));
-const isolated = others.filter((path) => needsProcess.test(readFileSync(join(root, path), 'utf8')));
-const packages = others.filter((path) => !isolated.includes(path));
+const waiting = files.filter(isWaiting);
+const others = files.filter((path) => !isWaiting(path));
+const isolated = others.filter(
+  (path) => !path.startsWith('apps/') && needsProcess.test(readFileSync(join(root, path), 'utf8')),
+);
+const computing = others.filter((path) => !isolated.includes(path));
 
 function project(name: string, include: string[], test: TestUserConfig): ViteUserConfig {
-  return mergeConfig({ ...shared, test: { ...shared.test, name, root, include } }, { test });
+  return mergeConfig(
+    { ...shared, test: { ...shared.test, name, root, include } },
+    { test: { setupFiles: [join(root, 'apps/cli/test/setup.ts')], ...test } },
+  );
 }
 
 /** Begins with the files that wait for servers, so that none runs alone at the end. */
 class ServersFirst extends BaseSequencer {
   override async sort(specifications: TestSpecification[]): Promise<TestSpecification[]> {
-    const slow = /\/apps\/(client\/test\/[^/]+$|\w+\/test\/(processes|commands|node)\/)/;
+    const slow = /\/apps\/((client|agent)\/test\/[^/]+$|\w+\/test\/(processes|commands|node)\/)/;
     const rankOf = ({ moduleId }: TestSpecification): number => (slow.test(moduleId) ? 0 : 1);
     return (await super.sort(specifications)).sort((one, other) => rankOf(one) - rankOf(other));
   }
@@ -42,13 +47,8 @@ const all: ViteUserConfig = defineConfig({
     reporters: ['default', new TestResults({})],
     sequence: { sequencer: ServersFirst },
     projects: [
-      project('apps', apps, {
-        globalSetup: [join(root, 'scripts/build-program.ts')],
-        setupFiles: [join(root, 'apps/cli/test/setup.ts')],
-        // Most of the time these tests wait, for elections and for other processes.
-        maxWorkers: Math.min(cores + 1, 8),
-      }),
-      project('packages', packages, { maxWorkers: Math.min(cores, 4) }),
+      project('waiting', waiting, { maxWorkers: Math.min(cores + 1, 8) }),
+      project('computing', computing, { maxWorkers: Math.min(cores, 4) }),
       project('isolated', isolated, { maxWorkers: Math.min(cores, 4), isolate: true }),
     ],
   },

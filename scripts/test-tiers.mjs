@@ -21,6 +21,9 @@ export function tierOf(path) {
   return path.endsWith('.integration.test.ts') ? 'integration' : 'quick';
 }
 
+/** Whether a file mostly waits, for elections and other processes. All others mostly compute. */
+export const isWaiting = (/** @type {string} */ path) => path.startsWith('apps/') && tierOf(path) === 'integration';
+
 const folders = testedFolders();
 
 /**

@@ -9,7 +9,7 @@
  * `--seed new` give random tests other cases. Each package gets its results in
  * `.results/vitest.json`, as if it had run alone.
  */
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -18,7 +18,7 @@ import { parseArgs } from 'node:util';
 import { integerFlag } from './flags.mjs';
 import { testSeed } from './seed.mjs';
 import { temporaryDirectory } from './temporary.mjs';
-import { testFiles } from './test-tiers.mjs';
+import { isWaiting, testFiles } from './test-tiers.mjs';
 import { root, testedFolders } from './workspace.mjs';
 
 /** @typedef {{ name: string, status: string, assertionResults: { status: string }[] }} TestFile */
@@ -70,11 +70,14 @@ function countsOf(/** @type {TestFile[]} */ files) {
   return { numTotalTests: tests.length, numPassedTests: count('passed'), numFailedTests: count('failed') };
 }
 
-// The tests of the apps mostly wait, and those of the packages mostly compute.
 const wanted = testFiles(tier).filter((file) => paths.length === 0 || paths.some((path) => file.includes(path)));
+// Tests of the apps run the program that users install.
+if (wanted.some((file) => file.startsWith('apps/'))) {
+  execFileSync(process.execPath, [join(root, 'scripts/prepare.mjs'), '--no-types'], { stdio: 'inherit' });
+}
 const runs = await Promise.all([
-  ...(wanted.some((file) => file.startsWith('apps/')) ? [run('apps')] : []),
-  ...(wanted.some((file) => !file.startsWith('apps/')) ? [run('packages', 'isolated')] : []),
+  ...(wanted.some(isWaiting) ? [run('waiting')] : []),
+  ...(wanted.every(isWaiting) ? [] : [run('computing', 'isolated')]),
 ]);
 const files = runs.flatMap((each) => each.files);
 for (const folder of testedFolders()) {
