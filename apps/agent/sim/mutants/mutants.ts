@@ -372,7 +372,7 @@ export const mutants: readonly Mutant[] = [
     name: 'refused-when-busy',
     trap: 'a log without room refuses a batch, and later ones pass',
     patches: [
-      { file: 'packages/broker/src/requests/patience.ts', find: "forRoom && code === 'OVERLOADED'", replace: 'false' },
+      { file: 'packages/broker/src/requests/hold.ts', find: "forRoom && code === 'OVERLOADED'", replace: 'false' },
     ],
   },
   {
@@ -380,7 +380,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'a log that moves or changes its leader refuses a batch, and later ones pass',
     patches: [
       {
-        file: 'packages/broker/src/requests/patience.ts',
+        file: 'packages/broker/src/requests/hold.ts',
         find: 'needsLeader ? forLeader :',
         replace: 'needsLeader ? false :',
       },

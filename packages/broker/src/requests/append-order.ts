@@ -7,10 +7,10 @@ import type { LogRouter } from '../routing/log-router.js';
 import type { Appender, Target, WantedLog } from '../routing/routes.js';
 import { AppendQueue, type QueuedAppend, type Ways } from './append-queue.js';
 import { ForwardedAppends, type ForwardedOptions } from './forwarded-appends.js';
-import { Patience, type PatienceComponents } from './patience.js';
+import { Hold, type HoldComponents } from './hold.js';
 import { hasProducer } from './replica-appends.js';
 
-export interface AppendOrderComponents extends PatienceComponents {
+export interface AppendOrderComponents extends HoldComponents {
   readonly router: LogRouter;
   readonly forwarding: Pick<Forwarding, 'open'>;
   readonly features: Features;
@@ -86,7 +86,7 @@ export class AppendOrder {
       behind: (taken) => this.#behind(taken),
     };
     const onIdle = (): void => this.#idle(log, queue);
-    const queue = new AppendQueue(ways, new Patience(log, this.#caller, this.#with), onIdle);
+    const queue = new AppendQueue(ways, new Hold(log, this.#caller, this.#with), onIdle);
     this.#queues.set(log, queue);
     return queue;
   }

@@ -2,7 +2,7 @@ import { ApiError } from '@commitlog/api';
 import { AppendChain } from '@commitlog/replicated-log';
 import type { Appended } from '../calls/append-types.js';
 import type { Appender, WantedLog } from '../routing/routes.js';
-import type { Patience, Waits } from './patience.js';
+import type { Hold, Waits } from './hold.js';
 
 /** An append, as its queue sees it. */
 export interface QueuedAppend {
@@ -69,7 +69,7 @@ interface Sent {
  */
 export class AppendQueue {
   readonly #ways: Ways;
-  readonly #patience: Patience;
+  readonly #hold: Hold;
   readonly #onIdle: () => void;
   #waiting: Entry[] = [];
   /** In the order in which they were sent. */
@@ -83,9 +83,9 @@ export class AppendQueue {
   /** After a failure one append is sent alone, because the others would probably fail, too. */
   #isProbing = false;
 
-  constructor(ways: Ways, patience: Patience, onIdle: () => void) {
+  constructor(ways: Ways, hold: Hold, onIdle: () => void) {
     this.#ways = ways;
-    this.#patience = patience;
+    this.#hold = hold;
     this.#onIdle = onIdle;
   }
 
@@ -187,7 +187,7 @@ export class AppendQueue {
     }
     this.#sent.delete(sent);
     this.#isProbing = false;
-    this.#patience.reset();
+    this.#hold.reset();
     sent.entry.resolve(appended);
     this.#answered();
   }
@@ -210,7 +210,7 @@ export class AppendQueue {
     const [first, ...later] = [...this.#sent] as [Sent, ...Sent[]];
     const { error } = first.failure!;
     const isInOrder = !first.isOvertaken && later.every(isRefused);
-    const isHeld = isInOrder && (await this.#patience.wait(error, first.entry.append.waits()));
+    const isHeld = isInOrder && (await this.#hold.wait(error, first.entry.append.waits()));
     const isCommon = !isHeld && concernsAll(error);
     const again: Entry[] = [];
     for (const sent of this.#sent) {

@@ -12,8 +12,8 @@ import type { Appender, LocalAppender, Target } from '../routing/routes.js';
 import { AppendOrder, type AppendOrderComponents } from './append-order.js';
 import type { Attempt } from './append-queue.js';
 import { EarlyBatch, type EarlyBatchComponents } from './early-batch.js';
+import { Hold, type Waits } from './hold.js';
 import type { OpenAttempts } from './open-attempts.js';
-import { Patience, type Waits } from './patience.js';
 import { requireContentType, requireKeys } from './record-rules.js';
 import {
   appendToReplica,
@@ -101,13 +101,13 @@ export class Appends {
   async appendValue(call: AppendCall, value: Uint8Array): Promise<number> {
     const log = this.#admit(call);
     const { unansweredBytes } = this.#with;
-    const patience = new Patience(log, this.#caller, this.#with);
+    const hold = new Hold(log, this.#caller, this.#with);
     for (;;) {
       unansweredBytes.others += value.length;
       try {
         return await this.#appendValueOnce(log, call, value);
       } catch (error) {
-        if (!(await patience.wait(error, this.#waitsOf('others', call, log === defaultLog)))) throw error;
+        if (!(await hold.wait(error, this.#waitsOf('others', call, log === defaultLog)))) throw error;
       } finally {
         unansweredBytes.others -= value.length;
       }

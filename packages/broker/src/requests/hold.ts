@@ -3,7 +3,7 @@ import type { Clock, Wakeup } from '@commitlog/runtime';
 import type { Caller } from '../calls/call.js';
 import type { LogRouter } from '../routing/log-router.js';
 
-export interface PatienceComponents {
+export interface HoldComponents {
   readonly router: Pick<LogRouter, 'expectsLeader'>;
   /** Rung when a log has a new leader. */
   readonly wakeup: Wakeup;
@@ -29,16 +29,16 @@ const delayMs = { first: 5, max: 100 };
  * Decides whether a node holds a refused append and tries it again. A client without a producer
  * would send it again behind later ones, so a healthy cluster must not refuse it.
  */
-export class Patience {
+export class Hold {
   readonly #log: string;
   readonly #caller: Caller;
-  readonly #with: PatienceComponents;
+  readonly #with: HoldComponents;
   #sinceMs: number | undefined;
   /** When a leader could last be expected. */
   #hopefulMs: number | undefined;
   #delayMs = delayMs.first;
 
-  constructor(log: string, caller: Caller, components: PatienceComponents) {
+  constructor(log: string, caller: Caller, components: HoldComponents) {
     this.#log = log;
     this.#caller = caller;
     this.#with = components;
