@@ -1,19 +1,19 @@
 import { ApiError } from '@commitlog/api';
-import type { Broker, Caller } from '@commitlog/broker';
+import type { Broker, Caller, ReadOptions } from '@commitlog/broker';
 import type { ReadMemory } from './read-memory.js';
 
 /** The memory of an open read without its records, roughly. */
 export const openReadBytes: number = 16 * 2 ** 10;
 /** After this time without a leader, a replica refuses to wait: others may have new records. */
 const stallTimeoutMs = 3000;
-export const readOptions = {
+export const readOptions: Omit<ReadOptions, 'from'> = {
   follow: true,
   decompresses: true,
   acceptsGaps: true,
   inherited: false,
   resumes: true,
   stallTimeoutMs,
-} as const;
+};
 export const readClosed: ApiError = new ApiError('CANCELLED', 'the client reads elsewhere');
 
 export interface LogEnd {
