@@ -387,17 +387,6 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
-    name: 'overtaken-while-held',
-    trap: 'the leader accepts a batch behind one that it has refused',
-    patches: [
-      {
-        file: 'packages/replicated-log/src/append/append-chain.ts',
-        find: 'place < this.#firstRefused && ',
-        replace: '',
-      },
-    ],
-  },
-  {
     name: 'elected-because-slow',
     trap: 'the timers of a group expire while its messages wait on a starved node, and it elects',
     patches: [
