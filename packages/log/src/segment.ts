@@ -305,9 +305,12 @@ export class Segment {
 
   /** @returns `undefined` if the first batch cannot be read */
   async #readSlice(from: ScanPoint, maxBytes: number, throughIndex: number): Promise<SegmentSlice | undefined> {
+    if (from.previous.index >= throughIndex) return { bytes: Buffer.alloc(0), next: from };
     const segmentRest = this.bytes - from.position;
+    // Otherwise the read of one small batch would cost as much as that of `maxBytes`.
+    const wantedBytes = Math.min(maxBytes, (this.#index?.positionAbove(throughIndex) ?? this.bytes) - from.position);
     const readBytes = (length: number) => this.#withFile((file) => readRange(file, from.position, length));
-    let bytes = await readBytes(Math.min(Math.max(maxBytes, headerBytes), segmentRest, readBytesMax));
+    let bytes = await readBytes(Math.min(Math.max(wantedBytes, headerBytes), segmentRest, readBytesMax));
     const firstBytes = bytes.length < headerBytes ? 0 : Math.min(lengthOf(bytes), segmentRest);
     if (firstBytes > bytes.length) bytes = await readBytes(firstBytes);
     const { at, previous, why } = walk(bytes, from.previous, {

@@ -84,6 +84,12 @@ export class SparseIndex {
     return this.#lastWhere((at) => this.#indexes[at]! + this.#base.index <= index);
   }
 
+  /** The position of the first entry above an index, if there is one. */
+  positionAbove(index: number): number | undefined {
+    const at = this.#countWhere((at) => this.#indexes[at]! + this.#base.index <= index);
+    return at < this.#count ? this.#positions[at] : undefined;
+  }
+
   /** The last entry that starts at or below an offset. */
   floorByOffset(offset: number): IndexEntry {
     return this.#lastWhere((at) => this.#offsets[at]! + this.#base.nextOffset <= offset);
@@ -142,13 +148,18 @@ export class SparseIndex {
 
   /** The last entry that satisfies a monotonic condition, or the start of the segment. */
   #lastWhere(holds: (at: number) => boolean): IndexEntry {
+    const count = this.#countWhere(holds);
+    return count === 0 ? this.#segmentStart() : this.#entry(count - 1);
+  }
+
+  #countWhere(holds: (at: number) => boolean): number {
     let [low, high] = [0, this.#count];
     while (low < high) {
       const middle = (low + high) >>> 1;
       if (holds(middle)) low = middle + 1;
       else high = middle;
     }
-    return low === 0 ? this.#segmentStart() : this.#entry(low - 1);
+    return low;
   }
 
   #segmentStart(): IndexEntry {

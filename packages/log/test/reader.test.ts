@@ -132,3 +132,11 @@ describe('a reader of the whole log', () => {
     await log.close();
   });
 });
+
+it('reads little more from the disk than the batches through an index', async () => {
+  const log = await new World().open({ segmentBytes: 2 ** 21 });
+  await appendEach(log, ...Array.from({ length: 60 }, () => 'x'.repeat(20_000)));
+  const { bytes, next } = await log.read({ from: { index: 3 }, throughIndex: 6 });
+  expect(next.index).toBe(7);
+  expect(bytes.buffer.byteLength).toBeLessThan(bytes.length + 50_000);
+});
