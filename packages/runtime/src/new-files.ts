@@ -1,5 +1,5 @@
 import { basename, dirname } from 'node:path';
-import type { Files, Lock, OpenFile, OpenMode } from './files.js';
+import { type Files, hasErrorCode, type Lock, LockedError, type OpenFile, type OpenMode } from './files.js';
 
 /**
  * Maximum number of files that are written at the same time. Each takes a file descriptor, and the
@@ -10,14 +10,17 @@ const settlingMax = 16;
 /**
  * Files of a directory that is being created. If that fails, the directory is created again from
  * the beginning. So no file needs to be on the disk before the end: all are kept in memory, where a
- * new log replaces and reads them many times, and `settle` writes and syncs each of them once. From
- * then on, each call goes to the disk.
+ * new log replaces and reads them many times, and `settle` writes and syncs each of them once. It
+ * also makes the directories, and takes their locks. From then on, each call goes to the disk.
  */
 export class NewFiles implements Files {
   readonly #files: Files;
   readonly #durable: string;
   /** By absolute path, which has one spelling: on Windows, callers mix `/` and `\`. */
   readonly #made: Map<string, NewFile> = new Map();
+  readonly #directories: Set<string> = new Set();
+  /** By directory. Each gets its lock on the disk in `settle`. */
+  readonly #locks: Map<string, { onDisk?: Promise<Lock> }> = new Map();
   #isSettled = false;
 
   /** @param durable a directory above the new one, whose name is durable */
@@ -33,6 +36,13 @@ export class NewFiles implements Files {
    * @throws errors of the disk: then the directory cannot be used
    */
   async settle(): Promise<void> {
+    // A directory is made with those above it.
+    const parents = new Set([...this.#directories].map((path) => dirname(path)));
+    for (const path of this.#directories) if (!parents.has(path)) await this.#files.makeDirectory(path, this.#durable);
+    for (const [path, lock] of this.#locks) {
+      lock.onDisk = this.#files.lock(path);
+      await lock.onDisk;
+    }
     const made = [...this.#made];
     for (let at = 0; at < made.length; at += settlingMax) {
       await Promise.all(made.slice(at, at + settlingMax).map(([path, file]) => file.settle(path, this.#files)));
@@ -41,6 +51,7 @@ export class NewFiles implements Files {
     await Promise.all([...directories].map((path) => this.#files.syncDirectory(path)));
     this.#isSettled = true;
     this.#made.clear();
+    this.#directories.clear();
   }
 
   async open(path: string, mode: OpenMode, permissions?: number): Promise<OpenFile> {
@@ -60,14 +71,20 @@ export class NewFiles implements Files {
   }
 
   async list(directory: string): Promise<string[]> {
-    const names = await this.#files.list(directory);
-    if (this.#isSettled) return names;
-    const made = [...this.#made.keys()].filter((path) => dirname(path) === this.absolute(directory));
-    return [...names, ...made.map((path) => basename(path))].sort();
+    if (this.#isSettled) return await this.#files.list(directory);
+    const listed = this.absolute(directory);
+    const made = [...this.#made.keys(), ...this.#directories].filter((path) => dirname(path) === listed);
+    const isMade = made.length > 0 || this.#directories.has(listed);
+    const names = await this.#files.list(directory).catch((error: unknown) => {
+      if (isMade && hasErrorCode(error, 'ENOENT')) return [];
+      throw error;
+    });
+    return [...new Set([...names, ...made.map((path) => basename(path))])].sort();
   }
 
-  makeDirectory(directory: string): Promise<void> {
-    return this.#files.makeDirectory(directory, this.#durable);
+  async makeDirectory(directory: string): Promise<void> {
+    if (this.#isSettled) await this.#files.makeDirectory(directory, this.#durable);
+    else this.#directories.add(this.absolute(directory));
   }
 
   async rename(from: string, to: string): Promise<void> {
@@ -85,11 +102,22 @@ export class NewFiles implements Files {
   }
 
   async freeBytes(directory: string): Promise<number> {
-    return (await this.#files.freeBytes?.(directory)) ?? Number.POSITIVE_INFINITY;
+    return (await this.#files.freeBytes?.(this.#isSettled ? directory : this.#durable)) ?? Number.POSITIVE_INFINITY;
   }
 
-  lock(directory: string): Promise<Lock> {
-    return this.#files.lock(directory);
+  async lock(directory: string): Promise<Lock> {
+    if (this.#isSettled) return await this.#files.lock(directory);
+    const path = this.absolute(directory);
+    if (this.#locks.has(path)) throw new LockedError(path, 'this process');
+    const lock: { onDisk?: Promise<Lock> } = {};
+    this.#locks.set(path, lock);
+    return {
+      release: async () => {
+        if (this.#locks.get(path) === lock) this.#locks.delete(path);
+        // `settle` reports that the lock could not be taken.
+        await (await lock.onDisk?.catch(() => undefined))?.release();
+      },
+    };
   }
 
   #take(path: string): NewFile {
@@ -103,7 +131,9 @@ export class NewFiles implements Files {
 /** A file in memory, until it is written to the disk. */
 class NewFile {
   readonly #permissions: number | undefined;
-  #bytes: Uint8Array = new Uint8Array(0);
+  /** The file grows by a chunk, so that its earlier bytes are not copied. */
+  #chunks: Uint8Array[] = [];
+  #length = 0;
   #onDisk: OpenFile | undefined;
   /** Number of callers that have it open. They share one file on the disk. */
   #users = 0;
@@ -116,7 +146,7 @@ class NewFile {
     this.#users += 1;
     let isClosed = false;
     return {
-      size: async () => (await this.#onDisk?.size()) ?? this.#bytes.length,
+      size: async () => (await this.#onDisk?.size()) ?? this.#length,
       permissions: async () => (await this.#onDisk?.permissions()) ?? this.#permissions ?? 0o666,
       read: async (into, position) => this.#onDisk?.read(into, position) ?? this.#read(into, position),
       write: (buffers, position) => {
@@ -142,8 +172,7 @@ class NewFile {
     try {
       const file = await files.open(path, 'create', this.#permissions);
       this.#onDisk = file;
-      file.write([this.#bytes], 0);
-      this.#bytes = new Uint8Array(0);
+      file.write(this.#chunks.splice(0), 0);
       await file.sync();
     } finally {
       await this.#leave();
@@ -156,25 +185,40 @@ class NewFile {
   }
 
   #read(into: Uint8Array, position: number): number {
-    const found = this.#bytes.subarray(position, position + into.length);
-    into.set(found);
-    return found.length;
+    let count = 0;
+    for (const view of this.#views(position, position + into.length)) {
+      into.set(view, count);
+      count += view.length;
+    }
+    return count;
   }
 
   #write(buffers: readonly Uint8Array[], position: number): void {
     const end = buffers.reduce((sum, { length }) => sum + length, position);
-    if (end > this.#bytes.length) this.#resize(end);
+    if (end > this.#length) this.#resize(end);
     let at = position;
     for (const buffer of buffers) {
-      this.#bytes.set(buffer, at);
-      at += buffer.length;
+      const start = at;
+      for (const view of this.#views(start, start + buffer.length)) {
+        view.set(buffer.subarray(at - start, at - start + view.length));
+        at += view.length;
+      }
     }
   }
 
   #resize(length: number): void {
-    const resized = new Uint8Array(length);
-    resized.set(this.#bytes.subarray(0, length));
-    this.#bytes = resized;
+    if (length > this.#length) this.#chunks.push(new Uint8Array(length - this.#length));
+    else this.#chunks = [...this.#views(0, length)];
+    this.#length = length;
+  }
+
+  /** The parts of the chunks in a range of the file. */
+  *#views(start: number, end: number): Generator<Uint8Array> {
+    let at = 0;
+    for (const chunk of this.#chunks) {
+      if (at < end && at + chunk.length > start) yield chunk.subarray(Math.max(0, start - at), end - at);
+      at += chunk.length;
+    }
   }
 }
 

@@ -1,4 +1,4 @@
-import { NewFiles } from '@commitlog/runtime';
+import { LockedError, NewFiles } from '@commitlog/runtime';
 import { expect, test, vi } from 'vitest';
 import { SeededRandom, SimulatedDisk } from '../src/index.js';
 
@@ -66,4 +66,25 @@ test('opens only a few files at a time when it settles a log with many segments'
   expect(await disk.files.list('/new')).toHaveLength(200);
   expect(open).toBe(0);
   expect(openMax).toBeLessThanOrEqual(16);
+});
+
+test('makes and locks the directory only when it is settled', async () => {
+  const disk = new SimulatedDisk();
+  const files = new NewFiles(disk.files, '/');
+  await files.makeDirectory('/new/log');
+  await (await files.lock('/new/log')).release();
+  const lock = await files.lock('/new/log');
+  await expect(files.lock('/new/log')).rejects.toThrow(LockedError);
+  const file = await files.open('/new/log/a', 'create');
+  file.write(bytes('one'), 0);
+  file.write(bytes('E two'), 2);
+  expect([await files.list('/new'), await disk.files.list('/')]).toEqual([['log'], []]);
+
+  await files.settle();
+
+  await expect(disk.files.lock('/new/log')).rejects.toThrow(LockedError);
+  await lock.release();
+  await disk.files.lock('/new/log');
+  disk.cutPower();
+  expect(Buffer.from(disk.crash('lost', new SeededRandom('made')).bytesOf('/new/log/a')).toString()).toBe('onE two');
 });

@@ -18,7 +18,7 @@ export interface ArrivalComponents extends LogStorageComponents {
 export const outdatedCopy: Error = new Error('the log has moved, or has other founders');
 
 /** The other founders wait this long for the carrier's leader, and then begin again. */
-const frozenMsMax = 5000;
+const frozenMsMax = 10_000;
 const checkEveryMs = 5;
 /** Space that a new replica needs besides its records. */
 const roomBytes = 2 * 1024 * 1024;

@@ -42,6 +42,10 @@ export interface DeparturesComponents {
 const partsMax = 256;
 /** Number of logs that move out of a group at the same time. */
 const movingMax = 4;
+/** Their size, unless one moves alone. Copies that compete keep their logs frozen for longer. */
+const movingBytesMax = 16 * 1024 * 1024;
+/** A move that takes longer may wait for disk space, so its size no longer counts. */
+const copyMsMax = 20_000;
 /** Number of logs that are purged or released at the same time. */
 const purgingMax = 64;
 const checkAfterMs = 50;
@@ -57,8 +61,8 @@ export class Departures {
   readonly #with: DeparturesComponents;
   /** The logs that may need a step. */
   readonly #due: Set<string> = new Set();
-  /** The logs that have founders. */
-  readonly #moving: Set<string> = new Set();
+  /** The logs that have founders, and since when. */
+  readonly #moving: Map<string, number> = new Map();
   /** Released logs whose records must leave the files, each with the entry that removed them. */
   readonly #erasing: Map<string, number> = new Map();
   #timer: Timer | undefined;
@@ -128,7 +132,7 @@ export class Departures {
   /** As far as this node's copy of the catalog tells. */
   #needsStep(id: string): boolean {
     const known = this.#with.carried.get(id);
-    if (known?.founders !== undefined && known.state !== 'purged') this.#moving.add(id);
+    if (known?.founders !== undefined && known.state !== 'purged') this.#noteMove(id);
     if (known !== undefined) return known.state === 'purged' || this.#moving.has(id) || this.#mustMove(known);
     this.#moving.delete(id);
     this.#erasing.delete(id);
@@ -137,6 +141,18 @@ export class Departures {
     if (log.carriedSize(id) === undefined) return false;
     const { isFrozen, isReleased } = log.carried(id);
     return isFrozen && !isReleased;
+  }
+
+  #noteMove(id: string): void {
+    if (!this.#moving.has(id)) this.#moving.set(id, this.#with.clock.monotonicMs());
+  }
+
+  #hasRoomFor({ id }: CatalogLog): boolean {
+    const { log, clock } = this.#with;
+    if (this.#moving.size >= movingMax) return false;
+    const copied = [...this.#moving].filter(([, sinceMs]) => clock.monotonicMs() - sinceMs < copyMsMax);
+    const sizeOf = (each: string): number => log.carriedSize(each)?.bytes ?? 0;
+    return copied.length === 0 || copied.reduce((sum, [each]) => sum + sizeOf(each), sizeOf(id)) <= movingBytesMax;
   }
 
   #mustMove(log: CatalogLog): boolean {
@@ -172,8 +188,7 @@ export class Departures {
 
   /** A move begins again if a founder has lost its data, or other nodes have the log now. */
   #needsFounders({ log, replicas }: StoredEntry): boolean {
-    if (log.founders === undefined)
-      return this.#moving.size < movingMax && this.#mustMove(log) && this.#hasVotersFor(log);
+    if (log.founders === undefined) return this.#hasRoomFor(log) && this.#mustMove(log) && this.#hasVotersFor(log);
     const nodes = this.#nodes;
     const present = replicas.map(({ replica }) => replica).filter(({ state }) => state !== 'left');
     return present.length !== nodes.size || present.some(({ state, node }) => state === 'lost' || !nodes.has(node));
@@ -208,7 +223,7 @@ export class Departures {
       ...earlier.map(({ replica }) => putReplica({ ...replica, state: 'left' })),
       ...replicas.map(putReplica),
     ]);
-    if (isChanged) this.#moving.add(id);
+    if (isChanged) this.#noteMove(id);
   }
 
   /** @returns whether the log and its replicas were still the same */

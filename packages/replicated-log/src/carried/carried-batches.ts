@@ -35,6 +35,14 @@ export interface CarriedBatchesComponents {
   readonly reportDamage?: () => void;
 }
 
+interface PartRead {
+  readonly last: Index;
+  readonly maxBytes: number;
+  /** The first batch of a slice is read also if it does not fit. */
+  readonly isFirst: boolean;
+  readonly signal: AbortSignal | undefined;
+}
+
 /** Reads the batches of a carried log, as `Log` reads those of a log with files of its own. */
 export class CarriedBatches implements ReadableLog {
   readonly #with: CarriedBatchesComponents;
@@ -64,7 +72,7 @@ export class CarriedBatches implements ReadableLog {
     const read: Buffer[] = [];
     let [next, bytes] = [found, 0];
     while (next <= last && (bytes === 0 || bytes < maxBytes)) {
-      const some = await this.#readSome(next, { last, maxBytes: Math.max(1, maxBytes - bytes), signal });
+      const some = await this.#readSome(next, { last, maxBytes: maxBytes - bytes, isFirst: bytes === 0, signal });
       if (some === undefined && bytes === 0) {
         // If the batch was trimmed meanwhile, a read from a time begins at the new start. Other
         // reads must not skip any batch.
@@ -74,7 +82,7 @@ export class CarriedBatches implements ReadableLog {
         continue;
       }
       // The rest may have been trimmed meanwhile.
-      if (some === undefined || (bytes > 0 && bytes + some[0]!.length > maxBytes)) break;
+      if (some === undefined || some.length === 0) break;
       for (const batch of some) bytes += batch.length;
       read.push(...some);
       next += some.length;
@@ -144,30 +152,24 @@ export class CarriedBatches implements ReadableLog {
   }
 
   /**
-   * Reads consecutive batches of one part, at least one.
+   * Reads the consecutive batches of one part that fit.
    *
    * @returns `undefined` if the first one was trimmed
    */
-  async #readSome(
-    index: Index,
-    {
-      last,
-      maxBytes,
-      signal,
-    }: { readonly last: Index; readonly maxBytes: number; readonly signal: AbortSignal | undefined },
-  ): Promise<readonly Buffer[] | undefined> {
+  async #readSome(index: Index, { last, maxBytes, isFirst, signal }: PartRead): Promise<readonly Buffer[] | undefined> {
     const { carried } = this.#with;
     for (;;) {
       const part = carried.partOf(index);
       if (part === undefined) return undefined;
       const kept = carried.newest.at(index);
-      if (kept !== undefined) return [kept];
+      if (kept !== undefined) return isFirst || kept.length <= maxBytes ? [kept] : [];
       const known = await this.#batchesOf(part, signal);
       const wanted: CarriedBatch[] = [];
       let bytes = 0;
       for (let at = index - (known[0]?.index ?? 0); at < known.length && known[at]!.index <= last; at += 1) {
         bytes += known[at]!.bytes;
         if (wanted.length > 0 && bytes > maxBytes) break;
+        if (!isFirst && bytes > maxBytes) return [];
         wanted.push(known[at]!);
       }
       if (wanted.length > 0) {

@@ -32,6 +32,8 @@ interface MoveSourceComponents {
 
 /** Maximum size of the batches that are read in advance. */
 const preparedBytesMax = 16 * 1024 * 1024;
+/** Number of parts that are read at the same time. On a busy node, each read waits for its turn. */
+const readingMax = 8;
 
 /**
  * Reads a log before it is frozen. Its batches may be spread over much of the group's log, and
@@ -72,10 +74,23 @@ export class MoveSource implements MovedLog {
   }
 
   async *#read(first: Index, last: Index): AsyncGenerator<Buffer, void, undefined> {
-    const { log, signal } = this.#with;
-    if (first > last) return;
-    for await (const { bytes } of log.slices({ from: { index: first }, throughIndex: last, signal })) {
-      yield* batches(bytes, { isChecked: true, batchBytesMax: batchBytesMaxLargest });
+    for (let next = first; next <= last; ) {
+      const reads: Promise<Buffer[]>[] = [];
+      while (next <= last && reads.length < readingMax) {
+        const end = Math.min(this.#with.carried.partOf(next)?.end.index ?? last, last);
+        reads.push(this.#readPart(next, end));
+        next = end + 1;
+      }
+      yield* (await Promise.all(reads)).flat();
     }
+  }
+
+  async #readPart(first: Index, last: Index): Promise<Buffer[]> {
+    const { log, signal } = this.#with;
+    const read: Buffer[] = [];
+    for await (const { bytes } of log.slices({ from: { index: first }, throughIndex: last, signal })) {
+      for (const batch of batches(bytes, { isChecked: true, batchBytesMax: batchBytesMaxLargest })) read.push(batch);
+    }
+    return read;
   }
 }

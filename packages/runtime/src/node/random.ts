@@ -1,8 +1,9 @@
-import { randomBytes } from 'node:crypto';
+import { randomBytes, randomInt } from 'node:crypto';
 import type { Random } from '../random.js';
 
 /** Cryptographically secure random numbers of the operating system. */
 export const nodeRandom: Random = {
-  uint32: () => randomBytes(4).readUInt32LE(),
+  // Unlike `randomBytes`, this draws from a buffer.
+  uint32: () => randomInt(2 ** 32),
   bytes: (count) => new Uint8Array(randomBytes(count)),
 };
