@@ -6,6 +6,7 @@ import type { Caller } from '../calls/call.js';
 import type { LogRouter } from '../routing/log-router.js';
 import type { Appender, Target, WantedLog } from '../routing/routes.js';
 import { AppendQueue, type QueuedAppend, type Ways } from './append-queue.js';
+import { AppendWindow } from './append-window.js';
 import { ForwardedAppends, type ForwardedOptions } from './forwarded-appends.js';
 import { Hold, type HoldComponents } from './hold.js';
 import { hasProducer } from './replica-appends.js';
@@ -86,7 +87,8 @@ export class AppendOrder {
       behind: (taken) => this.#behind(taken),
     };
     const onIdle = (): void => this.#idle(log, queue);
-    const queue = new AppendQueue(ways, new Hold(log, this.#caller, this.#with), onIdle);
+    const hold = new Hold(log, this.#caller, this.#with);
+    const queue = new AppendQueue({ ways, hold, window: new AppendWindow(this.#with.clock), onIdle });
     this.#queues.set(log, queue);
     return queue;
   }

@@ -2,11 +2,13 @@ import { ApiError } from '@commitlog/api';
 import { AppendChain } from '@commitlog/replicated-log';
 import type { Appended } from '../calls/append-types.js';
 import type { Appender, WantedLog } from '../routing/routes.js';
+import type { AppendWindow } from './append-window.js';
 import type { Hold, Waits } from './hold.js';
 
 /** An append, as its queue sees it. */
 export interface QueuedAppend {
   readonly wanted: WantedLog;
+  readonly bytes: number;
   /** A batch with a producer cannot overtake a failed one: the log checks its sequence. */
   readonly hasProducer: boolean;
   /** It fails if the append before it has failed. */
@@ -37,6 +39,13 @@ export interface Ways {
   behind(taken: Appender): (found: Appender) => Appender | undefined;
 }
 
+export interface AppendQueueComponents {
+  readonly ways: Ways;
+  readonly hold: Hold;
+  readonly window: AppendWindow;
+  readonly onIdle: () => void;
+}
+
 interface Outcome {
   hasFailed: boolean;
 }
@@ -55,6 +64,8 @@ interface Entry {
 /** An attempt that is unanswered, or has failed. */
 interface Sent {
   readonly entry: Entry;
+  /** Call this when a replica on this node has answered. */
+  leaveWindow?: (isStored: boolean) => void;
   failure?: { readonly error: unknown };
   /** A later append was stored. That takes a leader of an earlier release, which has no chains. */
   isOvertaken?: boolean;
@@ -70,6 +81,7 @@ interface Sent {
 export class AppendQueue {
   readonly #ways: Ways;
   readonly #hold: Hold;
+  readonly #window: AppendWindow;
   readonly #onIdle: () => void;
   #waiting: Entry[] = [];
   /** In the order in which they were sent. */
@@ -83,9 +95,10 @@ export class AppendQueue {
   /** After a failure one append is sent alone, because the others would probably fail, too. */
   #isProbing = false;
 
-  constructor(ways: Ways, hold: Hold, onIdle: () => void) {
+  constructor({ ways, hold, window, onIdle }: AppendQueueComponents) {
     this.#ways = ways;
     this.#hold = hold;
+    this.#window = window;
     this.#onIdle = onIdle;
   }
 
@@ -134,7 +147,9 @@ export class AppendQueue {
 
   /** The append that may be sent now. */
   get #next(): Entry | undefined {
-    return this.#isDraining || (this.#isProbing && this.#sent.size > 0) ? undefined : this.#waiting[0];
+    const first = this.#waiting[0];
+    if (first === undefined || this.#isDraining || (this.#isProbing && this.#sent.size > 0)) return undefined;
+    return this.#window.admits(first.append.bytes) ? first : undefined;
   }
 
   async #search(entry: Entry): Promise<void> {
@@ -162,6 +177,8 @@ export class AppendQueue {
       return;
     }
     const sent = this.#take();
+    // Another node has a window of its own for this session.
+    if (appender.replica !== undefined) sent.leaveWindow = this.#window.enter(sent.entry.append.bytes);
     const chain = flight?.chain ?? new AppendChain();
     try {
       sent.entry.append.send(appender, { chain, needsPrevious: flight !== undefined }).then(
@@ -186,6 +203,7 @@ export class AppendQueue {
       earlier.isOvertaken = true;
     }
     this.#sent.delete(sent);
+    sent.leaveWindow?.(true);
     this.#isProbing = false;
     this.#hold.reset();
     sent.entry.resolve(appended);
@@ -194,6 +212,7 @@ export class AppendQueue {
 
   #failed(sent: Sent, error: unknown): void {
     sent.failure = { error };
+    sent.leaveWindow?.(false);
     this.#failedCount += 1;
     this.#isDraining = true;
     this.#answered();

@@ -91,7 +91,8 @@ export class Appends {
     const { unansweredBytes } = this.#with;
     unansweredBytes[sender] += batch.length;
     try {
-      return await this.#order.add(log, { wanted: call, hasProducer: isNumbered, needsPrevious, waits, send });
+      const append = { wanted: call, bytes: batch.length, hasProducer: isNumbered, needsPrevious, waits, send };
+      return await this.#order.add(log, append);
     } finally {
       unansweredBytes[sender] -= batch.length;
       early?.end();

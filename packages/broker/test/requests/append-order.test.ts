@@ -2,6 +2,7 @@ import { EventEmitter, on, once } from 'node:events';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { ApiError, type CallContext, type logV1, toStatus } from '@commitlog/api';
 import { featuresOf, protocolNumbers } from '@commitlog/api/peer';
+import { SimulatedClock } from '@commitlog/simulation';
 import { expect, it } from 'vitest';
 import { AppendOrder, type AppendOrderComponents } from '../../src/requests/append-order.js';
 
@@ -41,6 +42,7 @@ class Node {
         translated: (error: unknown) => error,
         appendError: (error: unknown) => error,
       },
+      clock: new SimulatedClock(),
       forwarding: { open: (node: string) => this.#callTo(node) },
       features: featuresOf(() => protocolNumbers.manyLogs),
     };
@@ -53,6 +55,7 @@ class Node {
     const batch = Buffer.from(value);
     const appended = this.#appends.add(log, {
       ...{ wanted: {}, hasProducer: true, needsPrevious: false, waits: () => ({ forRoom: false, forLeader: false }) },
+      bytes: batch.length,
       send: async (appender) =>
         appender.replica === undefined
           ? this.#appends.passOn(log, batch, {}, appender)
