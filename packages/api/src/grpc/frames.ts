@@ -43,6 +43,10 @@ const checksPerSilence = 4;
 const idleChecksMax = 2;
 /** Time for an error to reach the other side, in ms. */
 const lingerMs = 500;
+/** For this time in each turn of the event loop, a connection's data is handled, in ms. */
+const turnMsMax = 20;
+/** A smaller chunk has emptied the socket, so no more data waits. */
+const fullChunkBytes = 16 * 1024;
 
 /** Frames on a socket, with or without TLS. */
 export class SocketFrames implements Frames {
@@ -58,6 +62,8 @@ export class SocketFrames implements Frames {
   #header: number | undefined;
   #silentChecks = 0;
   #idleChecks = 0;
+  /** When the first full chunk of this turn arrived. */
+  #turnSinceMs: number | undefined;
 
   constructor(socket: Socket, { frameBytesMax, silentMsMax = 5000 }: FramesInit) {
     this.#socket = socket;
@@ -90,6 +96,7 @@ export class SocketFrames implements Frames {
   receive(onFrame: (frame: Buffer) => void): Promise<never> {
     this.#socket.on('data', (chunk: Buffer) => {
       this.#silentChecks = 0;
+      if (chunk.length >= fullChunkBytes) this.#shareTurn();
       try {
         this.#take(chunk, onFrame);
       } catch (error) {
@@ -129,6 +136,20 @@ export class SocketFrames implements Frames {
     this.#socket.write(header);
     for (const part of parts) this.#socket.write(part);
     this.#socket.uncork();
+  }
+
+  /**
+   * Node.js reads up to 2 MiB of a socket at a time. A node that lags behind the others would spend
+   * all its time on their entries, and starve the clients of the logs that it leads itself.
+   */
+  #shareTurn(): void {
+    if (this.#turnSinceMs === undefined) {
+      this.#turnSinceMs = performance.now();
+      setImmediate(() => {
+        this.#turnSinceMs = undefined;
+        this.#socket.resume();
+      });
+    } else if (performance.now() - this.#turnSinceMs > turnMsMax) this.#socket.pause();
   }
 
   /** Copies the received bytes into headers and frames. */

@@ -142,6 +142,11 @@ export class RaftCore {
     return this.#raft.sleep.isAsleep;
   }
 
+  /** `NodeView.backlogMs` of the last tick. */
+  get backlogMs(): number {
+    return this.#raft.patience.backlogMs;
+  }
+
   /**
    * Members that may sleep or wait because they trust this one: the followers of a leader, or the
    * leader of a follower. If this member is stopped, tell their nodes, as for the effect
@@ -406,7 +411,8 @@ function tickLeader(raft: Raft): void {
   tellCommit(raft);
   checkFollowersRoom(raft);
   tickTransfer(raft);
-  if (raft.nowMs >= raft.heartbeatDueMs && !maybeSleep(raft)) beat(raft);
+  if (raft.nowMs < raft.heartbeatDueMs || maybeSleep(raft)) return;
+  if (raft.nowMs >= raft.heartbeatDueMs + raft.patience.backlogMs) beat(raft);
 }
 
 function readDone(raft: Raft, number: number, entries: readonly Entry[]): void {

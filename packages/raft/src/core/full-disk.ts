@@ -104,7 +104,8 @@ function isHeard(raft: Raft, voter: MemberId): boolean {
  * clients sends no data either.
  */
 export function maybeOffer(raft: Raft): void {
-  if (raft.nowMs < raft.offerDueMs || raft.isStorageRefusing) return;
+  // A late leader needs several answers before its group sleeps, and an offer would wake it again.
+  if (raft.nowMs < raft.offerDueMs + 4 * raft.patience.backlogMs || raft.isStorageRefusing) return;
   if (raft.role !== 'follower' || raft.leader === null || !raft.isPromotable) return;
   raft.offerPauseMs = Math.min(2 * raft.offerPauseMs, longestOfferPause(raft));
   raft.offerDueMs = raft.nowMs + raft.offerPauseMs;

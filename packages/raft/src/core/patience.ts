@@ -17,6 +17,10 @@ import { type MemberId, nodeOf } from './member.js';
  *
  * Each wait ends after five timeouts, counted in the time in which the node has run. Waiting only
  * postpones a campaign or a step-down. No vote, commit or read depends on it.
+ *
+ * Heartbeats, reminders and offers are postponed by the node's backlog. Otherwise each heartbeat
+ * would leave before the last one is answered, no group would sleep, and these messages would take
+ * most of the node's time.
  */
 
 /** The limit of each wait, in election timeouts; for a write, in multiples of `diskStallMs`. */
@@ -30,6 +34,8 @@ export interface NodeView {
   readonly alive: ReadonlySet<string>;
   /** For how long on that clock the node has had writes in progress, of which none has ended. */
   readonly diskSilentMs: number;
+  /** How much longer answers take, because the node is short of processor time. Default: 0. */
+  readonly backlogMs?: number;
 }
 
 /** Measures how long something has been awaited, from the first tick that asks about it. */
@@ -78,6 +84,10 @@ export class Patience {
   /** Whether others may wait for this member, too. They must be told when it stops leading. */
   get isOn(): boolean {
     return this.#node !== undefined;
+  }
+
+  get backlogMs(): number {
+    return this.#node?.backlogMs ?? 0;
   }
 
   /** Rules 1, 2 and 5. Call this with each tick. */

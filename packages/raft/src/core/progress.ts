@@ -191,11 +191,11 @@ export class Progress {
 
   /**
    * A round ends when the follower has the entries from the start of the round. It has caught up if
-   * the round was shorter than an election timeout.
+   * the round was shorter than an election timeout, or if nothing is left for the next one.
    */
   maybeEndRound(lastIndex: Index, nowMs: number, roundMsMax: number): void {
     if (this.match < this.roundTarget) return;
-    this.isCaughtUp = nowMs - this.roundStartedAtMs < roundMsMax;
+    this.isCaughtUp = nowMs - this.roundStartedAtMs < roundMsMax || this.match >= lastIndex;
     this.roundTarget = lastIndex;
     this.roundStartedAtMs = nowMs;
   }

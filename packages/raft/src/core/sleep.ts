@@ -113,7 +113,8 @@ function sendWake(raft: Raft, member: MemberId): void {
  * `sleep` message was lost.
  */
 export function remindLeader(raft: Raft): void {
-  if (raft.leader === null || raft.nowMs < raft.sleep.reminderDueMs) return;
+  const dueMs = Math.max(raft.sleep.reminderDueMs, raft.electionDeadlineMs) + raft.patience.backlogMs;
+  if (raft.leader === null || raft.nowMs < dueMs) return;
   raft.sleep.reminderDueMs = raft.nowMs + raft.settings.electionTimeoutMs;
   sendWake(raft, raft.leader);
 }

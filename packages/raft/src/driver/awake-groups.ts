@@ -12,9 +12,9 @@ export interface AwakeGroupsInit {
 const crowdedRounds = 40;
 
 /**
- * The groups that need ticks: all that do not sleep. If there are many, they take turns, and sleep
- * early. A leader sends its heartbeats with a tick, and those of hundreds of groups would leave no
- * time for appends.
+ * The groups that need ticks: all that do not sleep. If there are many, or the node is short of
+ * processor time, they take turns, and sleep early. A leader sends its heartbeats with a tick, and
+ * those of hundreds of groups would leave no time for appends.
  */
 export class AwakeGroups {
   readonly #init: AwakeGroupsInit;
@@ -47,11 +47,13 @@ export class AwakeGroups {
   tick(nowMs: number, heard: ReadonlySet<string> | undefined, node: NodeView | undefined): void {
     const { awakeMax, roundMs } = this.#init;
     this.#tickedAtMs = nowMs;
-    if (this.#groups.size > awakeMax) this.#crowdedUntilMs = nowMs + crowdedRounds * roundMs;
+    const backlogMs = node?.backlogMs ?? 0;
+    if (this.#groups.size > awakeMax || backlogMs > roundMs) this.#crowdedUntilMs = nowMs + crowdedRounds * roundMs;
     const due: RaftGroup[] = [];
     for (const [group, tickedAtMs] of this.#groups) {
       if (due.length >= awakeMax && nowMs - tickedAtMs < roundMs) break;
-      due.push(group);
+      // Ticks cost time, too. But an election must not wait.
+      if (nowMs - tickedAtMs >= backlogMs / 4 || group.leader === null) due.push(group);
     }
     for (const group of due) {
       this.#groups.delete(group);

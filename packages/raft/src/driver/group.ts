@@ -121,7 +121,7 @@ export class RaftGroup {
         failed: (error) => this.#fail(error),
       },
     });
-    const ofSpace = { ...components, isAsleep: () => core.isAsleep };
+    const ofSpace = { ...components, isAsleep: () => core.isAsleep, backlogMs: () => core.backlogMs };
     this.#space = new Space(init, ofSpace, {
       checked: (hasSpace, isIdle) => {
         const { isStorageRefusing } = core.status;

@@ -71,6 +71,8 @@ export interface HostComponents {
 const ticksPerSearch = 10;
 /** Number of heartbeats of this node per election timeout, so that some may be lost. */
 const heartbeatsPerTimeout = 4;
+/** Limits the delay of a group's heartbeats, in election timeouts. Followers wait for five. */
+const backlogTimeoutsMax = 2;
 
 /** A group on this node, from the request to open it until it has stopped. */
 interface Opened {
@@ -312,7 +314,8 @@ export class RaftHost {
   #view(): NodeView | undefined {
     if (this.#neighbours === undefined || this.#awake.isEmpty) return undefined;
     const { alive } = this.#neighbours;
-    return { ranMs: this.#ticks * this.#tickMs, alive, diskSilentMs: this.#disk.silentTicks * this.#tickMs };
+    const backlogMs = Math.min(this.#lateness.backlogMs, backlogTimeoutsMax * this.#electionTimeoutMs);
+    return { ranMs: this.#ticks * this.#tickMs, alive, diskSilentMs: this.#disk.silentTicks * this.#tickMs, backlogMs };
   }
 
   #newNeighbours(random: Random): Neighbours {

@@ -4,11 +4,17 @@ const windowMs = 10_000;
 const shareMin = 0.25;
 /** Timeouts are stretched at most five times. */
 const speedMin = 0.2;
+/** A backlog must be noticed before it feeds itself, so its average covers less time, in ms. */
+const recentMs = 1000;
+/** A message, its write and its answer wait for about this many turns of the event loops. */
+const turnsPerAnswer = 16;
 
 /** The share of the recent time in which a timer was due, and had to wait for the process. */
 export class Lateness {
   #share = 0;
+  #recentShare = 0;
   #tickWeight = 1;
+  #backlogMs = 0;
 
   /** From 0 to 1. */
   get share(): number {
@@ -23,11 +29,19 @@ export class Lateness {
     return this.#tickWeight;
   }
 
+  /** How much longer answers may take than with enough processor time, by the recent long turns. */
+  get backlogMs(): number {
+    return this.#backlogMs;
+  }
+
   /** A timer that was set to `plannedMs` has fired after `tookMs`. */
   note(plannedMs: number, tookMs: number): void {
     if (tookMs <= 0) return;
     const share = Math.max(0, tookMs - plannedMs) / tookMs;
     this.#share += (share - this.#share) * (1 - Math.exp(-tookMs / windowMs));
+    this.#recentShare += (share - this.#recentShare) * (1 - Math.exp(-tookMs / recentMs));
+    const peakMs = Math.max(turnsPerAnswer * share * tookMs, this.#backlogMs * Math.exp(-tookMs / windowMs));
+    this.#backlogMs = this.#recentShare < shareMin ? 0 : peakMs;
     const speed = Math.max(speedMin, 1 - this.#share);
     this.#tickWeight = this.#share < shareMin ? 1 : Math.min(1, (speed * tookMs) / plannedMs);
   }

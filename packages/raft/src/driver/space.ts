@@ -5,6 +5,11 @@ const awakeMs = 1000;
 /** A member that sleeps for this time is idle. Some wake for an append every few seconds. */
 const asleepMs = 3000;
 /**
+ * On a node that is short of processor time, it sleeps longer by this many times the backlog. Busy
+ * logs wait seconds for their next turn there, and to close their files each time would add work.
+ */
+const asleepBacklogs = 8;
+/**
  * For a member without work, which needs no space: with thousands of them, the checks would take
  * much time.
  */
@@ -19,6 +24,8 @@ export interface SpaceComponents {
   readonly storage: Pick<RaftStorage, 'hasSpace'>;
   readonly clock: Clock;
   readonly isAsleep: () => boolean;
+  /** See `NodeView.backlogMs`. */
+  readonly backlogMs: () => number;
 }
 
 export interface SpaceEvents {
@@ -69,7 +76,9 @@ export class Space {
   #arm(isIdle: boolean): void {
     if (this.#isEnded) return;
     this.#hasSlept = this.#with.isAsleep();
-    const delayMs = this.#hasSlept ? (isIdle ? this.#idleCheckMs : asleepMs) : awakeMs;
+    const backlogMs = this.#with.backlogMs();
+    const sleepingMs = isIdle ? this.#idleCheckMs : asleepMs + asleepBacklogs * backlogMs;
+    const delayMs = this.#hasSlept ? sleepingMs : awakeMs + backlogMs;
     this.#timer = this.#with.clock.after(delayMs, () => void this.#check());
   }
 

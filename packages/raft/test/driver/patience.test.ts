@@ -326,3 +326,21 @@ describe('a new group', () => {
     expect(ms).toBeLessThan(timeoutMs + failoverMs);
   });
 });
+
+test('a group on late nodes sleeps, although answers take longer than a heartbeat', async () => {
+  const rig = await new SlowRig().open();
+  const leader = await rig.leader();
+  for (const { self } of rig.groups) rig.lateMs.set(nodeOf(self), 100);
+  await rig.pass(10 * timeoutMs);
+  const held = new Set<Envelope>();
+  rig.carriesMessage = (_from, to, envelope) => {
+    held.add(envelope);
+    rig.clock.after(150, () => rig.groups.find(({ self }) => nodeOf(self) === to)!.receive(envelope.message));
+    return false;
+  };
+  const outcome = leader.propose(text('work'));
+  await expectCalm(rig, 20 * timeoutMs);
+  expect(await outcome).toMatchObject({ kind: 'committed' });
+  expect(rig.hosts.map(({ sleeping }) => sleeping)).toEqual([1, 1, 1]);
+  expect(held.size).toBeLessThanOrEqual(16);
+});
