@@ -91,6 +91,8 @@ export class Connections {
     this.#channel = new ApiChannel(
       {
         ...{ target: this.#target.target, deadlineMs: init.deadlineMs, silentMsMax },
+        // A new connection would make a busy server receive all unanswered batches again.
+        silenceGraceMs: () => 2 * this.turns.overdueMs,
         options: { 'grpc.enable_http_proxy': 0, 'grpc.max_reconnect_backoff_ms': reconnectMsMax },
       },
       { credentials: components.credentials, observers: components.callObservers ?? [] },

@@ -1,4 +1,5 @@
 import type { Clock, Timer } from '@commitlog/runtime';
+import { AnswerTime } from '../cluster/answer-time.js';
 
 /** A request that has begun. */
 export interface Turn {
@@ -8,7 +9,7 @@ export interface Turn {
 export interface TurnsSettings {
   /** A slow answer takes twice as long as the fastest one, and this much more. */
   readonly queueMs: number;
-  /** The places grow by at most this factor after each second without an answer. */
+  /** The places grow by at most this factor after each stall. */
   readonly growthMax: number;
   /** Number of requests that never wait. */
   readonly placesMin: number;
@@ -17,10 +18,12 @@ export interface TurnsSettings {
 const placesMax = 4096;
 /** The fastest answer is forgotten at this rate, in ms per ms: the way may have become longer. */
 const forgetting = 0.0005;
-/** Time without any answer after which the running requests no longer hold up the others. */
-const patienceMs = 1000;
+/** Time without an answer after which a server that is usually quick may have stopped. */
+const stallMs = 1000;
 /** Number of checks in that time. A blocked process uses up only one. */
 const checksMax = 4;
+/** When a server counts as busy and as ahead of another, and how many places it keeps then. */
+const givingWay = { busyMs: 100, aheadMs: 250, places: 1 };
 
 /**
  * Limits how many logs have a request under way, once the answers become slow. The others wait in
@@ -28,25 +31,45 @@ const checksMax = 4;
  * and their timeouts would add more work.
  */
 export class Turns {
+  /** Callers note each acknowledged batch: a turn covers only the first of several. */
+  readonly answerTime: AnswerTime;
   readonly #settings: TurnsSettings;
   readonly #clock: Clock;
   readonly #running = new Set<Turn>();
-  readonly #waiting = new Set<() => void>();
+  /** Each with the start of its wait, the oldest first. */
+  readonly #waiting = new Map<() => void, number>();
+  readonly #longestWaitMs: () => number;
   #places: number;
   #fastest = { ms: Number.POSITIVE_INFINITY, atMs: 0 };
+  /** The request that has just got its place. */
+  #resumed: (() => void) | undefined;
   #hasAnswer = false;
   #timer: Timer | undefined;
 
-  constructor(settings: TurnsSettings, clock: Clock) {
+  /** @param longestWaitMs the highest `waitedMs` among the turns of all servers */
+  constructor(settings: TurnsSettings, clock: Clock, longestWaitMs: () => number = () => 0) {
+    this.#longestWaitMs = longestWaitMs;
     this.#settings = settings;
     this.#places = settings.placesMin;
+    this.answerTime = new AnswerTime(clock);
     this.#clock = clock;
+  }
+
+  /** After this time without any answer, the running requests no longer hold up the others. */
+  get stallMs(): number {
+    return this.answerTime.overdueMs(stallMs);
+  }
+
+  /** For how long the first waiting request has waited. */
+  get waitedMs(): number {
+    const [sinceMs] = this.#waiting.values();
+    return sinceMs === undefined ? 0 : this.#clock.monotonicMs() - sinceMs;
   }
 
   /** Whether a request must wait. Then `resume` is called once, when it may begin. */
   delays(resume: () => void): boolean {
-    if (this.#running.size < this.#places) return false;
-    this.#waiting.add(resume);
+    if (resume === this.#resumed || (this.#waiting.size === 0 && this.#hasPlace)) return false;
+    if (!this.#waiting.has(resume)) this.#waiting.set(resume, this.#clock.monotonicMs());
     this.#watch();
     return true;
   }
@@ -69,6 +92,17 @@ export class Turns {
     this.#resume();
   }
 
+  /**
+   * Each batch also costs its followers time. So among busy servers, one that is ahead gives way:
+   * its many small batches would starve the logs of the slowest. A quick server never gives way.
+   */
+  get #hasPlace(): boolean {
+    if (this.#running.size >= this.#places) return false;
+    if (this.#running.size < givingWay.places) return true;
+    const isBusy = this.answerTime.meanMs > 2 * this.#fastest.ms + givingWay.busyMs;
+    return !isBusy || this.waitedMs + givingWay.aheadMs > this.#longestWaitMs();
+  }
+
   #adapt({ beganMs }: Turn): void {
     const atMs = this.#clock.monotonicMs();
     const ms = atMs - beganMs;
@@ -76,15 +110,19 @@ export class Turns {
     if (ms < fastestMs) this.#fastest = { ms, atMs };
     this.#hasAnswer = true;
     const { queueMs, placesMin } = this.#settings;
-    if (ms > 2 * fastestMs + queueMs) this.#places = Math.max(placesMin, this.#places - 0.5);
+    // The places that a stall has added would keep the batches small.
+    if (ms > 2 * fastestMs + stallMs) this.#places = placesMin;
+    else if (ms > 2 * fastestMs + queueMs) this.#places = Math.max(placesMin, this.#places - 0.5);
     else if (this.#waiting.size > 0) this.#places = Math.min(placesMax, this.#places + 0.5);
   }
 
   #resume(): void {
-    for (const resume of this.#waiting) {
-      if (this.#running.size >= this.#places) return;
+    for (const resume of this.#waiting.keys()) {
+      if (!this.#hasPlace) return;
       this.#waiting.delete(resume);
+      this.#resumed = resume;
       resume();
+      this.#resumed = undefined;
     }
   }
 
@@ -92,12 +130,13 @@ export class Turns {
   #watch(silentBefore = 0): void {
     if (this.#timer !== undefined) return;
     this.#hasAnswer = false;
-    this.#timer = this.#clock.after(patienceMs / checksMax, () => {
+    this.#timer = this.#clock.after(this.stallMs / checksMax, () => {
       this.#timer = undefined;
       if (this.#waiting.size === 0) return;
       const silent = this.#hasAnswer ? 0 : silentBefore + 1;
       this.#watch(silent % checksMax);
       if (silent === checksMax) this.#passStuck();
+      else this.#resume();
     });
   }
 
@@ -132,12 +171,18 @@ export class ClientTurns {
     this.opens = new Turns(ofOpens, clock);
   }
 
+  /** When an answer of the slowest server is overdue. Close to 0 while all are quick. */
+  get overdueMs(): number {
+    return Math.max(0, ...Array.from(this.#appends.values(), ({ answerTime }) => answerTime.overdueMs(0)));
+  }
+
   /** Each server has its own, so that a slow one does not hold up the logs of the others. */
   appendsTo(leader: string | undefined): Turns {
     const known = this.#appends.get(leader);
     if (known !== undefined) return known;
     if (this.#appends.size === leadersMax) this.#appends.clear();
-    const turns = new Turns(ofAppends, this.#clock);
+    const longestWaitMs = (): number => Math.max(...Array.from(this.#appends.values(), ({ waitedMs }) => waitedMs));
+    const turns = new Turns(ofAppends, this.#clock, longestWaitMs);
     this.#appends.set(leader, turns);
     return turns;
   }

@@ -35,11 +35,6 @@ export interface ProducerWireComponents {
 }
 
 /**
- * Time without a response after which the client asks for a new leader, in ms: the connection to a
- * paused leader stays open.
- */
-const stallMs = 1000;
-/**
  * Time without an append after which the stream ends, in ms. A client may append to thousands of
  * logs, one after the other.
  */
@@ -61,7 +56,9 @@ export class ProducerWire implements Wire {
   #sender: Sender | undefined;
   /** The current attempt. Results of earlier ones are ignored. */
   #attempt: { readonly abort: AbortController; readonly stream?: AppendStream } | undefined;
-  #unanswered = 0;
+  /** When each unanswered request was sent, by the monotonic clock. */
+  #unanswered: number[] = [];
+  #answeredAtMs = Number.NEGATIVE_INFINITY;
   #turn: { readonly turn: Turn; readonly of: Turns } | undefined;
   /** The request that waits for its turn. */
   #delayed: { readonly resume: () => void; readonly by: Turns } | undefined;
@@ -126,7 +123,7 @@ export class ProducerWire implements Wire {
     const request = { log, name, attempt: this.#with.nextAttempt(), ...ofGroup };
     const attempt = { abort: new AbortController() };
     this.#attempt = attempt;
-    this.#unanswered = 1;
+    this.#unanswered = [this.#with.clock.monotonicMs()];
     this.#hasLeaderChanged = false;
     this.#watchStall();
     const settings = { signal: attempt.abort.signal, timeoutMs: deadlineMs };
@@ -163,8 +160,8 @@ export class ProducerWire implements Wire {
 
   send(batch: Buffer, expectedOffset: number | undefined): void {
     const stream = this.#attempt?.stream ?? this.#start();
-    if (this.#unanswered === 0) this.#beginTurn('send');
-    this.#unanswered += 1;
+    if (this.#unanswered.length === 0) this.#beginTurn('send');
+    this.#unanswered.push(this.#with.clock.monotonicMs());
     this.#isBusy = true;
     this.#watchStall();
     this.#watchIdle();
@@ -181,7 +178,7 @@ export class ProducerWire implements Wire {
   reset(): void {
     const attempt = this.#attempt;
     this.#attempt = undefined;
-    this.#unanswered = 0;
+    this.#unanswered = [];
     this.#stallTimer?.cancel();
     this.#stallTimer = undefined;
     attempt?.abort.abort();
@@ -235,7 +232,6 @@ export class ProducerWire implements Wire {
     try {
       for await (const { result } of attempt.stream) {
         if (this.#attempt !== attempt) return;
-        this.#unanswered -= 1;
         this.#answered(result);
       }
       failure = new ApiError('UNAVAILABLE', 'the server ended the stream');
@@ -248,10 +244,15 @@ export class ProducerWire implements Wire {
   }
 
   #answered(result: logV1.AppendResponse['result']): void {
+    this.#answeredAtMs = this.#with.clock.monotonicMs();
+    const tookMs = this.#answeredAtMs - (this.#unanswered.shift() ?? this.#answeredAtMs);
     this.#endTurn(result?.$case === 'appended');
-    if (this.#unanswered === 0) this.#stallTimer?.cancel();
-    if (this.#unanswered === 0) this.#stallTimer = undefined;
+    if (this.#unanswered.length === 0) {
+      this.#stallTimer?.cancel();
+      this.#stallTimer = undefined;
+    }
     if (result?.$case === 'appended') {
+      this.#turnsFor('send').answerTime.note(tookMs);
       const position = positionOf(result.value);
       this.#sender!.answered(position);
       this.#sawTerm(position.term);
@@ -315,7 +316,7 @@ export class ProducerWire implements Wire {
     this.#idleTimer ??= this.#with.backgroundClock.after(idleMs, () => {
       this.#idleTimer = undefined;
       const attempt = this.#attempt;
-      if (this.#isBusy || this.#unanswered > 0) {
+      if (this.#isBusy || this.#unanswered.length > 0) {
         this.#isBusy = false;
         this.#watchIdle();
       } else if (attempt?.stream !== undefined) {
@@ -327,10 +328,15 @@ export class ProducerWire implements Wire {
     });
   }
 
-  #watchStall(): void {
-    this.#stallTimer ??= this.#with.clock.after(stallMs, () => {
+  /** Asks for a new leader when an answer is overdue: the connection to a paused one stays open. */
+  #watchStall(delayMs?: number): void {
+    const { clock } = this.#with;
+    this.#stallTimer ??= clock.after(delayMs ?? this.#turnsFor('send').stallMs, () => {
       this.#stallTimer = undefined;
-      if (this.#unanswered === 0) return;
+      const [sentAtMs] = this.#unanswered;
+      if (sentAtMs === undefined) return;
+      const leftMs = Math.max(sentAtMs, this.#answeredAtMs) + this.#turnsFor('send').stallMs - clock.monotonicMs();
+      if (leftMs >= 1) return this.#watchStall(leftMs);
       this.#findLeader();
       this.#watchStall();
     });

@@ -1,6 +1,7 @@
 import { ApiError, fromStatus, type logV1, type manyLogsV1, type ServiceClient } from '@commitlog/api/client';
 import { type Clock, sleep, type Timer } from '@commitlog/runtime';
 import { isOfEarlierRelease, locateEach } from '../earlier-releases.js';
+import { AnswerTime } from './answer-time.js';
 import { serverKey } from './balancer.js';
 import { answerOf, type ClusterAnswer, type Directory, hasLeader } from './directory.js';
 
@@ -40,11 +41,11 @@ interface Lookup {
 
 type Answers = ReadonlyMap<string, ClusterAnswer | ApiError>;
 
-/** Time in which logs join the next lookup, in ms. */
+/** Time in which logs join the next lookup, in ms. Slow servers get fewer, larger lookups. */
 const gatherMs = 5;
 /** Maximum number of logs in a lookup. */
 const logsMax = 1000;
-/** Timeout of a lookup, in ms. */
+/** Timeout of a lookup while the servers are quick, in ms. */
 const askMs = 1000;
 /** If a server takes longer, another one is asked, too: the first may be paused. In ms. */
 const patienceMs = 250;
@@ -68,12 +69,14 @@ const waitingMax = 16;
  */
 export class LogLocator {
   readonly #with: LogLocatorComponents;
+  readonly #answerTime: AnswerTime;
   #next: Asked[] = [];
   #turn = 0;
   #waiting = 0;
 
   constructor(components: LogLocatorComponents) {
     this.#with = components;
+    this.#answerTime = new AnswerTime(components.clock);
   }
 
   /**
@@ -104,7 +107,9 @@ export class LogLocator {
   async #awaitLeader(wanted: Wanted, term: number, signal: AbortSignal): Promise<ClusterAnswer | undefined> {
     const { log: client, cluster } = this.#with;
     const server = wanted.servers.find((address) => address !== wanted.leader && cluster.connected.has(address));
-    if (server === undefined || this.#waiting === waitingMax) return undefined;
+    // Such a call saves a moment, and costs a busy server as much as a lookup of many logs.
+    const isBusy = this.#answerTime.meanMs > firstPauseMs;
+    if (server === undefined || isBusy || this.#waiting === waitingMax) return undefined;
     this.#waiting += 1;
     const settings = { signal, timeoutMs: seekMs + askMs, metadata: { [serverKey]: server } };
     const request = { log: wanted.log, minLeaderTerm: BigInt(term) };
@@ -138,7 +143,8 @@ export class LogLocator {
   #ask(wanted: Wanted): Promise<ClusterAnswer> {
     return new Promise((resolve, reject) => {
       this.#next.push({ ...wanted, resolve, reject });
-      if (this.#next.length === 1) this.#with.clock.after(gatherMs, () => this.#askAll());
+      if (this.#next.length > 1) return;
+      this.#with.clock.after(Math.max(gatherMs, this.#answerTime.meanMs / 2), () => this.#askAll());
     });
   }
 
@@ -191,15 +197,18 @@ export class LogLocator {
     const request = { logs: [...new Set(asked.map(({ log }) => log))], forAppend: isForAppend };
     const extraMs = mayPlace ? Math.min(placeMsMax, placeMs * request.logs.length) : 0;
     let timer: Timer | undefined;
-    const first = this.#call(request, server, askMs + extraMs);
+    const call = async (to: string | undefined): Promise<Answers> => {
+      const sinceMs = clock.monotonicMs();
+      const answers = await this.#call(request, to, this.#answerTime.overdueMs(askMs) + extraMs);
+      if (!mayPlace) this.#answerTime.note(clock.monotonicMs() - sinceMs);
+      return answers;
+    };
+    const first = call(server);
     const second = new Promise<void>((resolve) => {
-      timer = clock.after(patienceMs + extraMs, resolve);
+      timer = clock.after(this.#answerTime.overdueMs(patienceMs) + extraMs, resolve);
       // A server that stops refuses the call, and appends are waiting for its successor.
       first.catch(() => resolve());
-    }).then(() => {
-      const other = [...cluster.connected].find((address) => address !== server);
-      return this.#call(request, other, askMs + extraMs);
-    });
+    }).then(() => call([...cluster.connected].find((address) => address !== server)));
     try {
       return await Promise.any([first, second]);
     } catch (error) {

@@ -55,3 +55,22 @@ test('the producers of a hundred partitions are opened together', () => {
   for (let log = 0; log < 99; log += 1) opens.begin();
   expect(opens.delays(() => {})).toBe(false);
 });
+
+test.each([
+  { server: 'a busy server gives way', answerMs: 400, running: 1 },
+  { server: 'a quick server does not give way', answerMs: 2, running: 8 },
+])('$server to one whose logs have waited longer', async ({ answerMs, running }) => {
+  const clock = new VirtualClock();
+  const all = new ClientTurns(clock);
+  const [behind, ahead] = [all.appendsTo('n1'), all.appendsTo('n2')];
+  ahead.end(ahead.begin(), true);
+  for (let log = 0; log < 8; log += 1) {
+    ahead.answerTime.note(answerMs);
+    behind.begin();
+  }
+  behind.delays(() => {});
+  await clock.pass(600);
+  let begun = 0;
+  for (; !ahead.delays(() => {}); begun += 1) ahead.begin();
+  expect(begun).toBe(running);
+});

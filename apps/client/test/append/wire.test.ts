@@ -198,3 +198,28 @@ test('a healthy log opens its producer behind hundreds of unanswered openings', 
   expect(sender.identity).toMatchObject({ producerId: 1 });
   expect(await failure).toContain('earlier requests of this client are unanswered');
 });
+
+test('seeks no other leader while a busy one answers, but when it stops', async () => {
+  const clock = new VirtualClock();
+  let searches = 0;
+  const directory = { ...(knownLeader as object), seekLeader: async () => searches++ } as unknown as Directory;
+  async function* answers() {
+    for (let baseOffset = 0n; baseOffset < 20n; baseOffset += 1n) {
+      await new Promise<void>((resolve) => clock.after(baseOffset < 5n ? 800 : 2000, resolve));
+      yield { result: { $case: 'appended', value: { baseOffset, term: 1n, appendTimeMs: 0n } } };
+    }
+    await new Promise(() => {});
+  }
+  const client = {
+    openProducer: async () => ({ producerId: 1n, epoch: 0, inFlightMax: 5 }),
+    append: () => ({ write: async () => {}, [Symbol.asyncIterator]: answers }),
+  };
+  const { sender, wire } = senderOf(client, clock, { directory, deadlineMs: 100_000 });
+  for (let record = 0; record < 100; record += 1) void sender.append({ value: Buffer.alloc(400_000) });
+
+  await clock.pass(34_000);
+  expect(searches).toBe(0);
+  await clock.pass(5500);
+  expect(searches).toBe(1);
+  wire.close();
+});

@@ -17,6 +17,8 @@ export interface ChannelInit {
    * the answer to a ping. Default: 5,000 ms.
    */
   readonly silentMsMax?: number;
+  /** How much longer a connection may be silent now, because servers are busy. Default: 0. */
+  readonly silenceGraceMs?: () => number;
   /** Further options of grpc-js. */
   readonly options?: Readonly<Record<string, string | number>>;
 }
@@ -52,6 +54,7 @@ export class ApiChannel {
     else {
       boundConnections(grpc, {
         silentMsMax: init.silentMsMax ?? 5000,
+        silenceGraceMs: init.silenceGraceMs,
         signal: this.#closing.signal,
         isSecure: credentials._isSecure(),
         errors: this.#errors,

@@ -59,6 +59,7 @@ const transportMembers = { session: 'object', 'activeCalls.size': 'number', hand
 export interface BoundsInit {
   /** See `ChannelInit.silentMsMax`. */
   readonly silentMsMax: number;
+  readonly silenceGraceMs?: (() => number) | undefined;
   /** Ends connection attempts. */
   readonly signal: AbortSignal;
   /** Whether the client uses TLS. */
@@ -119,7 +120,7 @@ class BoundedConnector {
   }
 
   async connect(...args: Parameters<Connector['connect']>): Promise<Transport> {
-    const { errors, isSecure, signal, silentMsMax } = this.#init;
+    const { errors, isSecure, signal } = this.#init;
     const address = experimental.subchannelAddressToString(args[0]);
     let connection: Socket | undefined;
     const attempt = Object.create(this.#connector) as Connector;
@@ -139,7 +140,7 @@ class BoundedConnector {
       const transport = await Promise.race([attempt.connect(...args), late]);
       if (hasInternals('a transport of grpc-js', transport, transportMembers)) {
         guardClientStreams(transport.session);
-        closeWhenSilent(transport, silentMsMax);
+        closeWhenSilent(transport, this.#init);
       }
       errors.delete(address);
       return transport;
@@ -175,7 +176,8 @@ class BoundedConnector {
  * Closes a connection that has calls and receives no data for a while, although the server was
  * pinged. Time during which this process was blocked does not count.
  */
-function closeWhenSilent(transport: Transport, silentMsMax: number): void {
+function closeWhenSilent(transport: Transport, { silentMsMax, silenceGraceMs }: BoundsInit): void {
+  const everyMs = silentMsMax / checksPerSilence;
   const { session, activeCalls } = transport;
   const { socket } = session;
   let bytesRead = 0;
@@ -186,7 +188,8 @@ function closeWhenSilent(transport: Transport, silentMsMax: number): void {
     bytesRead = socket.bytesRead;
     silentChecks = isSilent ? silentChecks + 1 : 0;
     if (silentChecks === silentChecksMax) session.ping(() => {});
-    if (silentChecks > checksPerSilence) transport.handleDisconnect();
+    const overMs = (silentChecks - checksPerSilence) * everyMs;
+    if (overMs > 0 && overMs > (silenceGraceMs?.() ?? 0)) transport.handleDisconnect();
   };
-  session.once('close', checkRegularly(silentMsMax / checksPerSilence, check));
+  session.once('close', checkRegularly(everyMs, check));
 }

@@ -93,6 +93,23 @@ it.each(['without', 'with'])('replaces a connection that has become silent, %s T
   expect(relay.connections).toBe(2);
 });
 
+it('keeps a silent connection for the grace that a busy server gets', async () => {
+  simulateTime();
+  const relay = await relayTo((await serve()).target);
+  const log = logClient(relay.target, { silentMsMax: 400, silenceGraceMs: () => 3000 });
+  await log.produce(produceRequest('one'));
+  relay.freeze();
+  const codes: string[] = [];
+  const failed = failureOf(log.produce(produceRequest('two'), { timeoutMs: 30_000 })).then(({ code }) =>
+    codes.push(code),
+  );
+  await passTime(2000);
+  expect(codes).toEqual([]);
+  await passTime(3000);
+  await failed;
+  expect(codes).toEqual(['UNAVAILABLE']);
+});
+
 it('keeps a connection on which a call waits for data', async () => {
   simulateTime();
   const served = await serve({ consumeStream: (_request, { signal }) => until(signal) });
