@@ -141,7 +141,7 @@ export class ClusterNode implements ClientServices {
       ...{ self: nodeId, main: log, logs: namedLogs, features, forwarding, security, wakeup, clock, random },
       catalogReplica: () => system.opened!.member,
       isSilent: (node) => host.isSilent(node),
-      isDown: (node) => host.isSilent(node) || ['failed', 'left'].includes(gossip.member(node)?.status ?? ''),
+      isDown: (node) => host.isSilent(node) || (gossip.member(node) !== undefined && this.isMissing(node)),
       isStopping: () => this.#departure.hasBegun,
       reportUse: (ids) => system.reportUse(ids),
       createsLogs: configuration['auto-create'],

@@ -124,6 +124,7 @@ export async function openParts(
   const wakeup = new Wakeup({ clock });
   const onNews = (): void => wakeup.ring();
   const gossip = network.newGossip(configuration, identity, {
+    isHeard: (other): boolean => host.isHeard(other) && !host.isSilent(other),
     ...components,
     keyring: components.keyring?.keyring,
     credentials: peers.ofAnyNode,

@@ -98,7 +98,7 @@ export class Admin {
     const views = await Promise.all(others.map((server) => this.one(server)));
     const better = others.find((_, at) => views[at]?.leaderId);
     const first = better === undefined ? answering : servers.indexOf(better);
-    return await this.#anyServer(ask, first);
+    return await this.#anyServer(ask, first, servers[first]);
   }
 
   /** The id of the cluster; `undefined` from a server of an earlier release. */
@@ -110,8 +110,15 @@ export class Admin {
     return (await Promise.any(answers).catch(() => this.#anyServer(ask, 0))).clusterId;
   }
 
-  /** @param first index of the server that is asked first */
-  async #anyServer<T>(ask: (server: string, timeoutMs: number) => Promise<T>, first: number): Promise<T> {
+  /**
+   * @param first index of the server that is asked first
+   * @param answering a server that has just answered. If it is busy, each request takes seconds
+   */
+  async #anyServer<T>(
+    ask: (server: string, timeoutMs: number) => Promise<T>,
+    first: number,
+    answering?: string,
+  ): Promise<T> {
     const { servers: all, deadlineMs } = this.#connection;
     const servers = [...all.slice(first), ...all.slice(0, first)];
     const failures = new Map<string, ApiError>();
@@ -119,7 +126,8 @@ export class Admin {
       for (const [at, server] of servers.entries()) {
         try {
           // First a small request: the answer to `ask` may take long.
-          await this.#leaderKnownTo(server, this.#timeLeftMs() / (servers.length - at));
+          const isKnown = server === answering && failures.size === 0;
+          if (!isKnown) await this.#leaderKnownTo(server, this.#timeLeftMs() / (servers.length - at));
           const answer = await ask(server, this.#timeLeftMs());
           this.#progress?.end();
           return answer;
@@ -160,6 +168,13 @@ export class Admin {
    */
   one(server: string): Promise<adminV1.DecodedGetClusterStatusResponse | undefined> {
     return this.through(this.#client(server));
+  }
+
+  /** Asks all servers at once, as {@link one} does. The map gets each view when it arrives. */
+  earlyViews(): ReadonlyMap<string, adminV1.DecodedGetClusterStatusResponse | undefined> {
+    const views = new Map<string, adminV1.DecodedGetClusterStatusResponse | undefined>();
+    for (const server of this.#connection.servers) void this.one(server).then((view) => views.set(server, view));
+    return views;
   }
 
   /** Like {@link one}. With `nodeId`, the server passes the question on to that node. */

@@ -229,19 +229,23 @@ async function drain(nodeId: string, { cancel = false, ...options }: DrainOption
 }
 
 async function statusOf(admin: Admin) {
-  const [cluster, { members: listed }, logs, asked] = await admin.informed(async (client, timeoutMs) => [
-    await client.getClusterStatus({}, { timeoutMs }),
-    await client.listMembers({}, { timeoutMs }),
-    // Unknown to earlier releases, and to a node that has no copy of the catalog yet.
-    await client.getLogsHealth({}, { timeoutMs }).catch(() => undefined),
-    client,
-  ]);
+  // Busy nodes need seconds for each answer, and would count as silent if they were asked last.
+  const early = admin.earlyViews();
+  const [cluster, { members: listed }, logs, asked] = await admin.informed((client, timeoutMs) =>
+    Promise.all([
+      client.getClusterStatus({}, { timeoutMs }),
+      client.listMembers({}, { timeoutMs }),
+      // Unknown to earlier releases, and to a node that has no copy of the catalog yet.
+      client.getLogsHealth({}, { timeoutMs }).catch(() => undefined),
+      client,
+    ]),
+  );
   const nodes = listed.map(shownMember);
   const voters = nodes.filter(({ role }) => role === 'voter');
   const learning = nodes.filter(({ role }) => role === 'learner');
   const { standing, alarms } = await surveyCluster(
     { cluster, members: listed, logs },
-    ({ address }) => admin.one(address),
+    async ({ address }) => early.get(address) ?? (await admin.one(address)),
     (node) => admin.through(asked, node),
   );
   const { clusterId, nodeId, leaderId, leaderAddress, targetVoters, learners, isChanging, version } = cluster;

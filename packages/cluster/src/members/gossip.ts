@@ -19,6 +19,8 @@ export interface GossipSettings {
 }
 
 export interface GossipComponents {
+  /** Whether Raft's heartbeats of another node arrive. Default: false. */
+  readonly isHeard?: (node: string) => boolean;
   readonly files: Files;
   readonly clock: Clock;
   readonly random: Random;
@@ -92,12 +94,18 @@ export class Gossip {
 
   /** All known members; empty before the start. */
   members(): readonly Member[] {
-    return this.#lastMembers ?? this.#membership?.members() ?? [];
+    return this.#lastMembers ?? this.#membership?.members().map((member) => this.#unlessHeard(member)) ?? [];
   }
 
   member(name: string): Member | undefined {
-    if (this.#lastMembers === undefined) return this.#membership?.member(name);
-    return this.#lastMembers.find((member) => member.name === name);
+    if (this.#lastMembers !== undefined) return this.#lastMembers.find((member) => member.name === name);
+    const member = this.#membership?.member(name);
+    return member && this.#unlessHeard(member);
+  }
+
+  /** A busy node answers probes too late. Its heartbeats refute that suspicion. */
+  #unlessHeard(member: Member): Member {
+    return member.status === 'suspect' && this.#with.isHeard?.(member.name) ? { ...member, status: 'alive' } : member;
   }
 
   /** Where a node was before this one's last restart, as `host:port`. */
