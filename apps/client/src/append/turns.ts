@@ -22,8 +22,8 @@ const forgetting = 0.0005;
 const stallMs = 1000;
 /** Number of checks in that time. A blocked process uses up only one. */
 const checksMax = 4;
-/** When a server counts as busy and as ahead of another, and how many places it keeps then. */
-const givingWay = { busyMs: 100, aheadMs: 250, places: 1 };
+/** When a server counts as busy and as ahead of another. */
+const givingWay = { busyMs: 100, aheadMs: 250 };
 
 /**
  * Limits how many logs have a request under way, once the answers become slow. The others wait in
@@ -44,6 +44,8 @@ export class Turns {
   /** The request that has just got its place. */
   #resumed: (() => void) | undefined;
   #hasAnswer = false;
+  /** The server has had its extra time, and has not answered since. */
+  #isStalled = false;
   #timer: Timer | undefined;
 
   /** @param longestWaitMs the highest `waitedMs` among the turns of all servers */
@@ -57,7 +59,7 @@ export class Turns {
 
   /** After this time without any answer, the running requests no longer hold up the others. */
   get stallMs(): number {
-    return this.answerTime.overdueMs(stallMs);
+    return this.#isStalled ? stallMs : this.answerTime.overdueMs(stallMs);
   }
 
   /** For how long the first waiting request has waited. */
@@ -98,9 +100,12 @@ export class Turns {
    */
   get #hasPlace(): boolean {
     if (this.#running.size >= this.#places) return false;
-    if (this.#running.size < givingWay.places) return true;
-    const isBusy = this.answerTime.meanMs > 2 * this.#fastest.ms + givingWay.busyMs;
-    return !isBusy || this.waitedMs + givingWay.aheadMs > this.#longestWaitMs();
+    const { meanMs } = this.answerTime;
+    const isBusy = !this.#isStalled && meanMs > 2 * this.#fastest.ms + givingWay.busyMs;
+    if (!isBusy || this.waitedMs + givingWay.aheadMs > this.#longestWaitMs()) return true;
+    // It keeps one place. A request that takes longer than usual may belong to a stopped log.
+    const nowMs = this.#clock.monotonicMs();
+    return [...this.#running].every(({ beganMs }) => nowMs - beganMs > 2 * meanMs);
   }
 
   #adapt({ beganMs }: Turn): void {
@@ -109,6 +114,7 @@ export class Turns {
     const fastestMs = this.#fastest.ms + forgetting * (atMs - this.#fastest.atMs);
     if (ms < fastestMs) this.#fastest = { ms, atMs };
     this.#hasAnswer = true;
+    this.#isStalled = false;
     const { queueMs, placesMin } = this.#settings;
     // The places that a stall has added would keep the batches small.
     if (ms > 2 * fastestMs + stallMs) this.#places = placesMin;
@@ -144,6 +150,7 @@ export class Turns {
   #passStuck(): void {
     const wanted = this.#running.size + this.#waiting.size;
     this.#places = Math.min(placesMax, wanted, this.#places * this.#settings.growthMax);
+    this.#isStalled = true;
     this.#running.clear();
     this.#resume();
   }

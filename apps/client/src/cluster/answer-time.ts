@@ -4,6 +4,8 @@ import type { Clock } from '@commitlog/runtime';
 const overdueMsMax = 5000;
 /** An older estimate says nothing about the present load. */
 const validMs = 15_000;
+/** One slow answer, as after an election, counts as this at most, and so delays no failover. */
+const outlierMs = 700;
 /** The weights of RFC 6298, which TCP uses for the same estimate. */
 const weights = { mean: 1 / 8, deviation: 1 / 4 };
 
@@ -29,7 +31,7 @@ export class AnswerTime {
   note(tookMs: number): void {
     this.#expire();
     this.#notedAtMs = this.#clock.monotonicMs();
-    const errorMs = Math.min(tookMs, overdueMsMax) - this.#meanMs;
+    const errorMs = Math.min(tookMs, this.overdueMs(outlierMs)) - this.#meanMs;
     this.#meanMs += weights.mean * errorMs;
     this.#deviationMs += weights.deviation * (Math.abs(errorMs) - this.#deviationMs);
   }

@@ -11,5 +11,6 @@ test('waits longer only while answers are slow, and for 5 s at most', async () =
   };
   expect([50, 800, 50, 60_000].map(overdueAfter)).toEqual([1000, 2400, 1000, 5000]);
   await clock.pass(16_000);
+  time.note(4000);
   expect(time.overdueMs(1000)).toBe(1000);
 });
