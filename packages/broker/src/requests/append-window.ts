@@ -1,7 +1,9 @@
 import type { Clock } from '@commitlog/runtime';
 
-/** An append that takes longer has waited behind others. */
+/** An append that takes this much longer than the fastest one has waited behind others. */
 const slowMs = 200;
+/** Distant nodes and slow disks explain this much. The first appends may have waited, too. */
+const fastestMsMax = 300;
 /** With less than the minimum, small batches would no longer share their writes. */
 const limitBytes = { min: 1024 * 1024, max: 32 * 1024 * 1024 };
 
@@ -16,6 +18,7 @@ export class AppendWindow {
   readonly #clock: Clock;
   #limitBytes = limitBytes.min;
   #usedBytes = 0;
+  #fastestMs = fastestMsMax;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -34,8 +37,10 @@ export class AppendWindow {
       // A window that grew while it was not needed would admit a whole burst later.
       const isNeeded = 2 * this.#usedBytes > this.#limitBytes;
       this.#usedBytes -= bytes;
+      const tookMs = this.#clock.monotonicMs() - sinceMs;
+      if (isStored) this.#fastestMs = Math.min(this.#fastestMs, tookMs);
       // The answers to a full window halve it, or double it.
-      if (this.#clock.monotonicMs() - sinceMs > slowMs) this.#resize(-bytes / 2);
+      if (tookMs > this.#fastestMs + slowMs) this.#resize(-bytes / 2);
       else if (isStored && isNeeded) this.#resize(bytes);
     };
   }

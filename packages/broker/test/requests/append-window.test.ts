@@ -43,8 +43,14 @@ it('sends more while answers are quick, and keeps the backlog when they are slow
   expect(sent).toEqual([...sent.keys()]);
 });
 
+it('sends more to distant nodes, whose answers are never quick', async () => {
+  const { inFlight, answer } = backlog(256 * 1024);
+  await answer(8, 400);
+  expect(inFlight).toHaveLength(128);
+});
+
 it('sends batches that exceed the window one at a time', async () => {
   const { sent, answer } = backlog(8 * 1024 * 1024);
-  await answer(2, 500);
+  await answer(2, 1000);
   expect(sent).toEqual([0, 1, 2]);
 });
