@@ -54,6 +54,8 @@ export const protocolNumbers = {
   kafka: 13,
   /** Logs from which compaction by key removes records. */
   compaction: 14,
+  /** Followers that wait for a slow leader, which may therefore postpone its heartbeats. */
+  patientFollowers: 15,
   /** Kafka's producers whose first batch in a log does not have sequence 0. */
   anyFirstSequence: 15,
 } as const;

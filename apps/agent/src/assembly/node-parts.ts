@@ -176,10 +176,14 @@ export async function openParts(
     else if (problem.kind === 'snapshot-unreadable') logger.error(fields, 'a snapshot on this disk was lost');
     else logger.warn(fields, 'a problem that the node recovers from');
   };
-  const isUnderstood = (): boolean => features.has('sleepingGroups');
+  const sleep = {
+    random: components.random,
+    isUnderstood: (): boolean => features.has('sleepingGroups'),
+    areAllPatient: (): boolean => features.has('patientFollowers'),
+  };
   const host = network.newHost(
     { tickMs: configuration['raft.heartbeat'] / 2, electionTimeoutMs: configuration['raft.election-timeout'] },
-    { transport, clock, onProblem, commits: quarantine.commits, sleep: { random: components.random, isUnderstood } },
+    { transport, clock, onProblem, commits: quarantine.commits, sleep },
   );
   const clocks = new VoterClocks(
     { self: identity.nodeId },

@@ -17,7 +17,7 @@ import { Raft } from './raft.js';
 import { countReads, read, tickReads } from './reads.js';
 import { markUnreadable, maybeFetch, sendFetched } from './repair.js';
 import { tellCommit } from './replication.js';
-import { beat } from './rounds.js';
+import { beat, isBeatPostponed } from './rounds.js';
 import { type CoreSettings, checkSettings } from './settings.js';
 import { maybeSleep, trustingFollowers, wakeForWork } from './sleep.js';
 import { compacted, sendChunk } from './snapshot.js';
@@ -411,8 +411,7 @@ function tickLeader(raft: Raft): void {
   tellCommit(raft);
   checkFollowersRoom(raft);
   tickTransfer(raft);
-  if (raft.nowMs < raft.heartbeatDueMs || maybeSleep(raft)) return;
-  if (raft.nowMs >= raft.heartbeatDueMs + raft.patience.backlogMs) beat(raft);
+  if (raft.nowMs >= raft.heartbeatDueMs && !maybeSleep(raft) && !isBeatPostponed(raft)) beat(raft);
 }
 
 function readDone(raft: Raft, number: number, entries: readonly Entry[]): void {

@@ -104,5 +104,5 @@ function isPresent(raft: Raft, voter: MemberId): boolean {
   const progress = raft.progress.get(voter);
   if (progress === undefined) return false;
   const isAwaited = raft.patience.awaitsPeer(voter, progress.heardAtMs, progress.wait) && !progress.isLost;
-  return isAwaited || raft.isRecentlyHeard(progress);
+  return isAwaited || raft.nowMs - progress.heardAtMs < raft.settings.electionTimeoutMs;
 }

@@ -64,12 +64,14 @@ export class Patience {
   readonly forFirstElection: Wait = new Wait();
   readonly #forWrite: Wait = new Wait();
   readonly #behindVoter: Wait = new Wait();
+  readonly #timeoutMs: number;
   readonly #peerMsMax: number;
   readonly #diskStallMs: number;
   #node: NodeView | undefined;
   #isWriteTooLong = false;
 
   constructor(settings: { readonly electionTimeoutMs: number; readonly diskStallMs: number }) {
+    this.#timeoutMs = settings.electionTimeoutMs;
     this.#peerMsMax = timeoutsMax * settings.electionTimeoutMs;
     this.#diskStallMs = settings.diskStallMs;
   }
@@ -88,6 +90,11 @@ export class Patience {
 
   get backlogMs(): number {
     return this.#node?.backlogMs ?? 0;
+  }
+
+  /** For how long an answer counts as recent. A postponed heartbeat also postpones the next one. */
+  get recentMs(): number {
+    return this.#timeoutMs + this.backlogMs;
   }
 
   /** Rules 1, 2 and 5. Call this with each tick. */

@@ -269,7 +269,7 @@ export class Raft {
    * as heard when its progress is created. False without a progress.
    */
   isRecentlyHeard(progress: Progress | undefined): boolean {
-    return progress !== undefined && this.nowMs - progress.heardAtMs < this.settings.electionTimeoutMs;
+    return progress !== undefined && this.nowMs - progress.heardAtMs < this.patience.recentMs;
   }
 
   /** Whether an election is needed now, and not only after another election timeout. */

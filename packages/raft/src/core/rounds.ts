@@ -80,3 +80,9 @@ export function answerReads(raft: Raft): void {
   raft.trace?.('read', 'confirmed by a quorum', { round: batch.round, readIndex: batch.index });
   startWaitingReads(raft);
 }
+
+/** Whether a busy node postpones a due heartbeat (`patience.ts`). After a fault, it does not. */
+export function isBeatPostponed({ nowMs, heartbeatDueMs, patience, progress, self }: Raft): boolean {
+  if (nowMs >= heartbeatDueMs + patience.backlogMs) return false;
+  return [...progress].every(([member, { state, isLost }]) => member === self || (state === 'replicate' && !isLost));
+}

@@ -1,4 +1,4 @@
-import type { NodeView } from '../core/index.js';
+import { type NodeView, nodeOf } from '../core/index.js';
 import type { RaftGroup } from './group.js';
 
 export interface AwakeGroupsInit {
@@ -53,11 +53,15 @@ export class AwakeGroups {
     for (const [group, tickedAtMs] of this.#groups) {
       if (due.length >= awakeMax && nowMs - tickedAtMs < roundMs) break;
       // Ticks cost time, too. But an election must not wait.
-      if (nowMs - tickedAtMs >= backlogMs / 4 || group.leader === null) due.push(group);
+      if (nowMs - tickedAtMs >= backlogMs / 4 || !hasLiveLeader(group, node)) due.push(group);
     }
     for (const group of due) {
       this.#groups.delete(group);
       if (group.tick(heard, nowMs < this.#crowdedUntilMs, node)) this.add(group);
     }
   }
+}
+
+function hasLiveLeader({ leader, isLeader }: RaftGroup, node: NodeView | undefined): boolean {
+  return isLeader || (leader !== null && node?.alive.has(nodeOf(leader)) === true);
 }

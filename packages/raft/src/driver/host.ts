@@ -49,6 +49,11 @@ export interface SleepComponents {
    * nodes. Must stay true once it is. Default: they can.
    */
   readonly isUnderstood?: () => boolean;
+  /**
+   * Whether all nodes wait for a slow leader, which those of version 0.1 do not. Only then does a
+   * node that is short of processor time postpone the heartbeats of its groups. Default: false.
+   */
+  readonly areAllPatient?: () => boolean;
 }
 
 export interface HostComponents {
@@ -314,7 +319,8 @@ export class RaftHost {
   #view(): NodeView | undefined {
     if (this.#neighbours === undefined || this.#awake.isEmpty) return undefined;
     const { alive } = this.#neighbours;
-    const backlogMs = Math.min(this.#lateness.backlogMs, backlogTimeoutsMax * this.#electionTimeoutMs);
+    const lateMs = Math.min(this.#lateness.backlogMs, backlogTimeoutsMax * this.#electionTimeoutMs);
+    const backlogMs = lateMs > 0 && this.#sleep?.areAllPatient?.() ? lateMs : 0;
     return { ranMs: this.#ticks * this.#tickMs, alive, diskSilentMs: this.#disk.silentTicks * this.#tickMs, backlogMs };
   }
 

@@ -6,6 +6,8 @@ const shareMin = 0.25;
 const speedMin = 0.2;
 /** A backlog must be noticed before it feeds itself, so its average covers less time, in ms. */
 const recentMs = 1000;
+/** Below this share of that time, there is no backlog. */
+const recentShareMin = 0.35;
 /** A message, its write and its answer wait for about this many turns of the event loops. */
 const turnsPerAnswer = 16;
 
@@ -41,7 +43,7 @@ export class Lateness {
     this.#share += (share - this.#share) * (1 - Math.exp(-tookMs / windowMs));
     this.#recentShare += (share - this.#recentShare) * (1 - Math.exp(-tookMs / recentMs));
     const peakMs = Math.max(turnsPerAnswer * share * tookMs, this.#backlogMs * Math.exp(-tookMs / windowMs));
-    this.#backlogMs = this.#recentShare < shareMin ? 0 : peakMs;
+    this.#backlogMs = this.#recentShare < recentShareMin ? 0 : peakMs;
     const speed = Math.max(speedMin, 1 - this.#share);
     this.#tickWeight = this.#share < shareMin ? 1 : Math.min(1, (speed * tookMs) / plannedMs);
   }

@@ -344,3 +344,16 @@ test('a group on late nodes sleeps, although answers take longer than a heartbea
   expect(rig.hosts.map(({ sleeping }) => sleeping)).toEqual([1, 1, 1]);
   expect(held.size).toBeLessThanOrEqual(16);
 });
+
+test.each([true, false])('a late leader postpones heartbeats only if all are patient: %s', async (areAllPatient) => {
+  const rig = await new SlowRig().open();
+  rig.areAllPatient = areAllPatient;
+  const leader = await rig.leader();
+  rig.lateMs.set(nodeOf(leader.self), 100);
+  await rig.pass(10 * timeoutMs);
+  const kinds: string[] = [];
+  rig.carriesMessage = (_from, _to, { message }) => kinds.push(message.kind) < 0;
+  void leader.propose(text('work'));
+  await rig.pass(timeoutMs);
+  expect(kinds.includes('heartbeat')).toBe(!areAllPatient);
+});

@@ -64,6 +64,7 @@ export class DriverRig {
   readonly problems: Problem[] = [];
   /** Called when a group has no work. */
   onIdle: (() => void) | undefined;
+  areAllPatient = true;
   readonly #init: Partial<GroupInit>;
   readonly #components: { readonly format?: EntryFormat; readonly commits?: CommitHints };
   readonly #isUnderstood: (() => boolean) | undefined;
@@ -97,7 +98,9 @@ export class DriverRig {
       {
         clock: this.clockOf(node),
         transport: this.transportOf(node),
-        ...(isUnderstood && { sleep: { random: new SeededRandom(`start ${node}`), isUnderstood } }),
+        ...(isUnderstood && {
+          sleep: { random: new SeededRandom(`start ${node}`), isUnderstood, areAllPatient: () => this.areAllPatient },
+        }),
       },
     );
   }
