@@ -10,7 +10,7 @@ export const advice: Readonly<Record<ApiErrorCode, string>> = {
   INVALID_BATCH:
     'Encode batches with a library of this project, and send each one unchanged. `problem` names the mistake.',
   OFFSET_OUT_OF_RANGE:
-    'Read within the offsets that `commitlog log info` shows. Retention has removed earlier records. To wait for later ones, follow the log.',
+    'Read within the offsets that `commitlog log info` shows. Retention has removed earlier records. To wait for later ones, follow the log. If the log went back, read it again from its start.',
   LOG_NOT_FOUND:
     'Use a log that `commitlog log list` shows, or create this one with `commitlog log create`. `default` always exists.',
   LOG_EXISTS:

@@ -3,7 +3,7 @@ import type { Features } from '@commitlog/api/peer';
 import { type Appended, type AppendOptions, type ReadOptions, type Slice, withAddress } from '@commitlog/broker';
 import type { RecordSession } from '@commitlog/broker/internal';
 import { batchBytesMaxDefault } from '@commitlog/record';
-import { producerBatchesMax, type ReadFrom } from '@commitlog/replicated-log';
+import { producerBatchesMax } from '@commitlog/replicated-log';
 import { bufferOf } from '@commitlog/runtime';
 import { viewOf } from './compaction-messages.js';
 import { type AddressOf, callOf } from './listener.js';
@@ -88,17 +88,27 @@ export function readOptionsOf(
 }
 
 export function readResponseOf(slice: Slice): logV1.ReadResponse {
-  const { bytes: batches, nextOffset, endOffset, isClosed, logId } = slice;
+  const { bytes: batches, nextOffset, endOffset, isClosed, logId, lineage } = slice;
+  const trimmedOffset = slice.trimmedOffset === undefined ? undefined : BigInt(slice.trimmedOffset);
   const compaction = slice.compaction && viewOf(slice.compaction);
-  return { batches, nextOffset: BigInt(nextOffset), endOffset: BigInt(endOffset), isClosed, logId, compaction };
+  return {
+    batches,
+    nextOffset: BigInt(nextOffset),
+    endOffset: BigInt(endOffset),
+    isClosed,
+    logId,
+    compaction,
+    lineage,
+    trimmedOffset,
+  };
 }
 
-function fromOf({ from }: logV1.ReadRequest): ReadFrom {
+function fromOf({ from, lineage }: logV1.ReadRequest): ReadOptions['from'] {
   switch (from?.$case) {
     case undefined:
       return 'start';
     case 'offset':
-      return { offset: requireOffset(from.value) };
+      return { offset: requireOffset(from.value), lineage };
     case 'timeMs':
       return { time: requireInteger('time_ms', from.value, Number.MIN_SAFE_INTEGER) };
     case 'last':

@@ -2,7 +2,10 @@ import type { CompactionView } from '@commitlog/record';
 import type { CompactionStatus, LogDescription, ReadFrom } from '@commitlog/replicated-log';
 
 export interface ReadOptions {
-  readonly from: ReadFrom;
+  /** With the `lineage` of the last slice, a read from an offset fails if the log went back. */
+  readonly from:
+    | Exclude<ReadFrom, { readonly offset: number }>
+    | { readonly offset: number; readonly lineage?: string | undefined };
   /** Wait at the end for more records. Default: end there. */
   readonly follow?: boolean;
   /** Include everything that was acknowledged before the call. Asks the leader. Default: false. */
@@ -33,7 +36,7 @@ export interface ReadOptions {
   readonly isRepeated?: boolean;
 }
 
-/** Batches that follow each other. Without batches, it tells where a read begins or a log ends. */
+/** Batches that follow each other. Without batches, it tells where the read is, or of a trim. */
 export interface Slice {
   /** Whole batches, owned by the caller. The first may begin before the requested offset. */
   readonly bytes: Buffer;
@@ -43,6 +46,10 @@ export interface Slice {
   readonly endOffset: number;
   /** The first offset that the log stores itself. Absent if another node or log has answered. */
   readonly startOffset?: number;
+  /** Trims or retention have removed the records before this offset. Absent if there were none. */
+  readonly trimmedOffset?: number | undefined;
+  /** Pass it in `from` to the call that continues. Absent from nodes of earlier releases. */
+  readonly lineage?: string | undefined;
   /** Whether the log was closed, and ends here. */
   readonly isClosed?: boolean | undefined;
   /** Pass it to the call that continues, so that it reads the same log. Absent for `default`. */

@@ -65,22 +65,26 @@ export class ForkRead {
     /** A read from a time has no offset until it finds a record. */
     let hasOffset = from === 'start' || !('time' in from);
     const ofFork = { endOffset: whole.end, logId: this.#log.id };
-    if (hasOffset) yield { bytes: Buffer.alloc(0), nextOffset: first, ...ofFork };
+    /** That of the source with the record before the read's position. */
+    let lineage = from !== 'start' && 'offset' in from ? from.lineage : undefined;
+    if (hasOffset) yield { bytes: Buffer.alloc(0), nextOffset: first, lineage, ...ofFork };
     for (const { source, start, end } of parts) {
       let next = Math.max(first, start);
       // Only a replica that is behind needs the leader of the source.
       for (const linearizable of [false, true]) {
         if (next >= end) break;
         try {
-          for await (const slice of this.#read(source, { from: hasOffset ? { offset: next } : from, linearizable })) {
+          const rest = hasOffset ? { offset: next, lineage } : from;
+          for await (const slice of this.#read(source, { from: rest, linearizable })) {
+            ({ lineage } = slice);
             next = Math.min(slice.nextOffset, end);
             const bytes = next < slice.nextOffset ? before(end, slice.bytes) : slice.bytes;
-            if (bytes.length > 0) yield { bytes, nextOffset: next, ...ofFork };
+            if (bytes.length > 0) yield { bytes, nextOffset: next, lineage, ...ofFork };
             hasOffset ||= bytes.length > 0;
             if (next >= end) break;
           }
         } catch (error) {
-          if (!isOutOfRange(error)) throw error;
+          if (!isOutOfRange(error) || error.metadata.problem === 'went-back') throw error;
           // The source was trimmed meanwhile. Its later offsets are not those of the fork.
           throw offsetOutOfRange(next, { start: Math.min(Number(error.metadata.start), end), end: whole.end });
         }

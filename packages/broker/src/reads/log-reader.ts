@@ -184,8 +184,8 @@ export class LogReader {
 }
 
 /** Where a read continues after a slice. One from a time has no offset until it finds a record. */
-function continuation(from: ReadFrom, { bytes, nextOffset }: Slice): ReadFrom {
-  return bytes.length === 0 && typeof from === 'object' && 'time' in from ? from : { offset: nextOffset };
+function continuation(from: ReadFrom, { bytes, nextOffset, lineage }: Slice): ReadOptions['from'] {
+  return bytes.length === 0 && typeof from === 'object' && 'time' in from ? from : { offset: nextOffset, lineage };
 }
 
 function othersThan(tried: readonly string[], { nodes }: LocatedLog): readonly string[] {

@@ -1,5 +1,6 @@
 import { ApiError } from '@commitlog/api';
 import type { CatalogLog } from '@commitlog/catalog';
+import { startOf } from '@commitlog/catalog/internal';
 import { batchBytesMaxDefault } from '@commitlog/record';
 import type { ServedLog } from '@commitlog/replicated-log';
 import { ReadScope } from '../calls/read-scope.js';
@@ -42,15 +43,22 @@ export async function* readReplica(
     await named?.names.confirm(named.log, replica, hasForksOnly);
   };
   // With the beginning, the client can resume even if the read breaks before the first batch.
-  const wanted = { from, follow, linearizable, maxBytes, withStubs, signal, tellsBeginning: true, tellsClosing: true };
+  const tells = { tellsBeginning: true, tellsClosing: true, tellsRemovals: true };
+  const untrimmedStart = named === undefined ? 0 : startOf(named.log);
   try {
-    for await (const slice of replica.read(wanted)) {
+    if (typeof from === 'object' && 'offset' in from && from.lineage !== undefined) {
+      if (await replica.hasLost(from.offset, from.lineage, signal)) throw wentBack(from.offset, replica);
+    }
+    for await (const slice of replica.read({ from, follow, linearizable, maxBytes, withStubs, signal, ...tells })) {
+      const { lineage } = replica;
       if (mustConfirm) await confirmName();
       const { compaction } = slice;
       for (const { bytes, nextOffset, isClosed } of options.decompresses ? plainSlices(slice, maxBytes) : [slice]) {
         signal.throwIfAborted();
         const endOffset = Math.max(nextOffset, replica.endOffset);
-        yield { bytes, nextOffset, endOffset, startOffset: replica.firstOffset, isClosed, logId, compaction };
+        const startOffset = replica.firstOffset;
+        const trimmedOffset = startOffset > untrimmedStart ? startOffset : undefined;
+        yield { bytes, nextOffset, endOffset, startOffset, trimmedOffset, lineage, isClosed, logId, compaction };
       }
     }
     if (scope.interruption !== undefined) signal.throwIfAborted();
@@ -61,4 +69,9 @@ export async function* readReplica(
   } finally {
     scope.close();
   }
+}
+
+function wentBack(offset: number, { firstOffset: start, endOffset: end }: ServedLog): ApiError {
+  const message = `the log went back by a recovery or a restore, so other records may have the offsets before ${offset} now: discard what was read, and read the log again from its start`;
+  return new ApiError('OFFSET_OUT_OF_RANGE', message, { metadata: { offset, start, end, problem: 'went-back' } });
 }

@@ -64,6 +64,7 @@ export class LogPeer {
       forkSource: hasForksOnly,
       acceptsGaps: options.acceptsGaps,
       withStubs: options.withStubs,
+      lineage: typeof from === 'object' && 'offset' in from ? from.lineage : undefined,
     };
     this.#isReading = true;
     for await (const response of this.#log.read(request, this.#settings)) {
@@ -71,6 +72,8 @@ export class LogPeer {
         bytes: bufferOf(response.batches),
         nextOffset: Number(response.nextOffset),
         endOffset: Number(response.endOffset),
+        trimmedOffset: response.trimmedOffset === undefined ? undefined : Number(response.trimmedOffset),
+        lineage: response.lineage,
         isClosed: response.isClosed,
         logId: response.logId,
         compaction: response.compaction && decodedView(response.compaction),

@@ -109,7 +109,7 @@ export class LogRouter {
       const entry = isEnough ? known : await catalog.find(name, { isCurrent: true, hasForksOnly });
       if (entry === undefined) throw await missingLog(name, caller, catalog);
       if (!isMeant(entry)) {
-        const message = `the log "${name}" has the id "${entry.log.id}", expected "${logId}": it was created again`;
+        const message = `the log "${name}" has the id "${entry.log.id}", expected "${logId}": it was created again, or restored from a backup`;
         throw new ApiError('LOG_NOT_FOUND', message, { metadata: { log: name } });
       }
       return await this.#located(entry, logs);

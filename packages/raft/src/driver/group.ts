@@ -198,6 +198,11 @@ export class RaftGroup {
     return this.#state === 'running' ? this.#core.leader : null;
   }
 
+  /** As in `status`, which takes longer to create. */
+  get term(): number {
+    return this.#core.term;
+  }
+
   /** The last index that this member's state machine has applied. */
   get appliedIndex(): Index {
     return this.#applier.applied;

@@ -40,6 +40,11 @@ export interface ReadOptions {
    */
   readonly tellsClosing?: boolean;
   /**
+   * Return an empty run at the end of the log after a trim, and if the log ends with offsets that
+   * compaction has removed. Default: false.
+   */
+  readonly tellsRemovals?: boolean;
+  /**
    * Maximum number of bytes to read at a time, at least 1. A single longer batch is read whole. A
    * reader holds at most twice as many. Default: 1 MiB.
    */
@@ -118,6 +123,8 @@ export class Reader {
     let cursor: Beginning['from'] = beginning.from;
     const limits = { ...(maxBytes !== undefined && { maxBytes }), ...(signal !== undefined && { signal }) };
     let isToBeTold = tellsBeginning;
+    const { tellsRemovals = false } = options;
+    let toldStart = state.firstOffset;
     if (isToBeTold && beginning.beforeOffset > 0) {
       isToBeTold = false;
       yield this.#emptyAt(beginning.beforeOffset);
@@ -127,9 +134,9 @@ export class Reader {
       for (;;) {
         if (this.#isInHistory(wanted)) {
           fresh.drop();
-          const { start, isEmpty } = yield* this.#ofHistory(wanted, beginning, options);
+          const { start, reached } = yield* this.#ofHistory(wanted, beginning, options);
+          isToBeTold = tellsRemovals ? reached < start.nextOffset : isToBeTold && reached === wanted;
           [wanted, cursor] = [start.nextOffset, { index: start.index + 1 }];
-          isToBeTold &&= isEmpty;
           continue;
         }
         const { index: throughIndex, nextOffset: endOffset } = state.applied;
@@ -169,6 +176,8 @@ export class Reader {
           continue;
         }
         const isClosing = isClosed && isClosingToBeTold;
+        isToBeTold ||= tellsRemovals && state.firstOffset > toldStart;
+        toldStart = state.firstOffset;
         if (isToBeTold || isClosing) yield { ...this.#emptyAt(endOffset), ...(isClosing && { isClosed }) };
         isToBeTold = false;
         if (isClosing) isClosingToBeTold = false;
@@ -195,15 +204,15 @@ export class Reader {
    * Reads the history of a compacted log from an offset on. After a compaction or trim, it finds
    * its place again in the new history.
    *
-   * @returns the start of Raft's log, which follows these records, and whether there were none
+   * @returns the start of Raft's log, which follows these records, and the offset after the last
    */
   async *#ofHistory(
     offset: number,
     { beforeTime }: Unwanted,
     { maxBytes, withStubs = false, signal }: ReadOptions,
-  ): AsyncGenerator<DataSlice, { readonly start: LogPosition; readonly isEmpty: boolean }, undefined> {
+  ): AsyncGenerator<DataSlice, { readonly start: LogPosition; readonly reached: number }, undefined> {
     const { state } = this.#with;
-    let [wanted, isEmpty] = [offset, true];
+    let [wanted, reached] = [offset, offset];
     while (wanted < state.start.nextOffset) {
       signal?.throwIfAborted();
       this.#requireOpen();
@@ -215,12 +224,12 @@ export class Reader {
       });
       for (const slice of step?.slices ?? []) {
         if (state.history !== history) break;
-        [wanted, isEmpty] = [slice.nextOffset, false];
+        [wanted, reached] = [slice.nextOffset, slice.nextOffset];
         yield { ...slice, compaction };
       }
       if (step !== undefined && state.history === history) wanted = step.nextOffset;
     }
-    return { start: state.start, isEmpty };
+    return { start: state.start, reached };
   }
 
   #emptyAt(offset: number): DataSlice {

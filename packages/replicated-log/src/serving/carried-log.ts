@@ -138,6 +138,10 @@ export class CarriedLog extends ServedLog {
     return this.#successor?.endOffset ?? super.endOffset;
   }
 
+  override get lineage(): string {
+    return this.#successor?.lineage ?? super.lineage;
+  }
+
   override get isClosed(): boolean {
     return this.#successor?.isClosed ?? super.isClosed;
   }
@@ -173,7 +177,7 @@ export class CarriedLog extends ServedLog {
           tellsBeginning: false,
           tellsClosing: tellsClosing && !isClosed,
         };
-        if (bytes.length > 0 || isClosed || tellsBeginning) yield slice;
+        if (bytes.length > 0 || isClosed || tellsBeginning || options.tellsRemovals) yield slice;
       }
     } catch (error) {
       if (!this.hasMoved) throw error;

@@ -13,6 +13,7 @@ import type { ProducerOwner } from '../producers/producer-table.js';
 import type { RequestVerdict } from '../producers/request-table.js';
 import { sequenceBitsDefault } from '../producers/self-registration.js';
 import type { DataSlice } from '../read/data-slices.js';
+import { hasLost, lineageOf } from '../read/lineage.js';
 import type { Reader, ReadOptions } from '../read/reader.js';
 import type { LogState } from '../state/log-state.js';
 import type { Administration, LogDescription } from './administration.js';
@@ -164,6 +165,23 @@ export class ServedLog {
   /** `undefined` unless the log is compacted by key. */
   get compactionStatus(): CompactionStatus | undefined {
     return this.#with.compactor?.status;
+  }
+
+  /** Stands for the records that this member has served so far. See {@link hasLost}. */
+  get lineage(): string {
+    const { group, state } = this.#with;
+    return lineageOf(Math.max(group.term, state.applied.term), state.applied.appendTime);
+  }
+
+  /**
+   * Whether a recovery or a restore has removed records that a reader has passed. Reads at most one
+   * batch. If compaction has removed the record before the offset, any recovery counts.
+   *
+   * @param lineage that of the member on which the reader has reached the offset
+   * @throws ReplicatedLogError as `read` does
+   */
+  hasLost(offset: number, lineage: string, signal?: AbortSignal): Promise<boolean> {
+    return hasLost(this, offset, lineage, signal);
   }
 
   /** Describes this member's log in numbers. */

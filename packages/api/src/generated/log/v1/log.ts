@@ -230,14 +230,22 @@ export interface ReadRequest {
    * Include stubs. A stub is the last record of a producer after compaction has replaced it. It has
    * no key, an empty value, and only the header `commitlog-source`.
    */
-  withStubs?: boolean | undefined;
+  withStubs?:
+    | boolean
+    | undefined;
+  /**
+   * With `offset`: the `lineage` of the last response. Returns OFFSET_OUT_OF_RANGE, with
+   * `problem: went-back` in its metadata, if a recovery or a restore has removed records before the
+   * offset. Absent: no check.
+   */
+  lineage?: string | undefined;
 }
 
 export interface ReadResponse {
   /**
    * Whole record batches in order, as described in docs/internals/record-batch.md. The first may
-   * begin below the requested offset: skip those records. A first response without batches only
-   * reports the start position.
+   * begin below the requested offset: skip those records. A response without batches only reports
+   * the other fields: at the start, after a trim, and after a gap at the end of the log.
    */
   batches: Uint8Array;
   /** Offset of the record after these. */
@@ -259,7 +267,15 @@ export interface ReadResponse {
     | string
     | undefined;
   /** Only for a compacted log. Then there may be gaps before and between the batches. */
-  compaction?: CompactionView | undefined;
+  compaction?:
+    | CompactionView
+    | undefined;
+  /** Opaque. Stands for the records before `next_offset`, in the request that continues this read. */
+  lineage?:
+    | string
+    | undefined;
+  /** Trims or retention have removed the records before this offset. Absent if there were none. */
+  trimmedOffset?: bigint | undefined;
 }
 
 /** What compaction had done to a log when a response was read from it. */
@@ -1289,6 +1305,7 @@ function createBaseReadRequest(): ReadRequest {
     stallTimeoutMs: undefined,
     acceptsGaps: undefined,
     withStubs: undefined,
+    lineage: undefined,
   };
 }
 
@@ -1349,6 +1366,9 @@ export const ReadRequest: MessageFns<ReadRequest> = {
     }
     if (message.withStubs !== undefined) {
       writer.uint32(192).bool(message.withStubs);
+    }
+    if (message.lineage !== undefined) {
+      writer.uint32(202).string(message.lineage);
     }
     return writer;
   },
@@ -1486,6 +1506,14 @@ export const ReadRequest: MessageFns<ReadRequest> = {
             message.withStubs = reader.bool();
             continue;
           }
+          case 25: {
+            if (tag !== 202) {
+              break;
+            }
+
+            message.lineage = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1545,6 +1573,7 @@ export const ReadRequest: MessageFns<ReadRequest> = {
     message.stallTimeoutMs = object.stallTimeoutMs ?? undefined;
     message.acceptsGaps = object.acceptsGaps ?? undefined;
     message.withStubs = object.withStubs ?? undefined;
+    message.lineage = object.lineage ?? undefined;
     return message;
   },
 };
@@ -1557,6 +1586,8 @@ function createBaseReadResponse(): ReadResponse {
     isClosed: undefined,
     logId: undefined,
     compaction: undefined,
+    lineage: undefined,
+    trimmedOffset: undefined,
   };
 }
 
@@ -1585,6 +1616,15 @@ export const ReadResponse: MessageFns<ReadResponse> = {
     }
     if (message.compaction !== undefined) {
       CompactionView.encode(message.compaction, writer.uint32(122).fork()).join();
+    }
+    if (message.lineage !== undefined) {
+      writer.uint32(130).string(message.lineage);
+    }
+    if (message.trimmedOffset !== undefined) {
+      if (BigInt.asUintN(64, message.trimmedOffset) !== message.trimmedOffset) {
+        throw new globalThis.Error("value provided for field message.trimmedOffset of type uint64 too large");
+      }
+      writer.uint32(136).uint64(message.trimmedOffset);
     }
     return writer;
   },
@@ -1650,6 +1690,22 @@ export const ReadResponse: MessageFns<ReadResponse> = {
             message.compaction = CompactionView.decode(reader, reader.uint32());
             continue;
           }
+          case 16: {
+            if (tag !== 130) {
+              break;
+            }
+
+            message.lineage = reader.string();
+            continue;
+          }
+          case 17: {
+            if (tag !== 136) {
+              break;
+            }
+
+            message.trimmedOffset = reader.uint64() as bigint;
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1676,6 +1732,10 @@ export const ReadResponse: MessageFns<ReadResponse> = {
     message.logId = object.logId ?? undefined;
     message.compaction = (object.compaction !== undefined && object.compaction !== null)
       ? CompactionView.fromPartial(object.compaction)
+      : undefined;
+    message.lineage = object.lineage ?? undefined;
+    message.trimmedOffset = (object.trimmedOffset !== undefined && object.trimmedOffset !== null)
+      ? BigInt(object.trimmedOffset)
       : undefined;
     return message;
   },
