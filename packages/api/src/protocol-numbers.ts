@@ -58,6 +58,8 @@ export const protocolNumbers = {
   patientFollowers: 15,
   /** Kafka's producers whose first batch in a log does not have sequence 0. */
   anyFirstSequence: 15,
+  /** Ids of server-sent events that have a lineage. */
+  eventLineages: 15,
 } as const;
 
 /** The protocol numbers that this release knows, both included. */

@@ -3,7 +3,7 @@
  *
  * - `not-found`: no stream has the name.
  * - `deleted`: the stream was deleted, and forks still read it.
- * - `trimmed`: the records at the offset were removed by retention.
+ * - `trimmed`: the records at the offset were removed by retention, or the stream went back.
  * - `exists`: a stream with other settings has the name, or a deleted one that forks still read.
  * - `source-not-found`, `source-deleted`: the stream to fork.
  * - `content-type`: a fork must have the type of its source.

@@ -49,6 +49,7 @@ export class EventReader implements TailReader, LiveRead {
   #sentAtMs: number;
   /** The offset after the last event. */
   #position: number;
+  #lineage: string | undefined;
   /** Whether the last event has said that no record follows. */
   #isUpToDate = false;
   /** Whether the text that was sent ends with a carriage return. */
@@ -134,7 +135,9 @@ export class EventReader implements TailReader, LiveRead {
       let bytesMax = readBytesMax;
       while (!this.#isOver && this.#leaveTail === undefined) {
         if (this.#isFull) await this.#drained();
-        page ??= await store.read(name, { from: this.#position, bytesMax }, caller);
+        const after = { id, lineage: this.#lineage };
+        page ??= await store.read(name, { from: this.#position, bytesMax, after }, caller);
+        this.#lineage = page.lineage;
         // The stream was created again, or trimmed.
         if (page.id !== id || page.next - page.values.length !== this.#position) return this.end();
         const events = pageEvents(page, this.#cursor(), this.#isAfterReturn);
@@ -144,7 +147,7 @@ export class EventReader implements TailReader, LiveRead {
         page = undefined;
       }
     } catch {
-      // The client continues where it was, and its next request gets the error as a status.
+      // The client continues where it was, and its next request gets the error.
       this.end();
     } finally {
       this.#isReading = false;
@@ -152,17 +155,19 @@ export class EventReader implements TailReader, LiveRead {
   }
 
   /** Waits for more, unless the stream has grown. */
-  #wait({ id, next, isPrivate }: Page): void {
+  #wait({ id, next, lineage, isPrivate }: Page): void {
     const { name, caller } = this.#request;
-    if (!this.#isOver) this.#leaveTail = this.#with.tails.join({ name, id, from: next, caller, isPrivate }, this);
+    if (this.#isOver) return;
+    this.#leaveTail = this.#with.tails.join({ name, id, from: next, lineage, caller, isPrivate }, this);
   }
 
-  #send({ bytes, next, isAfterReturn }: PageEvents, { values, isAtEnd, isClosed }: Page): void {
+  #send({ bytes, next, isAfterReturn }: PageEvents, { values, lineage, isAtEnd, isClosed }: Page): void {
     if (!this.#mayContinue()) return;
     // The client knows already.
     if (values.length === 0 && this.#isUpToDate && !isClosed) return;
     this.#write(bytes);
     this.#position = next;
+    this.#lineage = lineage;
     this.#isAfterReturn = isAfterReturn;
     this.#isUpToDate = isAtEnd;
     if (isClosed) this.end();

@@ -1,7 +1,7 @@
 import { Buffer } from 'node:buffer';
 import { isJson } from '@commitlog/runtime';
 import { isText } from './content-type.js';
-import { formatEventId, formatOffset } from './offset.js';
+import { formatEventId, formatOffset, refusedSuffix } from './offset.js';
 import { bodyOf } from './responses.js';
 import type { Page } from './stream-store.js';
 
@@ -28,6 +28,14 @@ export const keepAlive: Buffer = Buffer.from(':\n');
 /** The last event of a reader whose permission has ended. Clients skip unknown events. */
 export function expired(reason: string): string {
   return `event: expired\ndata: ${JSON.stringify({ reason })}\n\n`;
+}
+
+/**
+ * Tells an `EventSource` why it cannot continue, because a page sees neither the status nor the
+ * body of an error. With the id of this event, its next request gets the status, which closes it.
+ */
+export function refusal(lastEventId: string, status: number, reason: string): string {
+  return `retry:500\nevent: error\ndata:${JSON.stringify({ status, reason })}\nid:${lastEventId}${refusedSuffix}\n\n`;
 }
 
 /** Server-sent events, and the offset after them. */
@@ -57,7 +65,7 @@ export function pageEvents(page: Page, cursor: number, isAfterReturn: boolean): 
     ...(isAtEnd && { upToDate: true }),
   };
   // Both events have it, because the connection may break between them.
-  const id = `\nid:${formatEventId(next, page.id)}`;
+  const id = `\nid:${formatEventId(next, page.id, page.lineage)}`;
   const data = values.length === 0 ? '' : `event: data${dataLines(sent, isAfterReturn)}${id}\n\n`;
   const lastByte = isText(contentType) ? values.findLast(({ length }) => length > 0)?.at(-1) : undefined;
   return {

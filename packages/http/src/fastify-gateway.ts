@@ -4,8 +4,9 @@ import cors from '@fastify/cors';
 import { errorCodes, type FastifyInstance, type FastifyReply, type FastifyRequest, fastify } from 'fastify';
 import { bodyMsMax } from './body.js';
 import { StreamError } from './errors.js';
-import { eventHeaders, reconnectAfter } from './event-stream.js';
+import { eventHeaders, reconnectAfter, refusal } from './event-stream.js';
 import { HttpError, httpErrorOf, retryAfter } from './http-error.js';
+import { refusedSuffix } from './offset.js';
 import { runPipelinedInOrder } from './pipelining.js';
 import { endedRequest, onRequestEnd } from './request-end.js';
 import { lastEventIdOf, streamPaths } from './requests.js';
@@ -170,13 +171,9 @@ function invalidContentType({ headers }: FastifyRequest): HttpError {
 /** Refuses a request with a message for people. Programs use the status and the headers. */
 function refuse(reply: FastifyReply, error: unknown, onFailure: (error: unknown) => void): void {
   const known = error instanceof StreamError ? httpErrorOf(error) : error;
-  const retryAfterS = known instanceof HttpError ? Number(known.headers['retry-after']) : 0;
-  if (retryAfterS > 0 && lastEventIdOf(reply.request) !== undefined) {
-    // An `EventSource` never reconnects after another status than 200.
-    reply
-      .code(200)
-      .headers(eventHeaders)
-      .send(reconnectAfter(retryAfterS * 1000));
+  const events = known instanceof HttpError ? asEvents(known, reply.request) : undefined;
+  if (events !== undefined) {
+    reply.code(200).headers(eventHeaders).send(events);
     return;
   }
   const { statusCode = 500, message } = known as { statusCode?: number; message: string };
@@ -187,4 +184,15 @@ function refuse(reply: FastifyReply, error: unknown, onFailure: (error: unknown)
     .headers({ ...(known instanceof HttpError && known.headers), 'cache-control': 'no-store' })
     .type('text/plain; charset=utf-8')
     .send(`${isExpected ? message : 'the server has failed to answer: see its log'}\n`);
+}
+
+/** The refusal for an `EventSource` that reconnects. Any other status than 200 ends it silently. */
+function asEvents({ status, message, headers }: HttpError, request: FastifyRequest): Buffer | string | undefined {
+  const id = lastEventIdOf(request);
+  if (id === undefined) return undefined;
+  const retryAfterS = Number(headers['retry-after']);
+  if (retryAfterS > 0) return reconnectAfter(retryAfterS * 1000);
+  const isPositionGone = status === 400 || status === 404 || status === 410;
+  const isUntold = request.headers.accept === 'text/event-stream' && !id.endsWith(refusedSuffix);
+  return isPositionGone && isUntold ? refusal(id, status, message) : undefined;
 }

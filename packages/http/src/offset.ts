@@ -18,20 +18,27 @@ export interface Position {
   readonly from: number;
   /** Distinguishes the stream from an earlier or later one with the same name. */
   readonly streamId?: string;
+  /** That of the page that has ended here. */
+  readonly lineage?: string;
 }
 
 /** The id of a server-sent event, which an `EventSource` sends back when it reconnects. */
-export function formatEventId(next: number, streamId: string): string {
-  return `${formatOffset(next)}.${encodeURIComponent(streamId)}`;
+export function formatEventId(next: number, streamId: string, lineage: string | undefined): string {
+  const id = `${formatOffset(next)}.${encodeURIComponent(streamId)}`;
+  return lineage === undefined ? id : `${id}:${encodeURIComponent(lineage)}`;
 }
+
+/** Ends the id of the event that tells an `EventSource` why it cannot continue. */
+export const refusedSuffix = '@refused';
 
 /** Parses an offset or the id of an event. @returns undefined for any other text */
 export function parsePosition(text: string): Position | undefined {
-  const [, offset = '', id] = /^([^.]*)(?:\.(.+))?$/.exec(text) ?? [];
+  const [, offset = '', id, lineage] = /^([^.]*)(?:\.([^:]+)(?::(.+))?)?$/.exec(text.replace(refusedSuffix, '')) ?? [];
   const from = parseOffset(offset);
   if (from === undefined) return undefined;
   try {
-    return id === undefined ? { from } : { from, streamId: decodeURIComponent(id) };
+    if (id === undefined) return { from };
+    return { from, streamId: decodeURIComponent(id), ...(lineage && { lineage: decodeURIComponent(lineage) }) };
   } catch {
     return undefined;
   }

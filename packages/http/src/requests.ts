@@ -19,6 +19,8 @@ export interface ReadRequest {
   readonly isFromStart: boolean;
   /** The stream that `from` belongs to, if the client has sent the id of an event. */
   readonly streamId?: string;
+  /** Also from the id of an event. */
+  readonly lineage?: string;
   /** Whether an `EventSource` continues after an earlier response. */
   readonly isReconnect: boolean;
   readonly live?: 'long-poll' | 'sse';
@@ -59,7 +61,7 @@ function positionAfter(eventId: string): Position {
   throw new HttpError(400, 'Last-Event-ID must be the id of an event of this stream: omit it to read from the offset');
 }
 
-function startOf(offset: unknown): Pick<ReadRequest, 'from' | 'streamId'> {
+function startOf(offset: unknown): Pick<ReadRequest, 'from' | 'streamId' | 'lineage'> {
   if (offset === 'now') return { from: 'end' };
   const parsed = typeof offset === 'string' ? parsePosition(offset) : undefined;
   if (parsed !== undefined) return parsed;

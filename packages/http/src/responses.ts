@@ -1,4 +1,5 @@
 import { Buffer } from 'node:buffer';
+import { crc32 } from 'node:zlib';
 import { isJson } from '@commitlog/runtime';
 import { isMedia, isPlain } from './content-type.js';
 import { HttpError } from './http-error.js';
@@ -35,17 +36,19 @@ export function pageResponse(page: Page, from: number | 'end', isPublic: boolean
     ...endHeaders(page.next, page.isClosed),
     ...(page.isAtEnd && { 'stream-up-to-date': 'true' }),
   };
+  const body = bodyOf(page);
   if (from === 'end') headers['cache-control'] = 'no-store';
   else {
     // After a 304, a cache keeps its headers, such as `Stream-Up-To-Date`.
     const end = page.isClosed ? ':c' : page.isAtEnd ? '' : ':more';
-    // After a trim, a read from the start begins later than `from`.
-    headers.etag = `"${page.id}:${page.next - page.values.length}:${page.next}${end}"`;
+    // After a trim, a read from the start begins later than `from`. After a recovery, other
+    // records may have these offsets.
+    headers.etag = `"${page.id}:${page.next - page.values.length}:${page.next}:${crc32(body)}${end}"`;
     // Caches must ask each time: the permission may have ended, or another stream has the name.
     headers['cache-control'] = `${isPublic && page.isPrivate !== true ? 'public' : 'private'}, no-cache`;
     headers.vary = 'Origin, Authorization, Sec-Fetch-Dest';
   }
-  return { status: 200, headers, body: bodyOf(page) };
+  return { status: 200, headers, body };
 }
 
 /** A browser does not render a stream as a page. Other sites can embed only media. */

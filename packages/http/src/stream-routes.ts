@@ -227,8 +227,10 @@ export class StreamRoutes {
     requireNotLoadedAsCode(request.headers);
     const wanted = readRequest(request);
     const { readBytesMax: bytesMax } = this.#settings;
-    let page = await this.#store.read(name, { from: wanted.from, bytesMax }, caller);
-    if (wanted.streamId !== undefined && wanted.streamId !== page.id) throw createdAgain(name);
+    const { streamId: id, lineage } = wanted;
+    const after = wanted.live === 'sse' || id !== undefined ? { id, lineage } : undefined;
+    let page = await this.#store.read(name, { from: wanted.from, bytesMax, after }, caller);
+    if (id !== undefined && id !== page.id) throw createdAgain(name);
     requireNoGap(wanted, page);
     if (wanted.isReconnect && page.isClosed && page.values.length === 0) {
       // This status stops an `EventSource`, which reconnects after each 200.
@@ -335,7 +337,10 @@ function isEmptyEnd({ values, isAtEnd, isClosed }: Page): boolean {
 }
 
 function createdAgain(name: string): HttpError {
-  return new HttpError(404, `the stream "${name}" was deleted and created again: read the new one from offset=-1`);
+  return new HttpError(
+    404,
+    `the stream "${name}" was deleted and created again, or restored: read the new one from offset=-1`,
+  );
 }
 
 /** For offset 0, a store begins with its first record. @throws HttpError 410 if that is later */

@@ -175,9 +175,14 @@ export interface Read {
   readonly from: number | 'end';
   /** Return no more than this, but at least one record. */
   readonly bytesMax: number;
+  /**
+   * Present for a reader that keeps the `lineage` of its pages, with the values of its last one.
+   * The read fails with `trimmed` if the stream with this id has lost records before `from` since.
+   */
+  readonly after?: { readonly id?: string | undefined; readonly lineage?: string | undefined } | undefined;
 }
 
-export interface Follow {
+export interface Follow extends Pick<Read, 'after'> {
   readonly from: number;
   readonly bytesMax: number;
 }
@@ -190,6 +195,8 @@ export interface Page extends StreamSettings {
   readonly values: readonly Uint8Array[];
   /** The offset after the last value. */
   readonly next: number;
+  /** Stands for the records before `next`. A store that never loses records needs none. */
+  readonly lineage?: string | undefined;
   /** No record follows at present. */
   readonly isAtEnd: boolean;
   /** No record will ever follow. Only together with `isAtEnd`. */

@@ -36,6 +36,7 @@ export interface TailStart {
   readonly name: string;
   readonly id: string;
   readonly from: number;
+  readonly lineage?: string | undefined;
   readonly caller: Caller;
   readonly isPrivate?: boolean | undefined;
 }
@@ -128,12 +129,13 @@ class Tail {
   }
 
   async #follow(start: TailStart, bytesMax: number, { store, cursor }: TailsComponents): Promise<void> {
-    const { name, from, caller } = start;
+    const { name, id, from, lineage, caller } = start;
+    const follow = { from, bytesMax, after: { id, lineage } };
     const { signal } = this.#stopping;
     try {
-      for await (const page of store.follow(name, { from, bytesMax }, { subject: caller.subject, signal })) {
+      for await (const page of store.follow(name, follow, { subject: caller.subject, signal })) {
         // The stream may have been deleted and created again since the reader has seen its end.
-        if (page.id !== start.id) return;
+        if (page.id !== id) return;
         // For offset 0, a store begins with the first record that is left.
         const tailPage = new TailPage(page.next - page.values.length, page, cursor);
         this.position = page.next;

@@ -56,6 +56,19 @@ describe.skipIf(whyNoBrowser !== null)('in a browser', () => {
     expect(await inPage('texts')).toEqual(['abc', 'abc']);
   });
 
+  it('an EventSource learns why it cannot continue, and then closes', async () => {
+    const { store, url } = await open();
+    await store.create('a', { contentType: 'text/plain' });
+    await inPage(`
+      var source = new EventSource('${url}?live=sse&offset=-1');
+      var reasons = [];
+      source.onerror = ({ data }) => data && reasons.push(JSON.parse(data));
+      new Promise((done) => source.addEventListener('control', () => done()))`);
+    vi.spyOn(store, 'read').mockRejectedValue(new StreamError('trimmed', 'the log went back'));
+    await expect.poll(() => inPage('source.readyState === source.CLOSED')).toBe(true);
+    expect(await inPage('reasons')).toEqual([{ status: 410, reason: 'the log went back' }]);
+  });
+
   it('the cache does not answer for another token, or for one that has lost its permission', async () => {
     let allowed = 'Bearer ann';
     const { url, createClosed } = await open({

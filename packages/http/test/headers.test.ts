@@ -40,6 +40,15 @@ describe('the id of an event', () => {
     expect((await reconnect(ids[0])).status).toBe(404);
   });
 
+  it('turns the first refusal of an EventSource into an event with the reason', async () => {
+    const { send, ids } = await open();
+    const reconnect = (id = '') => send('s?offset=-1&live=sse', { 'last-event-id': id, accept: 'text/event-stream' });
+    await send('s', {}, 'DELETE');
+    const event = await (await reconnect(ids[0])).text();
+    expect(event).toContain('event: error\ndata:{"status":404,"reason":');
+    expect((await reconnect(/^id:(.*)/m.exec(event)![1])).status).toBe(404);
+  });
+
   it('turns a temporary refusal into a delay', async () => {
     const { store, reconnect, ids } = await open();
     vi.spyOn(store, 'read').mockRejectedValue(new StreamError('unavailable', 'no leader'));
@@ -55,6 +64,14 @@ it('the ETag of a read from the start changes with a trim', async () => {
   const read = store.read.bind(store);
   vi.spyOn(store, 'read').mockImplementation((name, request) => read(name, { ...request, from: 1 }));
   expect(await (await send('s', known)).text()).toBe('b');
+});
+
+it('the ETag changes if other records have the same offsets', async () => {
+  const { store, send } = await open();
+  const known = { 'if-none-match': (await send('s')).headers.get('etag') };
+  const page = await store.read('s', { from: 0, bytesMax: 1 });
+  vi.spyOn(store, 'read').mockResolvedValue({ ...page, values: [Buffer.from('x')] });
+  expect(await (await send('s', known)).text()).toBe('x');
 });
 
 it('other sites cannot embed a script, also if the browser sends no Sec-Fetch-Dest', async () => {

@@ -188,7 +188,7 @@ export class ClusterNode implements ClientServices {
     this.logsService = services.logsService;
     this.groupsService = services.groupsService;
     this.adminService = services.adminService;
-    this.streams = new ClusterStreams({ clusterId, broker, clock });
+    this.streams = new ClusterStreams({ clusterId, broker, features, clock });
     this.external = clientServices((node) => roster.externalAddressOf(node), ofServices);
     this.raftService = transport.handlers;
     this.raftFrames = (frames, principal) => transport.serveFrames(frames, principal);

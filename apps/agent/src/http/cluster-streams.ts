@@ -1,4 +1,5 @@
 import { defaultLog, isLogName, partitionName, partitionOf } from '@commitlog/api';
+import type { Features } from '@commitlog/api/peer';
 import { type Broker, type LogBounds, MissingStream, type Session } from '@commitlog/broker';
 import type { CatalogLog } from '@commitlog/catalog';
 import { contentTypeOf, startOf } from '@commitlog/catalog/internal';
@@ -20,11 +21,12 @@ import {
 import type { Clock } from '@commitlog/runtime';
 import { requireSame, wantedStream } from './new-stream.js';
 import { streamErrorOf, withStreamErrors } from './stream-errors.js';
-import { followPages, readPage, requireReadable, type Values } from './stream-pages.js';
+import { followPages, lineageAt, readPage, requireReadable, type Values } from './stream-pages.js';
 
 export interface ClusterStreamsComponents {
   readonly clusterId: string;
   readonly broker: Pick<Broker, 'session'>;
+  readonly features: Features;
   readonly clock: Clock;
 }
 
@@ -110,11 +112,14 @@ export class ClusterStreams implements StreamStore {
       const { streams } = session;
       const known = await streams.find(name, { isCurrent: false });
       streams.use(known.log);
-      const pageOf = await pagesOf(known.log, session, this.#with.clusterId);
+      const pageOf = await pagesOf(known.log, session, this.#with);
+      const lineage = this.#lineageIn(known.log, request);
       // Records that this node has never change, so no leader is asked for them.
       const local = await streams.knownBounds(known);
       const isOld = local !== undefined && from !== 'end' && from >= startOf(known.log) && from < local.endOffset;
-      const old = isOld ? await readPage(session, known, { from, bytesMax }, { linearizable: false }) : undefined;
+      const old = isOld
+        ? await readPage(session, known, { from, bytesMax, lineage }, { linearizable: false })
+        : undefined;
       if (old !== undefined && old.next < local!.endOffset) return pageOf(old, local!);
       const askedBounds = streams.bounds(known);
       // If another log has the name now, this request fails, and the read below begins again.
@@ -125,12 +130,17 @@ export class ClusterStreams implements StreamStore {
       if (log.id !== known.log.id || log.state !== known.log.state) return await this.read(name, request, caller);
       const bounds = await askedBounds;
       const { endOffset: end } = bounds;
-      if (from === 'end' || from === end) return pageOf({ values: [], next: end }, bounds);
-      if (from > end) throw new StreamError('invalid', `offset ${from} is after the end of the stream, ${end}`);
+      if (from === 'end' || from >= end) {
+        const offset = from === 'end' ? end : from;
+        const needsLineage = offset === end ? request.after !== undefined : lineage !== undefined;
+        const current = needsLineage ? await lineageAt(session, entry, { offset, lineage }) : undefined;
+        if (offset === end) return pageOf({ values: [], next: end, lineage: current }, bounds);
+        throw new StreamError('invalid', `offset ${from} is after the end of the stream, ${end}`);
+      }
       if (old?.next === end) return pageOf(old, bounds);
       // Another node may be behind the one that has confirmed the end.
       const linearizable = local === undefined;
-      return pageOf(await readPage(session, entry, { from, bytesMax }, { linearizable }), bounds);
+      return pageOf(await readPage(session, entry, { from, bytesMax, lineage }, { linearizable }), bounds);
     });
   }
 
@@ -139,14 +149,20 @@ export class ClusterStreams implements StreamStore {
     const entry = await withStreamErrors(() => session.streams.find(name, { isCurrent: false }));
     const release = session.streams.hold(entry.log);
     try {
-      const pageOf = await pagesOf(entry.log, session, this.#with.clusterId);
-      for await (const page of followPages(session, entry, request)) yield pageOf(page, page);
+      const pageOf = await pagesOf(entry.log, session, this.#with);
+      const lineage = this.#lineageIn(entry.log, request);
+      for await (const page of followPages(session, entry, { ...request, lineage })) yield pageOf(page, page);
     } catch (error) {
       caller.signal.throwIfAborted();
       throw streamErrorOf(error);
     } finally {
       release();
     }
+  }
+
+  /** The gateway itself refuses a reader that comes from another stream. */
+  #lineageIn(log: CatalogLog, { after }: Pick<Read, 'after'>): string | undefined {
+    return after !== undefined && after.id === settingsOf(log, this.#with.clusterId).id ? after.lineage : undefined;
   }
 
   /** The gateway has checked the permission for the stream. Errors may name no other logs. */
@@ -180,13 +196,15 @@ function stateOf(log: CatalogLog, { endOffset, isClosed }: LogBounds, clusterId:
 async function pagesOf(
   log: CatalogLog,
   { streams }: Session,
-  clusterId: string,
+  { clusterId, features }: ClusterStreamsComponents,
 ): Promise<(values: Values, bounds: Omit<LogBounds, 'startOffset'>) => Page> {
   requireReadable(log);
   const settings = { ...settingsOf(log, clusterId), ...((await streams.hasDeadLetters(log)) && { isPrivate: true }) };
-  return ({ values, next }, { endOffset, isClosed }) => {
+  return ({ values, next, lineage }, { endOffset, isClosed }) => {
     // Records that were appended since the end was confirmed may follow it.
     const isAtEnd = next >= endOffset;
-    return { values, next, isAtEnd, isClosed: isAtEnd && isClosed, ...settings };
+    // An older node would take an event id with a lineage for that of another stream.
+    const shown = features.has('eventLineages') ? lineage : undefined;
+    return { values, next, lineage: shown, isAtEnd, isClosed: isAtEnd && isClosed, ...settings };
   };
 }

@@ -1,14 +1,14 @@
-import type { Session } from '@commitlog/broker';
+import type { ReadOptions, Session } from '@commitlog/broker';
 import type { CatalogEntry, CatalogLog } from '@commitlog/catalog';
 import { StreamError } from '@commitlog/http';
 import { recordsFrom } from '@commitlog/record';
-import type { ReadFrom } from '@commitlog/replicated-log';
 
 /** The values of records that follow each other. */
 export interface Values {
   readonly values: readonly Uint8Array[];
   /** The offset after the last value. */
   readonly next: number;
+  readonly lineage?: string | undefined;
 }
 
 export interface PageRequest {
@@ -16,6 +16,8 @@ export interface PageRequest {
   readonly from: number;
   /** Return no more than this, but at least one record. */
   readonly bytesMax: number;
+  /** That of the page that has ended at `from`. */
+  readonly lineage?: string | undefined;
 }
 
 /** A live read leaves a replica that gets no new records for this time. An election takes less. */
@@ -36,48 +38,63 @@ export function requireReadable({ name, settings }: CatalogLog): void {
 export async function readPage(
   session: Pick<Session, 'read'>,
   entry: CatalogEntry,
-  { from, bytesMax }: PageRequest,
+  { from, bytesMax, lineage: before }: PageRequest,
   { linearizable }: { readonly linearizable: boolean },
 ): Promise<Values> {
   const call = { log: entry.log.name, logId: entry.log.id, entry };
-  const options = { from: positionOf(from), maxBytes: bytesMax, linearizable, resumes: true };
+  const options = { from: positionOf(from, before), maxBytes: bytesMax, linearizable, resumes: true };
   const page = new PageValues(from, bytesMax);
-  for await (const { bytes, nextOffset, endOffset } of session.read(call, options)) {
+  for await (const { bytes, nextOffset, endOffset, lineage } of session.read(call, options)) {
+    page.lineage = lineage;
     if (bytes.length === 0) page.next = Math.max(page.next, nextOffset);
     else if (!page.add(bytes) || page.next >= endOffset) break;
   }
   return page;
 }
 
+/** The lineage for a page without records. Fails as a read from that offset does. */
+export async function lineageAt(
+  session: Pick<Session, 'read'>,
+  entry: CatalogEntry,
+  from: { readonly offset: number; readonly lineage: string | undefined },
+): Promise<string | undefined> {
+  if (from.offset === 0) return undefined;
+  const call = { log: entry.log.name, logId: entry.log.id, entry };
+  // Without `follow`, the leader would confirm the end once more.
+  for await (const { lineage } of session.read(call, { from, follow: true, resumes: true })) return lineage;
+  return undefined;
+}
+
 /** Waits for records. Each page has at least one value, or says that the log is closed. */
 export async function* followPages(
   session: Pick<Session, 'read'>,
   entry: CatalogEntry,
-  { from, bytesMax }: PageRequest,
+  { from, bytesMax, lineage: before }: PageRequest,
 ): AsyncGenerator<Values & { readonly endOffset: number; readonly isClosed: boolean }, void, undefined> {
   const call = { log: entry.log.name, logId: entry.log.id, entry };
-  const options = { from: positionOf(from), maxBytes: bytesMax, follow: true, stallTimeoutMs, resumes: true };
+  const options = { from: positionOf(from, before), maxBytes: bytesMax, follow: true, stallTimeoutMs, resumes: true };
   let next = from;
-  for await (const { bytes, nextOffset, endOffset, isClosed = false } of session.read(call, options)) {
-    if (bytes.length === 0 && isClosed) yield { values: [], next: nextOffset, endOffset, isClosed };
+  for await (const { bytes, nextOffset, endOffset, lineage, isClosed = false } of session.read(call, options)) {
+    if (bytes.length === 0 && isClosed) yield { values: [], next: nextOffset, lineage, endOffset, isClosed };
     while (bytes.length > 0 && next < nextOffset) {
       const page = new PageValues(next, bytesMax);
       page.add(bytes);
       if (page.values.length === 0) break;
       next = page.next;
-      yield { values: page.values, next, endOffset, isClosed };
+      yield { values: page.values, next, lineage, endOffset, isClosed };
     }
     if (isClosed) return;
   }
 }
 
-function positionOf(from: number): ReadFrom {
-  return from === 0 ? 'start' : { offset: from };
+function positionOf(from: number, lineage: string | undefined): ReadOptions['from'] {
+  return from === 0 ? 'start' : { offset: from, lineage };
 }
 
 class PageValues implements Values {
   readonly values: Uint8Array[] = [];
   next: number;
+  lineage: string | undefined;
   #leftBytes: number;
 
   constructor(from: number, bytesMax: number) {
