@@ -14,7 +14,10 @@ export type CommitlogErrorCode =
   | 'OFFSET_MISMATCH'
   /** The log was closed, and accepts no more records: `end` is the offset after its last one. */
   | 'LOG_CLOSED'
-  /** There is no record at `offset`. Readable offsets are `start` ≤ offset < `end`. */
+  /**
+   * There is no record at `offset`. Readable offsets are `start` ≤ offset < `end`. Or the log has
+   * lost records that a read has passed: see `logWentBack`.
+   */
   | 'OFFSET_OUT_OF_RANGE'
   /** Compaction has removed the record at `offset`: its key has a newer one, or was deleted. */
   | 'RECORD_COMPACTED'
@@ -91,6 +94,7 @@ export interface CommitlogErrorValues {
   readonly start?: number | undefined;
   readonly end?: number | undefined;
   readonly partition?: number | undefined;
+  readonly logWentBack?: boolean | undefined;
   readonly cause?: unknown;
 }
 
@@ -116,15 +120,21 @@ export class CommitlogError extends Error {
   declare readonly end?: number;
   /** The number of the partition that is missing, or whose read has failed. */
   declare readonly partition?: number;
+  /**
+   * For `OFFSET_OUT_OF_RANGE`: a recovery or a restore has removed records before `offset`, and new
+   * ones get their offsets. Do not continue at `offset`.
+   */
+  declare readonly logWentBack?: boolean;
 
   constructor(code: CommitlogErrorCode, message: string, values: CommitlogErrorValues = {}) {
     super(message, values.cause === undefined ? undefined : { cause: values.cause });
     this.name = 'CommitlogError';
     this.code = code;
     this.retryable = values.retryable ?? false;
-    const { outcome, offset, expected, actual, start, end, partition } = values;
+    const { outcome, offset, expected, actual, start, end, partition, logWentBack } = values;
+    const all = { outcome, offset, expected, actual, start, end, partition, logWentBack };
     // Set only existing values, so that a printed error shows no others.
-    for (const [name, value] of Object.entries({ outcome, offset, expected, actual, start, end, partition })) {
+    for (const [name, value] of Object.entries(all)) {
       if (value !== undefined) Object.defineProperty(this, name, { value, enumerable: true });
     }
   }

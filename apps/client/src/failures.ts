@@ -81,6 +81,7 @@ export function toCommitlogError(cause: ApiError, values: CommitlogErrorValues =
     actual: numberOf('actual'),
     start: numberOf('start'),
     end: numberOf('end'),
+    logWentBack: cause.metadata.problem === 'went-back' || undefined,
     ...values,
     cause,
   });

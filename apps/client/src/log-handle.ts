@@ -159,11 +159,11 @@ export class LogHandle<T> implements Commitlog<T> {
     return consumersOf(this.#session).read({
       ...{ cursor, log: init.log, from: wireFrom(from), deadlineMs: init.deadlineMs, signal: options.signal },
       limit: options.limit,
-      read: (offset, logId, limit) => this.#read({ ...options, from: { offset }, logId, limit }),
+      read: (offset, logId, limit, onPassed) => this.#read({ ...options, from: { offset }, logId, limit }, onPassed),
     });
   }
 
-  #read(options: ReadOptions): Reading<T> {
+  #read(options: ReadOptions, onPassed?: (nextOffset: number) => void): Reading<T> {
     const { logId } = options;
     const { from = 'start', follow = false, limit = Number.POSITIVE_INFINITY, consistency, atLeast, signal } = options;
     const isForkSource = options.forkSource === true;
@@ -196,7 +196,7 @@ export class LogHandle<T> implements Commitlog<T> {
         codec: this.#codec,
         signal,
       },
-      { onOver: () => session.removeReading(reading), ...readComponents },
+      { onOver: () => session.removeReading(reading), onPassed, ...readComponents },
     );
     session.addReading(reading);
     return reading;
@@ -322,6 +322,9 @@ function isCount(value: unknown): boolean {
 function requireFrom(from: ReadFrom): void {
   if (from === 'start' || from === 'end') return;
   if (typeof from === 'object' && from !== null) {
+    if ('lineage' in from && from.lineage !== undefined && typeof from.lineage !== 'string') {
+      throw invalid(`from.lineage: expected that of an earlier read, got ${inspect(from.lineage)}`);
+    }
     const count = 'offset' in from ? from.offset : 'last' in from ? from.last : undefined;
     if (isCount(count) || ('time' in from && Number.isSafeInteger(from.time))) return;
   }

@@ -5,12 +5,12 @@ import type { LogRecord, Position, RecordBatch } from './record.js';
 /**
  * Start of a read: the oldest record that is kept; the end of the log; an offset from 0 to 2^53 −
  * 1; the first record appended at or after a time, in ms since 1970 by the leaders' clocks; or the
- * last n records.
+ * last n records. To continue an earlier read, add its {@link Reading.lineage} to the offset.
  */
 export type ReadFrom =
   | 'start'
   | 'end'
-  | { readonly offset: number }
+  | { readonly offset: number; readonly lineage?: string | undefined }
   | { readonly time: number }
   | { readonly last: number };
 
@@ -75,7 +75,8 @@ export interface ReadOptions {
  * The iteration throws a {@link CommitlogError} with the `offset` at which to continue:
  * `OFFSET_OUT_OF_RANGE` if retention has removed the next record, `UNAVAILABLE` after `deadlineMs`
  * without a server. It recovers from other failures by itself. A read with a cursor skips removed
- * records instead of failing.
+ * records instead of failing. If a recovery has removed records that the read has passed, it throws
+ * `OFFSET_OUT_OF_RANGE` with `logWentBack`.
  */
 export interface Reading<T> extends AsyncIterable<LogRecord<T>> {
   /** Iterates over batches, which is faster. */
@@ -101,6 +102,12 @@ export interface Reading<T> extends AsyncIterable<LogRecord<T>> {
    * except for `default` and from servers of earlier releases.
    */
   readonly logId?: string | undefined;
+
+  /**
+   * Stands for the records before {@link nextOffset}. A later read with `from: { offset, lineage }`
+   * fails if the log has lost any of them. Opaque, and absent from servers of earlier releases.
+   */
+  readonly lineage?: string | undefined;
 
   /** Only for a compacted log: its state by the response with the batch that was returned last. */
   readonly compaction?: CompactionView | undefined;

@@ -172,3 +172,13 @@ test.each<[string, string, () => Promise<unknown>]>([
 ])('refuses a wrong call with %s: %s', async (code, message, call) => {
   await expect(call()).rejects.toMatchObject({ code, message: expect.stringContaining(message) });
 });
+
+test.each([true, false])('a trimmed key leaves a table without a new record: compact %s', async (compact) => {
+  const name = `trimmed-${compact}`;
+  await client.logs.create(name, { compact });
+  const table = await client.table(name);
+  for (const key of 'ab') await table.set(key, 1);
+  await client.logs.trim(name, { before: 1 });
+  await expect.poll(() => [...table.keys()], patiently).toEqual(['b']);
+  await table.close();
+});

@@ -11,7 +11,8 @@ let cluster: TestCluster;
 async function start(): Promise<string> {
   const { dir } = await scratch();
   for (const name of ['TMPDIR', 'TEMP']) vi.stubEnv(name, dir);
-  cluster = await createTestCluster({ nodes: 5, settings: { 'target-voters': 5 } }).finally(() => vi.unstubAllEnvs());
+  const settings = { 'target-voters': 5, 'http.addr': '127.0.0.1:0' };
+  cluster = await createTestCluster({ nodes: 5, settings }).finally(() => vi.unstubAllEnvs());
   onTestFinished(() => cluster.stop());
   return join(dir, (await readdir(dir)).find((name) => name.startsWith('commitlog-cluster-'))!);
 }
@@ -20,6 +21,18 @@ const run = (args: string, options: TypedOptions = {}) =>
   typed([...args.split(' '), '--insecure', '--servers', cluster.addresses.join(','), '--deadline', '1min'], options);
 const answering = (answer: string): TypedOptions => ({ isTerminal: true, input: [Buffer.from(`${answer}\n`)] });
 const patiently = { timeout: 60_000, interval: 200 };
+
+/** Connects to the end of `orders` as an `EventSource` does. */
+async function firstEvent(node: string, lastEventId = ''): Promise<string> {
+  const headers = { accept: 'text/event-stream', 'last-event-id': lastEventId };
+  const { body } = await fetch(`${cluster.agents.get(node)!.httpUrl}/streams/orders?offset=now&live=sse`, { headers });
+  let event = '';
+  for await (const chunk of body!.pipeThrough(new TextDecoderStream())) {
+    event += chunk;
+    if (event.includes('\n\n')) break;
+  }
+  return event;
+}
 
 it('an operator verifies a cluster, loses two of five nodes, and recovers a log', async () => {
   const root = await start();
@@ -42,7 +55,18 @@ it('an operator verifies a cluster, loses two of five nodes, and recovers a log'
   const [survivor, ...lost] = lastLine((await run('log describe orders --json')).out).servers as string[];
   const dir = join(root, lost[0]!);
   const before = await readdir(join(dir, 'logs'));
+  await cluster.stopNode(survivor!);
+  await client.log('orders').append('lost', { key: 'lost' });
+  const table = await client.table('orders');
+  const records = client
+    .log('orders')
+    .read({ from: { offset: 1 }, follow: true })
+    [Symbol.asyncIterator]();
+  await records.next();
+  const bystander = [...cluster.agents.keys()].find((node) => ![survivor, ...lost].includes(node))!;
+  const eventId = /^id:(.*)/m.exec(await firstEvent(bystander))![1]!;
   for (const node of lost) await cluster.stopNode(node);
+  await cluster.startNode(survivor!);
   await expect
     .poll(() => run('log recover orders --dry-run'), patiently)
     .toMatchObject({
@@ -58,8 +82,11 @@ it('an operator verifies a cluster, loses two of five nodes, and recovers a log'
     status: 0,
     err: expect.stringMatching(/are lost, even if they were acknowledged.*transform.*group reset/s),
   });
-  await client.log('orders').append('milk');
+  await client.log('orders').append('milk', { key: 'new' });
   expect((await run('consume --log orders')).out).toBe('tea\nmilk\n');
+  await expect(records.next()).rejects.toMatchObject({ code: 'OFFSET_OUT_OF_RANGE', logWentBack: true });
+  await expect.poll(() => [...table.keys()], patiently).toEqual(['new']);
+  await expect.poll(() => firstEvent(bystander, eventId), patiently).toMatch(/event: error\n.*410.*went back/);
 
   // Only an old replica remains, on a node that knows of the recovery.
   await cluster.startNode(lost[0]!);
@@ -69,5 +96,5 @@ it('an operator verifies a cluster, loses two of five nodes, and recovers a log'
   for (const name of added) await rm(join(dir, 'logs', name), { recursive: true });
   const restored = await typed(['restore', dir, `${dir}-new`, '--node-id', 'n1', '--json']);
   expect(restored.err).toContain('only an outdated replica has the log "orders"');
-  expect(lastLine(restored.out)).toMatchObject({ logs: [{ log: 'default' }, { log: 'orders', records: 1 }] });
+  expect(lastLine(restored.out)).toMatchObject({ logs: [{ log: 'default' }, { log: 'orders', records: 2 }] });
 });

@@ -21,8 +21,8 @@ export interface CursorReadingInit<T> {
   readonly signal: AbortSignal | undefined;
   /** Maximum number of records. Default: no limit. */
   readonly limit?: number | undefined;
-  /** Reads up to `limit` records of the log from an offset. */
-  readonly read: (offset: number, logId: string, limit: number) => Reading<T>;
+  /** Reads up to `limit` records of the log from an offset. `onPassed` gets the end of a gap. */
+  readonly read: (offset: number, logId: string, limit: number, onPassed: (offset: number) => void) => Reading<T>;
 }
 
 export interface CursorReadingComponents extends Pick<GroupComponents, 'world' | 'syncs'> {
@@ -76,6 +76,10 @@ export class CursorReading<T> implements Reading<T> {
 
   get logId(): string | undefined {
     return this.#reading?.logId;
+  }
+
+  get lineage(): string | undefined {
+    return this.#reading?.lineage;
   }
 
   get compaction(): CompactionView | undefined {
@@ -158,7 +162,9 @@ export class CursorReading<T> implements Reading<T> {
       let isSkipping = this.#end === undefined;
       while (isSkipping) {
         isSkipping = false;
-        this.#reading = this.#init.read(this.#place!.cursor, this.#place!.logId, remaining);
+        this.#reading = this.#init.read(this.#place!.cursor, this.#place!.logId, remaining, (offset) => {
+          this.#place!.cursor = offset;
+        });
         try {
           for await (const item of itemsOf(this.#reading)) {
             this.#isWithholding = true;

@@ -322,8 +322,9 @@ export class LogWorker implements LogWork, WorkerControl {
     if (this.#isOver && this.#isLost) return;
     if (offset > this.#cursor) this.#cursor = offset;
     while (this.#gaps.length > 0 && this.#cursor >= this.#gaps[0]!.firstOffset) {
-      const { firstOffset, nextOffset } = this.#gaps.shift()!;
+      const { firstOffset, nextOffset, isCompacted } = this.#gaps.shift()!;
       this.#cursor = Math.max(this.#cursor, nextOffset);
+      if (isCompacted) continue;
       this.#skipped += nextOffset - firstOffset;
       // The next owner reports them.
       if (!this.#isLost) this.#with.onSkipped(nextOffset - firstOffset);

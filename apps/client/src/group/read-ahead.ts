@@ -40,6 +40,8 @@ export class ReadBudget {
 export interface Gap {
   readonly firstOffset: number;
   readonly nextOffset: number;
+  /** Compaction has removed them, so they do not count as skipped. */
+  readonly isCompacted?: boolean;
 }
 
 export interface ReadAheadComponents {
@@ -48,7 +50,7 @@ export interface ReadAheadComponents {
   readonly budget: ReadBudget;
   /** There is a batch to take. */
   readonly onArrived: () => void;
-  /** Retention has removed these records before they were read. */
+  /** Retention or compaction has removed these records before they were read. */
   readonly onSkipped: (gap: Gap) => void;
   /** The log cannot be read at the moment. The next attempt follows after a delay. */
   readonly onError: (error: CommitlogError) => void;
@@ -137,6 +139,10 @@ export class ReadAhead {
     this.#source = world.read(log, { logId, offset: this.#nextOffset, signal: turn.signal });
     for await (const batch of this.#source) {
       if (signal.aborted) return undefined;
+      if (batch.bytes.length === 0) {
+        this.#passTo(batch.nextOffset);
+        continue;
+      }
       this.#backoff.reset();
       this.#nextOffset = batch.nextOffset;
       this.#queue.push(batch);
@@ -148,6 +154,12 @@ export class ReadAhead {
     return undefined;
   }
 
+  #passTo(nextOffset: number): void {
+    const firstOffset = this.#nextOffset;
+    this.#nextOffset = nextOffset;
+    if (nextOffset > firstOffset) this.#with.onSkipped({ firstOffset, nextOffset, isCompacted: true });
+  }
+
   async #recover(error: CommitlogError, signal: AbortSignal): Promise<void> {
     const { world, onSkipped, onError } = this.#with;
     const { start } = error;
@@ -157,9 +169,9 @@ export class ReadAhead {
       return;
     }
     onError(error);
-    if (error.code === 'LOG_NOT_FOUND') {
+    if (error.code === 'LOG_NOT_FOUND' || error.logWentBack) {
       // The log was deleted or has another name now. A new one with its name is not this log: wait
-      // for a confirmation that was requested after the failure.
+      // for a confirmation that was requested after the failure. A recovery resets the cursor.
       for (let count = 0; count < 2 && !this.#isOver; count += 1) await this.#confirmations.next();
       return;
     }

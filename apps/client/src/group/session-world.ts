@@ -1,11 +1,12 @@
 import { ApiError, type groupsV1 } from '@commitlog/api/client';
-import { type RecordInput, type RecordView, records } from '@commitlog/record';
+import type { RecordInput, RecordView } from '@commitlog/record';
 import type { Clock, Random } from '@commitlog/runtime';
 import { groupsMissing, isOfEarlierRelease } from '../earlier-releases.js';
 import { CommitlogError } from '../errors.js';
 import { isPassing, toCommitlogError } from '../failures.js';
 import { findLog } from '../log-lookup.js';
 import { PartitionsClient } from '../partitions-client.js';
+import { wantedOf } from '../read/log-reading.js';
 import { BatchStream, type BatchStreamInit } from '../read/stream.js';
 import type { Session } from '../session.js';
 import { afterUnblocked, SyncStream } from './sync-stream.js';
@@ -109,8 +110,8 @@ export class SessionWorld implements GroupWorld {
     const logId = id ?? (await this.#idOf(log));
     // Of a replaced result, compaction keeps the header in a stub.
     const how = { logId, signal, from: { offset }, follow: false, limit: 1, withStubs: true };
-    for await (const { bytes } of this.#read(log, how)) {
-      for (const view of records(bytes)) if (view.offset === offset) return view;
+    for await (const batch of this.#read(log, how)) {
+      for (const view of wantedOf(batch)) if (view.offset === offset) return view;
     }
     throw new CommitlogError('OFFSET_OUT_OF_RANGE', `there is no record at offset ${offset} of ${log}`, { offset });
   }

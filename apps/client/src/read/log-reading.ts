@@ -15,6 +15,8 @@ export interface LogReadingInit<T> extends Omit<BatchStreamInit, 'signal'> {
 export interface LogReadingComponents extends ReadComponents {
   /** Called when the read is over. */
   readonly onOver: () => void;
+  /** The read is at this offset without a further record. The loop is done with earlier ones. */
+  readonly onPassed?: ((nextOffset: number) => void) | undefined;
 }
 
 /** Why a read was ended from outside. */
@@ -23,7 +25,7 @@ type Ending = 'left' | 'aborted' | 'disconnected';
 /** Reads a log and decodes its records. */
 export class LogReading<T> implements Reading<T> {
   readonly #init: LogReadingInit<T>;
-  readonly #onOver: () => void;
+  readonly #with: Pick<LogReadingComponents, 'onOver' | 'onPassed'>;
   readonly #abort = new AbortController();
   readonly #stream: BatchStream;
   #nextOffset: number | undefined;
@@ -32,7 +34,7 @@ export class LogReading<T> implements Reading<T> {
 
   constructor(init: LogReadingInit<T>, components: LogReadingComponents) {
     this.#init = init;
-    this.#onOver = components.onOver;
+    this.#with = components;
     this.#stream = new BatchStream({ ...init, signal: this.#abort.signal }, components);
     if (init.signal?.aborted) this.#abortedByUser();
     else init.signal?.addEventListener('abort', this.#abortedByUser, { once: true });
@@ -54,6 +56,10 @@ export class LogReading<T> implements Reading<T> {
 
   get logId(): string | undefined {
     return this.#stream.logId;
+  }
+
+  get lineage(): string | undefined {
+    return this.#stream.lineage;
   }
 
   get compaction(): CompactionView | undefined {
@@ -146,9 +152,10 @@ export class LogReading<T> implements Reading<T> {
     try {
       for await (const batch of this.#ending === undefined ? this.#stream : []) {
         // The offset of the stream is after this batch already.
-        this.#nextOffset ??= batch.firstOffset;
+        if (batch.bytes.length > 0) this.#nextOffset ??= batch.firstOffset;
         if (this.#ending !== undefined) break;
-        yield batch;
+        if (batch.bytes.length > 0) yield batch;
+        else this.#passed(batch.nextOffset);
       }
     } finally {
       this.#over();
@@ -159,13 +166,19 @@ export class LogReading<T> implements Reading<T> {
     if (this.#ending === 'disconnected') throw closed('the log', this.#where());
   }
 
+  #passed(nextOffset: number): void {
+    // Before the first record, the offset of the stream counts.
+    if (this.#nextOffset !== undefined) this.#nextOffset = nextOffset;
+    this.#with.onPassed?.(nextOffset);
+  }
+
   #where(): { readonly offset?: number } {
     return this.nextOffset === undefined ? {} : { offset: this.nextOffset };
   }
 
   #over(): void {
     this.#init.signal?.removeEventListener('abort', this.#abortedByUser);
-    this.#onOver();
+    this.#with.onOver();
   }
 }
 
@@ -263,6 +276,7 @@ function handled<P>(promise: Promise<P>): Promise<P> {
 
 /** The records that a read needs from a batch. */
 export function* wantedOf({ bytes, firstOffset, nextOffset }: StoredBatch): Generator<RecordView, void, undefined> {
+  if (bytes.length === 0) return;
   for (const view of records(bytes)) {
     if (view.offset >= nextOffset) return;
     if (view.offset >= firstOffset) yield view;

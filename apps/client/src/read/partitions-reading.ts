@@ -116,8 +116,8 @@ export class PartitionsReading<T> implements PartitionedReading<T> {
   }
 
   #failed(partition: number, cause: CommitlogError): never {
-    const { code, message, retryable, offset, start, end } = cause;
-    const values = { retryable, offset, start, end, partition, cause };
+    const { code, message, retryable, offset, start, end, logWentBack } = cause;
+    const values = { retryable, offset, start, end, logWentBack, partition, cause };
     throw new CommitlogError(code, `partition ${partition} of "${this.#init.name}": ${message}`, values);
   }
 }

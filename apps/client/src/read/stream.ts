@@ -78,7 +78,10 @@ const stableMs = 1000;
  */
 const stallMs = { first: 2000, max: 16_000 };
 
-/** The batches of one read. Opens a new stream where the previous one broke. */
+/**
+ * The batches of one read. Opens a new stream where the previous one broke. For a response without
+ * records, it returns a batch without bytes at the read's position, which may be after a gap.
+ */
 export class BatchStream {
   /** The end of the log by the servers' responses: one above the newest committed offset. */
   endOffset: number | undefined;
@@ -90,6 +93,10 @@ export class BatchStream {
   isLogClosed = false;
   /** Once a server has named the log, the read continues in no other one with its name. */
   logId: string | undefined;
+  /** That of the last response. With it, the next server notices that the log went back. */
+  lineage: string | undefined;
+  /** Trims or retention have removed the records before this offset, by the last response. */
+  trimmedOffset = 0;
   /** The state of a compacted log by the last response. */
   compaction: CompactionView | undefined;
   readonly #init: BatchStreamInit;
@@ -121,7 +128,7 @@ export class BatchStream {
     const { from, follow, isLinearizable, confirmsEnd } = init;
     // Each new stream of a linearizable read needs a quorum.
     this.#preference = follow && !isLinearizable ? new LeaderPreference(components) : undefined;
-    if (typeof from === 'object' && 'offset' in from) this.nextOffset = from.offset;
+    if (typeof from === 'object' && 'offset' in from) [this.nextOffset, this.lineage] = [from.offset, from.lineage];
     // A start relative to the end needs the confirmed end.
     const isFromEnd = from === 'end' || (typeof from === 'object' && 'last' in from);
     this.#asksLeader = isLinearizable || (confirmsEnd && !follow && isFromEnd);
@@ -147,7 +154,7 @@ export class BatchStream {
           timer.cancel();
           let term: number | undefined;
           for (const batch of this.#batchesOf(response)) {
-            term = batch.term;
+            if (batch.bytes.length > 0) term = batch.term;
             yield batch;
             if (this.#left === 0) return;
           }
@@ -185,6 +192,7 @@ export class BatchStream {
     return {
       log,
       logId: this.logId,
+      lineage: this.lineage,
       ...(isForkSource && { forkSource: true }),
       from: this.nextOffset === undefined ? wireFrom(from) : wireFrom({ offset: this.nextOffset }),
       consistency: this.#asksLeader || isResumed ? logV1.Consistency.LINEARIZABLE : logV1.Consistency.UNSPECIFIED,
@@ -239,6 +247,9 @@ export class BatchStream {
     this.logId ??= response.logId;
     if (response.isClosed) this.isLogClosed = true;
     this.compaction = response.compaction && compactionViewOf(response.compaction);
+    this.lineage = response.lineage;
+    // Servers of earlier releases report a trim only for a compacted log.
+    this.trimmedOffset = Number(response.trimmedOffset ?? this.compaction?.firstOffset ?? 0);
     const { from } = this.#init;
     const notBefore = typeof from === 'object' && 'time' in from ? from.time : Number.NEGATIVE_INFINITY;
     const stored = bufferOf(bytes);
@@ -265,7 +276,11 @@ export class BatchStream {
       this.#silentSinceMs = undefined;
       this.#trouble = undefined;
     }
-    if (isPlace) this.nextOffset ??= requireOffset(response.nextOffset);
+    const reported = requireOffset(response.nextOffset);
+    if (isPlace) this.nextOffset ??= reported;
+    if (this.nextOffset === undefined) return;
+    if (this.compaction !== undefined) this.nextOffset = Math.max(this.nextOffset, reported);
+    yield { bytes: stored, firstOffset: this.nextOffset, nextOffset: this.nextOffset, term: 0, timeMs: 0 };
   }
 
   /**

@@ -20,6 +20,8 @@ export interface LogTableSettings<T> {
   readonly name: string;
   readonly codec: Codec<T>;
   readonly maxBytes: number;
+  /** Room for rows that later records may replace or delete. Default: 32 MiB. */
+  readonly spareBytes?: number;
   readonly deadlineMs: number;
 }
 
@@ -31,6 +33,8 @@ export interface LogTableComponents {
 
 /** Room for waiting changes besides those of loading again, which can replace every row. */
 const spareChangeBytes = 16 * 1024 * 1024;
+
+const spareBytesDefault = 32 * 1024 * 1024;
 
 /** Shows the rows of a log, writes to it, and moves to a new log that has taken its name. */
 export class LogTable<T> implements Table<T> {
@@ -161,7 +165,9 @@ export class LogTable<T> implements Table<T> {
     try {
       const opened = await logs.open();
       if (this.#end !== undefined) return;
-      const source: TableSource = new TableSource(opened, {
+      const { maxBytes, spareBytes = spareBytesDefault } = this.#settings;
+      const limits = { maxBytes, spareBytes };
+      const source: TableSource = new TableSource(limits, opened, {
         ...{ clock, random },
         onChange: (change) => this.#report(change),
         onProgress: () => this.#progressed(source),
@@ -186,7 +192,7 @@ export class LogTable<T> implements Table<T> {
   }
 
   #progressed(source: TableSource): void {
-    if (source.bytes > this.#settings.maxBytes) this.#finish(this.#tooLarge());
+    if (source.isTooLarge) this.#finish(this.#tooLarge());
     if (this.#end === undefined && source !== this.#shown && source.shown !== undefined) this.#show(source);
     this.#progress.notify();
   }

@@ -61,15 +61,15 @@ export class SessionLogs implements TableLogs {
 function logOf(session: Session, id: string | undefined): TableLog {
   const { log, deadlineMs } = session.init;
   return {
-    read: ({ offset, logId = id, follow, signal }) =>
+    read: ({ offset, lineage, logId = id, follow, signal }) =>
       new BatchStream(
         {
           ...{ log, logId, follow, signal, deadlineMs },
-          from: offset === undefined ? 'start' : { offset },
+          from: offset === undefined ? 'start' : { offset, lineage },
           limit: Number.POSITIVE_INFINITY,
           isLinearizable: !follow,
           confirmsEnd: false,
-          // A log that was restored from a damaged backup may end with one.
+          // A restored log may end with one, and older servers do not report that gap.
           withStubs: true,
         },
         session.readComponents,

@@ -28,6 +28,8 @@ export interface TableLog {
 export interface TableRead {
   /** `undefined`: the start of the log. */
   readonly offset: number | undefined;
+  /** From the read that has reached `offset`. `OFFSET_OUT_OF_RANGE` if the log went back since. */
+  readonly lineage: string | undefined;
   /** The read fails with `LOG_NOT_FOUND` if another log has the name. */
   readonly logId: string | undefined;
   readonly follow: boolean;
@@ -35,9 +37,11 @@ export interface TableRead {
   readonly signal: AbortSignal;
 }
 
-/** The batches of one read, and the state after the last response. */
+/** The batches of one read, also those without bytes, and the state after the last response. */
 export interface TableBatches extends AsyncIterable<StoredBatch> {
   readonly logId: string | undefined;
-  readonly nextOffset: number | undefined;
+  readonly endOffset: number | undefined;
+  readonly trimmedOffset: number;
+  readonly lineage: string | undefined;
   readonly compaction: CompactionView | undefined;
 }

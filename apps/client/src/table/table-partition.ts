@@ -6,12 +6,14 @@ import { pause } from '../pause.js';
 import { wantedOf } from '../read/log-reading.js';
 import type { StoredBatch } from '../read/stream.js';
 import { bytesOfRow, keyOf, type Row } from './rows.js';
-import type { TableLog } from './table-logs.js';
+import type { TableBatches, TableLog, TableRead } from './table-logs.js';
 
 export interface TablePartitionComponents {
   readonly log: TableLog;
   readonly clock: Clock;
   readonly random: Random;
+  /** Whether the partition may keep this size of rows that later records may replace or delete. */
+  readonly hasRoomFor: (bytes: number) => boolean;
   /** The row of a key in `rows` has changed. */
   readonly onChange: (key: string) => void;
   /** A batch was read, or the partition has caught up. @param addedBytes may be negative */
@@ -20,12 +22,20 @@ export interface TablePartitionComponents {
   readonly onError: (error: CommitlogError) => void;
 }
 
+type Position = Pick<TableRead, 'offset' | 'lineage'>;
+
 /** The result of reading a log from its start. */
 interface Fold {
   readonly rows: Map<string, Row>;
   bytes: number;
-  /** `undefined` until the start of the log is known. */
-  nextOffset: number | undefined;
+  /** The part of `bytes` that was current when a read last reached the end of the log. */
+  currentBytes: number;
+  /** Has no offset until the start of the log is known. */
+  next: Position;
+  /** The end of the last look ahead, until the fold is shown. */
+  ahead: Position | undefined;
+  /** No row is from before this offset. */
+  trimmedOffset: number;
   /** That of the last batch. */
   view: CompactionView | undefined;
   /** The highest one. Before it, a key may be missing because a later record has replaced it. */
@@ -58,9 +68,14 @@ export class TablePartition {
     return this.#shown?.rows ?? new Map();
   }
 
-  /** `rows` has the effect of all records before this offset. */
+  /** `rows` has the effect of all records before this offset. 0 while the partition loads. */
   get nextOffset(): number {
-    return this.#shown?.nextOffset ?? 0;
+    return this.#fold === this.#shown ? (this.#fold.next.offset ?? 0) : 0;
+  }
+
+  /** What the partition counts towards the limit of its table. */
+  get currentBytes(): number {
+    return this.#fold.currentBytes;
   }
 
   start(): void {
@@ -78,7 +93,8 @@ export class TablePartition {
     const backoff = new Backoff(random);
     while (!signal.aborted) {
       try {
-        await this.#read({ follow: false });
+        while ((await this.#read({ follow: false })) === 'full') await this.#dropReplaced();
+        await this.#confirmAhead();
         if (this.#hasCaughtUp) {
           this.#show();
           backoff.reset();
@@ -88,7 +104,7 @@ export class TablePartition {
         if (signal.aborted) return;
         this.problem =
           error instanceof CommitlogError ? error : new CommitlogError('INTERNAL', String(error), { cause: error });
-        // The removed records may have included tombstones.
+        // The removed records may have included tombstones, or the log went back.
         if (this.problem.code === 'OFFSET_OUT_OF_RANGE') this.#loadAgain();
         else onError(this.problem);
       }
@@ -97,50 +113,87 @@ export class TablePartition {
   }
 
   get #hasCaughtUp(): boolean {
-    const { nextOffset, historyEnd } = this.#fold;
-    return !this.#stop.signal.aborted && nextOffset !== undefined && nextOffset >= historyEnd;
+    const { next, historyEnd } = this.#fold;
+    return !this.#stop.signal.aborted && next.offset !== undefined && next.offset >= historyEnd;
   }
 
-  /** Returns early if the log must be loaded again. */
-  async #read({ follow }: { readonly follow: boolean }): Promise<void> {
+  get #isFull(): boolean {
+    return !this.#with.hasRoomFor(this.#fold.bytes - this.#fold.currentBytes);
+  }
+
+  #batchesFrom(position: Position, follow = false): TableBatches {
+    return this.#with.log.read({ ...position, logId: this.logId, follow, signal: this.#stop.signal });
+  }
+
+  /** Returns early if the log must be loaded again, and with `full` if rows must be dropped. */
+  async #read({ follow }: { readonly follow: boolean }): Promise<'full' | undefined> {
     const fold = this.#fold;
-    const { signal } = this.#stop;
-    const batches = this.#with.log.read({ offset: fold.nextOffset, logId: this.logId, follow, signal });
+    const batches = this.#batchesFrom(fold.next, follow);
     for await (const batch of batches) {
-      if (signal.aborted) return;
+      if (this.#stop.signal.aborted) return undefined;
       this.logId ??= batches.logId;
       const view = batches.compaction;
-      if (view !== undefined && mayHaveMissedDeletion(fold.view, view, fold.nextOffset ?? 0)) return this.#loadAgain();
+      if (view !== undefined && mayHaveMissedDeletion(fold.view, view, fold.next.offset ?? 0)) return this.#loadAgain();
       const bytesBefore = fold.bytes;
-      if (view !== undefined) this.#noteView(view);
+      fold.view = view;
+      fold.historyEnd = Math.max(fold.historyEnd, view?.historyEnd ?? 0);
+      this.#trim(batches.trimmedOffset);
       this.#apply(batch);
+      fold.next = { offset: batch.nextOffset, lineage: batches.lineage };
+      const isAtEnd = batch.nextOffset === batches.endOffset;
+      fold.currentBytes = isAtEnd ? fold.bytes : Math.min(fold.currentBytes, fold.bytes);
       this.#with.onProgress(fold.bytes - bytesBefore);
+      // Rows that are shown cannot be dropped ahead of their time.
+      if (this.#isFull) return fold === this.#shown ? this.#loadAgain() : 'full';
     }
-    this.logId ??= batches.logId;
-    fold.nextOffset ??= batches.nextOffset;
+    return undefined;
   }
 
-  #noteView(view: CompactionView): void {
+  /** Looks ahead to the end of the log, and drops the rows whose keys have later records. */
+  async #dropReplaced(): Promise<void> {
     const fold = this.#fold;
-    // A trim or retention has removed records.
-    if (view.firstOffset > (fold.view?.firstOffset ?? 0)) {
-      for (const [key, { offset }] of fold.rows) if (offset < view.firstOffset) this.#put(key, undefined);
+    const batches = this.#batchesFrom(fold.next);
+    let isFirst = true;
+    for await (const batch of batches) {
+      if (this.#stop.signal.aborted) return;
+      const view = batches.compaction;
+      if (view !== undefined && mayHaveMissedDeletion(fold.view, view, fold.next.offset!)) return this.#loadAgain();
+      // The lineage of this read replaces that of the last look ahead.
+      if (isFirst) await this.#confirmAhead();
+      isFirst = false;
+      const bytesBefore = fold.bytes;
+      for (const { key } of wantedOf(batch)) if (key !== undefined) this.#put(keyOf(key), undefined);
+      fold.historyEnd = Math.max(fold.historyEnd, batch.nextOffset);
+      fold.ahead = { offset: Math.max(fold.ahead?.offset ?? 0, batch.nextOffset), lineage: batches.lineage };
+      this.#with.onProgress(fold.bytes - bytesBefore);
     }
-    fold.view = view;
-    fold.historyEnd = Math.max(fold.historyEnd, view.historyEnd);
+    fold.currentBytes = fold.bytes;
+    this.#with.onProgress(0);
+  }
+
+  /** @throws CommitlogError if the log has lost the records for which rows were dropped */
+  async #confirmAhead(): Promise<void> {
+    const { ahead } = this.#fold;
+    if (ahead !== undefined) for await (const _ of this.#batchesFrom(ahead)) break;
+  }
+
+  #trim(trimmedOffset: number): void {
+    const fold = this.#fold;
+    if (trimmedOffset <= fold.trimmedOffset) return;
+    fold.trimmedOffset = trimmedOffset;
+    for (const [key, { offset }] of fold.rows) if (offset < trimmedOffset) this.#put(key, undefined);
   }
 
   #apply(batch: StoredBatch): void {
     const [partition, { timeMs }] = [this.#index, batch];
     for (const record of wantedOf(batch)) {
       const { key, offset } = record;
-      if (key === undefined) continue;
+      if (key === undefined || offset < this.#fold.trimmedOffset) continue;
       const row = isTombstone(record)
         ? undefined
         : { partition, offset, timeMs, value: record.value.toString('latin1') };
       this.#put(keyOf(key), row);
     }
-    this.#fold.nextOffset = batch.nextOffset;
   }
 
   #put(key: string, row: Row | undefined): void {
@@ -151,7 +204,7 @@ export class TablePartition {
     if (fold === this.#shown) this.#with.onChange(key);
   }
 
-  #loadAgain(): void {
+  #loadAgain(): undefined {
     const { bytes } = this.#fold;
     this.#fold = emptyFold();
     this.#with.onProgress(-bytes);
@@ -161,6 +214,8 @@ export class TablePartition {
     const { onChange, onProgress } = this.#with;
     const before = this.#shown;
     this.#shown = this.#fold;
+    this.#fold.ahead = undefined;
+    this.#fold.currentBytes = this.#fold.bytes;
     this.problem = undefined;
     if (before !== undefined && before !== this.#shown) {
       for (const key of before.rows.keys()) if (!this.#shown.rows.has(key)) onChange(key);
@@ -171,5 +226,14 @@ export class TablePartition {
 }
 
 function emptyFold(): Fold {
-  return { rows: new Map(), bytes: 0, nextOffset: undefined, view: undefined, historyEnd: 0 };
+  return {
+    rows: new Map(),
+    bytes: 0,
+    currentBytes: 0,
+    next: { offset: undefined, lineage: undefined },
+    ahead: undefined,
+    trimmedOffset: 0,
+    view: undefined,
+    historyEnd: 0,
+  };
 }

@@ -4,6 +4,13 @@ import { ShownRows } from './rows.js';
 import type { OpenLogs } from './table-logs.js';
 import { TablePartition, type TablePartitionComponents } from './table-partition.js';
 
+export interface TableLimits {
+  /** For the current rows. */
+  readonly maxBytes: number;
+  /** For rows that later records may replace or delete. The partitions take at most twice that. */
+  readonly spareBytes: number;
+}
+
 export interface TableSourceComponents extends Pick<TablePartitionComponents, 'clock' | 'random' | 'onError'> {
   /** Called once all partitions have loaded, for each row that is shown from then on. */
   readonly onChange: (change: RowChange) => void;
@@ -19,19 +26,29 @@ export class TableSource {
   shown: ShownRows | undefined;
   /** Size of the rows. Of a partition that loads again, only the new ones count. */
   bytes = 0;
+  readonly #limits: TableLimits;
   readonly #with: TableSourceComponents;
 
-  constructor(logs: OpenLogs, components: TableSourceComponents) {
+  constructor(limits: TableLimits, logs: OpenLogs, components: TableSourceComponents) {
+    const { maxBytes, spareBytes } = limits;
+    this.#limits = limits;
     this.logs = logs;
     this.#with = components;
     this.partitions = logs.logs.map(
       (log, index) =>
         new TablePartition(index, {
           ...{ ...components, log },
+          // Each partition keeps a share, so that it advances while others fill the room.
+          hasRoomFor: (bytes) => this.bytes <= maxBytes + spareBytes || bytes <= spareBytes / logs.logs.length,
           onChange: (key) => this.#changed(key, index),
           onProgress: (addedBytes) => this.#progressed(addedBytes),
         }),
     );
+  }
+
+  get isTooLarge(): boolean {
+    const { maxBytes } = this.#limits;
+    return this.bytes > maxBytes && this.partitions.reduce((sum, each) => sum + each.currentBytes, 0) > maxBytes;
   }
 
   get problem(): CommitlogError | undefined {

@@ -5,8 +5,8 @@ export interface TableOptions<T> {
   /** Default: that of the client. */
   readonly codec?: Codec<T>;
   /**
-   * Maximum size of the keys and encoded values in bytes, plus 200 for each key. Above it, the
-   * table ends with `TOO_LARGE`. Default: 256 MiB.
+   * Maximum size of the current keys and encoded values in bytes, plus 200 for each key. Above it,
+   * the table ends with `TOO_LARGE`. To catch up, it may hold 64 MiB more. Default: 256 MiB.
    */
   readonly maxBytes?: number;
   /** Cancels the loading with `ABORTED`. It has no effect on a table that has loaded. */

@@ -18,6 +18,7 @@ class ModelLog {
   /** Number of batches that reads get before they wait. */
   allowed = Number.POSITIVE_INFINITY;
   trouble: CommitlogError | undefined;
+  readonly #cuts: number[] = [];
   readonly #changes = new Changes();
 
   constructor(id = 'first') {
@@ -54,34 +55,49 @@ class ModelLog {
 
   trim(firstOffset: number): void {
     this.records = this.records.filter(({ offset }) => offset >= firstOffset);
-    this.view = { ...this.view, firstOffset };
+    this.change({ view: { ...this.view, firstOffset } });
+  }
+
+  /** Loses the records from an offset on. */
+  goBack(end: number): this {
+    this.#cuts.push(end);
+    this.change({ end, records: this.records.filter(({ offset }) => offset < end) });
+    return this;
+  }
+
+  get #state(): Omit<TableBatches, typeof Symbol.asyncIterator> {
+    const { id: logId, end: endOffset, view: compaction } = this;
+    return { logId, endOffset, compaction, trimmedOffset: compaction.firstOffset, lineage: `${this.#cuts.length}` };
   }
 
   read(how: TableRead): TableBatches {
-    const state = { logId: this.id, nextOffset: how.offset ?? this.view.firstOffset, compaction: this.view };
-    return Object.assign(state, { [Symbol.asyncIterator]: () => this.#batches(state, how) });
+    const batches = { ...this.#state, [Symbol.asyncIterator]: () => this.#batches(batches, how) } as TableBatches;
+    return batches;
   }
 
-  async *#batches(
-    state: { nextOffset: number; compaction: CompactionView },
-    how: TableRead,
-  ): AsyncGenerator<StoredBatch> {
-    const end = how.follow ? Number.POSITIVE_INFINITY : this.end;
-    while (state.nextOffset < end && !how.signal.aborted) {
+  async *#batches(state: TableBatches, how: TableRead): AsyncGenerator<StoredBatch> {
+    const { end } = this;
+    let { offset: at = this.view.firstOffset, lineage = state.lineage } = how;
+    let toldStart: number | undefined;
+    do {
       if (this.trouble !== undefined) throw this.trouble;
-      const next = this.records.find(({ offset }) => offset >= state.nextOffset);
-      if (next === undefined || this.allowed === 0) {
-        await this.#changes.next();
-        continue;
+      const hasLost = this.#cuts.slice(Number(lineage)).some((cut) => cut < at);
+      if (hasLost || at < this.view.firstOffset) throw new CommitlogError('OFFSET_OUT_OF_RANGE', 'removed');
+      ({ lineage } = Object.assign(state, this.#state));
+      const next = this.records.find(({ offset }) => offset >= at);
+      if (next === undefined && toldStart !== state.trimmedOffset) {
+        toldStart = state.trimmedOffset;
+        yield { bytes: Buffer.alloc(0), firstOffset: at, nextOffset: at, term: 0, timeMs: 0 };
+      } else if (next === undefined || this.allowed === 0) await this.#changes.next();
+      else {
+        const { offset, timeMs, record } = next;
+        const bytes = encodeBatch([record]);
+        stampBatch(bytes, { index: 1, term: 1, baseOffset: offset, appendTime: timeMs });
+        this.allowed -= 1;
+        at = offset + 1;
+        yield { bytes, firstOffset: offset, nextOffset: at, term: 1, timeMs };
       }
-      if (state.nextOffset < this.view.firstOffset) throw new CommitlogError('OFFSET_OUT_OF_RANGE', 'trimmed');
-      const { offset, timeMs, record } = next;
-      const bytes = encodeBatch([record]);
-      stampBatch(bytes, { index: 1, term: 1, baseOffset: offset, appendTime: timeMs });
-      this.allowed -= 1;
-      Object.assign(state, { nextOffset: offset + 1, compaction: this.view });
-      yield { bytes, firstOffset: offset, nextOffset: offset + 1, term: 1, timeMs };
-    }
+    } while ((how.follow || at < Math.min(end, this.end)) && !how.signal.aborted);
   }
 }
 
@@ -113,7 +129,7 @@ class World extends ModelWorld {
     };
     const logs = { open, onDisconnected() {}, close: async () => {} };
     return new LogTable(
-      { name: 'people', codec, maxBytes, deadlineMs: 5000 },
+      { name: 'people', codec, maxBytes, spareBytes: 1000, deadlineMs: 5000 },
       { logs, clock: this.clock, random: this.random },
     );
   }
@@ -301,6 +317,57 @@ test('refuses a set beyond its size, and ends if others exceed it', async () => 
   expect(() => table.get('a')).toThrow('more than its 500 bytes of memory: raise maxBytes');
   expect(seen.at(-1)).toBe('TOO_LARGE');
   await expect(world.load({ maxBytes: 500 })).rejects.toMatchObject({ code: 'TOO_LARGE' });
+});
+
+describe('with many keys that later records delete', () => {
+  const keys = Array.from({ length: 50 }, (_, at) => `k${at}`);
+  const values = keys.map((key) => `${key}=1`);
+
+  test.each([1, 3])('it loads %i partitions if their current keys fit', async (count) => {
+    const logs = Array.from({ length: count }, (_, at) =>
+      new ModelLog().put(`a${at}=1`, `b${at}=1`, ...values, `b${at}=2`, ...keys),
+    );
+    const world = new World(...logs);
+    const table = await world.load({ maxBytes: 406 * count });
+    expect([table.size, table.get('a0'), table.get('b0')]).toEqual([2 * count, '1', '2']);
+    await expect(world.load({ maxBytes: 406 * count - 1 })).rejects.toMatchObject({ code: 'TOO_LARGE' });
+  });
+
+  test('it catches up after it was behind', async () => {
+    const log = new ModelLog().put('a=1');
+    const world = new World(log);
+    const table = await world.load({ maxBytes: 500 });
+    const seen = watch(table);
+    log.put(...values, 'a=2', ...keys);
+    await world.pass(1000);
+    expect([contentOf(table), table.problem]).toEqual([{ a: '2' }, undefined]);
+    // It has never held all of them.
+    expect(seen).not.toContain('k10:>1');
+  });
+
+  test('it keeps a key whose tombstone a recovery removes during the load', async () => {
+    const log = new ModelLog().put('a=1', ...values.slice(0, 8), ...keys.slice(0, 8), 'a');
+    const world = new World(log);
+    log.change({ allowed: log.end });
+    const loaded = world.load({ maxBytes: 500 });
+    await world.pass(0);
+    log.goBack(log.end - 1).put('b=1');
+    log.change({ allowed: all });
+    await world.pass(1000);
+    expect(contentOf(await loaded)).toEqual({ a: '1', b: '1' });
+  });
+});
+
+test('loads again if its log went back during an outage', async () => {
+  const log = new ModelLog().put('a=1', 'a=2', 'lost=1');
+  const world = new World(log);
+  const table = await world.load();
+  const seen = watch(table);
+  log.change({ trouble: new CommitlogError('UNAVAILABLE', 'no server') });
+  await world.pass(1000);
+  log.goBack(1).put('b=1', 'c=1').change({ trouble: undefined });
+  await world.pass(5000);
+  expect([seen, table.problem]).toEqual([['lost:1>', 'a:2>1', 'b:>1', 'c:>1'], undefined]);
 });
 
 test('a loop that falls too far behind ends, and the table continues', async () => {
