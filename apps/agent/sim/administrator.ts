@@ -132,7 +132,7 @@ export class Administrator {
       // An earlier attempt may have had no answer.
       if (service.node.removed.has(node) === isRemoved) return 'done';
       try {
-        await adminService[isRemoved ? 'removeMember' : 'addMember']({ nodeId: node }, contextOf(signal));
+        await adminService[isRemoved ? 'removeMember' : 'addMember']({ nodeId: node, force: true }, contextOf(signal));
       } catch (error) {
         // A node that was added again may have died before it returned. Without replicas, the
         // cluster has no trace of it.

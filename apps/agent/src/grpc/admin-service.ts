@@ -152,16 +152,17 @@ export class AdminService implements CompleteHandlers<Definition> {
   }
 
   async removeMember(
-    { nodeId }: adminV1.RemoveMemberRequest,
+    { nodeId, force }: adminV1.RemoveMemberRequest,
     { signal }: CallContext,
   ): Promise<adminV1.DecodedRemoveMemberResponse> {
-    await this.#asLeader(() => this.#with.removals.remove(requireNode(nodeId), signal));
+    const { removals, logs } = this.#with;
     // The node is removed also if this one has no copy of the catalog.
-    const names =
-      (await this.#with
-        .logs()
+    const onlyCopies = async () =>
+      (await logs()
         ?.onlyCopiesOn(nodeId)
         .catch(() => [])) ?? [];
+    await this.#asLeader(async () => removals.remove(requireNode(nodeId), signal, force ? [] : await onlyCopies()));
+    const names = await onlyCopies();
     return { onlyCopies: names.length, examples: names.slice(0, examplesMax), logsLeft: await this.#logsLeft(nodeId) };
   }
 

@@ -25,6 +25,10 @@ interface DrainOptions extends ConnectionOptions {
   readonly cancel?: boolean;
 }
 
+interface RemoveOptions extends ConnectionOptions {
+  readonly force?: boolean;
+}
+
 const waitDefault = '60s';
 const askAgainMs = 200;
 /** Minimum time for the answers to a repeated request, also at the end of `--wait`. */
@@ -73,11 +77,12 @@ export function clusterCommands(parent: Command, invocation: Invocation): Comman
   withConnection(cluster.command('remove'))
     .description('remove a node; it stays removed until it is added again')
     .argument('<node>', 'id of the node, running or not', nonEmpty)
-    .addHelpText('after', '\nExample:\n  commitlog cluster remove n3')
-    .action((nodeId: string, options: ConnectionOptions) =>
+    .option('--force', 'also remove a running node that has the only copy of a log, which then stops')
+    .addHelpText('after', '\nExample:\n  commitlog cluster drain n3 && commitlog cluster remove n3')
+    .action((nodeId: string, { force, ...options }: RemoveOptions) =>
       withAdminChange(options, invocation, async (admin) => {
         const { onlyCopies, examples, logsLeft } = await admin.leader((client, timeoutMs) =>
-          client.removeMember({ nodeId }, { timeoutMs }),
+          client.removeMember({ nodeId, force }, { timeoutMs }),
         );
         const text = `${nodeId} was removed. To add it again: commitlog cluster add ${nodeId}\n`;
         invocation.print({ json: { nodeId, isRemoved: true, onlyCopies, logsLeft }, text });

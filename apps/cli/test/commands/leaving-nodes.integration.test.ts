@@ -26,12 +26,20 @@ it('a node that is being drained stays in use once another command cancels that'
   await expect.poll(cancelled).toBe('commitlog: another command has cancelled the draining of n4\n');
 });
 
-it('removing a node names the logs whose records only it has, and how to move them', async () => {
+it('removes a running node with the only copy of a log only by force, or after a drain', async () => {
   expect(await run('log create orders --replicas 1')).toMatchObject({ status: 0 });
   expect(await run('produce --log orders', { input: [Buffer.from('tea\n')] })).toMatchObject({ status: 0 });
   const [node] = lastLine((await run('log describe orders --json')).out).servers as string[];
+  expect(await run(`cluster remove ${node}`)).toMatchObject({
+    status: 4,
+    err: expect.stringMatching(`only copy of 1 log .orders.*cluster drain ${node}.*--force`),
+  });
+  expect((await run('cluster members')).out).not.toContain('removed');
   const warning = `commitlog: warning: only ${node} has the records of 1 log (orders), which have stopped`;
-  expect(await run(`cluster remove ${node}`)).toMatchObject({ status: 0, err: expect.stringContaining(warning) });
+  expect(await run(`cluster remove ${node} --force`)).toMatchObject({
+    status: 0,
+    err: expect.stringContaining(warning),
+  });
 
   expect(await run(`cluster add ${node}`)).toMatchObject({ status: 0 });
   await expect.poll(() => run(`cluster drain ${node}`)).toMatchObject({ status: 0 });

@@ -18,6 +18,8 @@ export interface RemovalsComponents {
 
 /** Maximum interval between two checks whether a change is committed. */
 const everyMs = 50;
+/** Maximum number of logs that a refusal names. */
+const namesMax = 5;
 
 /**
  * Records which nodes are removed. The reconciler then changes the membership. Only the leader does
@@ -38,11 +40,12 @@ export class Removals {
   /**
    * Removes a node. Resolves when the configuration without it is committed.
    *
+   * @param onlyCopies logs that would stop without the node. They keep a running node in
    * @throws ApiError `MEMBER_NOT_FOUND`; `FAILED_PRECONDITION` for the only voter, if the other
    * voters would have no quorum, or if too many nodes are removed already; ReplicatedLogError as
    * `changeMetadata` does; the signal's reason
    */
-  async remove(node: string, signal: AbortSignal): Promise<void> {
+  async remove(node: string, signal: AbortSignal, onlyCopies: readonly string[] = []): Promise<void> {
     const { log, wakeup, hasReplicas } = this.#with;
     // Only the catalog knows a node that was added again, but has not returned.
     if (!this.#isKnown(node) && !(await hasReplicas(node))) {
@@ -54,7 +57,9 @@ export class Removals {
       throw new ApiError('FAILED_PRECONDITION', message, { metadata: { node } });
     }
     await this.#change((removed) => {
-      if (!removed.has(node)) this.#requireQuorumWithout(node, removed);
+      if (removed.has(node)) return;
+      this.#requireQuorumWithout(node, removed);
+      this.#requireDrained(node, onlyCopies);
       removed.add(node);
     });
     await wakeup.until(() => this.#isOut(node), { everyMs, signal });
@@ -114,6 +119,17 @@ export class Removals {
         ? `"${node}" is the last voter that is not being removed: the cluster cannot work without it`
         : `without "${node}", too few voters are running, and the cluster would stop: start or remove ${down.join(' and ')} first`;
     throw new ApiError('FAILED_PRECONDITION', message, { metadata: { node } });
+  }
+
+  /** A node that is down cannot be drained, and its logs have stopped already. */
+  #requireDrained(node: string, onlyCopies: readonly string[]): void {
+    const { log, roster, isSilent } = this.#with;
+    const known = roster.known(membersOf(log.member.status.configuration.configuration)).get(node);
+    if (onlyCopies.length === 0 || known === undefined || known.failedSinceMs !== undefined || isSilent(node)) return;
+    const logs = onlyCopies.length === 1 ? '1 log' : `${onlyCopies.length} logs`;
+    const names = `${onlyCopies.slice(0, namesMax).join(', ')}${onlyCopies.length > namesMax ? ', …' : ''}`;
+    const message = `"${node}" has the only copy of ${logs} (${names}): first run \`commitlog cluster drain ${node}\`, or add --force to do without these records`;
+    throw new ApiError('FAILED_PRECONDITION', message, { metadata: { node, only_copies: onlyCopies.length } });
   }
 
   #isKnown(node: string): boolean {

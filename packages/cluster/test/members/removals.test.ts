@@ -14,6 +14,7 @@ interface Situation {
   /** The node to remove instead of n3. */
   readonly node?: string;
   readonly hasReplicas?: boolean;
+  readonly onlyCopies?: readonly string[];
 }
 
 /** Removes n3 from the voters n1, n2 and n3. The members change as soon as the state does. */
@@ -44,11 +45,14 @@ async function removeNode(situation: Situation) {
     hasReplicas: async () => hasReplicas,
     wakeup: new Wakeup({ clock: nodeClock }),
   });
-  const error = await removals.remove(node, new AbortController().signal).catch((error: unknown) => error);
+  const error = await removals
+    .remove(node, new AbortController().signal, situation.onlyCopies)
+    .catch((error: unknown) => error);
   return { isChanged, error };
 }
 
 it.each<[string, Situation, string]>([
+  ['it runs, and has the only copy of a log', { onlyCopies: ['orders'] }, 'cluster drain n3'],
   ['the state is full', { removed: Array.from({ length: 256 }, (_, at) => `old-${at}`) }, '256'],
   ['another voter has failed', { failed: ['n2'] }, 'start or remove n2 first'],
   ['another voter is silent', { silent: ['n2'] }, 'start or remove n2 first'],
@@ -74,4 +78,8 @@ it.each<[string, Situation]>([
 it('removes a node that is no member only if it still has replicas', async () => {
   expect(await removeNode({ node: 'n4', hasReplicas: true })).toEqual({ isChanged: true, error: undefined });
   expect(await removeNode({ node: 'n4' })).toMatchObject({ isChanged: false, error: { code: 'MEMBER_NOT_FOUND' } });
+});
+
+it.each(['failed', 'silent', 'removed'])('removes a %s node that has the only copy of a log', async (state) => {
+  expect(await removeNode({ [state]: ['n3'], onlyCopies: ['orders'] })).toMatchObject({ error: undefined });
 });

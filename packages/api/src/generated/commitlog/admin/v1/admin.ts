@@ -207,6 +207,11 @@ export interface DecodedAddMemberResponse extends AddMemberResponse {
 
 export interface RemoveMemberRequest {
   nodeId: string;
+  /**
+   * Also removes a running node that has the only copy of a log. Otherwise the call fails with
+   * FAILED_PRECONDITION. Earlier releases always remove it.
+   */
+  force?: boolean | undefined;
 }
 
 export interface RemoveMemberResponse {
@@ -1377,13 +1382,16 @@ export const AddMemberResponse: MessageFns<AddMemberResponse, DecodedAddMemberRe
 };
 
 function createBaseRemoveMemberRequest(): RemoveMemberRequest {
-  return { nodeId: "" };
+  return { nodeId: "", force: undefined };
 }
 
 export const RemoveMemberRequest: MessageFns<RemoveMemberRequest> = {
   encode(message: RemoveMemberRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.nodeId !== "") {
       writer.uint32(10).string(message.nodeId);
+    }
+    if (message.force !== undefined) {
+      writer.uint32(16).bool(message.force);
     }
     return writer;
   },
@@ -1409,6 +1417,14 @@ export const RemoveMemberRequest: MessageFns<RemoveMemberRequest> = {
             message.nodeId = reader.string();
             continue;
           }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.force = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1427,6 +1443,7 @@ export const RemoveMemberRequest: MessageFns<RemoveMemberRequest> = {
   fromPartial<I extends Exact<DeepPartial<RemoveMemberRequest>, I>>(object: I): RemoveMemberRequest {
     const message = createBaseRemoveMemberRequest();
     message.nodeId = object.nodeId ?? "";
+    message.force = object.force ?? undefined;
     return message;
   },
 };
