@@ -26,7 +26,7 @@ function commandLines(page: string): string[][] {
     .filter((line) => line.startsWith('commitlog '));
   return lines.map((line) =>
     line
-      .replace(/ 2>\S+ &$/, '')
+      .replace(/ (2>\S+ |&)&$/, '')
       .split(' ')
       .slice(1),
   );

@@ -24,7 +24,7 @@ export function logCompactCommand(parent: Command, invocation: Invocation): void
 The nodes also compact by themselves, at least every 12 hours. --deadline limits each request, not the whole run. Ctrl-C ends only the wait.
 
 Example, which erases one customer:
-  commitlog produce --log customers --key ada --tombstone
+  commitlog produce --log customers --key ada --tombstone &&
   commitlog log compact customers`,
     )
     .action((name: string, options: ConnectionOptions) =>

@@ -28,7 +28,7 @@ it('the commands of docs/backup.md bring all logs back into the configured data-
   await expect.poll(() => add(`single-${names.length}`, 1), patiently).toMatch(/n[23]/);
   await add('orders', 3);
   const run = async (block: string): Promise<void> => {
-    for (const line of block.split('\n')) {
+    for (const line of block.split(/(?: &&)?\n/)) {
       const [program, ...args] = line.split(' ').map((word) => (word.startsWith('/') ? join(root, word) : word));
       if (program === 'mv') {
         await rename(args[0]!, args[1]!);
