@@ -22,6 +22,8 @@ export interface BackedUpLog
   readonly isClosed?: boolean;
   /** The directory of its records, below `logs`; absent if nothing was appended. */
   readonly directory?: string;
+  /** Directories, relative to the backup, that this compacted log no longer updates. */
+  readonly earlierCopies?: readonly string[];
   /** Offset of the next record, and a term: a log without records continues there. */
   readonly nextOffset: number;
   readonly term: number;
@@ -81,6 +83,7 @@ const copyName = `${fileName}.copy`;
 const fileBytesMax = 256 * 1024 * 1024;
 /** Maximum number of earlier lists in a backup. */
 const keptMax = 10;
+const keptName = /^BACKUP-(\d+)\.json$/;
 
 /** The directory of a log's records in the backup of a cluster. */
 export function directoryOf(backup: string, directory: string): string {
@@ -172,7 +175,7 @@ export async function keepContents(
 ): Promise<string> {
   const pathAt = (timeMs: number | string): string => join(dir, `BACKUP-${timeMs}.json`);
   // List first, so that the new file stays even if the clock was set back.
-  const times = (await world.files.list(dir)).flatMap((name) => /^BACKUP-(\d+)\.json$/.exec(name)?.[1] ?? []);
+  const times = (await world.files.list(dir)).flatMap((name) => keptName.exec(name)?.[1] ?? []);
   const [_oldest, ...later] = times.sort((one, other) => Number(one) - Number(other)).map(pathAt);
   const path = pathAt(world.clock.wallMs());
   await writeList(path, contents, world);
@@ -182,6 +185,15 @@ export async function keepContents(
     });
   }
   return path;
+}
+
+/** The readable lists that {@link keepContents} has saved. */
+export async function* readKeptContents(dir: string, world: Pick<World, 'files'>): AsyncGenerator<BackupContents> {
+  for (const name of (await world.files.list(dir)).filter((each) => keptName.test(each))) {
+    // No restore needs these lists, so a damaged one must not stop a run.
+    const contents = await readList(join(dir, name), world).catch(() => undefined);
+    if (contents !== undefined) yield contents;
+  }
 }
 
 /**

@@ -1,3 +1,4 @@
+import { join } from 'node:path';
 import { ApiError } from '@commitlog/api';
 import type { Commitlog, CommitlogError, LogDescription } from '@commitlog/client';
 import { untilAborted } from '@commitlog/runtime';
@@ -16,6 +17,7 @@ import {
 } from './backup-contents.js';
 import { BackupRun, type Outcome } from './backup-run.js';
 import { Drafts } from './drafts.js';
+import { withEarlierCopies } from './earlier-copies.js';
 import { checkCluster, earlierEntries, entryIds, withCursorIds, withSourceIds } from './log-identity.js';
 import { settingsOf, type UpdatedLog } from './log-update.js';
 import { lossesOf } from './rollback.js';
@@ -38,6 +40,8 @@ export interface UpdatedBackup extends Pick<BackupContents, 'only'> {
   readonly groupFailures: readonly Failure[];
   /** Names of the forks whose source the client may not read. They have only their own records. */
   readonly partialForks: readonly string[];
+  /** Directories that may have values which their compacted log has erased since. */
+  readonly earlierCopies: readonly { readonly log: string; readonly path: string }[];
 }
 
 interface Options {
@@ -119,7 +123,7 @@ export async function updateBackup(
   const kept = deniedGroups.map(({ earlier }) => withIds(earlier));
   const after = {
     clusterId: clusterId ?? before.clusterId,
-    logs: withSourceIds(contents, before.logs, idOf),
+    logs: await withEarlierCopies(withSourceIds(contents, before.logs, idOf), { dir, before: before.logs }, world),
     groups: [...saved, ...kept],
     partitioned,
     only,
@@ -136,6 +140,9 @@ export async function updateBackup(
   return {
     ...{ logs, groups: groups.length, failures, groupFailures: deniedGroups, only },
     partialForks: partialForks.map(({ entry }) => entry.name),
+    earlierCopies: after.logs.flatMap(({ name, earlierCopies = [] }) =>
+      earlierCopies.map((path) => ({ log: name, path: join(dir, path) })),
+    ),
   };
 }
 

@@ -116,7 +116,7 @@ async function backUpCluster(dir: string, options: BackupOptions, invocation: In
         onWarning,
       });
     const updated = await whileLocked({ dir, waitMs: 0 }, world, update).finally(() => progress.end());
-    const { groups, failures } = updated;
+    const { groups, failures, earlierCopies } = updated;
     const logs = updated.logs.map(({ entry: { name, nextOffset }, added, firstOffset }) => ({
       name,
       added,
@@ -151,6 +151,7 @@ async function backUpCluster(dir: string, options: BackupOptions, invocation: In
         logs: listed,
         groups,
         ...repair,
+        ...(earlierCopies.length > 0 && { earlierCopies }),
         failed: failures.map(({ name, error: { code, message }, nextOffset }) => ({
           log: name,
           code,
@@ -161,6 +162,7 @@ async function backUpCluster(dir: string, options: BackupOptions, invocation: In
       lines: listed,
       text: `added and verified ${count(added)}${andRepaired(repair)}: ${whole}\n\n${table(columns, rows, { rowsMax })}${hint}`,
     });
+    if (earlierCopies.length > 0) onWarning(earlierCopiesWarning(earlierCopies));
     reportDamage(repair, invocation);
     reportFailures(updated, invocation);
   });
@@ -199,6 +201,14 @@ function reportFailures({ logs, failures, groupFailures, partialForks }: Updated
   const [failure] = [...failures, ...groupFailures];
   if (failure !== undefined) invocation.status = statusOf(failure.error);
   else if (logs.length === 0) world.err.write(noLogs);
+}
+
+function earlierCopiesWarning(copies: UpdatedBackup['earlierCopies']): string {
+  const rows = copies.slice(0, rowsMax).map(({ log, path }) => `${path} (the log "${log}")`);
+  const more = copies.length > rowsMax ? [`and ${count(copies.length - rowsMax)} more, which --json lists`] : [];
+  return `these earlier copies of compacted logs still have any values that were erased since:
+  ${[...rows, ...more].join('\n  ')}
+A restore does not use them. Delete them, unless you need records that the cluster has lost.`;
 }
 
 function rollbackWarning(losses: readonly string[], keptPath: string): string {

@@ -123,6 +123,41 @@ it('follows a compacted log, and keeps no erased value and no deleted key', asyn
   expect(await restore('backup')).toMatchObject({ records: 2, firstOffset: 6, nextOffset: 8 });
 });
 
+it('names each directory with erased values of a restored log, until it is deleted', async () => {
+  const { dir, id, run, write, has, restore } = await withLog();
+  await write('a=1 b=erased');
+  await run('backup backup');
+  await restore('backup');
+  const restored = await startedAt(join(dir, 'new'));
+  await restored.client.log('keys').delete('b');
+  await restored.client.logs.compact('keys');
+  const named = async (flags = ''): Promise<string[]> => {
+    const { out, err } = await run(`backup backup --json${flags}`, restored);
+    const paths = ((lastLine(out).earlierCopies ?? []) as { path: string }[]).map(({ path }) => path);
+    for (const path of paths) expect(err).toContain(`${path} (the log "keys")`);
+    return paths;
+  };
+  const former = join(dir, 'backup/logs', id);
+  expect(await named()).toEqual([former]);
+
+  // As after the run of an earlier release.
+  const list = join(dir, 'backup/BACKUP.json');
+  await writeFile(list, (await readFile(list, 'utf8')).replaceAll(/"(checksum|earlierCopies)"/g, '"unknown"'));
+  expect(await named()).toEqual([former]);
+  for (const name of await readdir(join(dir, 'backup'))) {
+    if (name.startsWith('BACKUP-')) await rm(join(dir, 'backup', name));
+  }
+  await writeFile(join(dir, 'backup/logs', (await restored.client.logs.describe('keys')).id, 'MANIFEST'), 'damaged');
+  const paths = await named(' --repair');
+  expect(paths).toEqual([expect.stringContaining('damaged'), former]);
+
+  for (const path of paths) await rm(path, { recursive: true });
+  expect(await named()).toEqual([]);
+  expect(await has('backup', 'erased')).toBe(false);
+  await restored.stop();
+  expect(await restore('backup')).toMatchObject({ records: 2, lost: [] });
+});
+
 it('keeps the old copy until a new one is complete, and replaces a damaged one', async () => {
   const { dir, node, run, write, compact, flip, restore, restored } = await withLog();
   await write('a=1 b=1');

@@ -1,0 +1,63 @@
+import { join } from 'node:path';
+import { hasErrorCode } from '@commitlog/runtime';
+import type { World } from '../world.js';
+import { type BackedUpLog, directoriesIn, readKeptContents } from './backup-contents.js';
+
+/*
+ * After a restore, a recovery or a repair, a compacted log may start again in another directory.
+ * Later erasures do not reach the former one. A run must not delete it: the cluster may lack its
+ * newest records. So each run names it, until the user has deleted it.
+ */
+
+/**
+ * Sets `earlierCopies` of the compacted logs.
+ *
+ * @param logs the entries of this run
+ * @param before those of the last run
+ */
+export async function withEarlierCopies(
+  logs: readonly BackedUpLog[],
+  { dir, before }: { readonly dir: string; readonly before: readonly BackedUpLog[] },
+  world: Pick<World, 'files'>,
+): Promise<readonly BackedUpLog[]> {
+  if (!logs.some(isCompacted)) return logs;
+  const unused = indexed(await unusedPaths(dir, logs, world), idIn);
+  if (unused.size === 0) return logs;
+  // Earlier releases have no `earlierCopies`, but keep the list when a restored log starts again.
+  const earlier = before.filter(isCompacted);
+  for await (const kept of readKeptContents(dir, world)) earlier.push(...kept.logs.filter(isCompacted));
+  const [byId, byName] = [indexed(earlier, ({ id }) => id), indexed(earlier, ({ name }) => name)];
+  return logs.map(({ earlierCopies: _, ...log }) => {
+    if (!isCompacted(log)) return log;
+    const entries: BackedUpLog[] = [log, ...(byId.get(log.id) ?? []), ...(byName.get(log.name) ?? [])];
+    const paths = entries.flatMap(({ id, directory = id, earlierCopies = [] }) => [id, directory, ...earlierCopies]);
+    const earlierCopies = [...new Set(paths.map(idIn))].flatMap((id) => unused.get(id) ?? []).sort();
+    return earlierCopies.length === 0 ? log : { ...log, earlierCopies };
+  });
+}
+
+/** The directories of records that no entry uses, relative to the backup. */
+async function unusedPaths(dir: string, logs: readonly BackedUpLog[], world: Pick<World, 'files'>): Promise<string[]> {
+  const used = new Set(logs.map(({ directory }) => directory));
+  const left = (await directoriesIn(dir, world)).filter((name) => !used.has(name));
+  const damaged = await world.files.list(join(dir, 'damaged')).catch((error: unknown) => {
+    if (hasErrorCode(error, 'ENOENT')) return [];
+    throw error;
+  });
+  return [...left.map((name) => `logs/${name}`), ...damaged.map((name) => `damaged/${name}`)];
+}
+
+/** The name of each directory contains the id that its log had at first. */
+function idIn(path: string): string {
+  return /[0-9a-f]{32}/.exec(path)?.[0] ?? path;
+}
+
+function isCompacted({ compaction }: BackedUpLog): boolean {
+  return compaction !== undefined;
+}
+
+function indexed<T>(items: readonly T[], keyOf: (item: T) => string): ReadonlyMap<string, readonly T[]> {
+  const index = new Map<string, T[]>();
+  for (const item of items) index.set(keyOf(item), [...(index.get(keyOf(item)) ?? []), item]);
+  return index;
+}
