@@ -157,8 +157,8 @@ export interface Commitlog<T = Uint8Array> {
 
   /**
    * Closes all consumers, waits for open appends, ends reads with `CLOSED`, and disconnects. Takes
-   * at most `deadlineMs`, or twice as long if there are consumers. Never throws. A second call
-   * waits for the first.
+   * at most `deadlineMs`, and as long again for consumers, and for deletions in a partitioned log.
+   * Never throws. A second call waits for the first.
    */
   close(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
@@ -191,8 +191,22 @@ export interface PartitionedLog<T> {
    */
   append(value: T, options: KeyedAppendOptions): Promise<Appended & InPartition>;
 
-  /** Appends a tombstone to the partition of its key, as {@link Commitlog.delete} does. */
+  /**
+   * Appends a tombstone to the partition of its key, as {@link Commitlog.delete} does. In a
+   * compacted log, it then deletes the key from each other partition that has it. The search for
+   * these needs all partitions, and may take longer than `deadlineMs`.
+   *
+   * @returns the position of the first tombstone
+   */
   delete(key: Uint8Array | string, options?: DeleteOptions): Promise<Appended & InPartition>;
+
+  /**
+   * Only the second part of {@link delete}, for a caller with its own producer.
+   *
+   * @returns the number of tombstones
+   * @internal
+   */
+  deleteStray(options: KeyedAppendOptions): Promise<number>;
 
   /** Reads all partitions: `for await (const { partition, value } of orders.read())`. */
   read(options?: PartitionedReadOptions): PartitionedReading<T>;

@@ -35,6 +35,7 @@ import {
   tombstoneOf,
 } from './record.js';
 import type { Session } from './session.js';
+import { StrayDeletions } from './stray-deletions.js';
 import { LogTable } from './table/log-table.js';
 import { SessionLogs } from './table/session-logs.js';
 import type { Table, TableOptions } from './table/table.js';
@@ -254,14 +255,16 @@ export class LogHandle<T> implements Commitlog<T> {
       throw invalid('partitions: expected a number, because settings are for creating the log');
     }
     const client = new PartitionsClient(this.#session);
-    const { hash, logs } = await (partitions === undefined
+    const { hash, logs, partitioned } = await (partitions === undefined
       ? client.open(name)
       : client.create(name, partitions, settings));
     for (const { log } of logs) this.#session.of(log).useAsPartition({ count: logs.length, hash });
     const directories = logs.map(({ log }) => this.#session.of(log).directory);
+    const names = logs.map(({ log }) => log);
+    const strays = partitioned?.compaction && new StrayDeletions({ name, logs: names }, this.#session.first);
     return new Partitions(
       { name, hash, ids: logs.map(({ id }) => id) },
-      { logs: logs.map(({ log }) => this.log(log)), directories },
+      { logs: names.map((log) => this.log(log)), directories, strays },
     );
   }
 

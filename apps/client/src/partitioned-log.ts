@@ -8,6 +8,7 @@ import { optionsCheck } from './options.js';
 import { PartitionsReading } from './read/partitions-reading.js';
 import type { InPartition, PartitionedReading, PartitionedReadOptions, ReadOptions } from './reading.js';
 import type { Appended } from './record.js';
+import type { StrayDeletions } from './stray-deletions.js';
 
 const requireReadOptions = optionsCheck<PartitionedReadOptions>('offsets');
 
@@ -22,6 +23,8 @@ export interface PartitionsInit {
 export interface PartitionsComponents<T> {
   readonly logs: readonly Commitlog<T>[];
   readonly directories: readonly Pick<Directory, 'partitioning'>[];
+  /** Only for a compacted log. */
+  readonly strays: StrayDeletions | undefined;
 }
 
 /** Appends to the partition of a key, and reads all partitions. */
@@ -32,14 +35,16 @@ export class Partitions<T> implements PartitionedLog<T> {
   readonly #partitioning: Partitioning;
   readonly #ids: readonly string[];
   readonly #directories: PartitionsComponents<T>['directories'];
+  readonly #strays: StrayDeletions | undefined;
 
-  constructor({ name, hash, ids }: PartitionsInit, { logs, directories }: PartitionsComponents<T>) {
+  constructor({ name, hash, ids }: PartitionsInit, { logs, directories, strays }: PartitionsComponents<T>) {
     this.name = name;
     this.hash = hash;
     this.partitions = logs;
     this.#partitioning = { count: logs.length, hash };
     this.#ids = ids;
     this.#directories = directories;
+    this.#strays = strays;
   }
 
   partitionOf(key: Uint8Array | string): Commitlog<T> {
@@ -51,7 +56,16 @@ export class Partitions<T> implements PartitionedLog<T> {
   }
 
   delete(key: Uint8Array | string, options?: DeleteOptions): Promise<Appended & InPartition> {
-    return this.#route(key, (log) => log.delete(key, options));
+    return this.#route(key, async (log) => {
+      // At once, so that the tombstone keeps its place among the program's appends.
+      const appended = log.delete(key, options);
+      await this.#strays?.delete({ ...options, key }, this.#numberOf(key), appended);
+      return await appended;
+    });
+  }
+
+  async deleteStray(options: KeyedAppendOptions): Promise<number> {
+    return (await this.#strays?.delete(options, this.#numberOf(options.key))) ?? 0;
   }
 
   #route(key: Uint8Array | string, append: (log: Commitlog<T>) => Promise<Appended>): Promise<Appended & InPartition> {

@@ -6,6 +6,7 @@ import { ProducerWire, type ProducerWireInit } from './append/wire.js';
 import type { Directory } from './cluster/directory.js';
 import { Connections, type ConnectionsComponents, type ConnectionsInit } from './connections.js';
 import type { ConsumerObserver } from './consumer-observer.js';
+import type { CommitlogError } from './errors.js';
 import { closed } from './failures.js';
 import type { ReadComponents, ReadObserver } from './read/stream.js';
 import type { Compression } from './settings.js';
@@ -27,6 +28,8 @@ export interface SessionComponents extends ConnectionsComponents {
   readonly consumerObserver?: (group: string) => ConsumerObserver;
   readonly readObserver?: ReadObserver;
   readonly unknownOptions?: { check(call: string, options: unknown): void };
+  /** Reports a problem that fails no call. A repeated message is ignored. */
+  readonly warn?: (problem: CommitlogError) => void;
   /** Called when the servers or the leader of the client's first log have changed. */
   readonly onCluster?: (directory: Directory) => void;
   /** Releases the resources that the session was given. */
@@ -70,6 +73,8 @@ export class Session {
   readonly #closings: (() => Promise<void>)[] = [];
   /** See {@link keepOpenFor}. */
   readonly #unfinished = new Set<Promise<unknown>>();
+  /** See {@link finishBeforeClose}. */
+  readonly #begun = new Set<Promise<unknown>>();
   #isClosed = false;
   #closing: Promise<void> | undefined;
 
@@ -133,6 +138,12 @@ export class Session {
   /** Runs `work` when the session is closed, while its connections are still open. */
   onClosing(work: () => Promise<void>): void {
     this.#closings.push(work);
+  }
+
+  /** Lets work that has begun make further calls and appends during `close`, for one deadline. */
+  finishBeforeClose<T>(work: Promise<T>): Promise<T> {
+    this.#begun.add(work);
+    return work.finally(() => this.#begun.delete(work));
   }
 
   /** Delays `close` for work that has begun and needs another call, by a second at most. */
@@ -223,6 +234,7 @@ export class Session {
   async #close(): Promise<void> {
     // Handlers that are running may still append and read.
     if (this.#closings.length > 0) await Promise.all(this.#closings.map((close) => close()));
+    if (this.#begun.size > 0) await this.#waitFor(this.#begun, this.init.deadlineMs);
     this.#isClosed = true;
     for (const sender of this.#senders.keys()) sender.close('the log');
     await Promise.all([...this.#others].map((other) => other.close()));
@@ -232,19 +244,19 @@ export class Session {
       sender.abandon(closed('the log'));
       wire.close();
     }
-    if (this.#unfinished.size > 0) await this.#waitForUnfinished();
+    if (this.#unfinished.size > 0) await this.#waitFor(this.#unfinished, keepOpenMsMax);
     // Only now: pending appends may need a new leader.
     this.connections.closeDirectory(this.directory);
     if (this.first === this) this.connections.close();
     this.components.onClosed?.();
   }
 
-  async #waitForUnfinished(): Promise<void> {
+  async #waitFor(work: Iterable<Promise<unknown>>, timeoutMs: number): Promise<void> {
     let timer: Timer | undefined;
     const late = new Promise<void>((resolve) => {
-      timer = this.components.clock.after(keepOpenMsMax, resolve);
+      timer = this.components.clock.after(timeoutMs, resolve);
     });
-    await Promise.race([late, Promise.allSettled(this.#unfinished)]);
+    await Promise.race([late, Promise.allSettled(work)]);
     timer?.cancel();
   }
 

@@ -60,6 +60,8 @@ export const protocolNumbers = {
   anyFirstSequence: 15,
   /** Ids of server-sent events that have a lineage. */
   eventLineages: 15,
+  /** Searches for keys that another partitioner has written to a partition. */
+  strayKeys: 15,
 } as const;
 
 /** The protocol numbers that this release knows, both included. */

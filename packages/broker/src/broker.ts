@@ -3,6 +3,7 @@ import type { Random } from '@commitlog/runtime';
 import type { Caller } from './calls/call.js';
 import type { SessionOptions } from './calls/permissions.js';
 import { LogReader, type LogReaderComponents } from './reads/log-reader.js';
+import { StrayKeys } from './reads/stray-keys.js';
 import { LogRequests } from './requests/log-requests.js';
 import { OpenAttempts } from './requests/open-attempts.js';
 import { StreamUses, type StreamUsesComponents } from './requests/stream-uses.js';
@@ -40,6 +41,7 @@ export class Broker {
       leaders: new LogLeaders(routed),
       locations: new LogLocations(routed),
       reader: new LogReader(routed),
+      strayKeys: new StrayKeys(routed),
       requests: new LogRequests(routed),
     };
   }

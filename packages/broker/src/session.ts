@@ -3,8 +3,9 @@ import type { RequestResult } from '@commitlog/replicated-log';
 import type { AppendCall, Appended, AppendOptions, ProducerAnswer, ProducerRequest } from './calls/append-types.js';
 import type { Call, Caller } from './calls/call.js';
 import { type Action, Permissions, type SessionOptions } from './calls/permissions.js';
-import type { LogBounds, LogLocation, ReadOptions, Slice } from './calls/read-types.js';
+import type { FoundStrayKeys, LogBounds, LogLocation, ReadOptions, Slice, StrayKeySearch } from './calls/read-types.js';
 import { LogAdministration } from './log-administration.js';
+import type { StrayKeys } from './reads/stray-keys.js';
 import { Appends, type AppendsComponents } from './requests/appends.js';
 import { Streams, type StreamsComponents } from './requests/streams.js';
 import type { LogLeaders } from './routing/log-leaders.js';
@@ -13,7 +14,7 @@ import { refusePartitioned } from './routing/missing-log.js';
 
 /** The parts of the broker, which all sessions share. */
 export type SessionComponents = AppendsComponents &
-  StreamsComponents & { readonly leaders: LogLeaders; readonly locations: LogLocations };
+  StreamsComponents & { readonly leaders: LogLeaders; readonly locations: LogLocations; readonly strayKeys: StrayKeys };
 
 /**
  * What one caller can do with the logs of the cluster, whichever node stores them. All calls end
@@ -122,6 +123,11 @@ export class Session {
   read(call: Call, options: ReadOptions): AsyncIterable<Slice> {
     const log = this.#permissions.require('consume', call.log);
     return this.#with.reader.read({ ...call, log }, options, this.#caller);
+  }
+
+  /** Searches a partition for keys whose hash selects another one, so that they can be deleted. */
+  async findStrayKeys(log: string, search: StrayKeySearch): Promise<FoundStrayKeys> {
+    return await this.#with.strayKeys.find(this.#permissions.require('produce', log), search, this.#caller);
   }
 
   /** Ends the streams that `append` has opened to other nodes. Call this after the last answer. */

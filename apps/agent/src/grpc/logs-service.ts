@@ -101,6 +101,21 @@ export class LogsService implements CompleteHandlers<typeof logsV1.LogsDefinitio
     }
   }
 
+  async findStrayKeys(
+    request: logsV1.FindStrayKeysRequest,
+    context: CallContext,
+  ): Promise<logsV1.FindStrayKeysResponse> {
+    const search = { keys: request.keys, fromOffset: requireInteger('from_offset', request.fromOffset) };
+    try {
+      const { nextOffset, ...keys } = await this.#with.broker
+        .session(context, guarded)
+        .findStrayKeys(request.log, search);
+      return { ...keys, ...(nextOffset !== undefined && { nextOffset: BigInt(nextOffset) }) };
+    } catch (error) {
+      throw withAddress(error, this.#with.addressOf);
+    }
+  }
+
   async openPartitions(
     request: logsV1.OpenPartitionsRequest,
     context: CallContext,

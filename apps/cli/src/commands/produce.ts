@@ -12,6 +12,7 @@ import { some } from '../presentation/quantity.js';
 import { AppendedInput, type InputPosition, type InputReport } from '../records/appended-input.js';
 import { delimiterOption } from '../records/delimiter.js';
 import { inputOf, until, withReadErrors } from '../records/input.js';
+import { InputDeletions } from '../records/input-deletions.js';
 import { InputProducers } from '../records/input-producers.js';
 import { PartitionedInput } from '../records/partitioned-input.js';
 import { recordsIn } from '../records/records-in.js';
@@ -63,7 +64,7 @@ export function produceCommand(parent: Command, invocation: Invocation): void {
     .addOption(
       new Option(
         '--tombstone',
-        'read no input, and append one record that deletes the --key from a compacted log',
+        'read no input, and delete the --key from a compacted log, in each partition that has it',
       ).conflicts(['file', 'keyField', 'format']),
     )
     .option('--header <name=value>', 'header of every record; may be repeated', listOf(header))
@@ -106,8 +107,6 @@ Examples:
           if (options.format === 'value' || keylessLine !== undefined) throw missingKey(target, keylessLine);
         }
         await produce(target, { ...options, input }, signal, invocation);
-        if (options.tombstone)
-          await unlessAborted(warnIfUncompacted(logOf(target, options.key, 1), invocation), signal);
       });
     });
 }
@@ -128,22 +127,6 @@ function tombstoneInput(file: string | undefined, { key, delimiter }: ProduceOpt
   };
 }
 
-/** The user may believe that the values of the key will be erased. Never throws. */
-async function warnIfUncompacted({ name, logs }: Commitlog, { world }: Invocation): Promise<void> {
-  try {
-    // The log with exactly this name comes first.
-    for await (const first of logs.list({ prefix: name })) {
-      if (first.name !== name || first.compaction !== undefined) return;
-      world.err.write(
-        `commitlog: warning: the log "${name}" is not compacted, so it keeps the earlier values of the key\n`,
-      );
-      return;
-    }
-  } catch {
-    // The tombstone is in the log, also if the catalog does not answer.
-  }
-}
-
 /**
  * Reads a regular file to its end, so that nothing is appended of one with a mistake.
  *
@@ -158,9 +141,9 @@ async function check(input: Input, options: ProduceOptions, { world }: Invocatio
   const signal = world.interruption();
   try {
     let records = 0;
-    for await (const record of recordsIn(until(chunks, signal), options)) {
-      if (record.options.key === undefined) keylessLine ??= record.line;
-      records += 1;
+    for await (const group of recordsIn(until(chunks, signal), options)) {
+      keylessLine ??= group.find((record) => record.options.key === undefined)?.line;
+      records += group.length;
       progress.show(() => `checked ${some(records, 'record')}`);
     }
   } finally {
@@ -186,6 +169,11 @@ async function produce(
   const failure = new AbortController();
   const ended = AbortSignal.any([signal, failure.signal]);
   const producers = new InputProducers({ settleMs, ...(name !== undefined && { name }) });
+  const warn = (message: string): void => {
+    progress.end();
+    world.err.write(`commitlog: warning: ${message}\n`);
+  };
+  const deletions = new InputDeletions({ tombstone, shared }, { target, signal: ended, warn });
   const acknowledged = (place: Appended, at: InputPosition): void => {
     appended.acknowledged(place, at);
     if (format === 'ndjson') world.out.write(`${JSON.stringify(placeOf(place, isPartitioned(target) ? at : {}))}\n`);
@@ -202,7 +190,7 @@ async function produce(
   };
   try {
     if (name !== undefined && isPartitioned(target)) await unlessAborted(producers.open(target.partitions), signal);
-    const records = recordsIn(until(input.chunks(), ended), options, () => ended.aborted);
+    const records = deletions.recordsOf(recordsIn(until(input.chunks(), ended), options, () => ended.aborted));
     let record = 0;
     for await (const { value, options: own, line, isTombstone = tombstone } of records) {
       const log = logOf(target, key ?? own.key, line);
@@ -227,11 +215,17 @@ async function produce(
     throw error;
   }
   progress.end();
-  // With ndjson, each acknowledgement was printed already.
-  print({ json: appended.result, lines: [], text: `${appended.summary}\n` });
-  if (!signal.aborted) return;
+  print(resultOf(appended, deletions));
+  if (!signal.aborted) return await unlessAborted(deletions.finish(), signal);
   report();
   invocation.status = exitStatus.interrupted;
+}
+
+function resultOf({ result, summary }: InputReport, { strayTombstones }: InputDeletions) {
+  const hasStrays = strayTombstones > 0;
+  const strays = hasStrays ? `, and ${some(strayTombstones, 'tombstone')} where another partitioner had put a key` : '';
+  // With ndjson, each acknowledgement was printed already.
+  return { json: { ...result, ...(hasStrays && { strayTombstones }) }, lines: [], text: `${summary}${strays}\n` };
 }
 
 /**

@@ -62,6 +62,9 @@ export function recordOfJson(
     const json = objectOf(text);
     const isDeletion = saysTombstone(json);
     const value = bytesOf(json, 'value') ?? (isDeletion ? Buffer.alloc(0) : undefined);
+    if (value === undefined && json.value === null) {
+      throw new WrongLine('expected "value" to be a string, found null: to delete a key, write "tombstone":true');
+    }
     if (value === undefined) throw new WrongLine('expected "value" or "valueBase64", found neither');
     unknown?.check(json, number);
     const headers = headersOf(json);

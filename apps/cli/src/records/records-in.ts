@@ -9,6 +9,7 @@ import { utf8Of } from './utf16.js';
 
 const byteOrderMark = Buffer.from('\uFEFF');
 const whitespace = Buffer.from(' \t\r\n');
+const groupRecordsMax = 4096;
 
 export interface RecordFormat {
   /**
@@ -33,7 +34,7 @@ export interface InputRecord {
 }
 
 /**
- * The records of an input.
+ * The records of an input, in groups of those that have arrived together.
  *
  * @param isCut asked at the end: whether the input was broken off, perhaps within a record, which
  * is then left out
@@ -43,7 +44,7 @@ export async function* recordsIn(
   chunks: AsyncIterable<Uint8Array>,
   { format, delimiter, keyField, unknownFields }: RecordFormat,
   isCut: () => boolean = () => false,
-): AsyncGenerator<InputRecord> {
+): AsyncGenerator<readonly InputRecord[]> {
   const isJson = format === 'ndjson';
   const splitter = new Splitter({ delimiter, pieceBytesMax: isJson ? jsonLineBytesMax : recordBytesMax });
   const recordOf = ({ bytes, line }: Piece): InputRecord | undefined => {
@@ -57,16 +58,28 @@ export async function* recordsIn(
     return { ...record, line, options: { ...record.options, key: keyIn(record.value, keyField, line) } };
   };
   for await (const chunk of isJson || keyField !== undefined ? utf8Of(chunks) : chunks) {
-    for (const piece of splitter.push(chunk)) {
+    yield* groupsOf(splitter.push(chunk), recordOf);
+  }
+  if (!isCut()) yield* groupsOf(splitter.end(), recordOf);
+}
+
+/** The records before a wrong line come before its error. */
+function* groupsOf(
+  pieces: Iterable<Piece>,
+  recordOf: (piece: Piece) => InputRecord | undefined,
+): Generator<readonly InputRecord[]> {
+  const group: InputRecord[] = [];
+  try {
+    for (const piece of pieces) {
       const record = recordOf(piece);
-      if (record !== undefined) yield record;
+      if (record !== undefined) group.push(record);
+      if (group.length === groupRecordsMax) yield group.splice(0);
     }
+  } catch (error) {
+    yield group;
+    throw error;
   }
-  if (isCut()) return;
-  for (const piece of splitter.end()) {
-    const record = recordOf(piece);
-    if (record !== undefined) yield record;
-  }
+  yield group;
 }
 
 /** A byte-order mark belongs to the file, not to the value. A blank line is no record. */

@@ -48,6 +48,26 @@ it('reports what the minimum age holds back in all partitions, until it is chang
   expect((await run('log describe aged')).out).toMatch(/tombstones are kept for 2 d\n +last run .*kept 2 of 3/);
 });
 
+it('erases keys in each partition that has them', async () => {
+  await run('log create spread --compact --partitions 3');
+  for (const partition of [0, 1, 2]) await run(`produce --log spread/${partition} --format ndjson`, people);
+  expect((await run('produce --log spread --key ada --tombstone')).out).toContain('and 2 tombstones');
+  const changes = lines({ key: 'bob', tombstone: true }, { key: 'ada', tombstone: true }, { key: 'bob', value: '4' });
+  const { out } = await run('produce --log spread --format ndjson --json', changes);
+  expect(lastLine(out)).toMatchObject({ records: 3, strayTombstones: 2 });
+  await run('log compact spread');
+  expect((await run('consume --log spread')).out.trim()).toBe('4');
+});
+
+it('warns once that null does not delete a key of a compacted log', async () => {
+  await run('log create nulls --compact');
+  await run('log create plain');
+  const input = [Buffer.from('1\nnull\nnull\n')];
+  expect((await run('produce --log nulls --key a', { input })).err).toMatch(/^.*warning: line 2 .*--tombstone.*\n$/);
+  expect((await run('consume --log nulls')).out).toBe('1\nnull\nnull\n');
+  expect(await run('produce --log plain --key a', { input })).toMatchObject({ status: 0, err: '' });
+});
+
 it('a tombstone stays one on its way through consume and produce', async () => {
   await run('produce --format ndjson', lines({ key: 'a', tombstone: true }, { key: 'b', value: '' }));
   const { out } = await run('consume --output ndjson');

@@ -5,8 +5,8 @@ import { recordsIn } from '../../src/records/records-in.js';
 async function keyed(input: string | Buffer): Promise<unknown[]> {
   const format = { format: 'value', delimiter: Buffer.from('\n'), keyField: 'a.id' } as const;
   const found: unknown[] = [];
-  for await (const { options, value } of recordsIn(Readable.from([Buffer.from(input)]), format))
-    found.push([options.key, value.toString()]);
+  for await (const group of recordsIn(Readable.from([Buffer.from(input)]), format))
+    for (const { options, value } of group) found.push([options.key, value.toString()]);
   return found;
 }
 

@@ -74,6 +74,7 @@ export async function connect<T = Uint8Array>(settings: ConnectSettings<T>): Pro
       consumerObserver: (group) => new ConsumerObservation(group, traceHeaders),
       readObserver: observeReads,
       unknownOptions,
+      warn,
       onCluster: observeCluster,
       onClosed: close,
     },
@@ -89,6 +90,16 @@ export async function connect<T = Uint8Array>(settings: ConnectSettings<T>): Pro
 }
 
 const mebibyte = 1024 * 1024;
+
+/** The messages of the warnings so far, of all clients. */
+const warned = new Set<string>();
+const warningsMax = 100;
+
+function warn({ code, message }: CommitlogError): void {
+  if (warned.has(message) || warned.size === warningsMax) return;
+  warned.add(message);
+  process.emitWarning(message, { type: 'CommitlogWarning', code });
+}
 
 async function credentialsOf({ tls, insecure = false }: Pick<ConnectSettings, 'tls' | 'insecure'>) {
   if (tls === undefined && !insecure) {

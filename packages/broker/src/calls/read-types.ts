@@ -80,6 +80,24 @@ export interface LogLocation {
   readonly term: number;
 }
 
+/** A search of one partition for keys whose hash selects another partition. */
+export interface StrayKeySearch {
+  /** At most 10,000 different keys. */
+  readonly keys: readonly Uint8Array[];
+  /** 0, or `nextOffset` of the previous answer. */
+  readonly fromOffset: number;
+}
+
+/** The result for a part of the partition. That of a later part replaces it, key by key. */
+export interface FoundStrayKeys {
+  /** Positions in `keys` of the stray keys whose last record has a value. */
+  readonly found: number[];
+  /** The same for those whose last record is a tombstone. */
+  readonly deleted: number[];
+  /** Where the search continues. Absent once it has seen all acknowledged records. */
+  readonly nextOffset?: number | undefined;
+}
+
 export interface CompactOptions {
   /** From the first answer. Default: compact all records that the log has now. */
   readonly since?: number | undefined;

@@ -9,11 +9,13 @@ import type { Call } from '../calls/call.js';
 import type {
   Compacting,
   CompactOptions,
+  FoundStrayKeys,
   LogBounds,
   LogInfo,
   LogLocation,
   ReadOptions,
   Slices,
+  StrayKeySearch,
 } from '../calls/read-types.js';
 
 /** One call to the broker of another node, by the RPCs of clients. */
@@ -118,6 +120,12 @@ export class LogPeer {
     const request = { log, logId, since: toBigInt(since), onlyStatus };
     const answer = await this.#channel.client(logsV1.LogsDefinition).compactLog(request, this.#settings);
     return { ...decodedStatus(answer.status), logId: answer.logId, since: Number(answer.since), isDone: answer.isDone };
+  }
+
+  async findStrayKeys(log: string, { keys, fromOffset }: StrayKeySearch): Promise<FoundStrayKeys> {
+    const request = { log, keys: [...keys], fromOffset: BigInt(fromOffset) };
+    const answer = await this.#channel.client(logsV1.LogsDefinition).findStrayKeys(request, this.#settings);
+    return { ...answer, nextOffset: answer.nextOffset === undefined ? undefined : Number(answer.nextOffset) };
   }
 
   get #log(): ServiceClient<typeof logV1.LogDefinition> {

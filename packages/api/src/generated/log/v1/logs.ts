@@ -383,6 +383,24 @@ export interface TrimLogResponse {
   startOffset: bigint;
 }
 
+export interface FindStrayKeysRequest {
+  log: string;
+  /** At most 10,000 different keys. */
+  keys: Uint8Array[];
+  /** 0, or `next_offset` of the previous response. */
+  fromOffset: bigint;
+}
+
+/** The result for a part of the partition. That of a later part replaces it, key by key. */
+export interface FindStrayKeysResponse {
+  /** Positions in `keys`, from 0, of the stray keys whose last record has a value. */
+  found: number[];
+  /** The same for those whose last record is a tombstone. */
+  deleted: number[];
+  /** Where the search continues. Absent once it has seen all acknowledged records. */
+  nextOffset?: bigint | undefined;
+}
+
 export interface CompactLogRequest {
   log: string;
   /** As in TrimLogRequest. */
@@ -3313,6 +3331,202 @@ export const TrimLogResponse: MessageFns<TrimLogResponse> = {
   },
 };
 
+function createBaseFindStrayKeysRequest(): FindStrayKeysRequest {
+  return { log: "", keys: [], fromOffset: 0n };
+}
+
+export const FindStrayKeysRequest: MessageFns<FindStrayKeysRequest> = {
+  encode(message: FindStrayKeysRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.log !== "") {
+      writer.uint32(82).string(message.log);
+    }
+    for (const v of message.keys) {
+      writer.uint32(90).bytes(v!);
+    }
+    if (message.fromOffset !== 0n) {
+      if (BigInt.asUintN(64, message.fromOffset) !== message.fromOffset) {
+        throw new globalThis.Error("value provided for field message.fromOffset of type uint64 too large");
+      }
+      writer.uint32(96).uint64(message.fromOffset);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): FindStrayKeysRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseFindStrayKeysRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.log = reader.string();
+            continue;
+          }
+          case 11: {
+            if (tag !== 90) {
+              break;
+            }
+
+            message.keys.push(reader.bytes());
+            continue;
+          }
+          case 12: {
+            if (tag !== 96) {
+              break;
+            }
+
+            message.fromOffset = reader.uint64() as bigint;
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<FindStrayKeysRequest>, I>>(base?: I): FindStrayKeysRequest {
+    return FindStrayKeysRequest.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<FindStrayKeysRequest>, I>>(object: I): FindStrayKeysRequest {
+    const message = createBaseFindStrayKeysRequest();
+    message.log = object.log ?? "";
+    message.keys = object.keys?.map((e) => e) || [];
+    message.fromOffset = (object.fromOffset !== undefined && object.fromOffset !== null)
+      ? BigInt(object.fromOffset)
+      : 0n;
+    return message;
+  },
+};
+
+function createBaseFindStrayKeysResponse(): FindStrayKeysResponse {
+  return { found: [], deleted: [], nextOffset: undefined };
+}
+
+export const FindStrayKeysResponse: MessageFns<FindStrayKeysResponse> = {
+  encode(message: FindStrayKeysResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.found.length !== 0) {
+      writer.uint32(82).fork();
+      for (const v of message.found) {
+        writer.uint32(v);
+      }
+      writer.join();
+    }
+    if (message.deleted.length !== 0) {
+      writer.uint32(90).fork();
+      for (const v of message.deleted) {
+        writer.uint32(v);
+      }
+      writer.join();
+    }
+    if (message.nextOffset !== undefined) {
+      if (BigInt.asUintN(64, message.nextOffset) !== message.nextOffset) {
+        throw new globalThis.Error("value provided for field message.nextOffset of type uint64 too large");
+      }
+      writer.uint32(96).uint64(message.nextOffset);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): FindStrayKeysResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseFindStrayKeysResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag === 80) {
+              message.found.push(reader.uint32());
+
+              continue;
+            }
+
+            if (tag === 82) {
+              const end2 = reader.uint32() + reader.pos;
+              while (reader.pos < end2) {
+                message.found.push(reader.uint32());
+              }
+
+              continue;
+            }
+
+            break;
+          }
+          case 11: {
+            if (tag === 88) {
+              message.deleted.push(reader.uint32());
+
+              continue;
+            }
+
+            if (tag === 90) {
+              const end2 = reader.uint32() + reader.pos;
+              while (reader.pos < end2) {
+                message.deleted.push(reader.uint32());
+              }
+
+              continue;
+            }
+
+            break;
+          }
+          case 12: {
+            if (tag !== 96) {
+              break;
+            }
+
+            message.nextOffset = reader.uint64() as bigint;
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<FindStrayKeysResponse>, I>>(base?: I): FindStrayKeysResponse {
+    return FindStrayKeysResponse.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<FindStrayKeysResponse>, I>>(object: I): FindStrayKeysResponse {
+    const message = createBaseFindStrayKeysResponse();
+    message.found = object.found?.map((e) => e) || [];
+    message.deleted = object.deleted?.map((e) => e) || [];
+    message.nextOffset = (object.nextOffset !== undefined && object.nextOffset !== null)
+      ? BigInt(object.nextOffset)
+      : undefined;
+    return message;
+  },
+};
+
 function createBaseCompactLogRequest(): CompactLogRequest {
   return { log: "", logId: undefined, since: undefined, onlyStatus: undefined };
 }
@@ -5234,6 +5448,19 @@ export const LogsDefinition = {
       responseType: CompactLogResponse as typeof CompactLogResponse,
       responseStream: false,
       options: { _unknownFields: { 407290: [new Uint8Array([5, 97, 100, 109, 105, 110]) as Uint8Array] } },
+    },
+    /**
+     * Searches one partition of a compacted log for stray keys: keys with a value there, although
+     * their hash selects another partition. A deletion needs a tombstone there, too.
+     */
+    findStrayKeys: {
+      isAddedLater: true,
+      name: "FindStrayKeys",
+      requestType: FindStrayKeysRequest as typeof FindStrayKeysRequest,
+      requestStream: false,
+      responseType: FindStrayKeysResponse as typeof FindStrayKeysResponse,
+      responseStream: false,
+      options: { _unknownFields: { 407290: [new Uint8Array([7, 112, 114, 111, 100, 117, 99, 101]) as Uint8Array] } },
     },
     /**
      * CreatePartitionedLog for clients that know only the hash `crc32`. Returns ALREADY_EXISTS for a

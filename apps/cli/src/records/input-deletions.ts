@@ -1,0 +1,91 @@
+import { Buffer } from 'node:buffer';
+import type { RecordOptions } from '@commitlog/client';
+import { isPartitioned, type Target } from '../log-client.js';
+import { unlessAborted } from '../pause.js';
+import type { InputRecord } from './records-in.js';
+
+export interface InputDeletionsSettings {
+  /** Whether each record is a tombstone. */
+  readonly tombstone: boolean;
+  /** Replaces the key and the headers of each record. */
+  readonly shared: RecordOptions;
+}
+
+export interface InputDeletionsComponents {
+  readonly target: Target;
+  readonly signal: AbortSignal;
+  readonly warn: (message: string) => void;
+}
+
+const nullValues = [Buffer.from('null'), Buffer.from('null\r')];
+
+/** Completes the deletions of an input in all partitions, and warns of those that erase nothing. */
+export class InputDeletions {
+  /** Number of tombstones in other partitions than those of their keys. */
+  strayTombstones = 0;
+  readonly #settings: InputDeletionsSettings;
+  readonly #with: InputDeletionsComponents;
+  #nullWarning: Promise<void> | undefined;
+
+  constructor(settings: InputDeletionsSettings, components: InputDeletionsComponents) {
+    this.#settings = settings;
+    this.#with = components;
+  }
+
+  /**
+   * Passes the records on. A tombstone waits until its key has left the other partitions, so no
+   * table shows an older value meanwhile, and an acknowledged line is a complete deletion.
+   */
+  async *recordsOf(groups: AsyncIterable<readonly InputRecord[]>): AsyncGenerator<InputRecord> {
+    const { tombstone, shared } = this.#settings;
+    const { target, signal } = this.#with;
+    for await (const group of groups) {
+      const strays: Promise<number>[] = [];
+      for (const { value, options, line, isTombstone = tombstone } of group) {
+        const key = shared.key ?? options.key;
+        // A compacted log refuses this record, which ends the input.
+        if (key === undefined) break;
+        if (isNull(value)) this.#nullWarning ??= this.#warnOfNull(line);
+        if (isTombstone && isPartitioned(target)) strays.push(target.deleteStray({ ...options, ...shared, key }));
+      }
+      const counts = strays.length === 0 ? [] : await unlessAborted(Promise.all(strays), signal);
+      if (counts === undefined) return;
+      for (const count of counts) this.strayTombstones += count;
+      for (const record of group) yield record;
+    }
+  }
+
+  /** Gives the remaining warnings. Never throws. */
+  async finish(): Promise<void> {
+    const { target, warn } = this.#with;
+    await this.#nullWarning;
+    if (this.#settings.tombstone && (await isCompacted(target)) === false) {
+      warn(`the log "${target.name}" is not compacted, so it keeps the earlier values of the key`);
+    }
+  }
+
+  async #warnOfNull(line: number): Promise<void> {
+    if (!(await isCompacted(this.#with.target))) return;
+    this.#with.warn(
+      `line ${line} has the value null, so its key stays. Only a tombstone deletes a key: use --tombstone, or "tombstone":true with --format ndjson`,
+    );
+  }
+}
+
+function isNull(value: Buffer): boolean {
+  return nullValues.some((each) => each.length === value.length && each.equals(value));
+}
+
+/** @returns `undefined` if that is unknown */
+async function isCompacted(target: Target): Promise<boolean | undefined> {
+  const { name, logs } = isPartitioned(target) ? target.partitions[0]! : target;
+  try {
+    // The log with exactly this name comes first.
+    for await (const first of logs.list({ prefix: name })) {
+      return first.name === name ? first.compaction !== undefined : undefined;
+    }
+  } catch {
+    // The records are in the log, also if the catalog does not answer.
+  }
+  return undefined;
+}

@@ -1,0 +1,141 @@
+import { Buffer } from 'node:buffer';
+import type { RecordInput } from '@commitlog/record';
+import { hasErrorCode, TaskLimit, untilAborted } from '@commitlog/runtime';
+import { askAnyServer } from './any-server.js';
+import { CommitlogError } from './errors.js';
+import { aborted } from './failures.js';
+import { type AppendOptions, tombstoneOf } from './record.js';
+import type { Session } from './session.js';
+
+/*
+ * A producer with another partitioner may have written a key to any partition. Its value there must
+ * be deleted too. But a tombstone in every partition would do harm: partitions have no order, so a
+ * reader could get one after the key's next value, and drop a live key. So the leaders search their
+ * partitions, and only those with the key get a tombstone.
+ */
+
+export interface StrayDeletionsInit {
+  readonly name: string;
+  /** The names of the partitions. */
+  readonly logs: readonly string[];
+}
+
+interface Deletion {
+  readonly tombstone: RecordInput;
+  /** The partition that the hash of the key selects. */
+  readonly home: number;
+  /** Number of other partitions that have got the tombstone. */
+  appended: number;
+}
+
+/** Deletions that share one search of each partition. */
+interface Round {
+  /** By key, with one character for each byte. */
+  readonly deletions: Map<string, Deletion>;
+  readonly done: Promise<void>;
+  keyBytes: number;
+}
+
+const roundMax = { keys: 10_000, keyBytes: 512 * 1024 };
+/** Number of partitions that are searched at a time. */
+const searchesMax = 32;
+
+/** Deletes keys from the partitions of a compacted log that their hashes do not select. */
+export class StrayDeletions {
+  readonly #init: StrayDeletionsInit;
+  readonly #client: Session;
+  readonly #searches = new TaskLimit(searchesMax);
+  /** The last round, until it begins. A search must see all records from before its deletions. */
+  #waiting: Round | undefined;
+  #idle: Promise<unknown> = Promise.resolve();
+
+  constructor(init: StrayDeletionsInit, client: Session) {
+    this.#init = init;
+    this.#client = client;
+  }
+
+  /**
+   * @param home the partition that the hash of the key selects
+   * @param after if this fails, so does the call, and it appends nothing
+   * @returns the number of tombstones that this call has appended
+   */
+  delete(record: AppendOptions, home: number, after?: Promise<unknown>): Promise<number> {
+    const { signal } = record;
+    const work = Promise.resolve(after).then(async () => {
+      const deleted = this.#delete(tombstoneOf(record, this.#client.components.clock.wallMs()), home);
+      return await untilAborted(deleted, signal).catch((error: unknown) => {
+        throw signal?.aborted ? aborted(signal, { outcome: 'unknown' }) : error;
+      });
+    });
+    return this.#client.finishBeforeClose(work);
+  }
+
+  async #delete(tombstone: RecordInput, home: number): Promise<number> {
+    const key = Buffer.from(tombstone.key!).toString('latin1');
+    const round = this.#roundFor(key);
+    const deletion = { tombstone, home, appended: 0 };
+    round.deletions.set(key, deletion);
+    round.keyBytes += key.length;
+    await round.done;
+    return deletion.appended;
+  }
+
+  #roundFor(key: string): Round {
+    const last = this.#waiting;
+    if (last && last.deletions.size < roundMax.keys && last.keyBytes + key.length <= roundMax.keyBytes) return last;
+    const round: Round = { deletions: new Map(), keyBytes: 0, done: this.#idle.then(() => this.#run(round)) };
+    this.#idle = Promise.allSettled([round.done]);
+    this.#waiting = round;
+    return round;
+  }
+
+  async #run(round: Round): Promise<void> {
+    if (this.#waiting === round) this.#waiting = undefined;
+    let failure: CommitlogError | undefined;
+    const deleteIn = async (log: string, partition: number): Promise<void> => {
+      const deletions = [...round.deletions.values()].filter(({ home }) => home !== partition);
+      // During an outage, each further partition would take a whole deadline.
+      if (deletions.length === 0 || failure !== undefined) return;
+      await this.#deleteIn(log, deletions).catch((cause: CommitlogError) => {
+        const message = `"${log}" may still have a value of the key, so delete the key again: ${cause.message}`;
+        failure ??= new CommitlogError(cause.code, message, { outcome: 'unknown', partition, cause });
+      });
+    };
+    await Promise.all(this.#init.logs.map((log, partition) => this.#searches.run(() => deleteIn(log, partition))));
+    if (failure !== undefined) throw failure;
+  }
+
+  async #deleteIn(log: string, deletions: readonly Deletion[]): Promise<void> {
+    const strays = await this.#search(log, deletions).catch((error: CommitlogError) => {
+      // Deletions keep working during an upgrade, and for a client with only some partitions.
+      if (!hasErrorCode(error, 'UNSUPPORTED', 'PERMISSION_DENIED')) throw error;
+      const why = error.code === 'UNSUPPORTED' ? 'upgrade all nodes' : 'allow this client to produce to all partitions';
+      const message = `a key that is deleted from "${this.#init.name}" may stay where another partitioner has written it: ${why}`;
+      this.#client.components.warn?.(new CommitlogError(error.code, message));
+      return [];
+    });
+    await Promise.all(strays.map(({ tombstone }) => this.#client.of(log).appends.append(tombstone)));
+    for (const stray of strays) stray.appended += 1;
+  }
+
+  /** The deletions whose keys have a value in a partition. */
+  async #search(log: string, deletions: readonly Deletion[]): Promise<readonly Deletion[]> {
+    const client = this.#client;
+    const request = { log, keys: deletions.map(({ tombstone }) => tombstone.key!), fromOffset: 0n };
+    const strays = new Set<number>();
+    for (;;) {
+      const { found, deleted, nextOffset } = await askAnyServer(
+        client,
+        (how) => client.logs.findStrayKeys(request, how),
+        {
+          feature: 'search partitions',
+          isShortRead: true,
+        },
+      );
+      for (const at of found) strays.add(at);
+      for (const at of deleted) strays.delete(at);
+      if (nextOffset === undefined) return deletions.filter((_, at) => strays.has(at));
+      request.fromOffset = nextOffset;
+    }
+  }
+}

@@ -1,0 +1,98 @@
+import { ApiError, partitionOf } from '@commitlog/api';
+import type { Features } from '@commitlog/api/peer';
+import type { CatalogLog } from '@commitlog/catalog';
+import { isTombstone, recordsFrom } from '@commitlog/record';
+import type { ServedLog } from '@commitlog/replicated-log';
+import { bufferOf, hasErrorCode } from '@commitlog/runtime';
+import type { Caller } from '../calls/call.js';
+import type { FoundStrayKeys, StrayKeySearch } from '../calls/read-types.js';
+import { needsUpgrade } from '../routing/errors.js';
+import type { LogRouter } from '../routing/log-router.js';
+import { readReplica } from './replica-reads.js';
+
+export interface StrayKeysComponents {
+  readonly router: Pick<LogRouter, 'lead'>;
+  readonly features: Features;
+}
+
+const keysMax = 10_000;
+/** A call ends after this many bytes, so it needs little time in a partition of any size. */
+const partBytes = 2 * 1024 * 1024;
+const readOptions = { linearizable: true, decompresses: true, maxBytes: 256 * 1024 } as const;
+
+/**
+ * Finds stray keys: those that a producer with another partitioner has written to a partition which
+ * their hash does not select. Most partitions have none, so a leader reads each record only once.
+ */
+export class StrayKeys {
+  readonly #with: StrayKeysComponents;
+  /** No stray key has a value before this offset. A recovered log has a new replica. */
+  readonly #cleanEnds = new WeakMap<ServedLog, number>();
+
+  constructor(components: StrayKeysComponents) {
+    this.#with = components;
+  }
+
+  async find(log: string, search: StrayKeySearch, caller: Caller): Promise<FoundStrayKeys> {
+    const { router, features } = this.#with;
+    if (!features.has('strayKeys')) throw needsUpgrade('deletions in all partitions');
+    if (search.keys.length > keysMax) {
+      throw new ApiError('INVALID_REQUEST', `expected at most ${keysMax} keys, got ${search.keys.length}: divide them`);
+    }
+    return await router.lead<FoundStrayKeys>(log, caller, {
+      here: (replica, found) => this.#search(replica, strayTestOf(found), search, caller),
+      there: (peer) => peer.findStrayKeys(log, search),
+      empty: () => ({ found: [], deleted: [] }),
+    });
+  }
+
+  async #search(
+    replica: ServedLog,
+    isStray: (key: Buffer) => boolean,
+    { keys, fromOffset }: StrayKeySearch,
+    { signal }: Caller,
+  ): Promise<FoundStrayKeys> {
+    const positions = new Map(keys.map((key, at) => [bufferOf(key).toString('latin1'), at]));
+    const hasValue = new Map<number, boolean>();
+    const answer = (nextOffset?: number): FoundStrayKeys => ({
+      found: [...hasValue.keys()].filter((at) => hasValue.get(at)),
+      deleted: [...hasValue.keys()].filter((at) => !hasValue.get(at)),
+      nextOffset,
+    });
+    const cleanEnd = (): number => Math.max(this.#cleanEnds.get(replica) ?? 0, replica.firstOffset);
+    let offset = Math.max(fromOffset, cleanEnd());
+    let isClean = offset === cleanEnd();
+    let readBytes = 0;
+    try {
+      for await (const slice of readReplica(
+        replica,
+        { ...readOptions, from: { offset } },
+        { signal, stalls: undefined },
+      )) {
+        for (const record of recordsFrom(slice.bytes, offset)) {
+          if (record.key === undefined || !isStray(record.key)) continue;
+          isClean &&= isTombstone(record);
+          const position = positions.get(record.key.toString('latin1'));
+          if (position !== undefined) hasValue.set(position, !isTombstone(record));
+        }
+        offset = slice.nextOffset;
+        if (isClean) this.#cleanEnds.set(replica, Math.max(offset, cleanEnd()));
+        readBytes += slice.bytes.length;
+        if (readBytes >= partBytes) return answer(offset);
+      }
+    } catch (error) {
+      // A trim has overtaken the search.
+      if (hasErrorCode(error, 'OFFSET_OUT_OF_RANGE') && offset < replica.firstOffset) return answer(offset);
+      throw error;
+    }
+    return answer();
+  }
+}
+
+function strayTestOf({ name, partition, settings }: CatalogLog): (key: Buffer) => boolean {
+  if (partition !== undefined && settings.compaction !== undefined) {
+    return (key) => partitionOf(key, partition) !== partition.index;
+  }
+  const message = `expected a partition of a compacted log, got "${name}"`;
+  throw new ApiError('FAILED_PRECONDITION', message, { metadata: { log: name } });
+}
