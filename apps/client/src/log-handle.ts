@@ -16,6 +16,7 @@ import { GroupsClient } from './groups-client.js';
 import { named } from './log-messages.js';
 import type { Logs, PartitionedLogSettings } from './logs.js';
 import { LogsClient } from './logs-client.js';
+import { withNullWarning } from './null-values.js';
 import { optionsCheck, requireSignal } from './options.js';
 import { Partitions } from './partitioned-log.js';
 import { PartitionsClient } from './partitions-client.js';
@@ -58,10 +59,13 @@ const tableBytesMaxDefault = 256 * 1024 * 1024;
 export class LogHandle<T> implements Commitlog<T> {
   readonly #session: Session;
   readonly #codec: Codec<T>;
+  /** The codec for appends to this log. */
+  readonly #encoder: Codec<T>;
 
   constructor(session: Session, codec: Codec<T>) {
     this.#session = session;
     this.#codec = codec;
+    this.#encoder = withNullWarning(codec, session.init.log, session);
   }
 
   get name(): string {
@@ -79,7 +83,7 @@ export class LogHandle<T> implements Commitlog<T> {
       const { expectedOffset, signal } = options;
       const { components, appends } = this.#session;
       const record = recordOf(
-        this.#codec,
+        this.#encoder,
         value,
         hasRecordOptions(options) ? options : undefined,
         components.clock.wallMs(),
@@ -104,7 +108,7 @@ export class LogHandle<T> implements Commitlog<T> {
         throw invalid('key, headers and producerTimeMs belong to each record: write [{ value, key }]');
       }
       const { components, appends } = this.#session;
-      const encoded = recordsOf(records, this.#codec, components.clock.wallMs());
+      const encoded = recordsOf(records, this.#encoder, components.clock.wallMs());
       return appends.appendBatch(encoded, options.expectedOffset, options.signal);
     } catch (error) {
       return rejected(error);
@@ -135,7 +139,7 @@ export class LogHandle<T> implements Commitlog<T> {
       settleMs,
     });
     const { clock } = this.#session.components;
-    return new LogProducer(name, { sender, codec: this.#codec, clock, onOver: release });
+    return new LogProducer(name, { sender, codec: this.#encoder, clock, onOver: release });
   }
 
   read(options: ReadOptions = {}): Reading<T> {
@@ -279,7 +283,10 @@ export class LogHandle<T> implements Commitlog<T> {
     requireSignal(signal);
     const logs = new SessionLogs(named(name), first);
     const { clock, random } = components;
-    const table = new LogTable({ name, codec, maxBytes, deadlineMs: init.deadlineMs }, { logs, clock, random });
+    const table = new LogTable(
+      { name, codec: withNullWarning(codec, name, first), maxBytes, deadlineMs: init.deadlineMs },
+      { logs, clock, random },
+    );
     await table.load(signal);
     return table;
   }

@@ -61,3 +61,25 @@ test('a deletion fails, and names the partition that it cannot search', async ()
     partition: log.partitions.indexOf(other),
   });
 });
+
+test('null stays a value, with one warning for each compacted log', async () => {
+  const warnings = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  onTestFinished(() => warnings.mockRestore());
+  const writer = await open();
+  const record = { key: 'a', value: null };
+  for (const name of ['batch', 'producer', 'results', 'copy']) await writer.logs.create(name, { compact: true });
+  await writer.append(null, record);
+  await writer.log('copy').append(null, { key: 'a', headers: [{ key: 'commitlog-null' }] });
+  await writer.log('batch').appendBatch([record, record]);
+  await writer.log('producer').producer().append(null, record);
+  const { partitions } = await writer.partitioned('appends', 2, { compact: true });
+  for (const partition of partitions) await partition.append(null, record);
+  await writer.partitioned('table', 2, { compact: true });
+  await (await writer.table('table')).set('a', null);
+  void writer.consumer({ group: 'g', logs: 'batch' }).transform({ to: 'results', codec: json() }, () => record);
+  const results = await writer.table('results');
+  await expect.poll(() => results.get('a'), { timeout: 120_000 }).toBeNull();
+  const warned = () => warnings.mock.calls.flatMap(([text]) => /"(.*)".*tombstone/.exec(`${text}`)?.[1] ?? []).sort();
+  await expect.poll(warned, { timeout: 120_000 }).toEqual(['appends', 'batch', 'producer', 'results', 'table']);
+  await writer.close();
+});

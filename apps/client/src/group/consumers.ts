@@ -1,5 +1,6 @@
 import type { Codec } from '../codec.js';
 import { closed } from '../failures.js';
+import { withNullWarning } from '../null-values.js';
 import type { Session } from '../session.js';
 import type { Consumer, ConsumerSettings } from './consumer.js';
 import { CursorReading, type CursorReadingInit } from './cursor-reading.js';
@@ -31,7 +32,13 @@ class Consumers {
     const world = new SessionWorld(session);
     this.#session = session;
     const turns = new ReadTurns(world.clock, () => session.readsMax);
-    this.#shared = { world, syncs: new GroupSyncs(world), turns, observerOf: session.components.consumerObserver };
+    this.#shared = {
+      world,
+      syncs: new GroupSyncs(world),
+      turns,
+      observerOf: session.components.consumerObserver,
+      outputCodecOf: ({ codec, to }) => withNullWarning(codec, to, session),
+    };
   }
 
   /** @throws CommitlogError `INVALID_ARGUMENT`, `CLOSED` */

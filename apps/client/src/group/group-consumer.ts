@@ -43,6 +43,8 @@ export interface GroupComponents {
   readonly syncs: GroupSyncs;
   readonly turns: ReadTurns;
   readonly observerOf?: ((group: string) => ConsumerObserver) | undefined;
+  /** The codec for the results of `transform`. Default: that of the target. */
+  readonly outputCodecOf?: <U>(target: TransformTarget<U>) => TransformTarget<U>['codec'];
 }
 
 /** Number of answers without a matching log before the warning. The log may be on its way. */
@@ -133,7 +135,8 @@ export class GroupConsumer<T> implements Consumer<T> {
       warn: (error: CommitlogError) => this.#warn(error),
     };
     const processorOf: ProcessorOf = (worker, attempts) => {
-      const init = { codec, handler: this.#observer.transformer(handler), outputCodec: target.codec };
+      const outputCodec = this.#with.outputCodecOf?.(target) ?? target.codec;
+      const init = { codec, handler: this.#observer.transformer(handler), outputCodec };
       const output = new StepWriter({ group, to: target.to }, worker, components);
       return new TransformProcessor(init, worker, { attempts, output, clock: world.clock, fail: this.#fail });
     };
