@@ -8,7 +8,7 @@ import { listOf, nonEmpty } from '../kinds.js';
 import { isPartitioned, type LogClientOptions, type Target, withLogFlags, withTarget } from '../log-client.js';
 import { requireGoing, unlessAborted } from '../pause.js';
 import { Progress } from '../presentation/progress.js';
-import { some } from '../presentation/quantity.js';
+import { count, some } from '../presentation/quantity.js';
 import { AppendedInput, type InputPosition, type InputReport } from '../records/appended-input.js';
 import { delimiterOption } from '../records/delimiter.js';
 import { inputOf, until, withReadErrors } from '../records/input.js';
@@ -242,7 +242,10 @@ async function closed(producers: InputProducers, appended: InputReport, { world 
       timer = world.clock.after(silentMsMax, checkSilence);
       return;
     }
-    world.err.write(`${appended.report}Waiting for the acknowledgement of later records. Ctrl-C stops waiting.\n`);
+    // Not the report of a failure: the records that wait may be in the log already.
+    const { appendedLines } = appended.lines;
+    const after = appendedLines === 0 ? '' : ` after ${appended.unit} ${count(appendedLines)}`;
+    world.err.write(`Waiting for the acknowledgement of the input${after}. Ctrl-C stops waiting.\n`);
     // If the signal was aborted before, the next Ctrl-C ends the process.
     signal.addEventListener('abort', stopWaiting, { once: true });
   };

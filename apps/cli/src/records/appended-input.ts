@@ -13,7 +13,10 @@ export interface InputPosition {
 }
 
 /** Follows the outcomes of an input's records. */
-export type InputReport = Pick<AppendedInput, 'acknowledged' | 'failed' | 'lines' | 'result' | 'summary' | 'report'>;
+export type InputReport = Pick<
+  AppendedInput,
+  'unit' | 'acknowledged' | 'failed' | 'lines' | 'result' | 'summary' | 'report'
+>;
 
 /** What the input is made of, for people. */
 export function unitOf(delimiter: Buffer): 'line' | 'record' {
@@ -29,12 +32,12 @@ export class AppendedInput {
   records = 0;
   first: Appended | undefined;
   last: Appended | undefined;
-  readonly #unit: 'line' | 'record';
+  readonly unit: 'line' | 'record';
   #acknowledgedLine = 0;
   #unknownLine = 0;
 
   constructor(delimiter: Buffer) {
-    this.#unit = unitOf(delimiter);
+    this.unit = unitOf(delimiter);
   }
 
   acknowledged(place: Appended, { line }: InputPosition): void {
@@ -75,7 +78,7 @@ export class AppendedInput {
   /** Up to where the input is in the log, and how to continue. */
   get report(): string {
     const { appendedLines, possibleLines } = this.lines;
-    const unit = this.#unit;
+    const { unit } = this;
     const certain =
       appendedLines === 0
         ? 'Nothing of the input is in the log'

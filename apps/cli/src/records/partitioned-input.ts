@@ -11,6 +11,7 @@ const rowsMax = 8;
  * a failure may stop the partitions at different lines.
  */
 export class PartitionedInput implements InputReport {
+  readonly unit: InputReport['unit'];
   readonly #delimiter: Buffer;
   readonly #partitions: Map<string, AppendedInput> = new Map();
   /** This record and all before it are acknowledged. */
@@ -19,6 +20,7 @@ export class PartitionedInput implements InputReport {
   readonly #ahead: Map<number, number> = new Map();
 
   constructor(delimiter: Buffer) {
+    this.unit = unitOf(delimiter);
     this.#delimiter = delimiter;
   }
 
@@ -56,7 +58,7 @@ export class PartitionedInput implements InputReport {
 
   get report(): string {
     const { appendedLines, possibleLines } = this.lines;
-    const unit = unitOf(this.#delimiter);
+    const { unit } = this;
     if (possibleLines === 0) return 'Nothing of the input is in the log.\n';
     const certain =
       appendedLines === 0 ? '' : `The input is in the log up to and including ${unit} ${count(appendedLines)}.\n`;

@@ -45,7 +45,9 @@ it('produce reports exactly what is in the log after the quorum was lost', async
   // After its deadline, produce waits for the cluster, to learn what is in the log.
   await Promise.race([waiting, produced]);
   if (stopping !== undefined) await stopping.then(() => Promise.all(stopped.map((node) => cluster.startNode(node))));
-  const { status, out } = await produced;
+  const { status, out, err } = await produced;
+  // What is in the log is known only after the wait.
+  expect(err).not.toMatch(/is in the log.*Waiting/s);
   expect(status).toBe(3);
   const { error } = lastLine(out) as { error: { appendedLines: number; possibleLines: number } };
   expect(error.possibleLines).toBe(error.appendedLines);
