@@ -1,8 +1,11 @@
-import type { LogRecord, PartitionedLog, PartitionedReadOptions, ReadFrom } from '@commitlog/client';
+import type { LogRecord, PartitionedReadOptions, ReadFrom } from '@commitlog/client';
+import { untilAborted } from '@commitlog/runtime';
 import { type Command, Option } from 'commander';
+import { identify } from '../backup/log-identity.js';
 import { withConnection } from '../connection.js';
 import { CommandError } from '../errors.js';
 import { consumeGroup, type MemberOptions } from '../groups/consume-group.js';
+import { findLetterSource, type LettersRead, mayNameLetters, readLetters } from '../groups/partition-letters.js';
 import type { Invocation } from '../invocation.js';
 import { integer, listOf, nonEmpty } from '../kinds.js';
 import {
@@ -13,6 +16,7 @@ import {
   withLogFlags,
   withTarget,
 } from '../log-client.js';
+import { mayBePartitioned, partitionNames } from '../partitioned-logs.js';
 import { requireGoing } from '../pause.js';
 import { delimiterOption } from '../records/delimiter.js';
 import { type Place, place, readFrom } from '../records/place.js';
@@ -35,10 +39,14 @@ interface TailOptions extends ReadingOptions {
   readonly last: number;
 }
 
-/** A read whose batches name their log if there are several. */
-interface NamedBatches {
-  batches(): AsyncIterable<{ readonly records: readonly LogRecord<Uint8Array>[]; readonly log?: string }>;
-  readonly nextOffset?: number | undefined;
+type ReadingFrom = ReadingOptions & { readonly from: ReadFrom };
+type Wanted = Omit<LettersRead, 'source'>;
+
+/** A read of one log or of several. */
+interface Source {
+  /** Ends when `onBatch` returns false. Batches name their log if there are several. */
+  read(onBatch: (records: readonly LogRecord<Uint8Array>[], log?: string) => Promise<boolean>): Promise<void>;
+  readonly nextOffset?: () => number | undefined;
 }
 
 const footer = `
@@ -95,9 +103,7 @@ Examples:
         throw new CommandError('usage', `${flag} needs --group`);
       }
       const from = options.last === undefined ? where : { last: options.last };
-      await withTarget({ ...options, log: log! }, invocation, (client, signal) =>
-        consume(client, { ...options, log: log!, from }, signal, invocation),
-      );
+      await consume({ ...options, log: log!, from }, invocation);
     });
 }
 
@@ -106,11 +112,7 @@ export function tailCommand(parent: Command, invocation: Invocation): void {
     .description('print the last records in a readable form')
     .option('-n, --last <number>', 'number of records to print', integer(), 10)
     .addHelpText('after', `${footer}\n\nExamples:\n  commitlog tail\n  commitlog tail -n 100 --follow`)
-    .action((options: TailOptions) =>
-      withTarget(options, invocation, (log, signal) =>
-        consume(log, { ...options, from: { last: options.last } }, signal, invocation),
-      ),
-    );
+    .action((options: TailOptions) => consume({ ...options, from: { last: options.last } }, invocation));
 }
 
 function withReading(command: Command, format: ReadingOptions['format']): Command {
@@ -142,54 +144,93 @@ async function consumeAsMember(
   await withClient(options, invocation, (client, signal) => consumeGroup(client, settings, signal, invocation));
 }
 
-async function consume(
-  target: Target,
-  { from, follow = false, limit, linearizable = false, ...options }: ReadingOptions & { readonly from: ReadFrom },
-  interruption: AbortSignal,
-  { world, format }: Invocation,
-): Promise<void> {
-  const { out } = world;
-  const signal = AbortSignal.any([interruption, out.closed]);
-  const consistency = linearizable ? { consistency: 'linearizable' as const } : {};
-  if (isPartitioned(target) && typeof from === 'object' && 'offset' in from) {
-    const names = `"${target.partitions[0]!.name}" to "${target.partitions.at(-1)!.name}"`;
-    throw new CommandError('usage', `each partition has its own offsets: give --from a time, or --log one of ${names}`);
-  }
-  const wanted = { follow, signal, ...consistency, ...(limit !== undefined && { limit }) };
-  const reading: NamedBatches = isPartitioned(target)
-    ? readPartitions(target, { ...wanted, from } as PartitionedReadOptions)
-    : target.read({ ...wanted, from });
-  const printed = await printerOf(format, options, out);
-  out.write(printed.head);
+/** Prints a log, a partitioned log, or the dead letters of a partitioned log. */
+async function consume(options: ReadingFrom, invocation: Invocation): Promise<void> {
+  let isFound = false;
   try {
-    for await (const batch of reading.batches()) {
-      out.write(printed.records(batch.records, batch.log));
-      await out.drained();
-      if (out.isClosed) return;
-    }
+    await withTarget(options, invocation, async (target, signal) => {
+      // With `auto-create`, a client also connects to a log that does not exist.
+      if (mayNameLetters(options.log) && !isPartitioned(target)) await identify(target, signal);
+      isFound = true;
+      await print((wanted) => sourceOf(target, wanted, options), options, signal, invocation);
+    });
   } catch (error) {
-    if (out.isClosed) return;
-    // Complete the JSON, also after an error.
-    out.write(printed.tail(reading.nextOffset));
-    requireGoing(interruption);
-    throw error;
+    if (isFound || !mayNameLetters(options.log) || !mayBePartitioned(error)) throw error;
+    await withClient(options, invocation, async (client, signal) => {
+      const source = await untilAborted(findLetterSource(client, options.log), signal);
+      if (source === undefined) throw error;
+      refuseOffset(
+        options.from,
+        partitionNames(source).map((name) => `${name}.dead`),
+      );
+      const { clock } = invocation.world;
+      const open = (wanted: Wanted): Source => ({
+        read: (onBatch) => readLetters({ ...wanted, source }, { client, clock, onBatch }),
+      });
+      await print(open, options, signal, invocation);
+    });
   }
-  out.write(printed.tail(reading.nextOffset));
 }
 
-function readPartitions(
-  log: PartitionedLog<Uint8Array>,
-  { limit = Number.POSITIVE_INFINITY, ...options }: PartitionedReadOptions,
-): NamedBatches {
+function sourceOf(target: Target, wanted: Wanted, { limit }: ReadingOptions): Source {
+  if (isPartitioned(target)) {
+    const names = target.partitions.map(({ name }) => name);
+    refuseOffset(wanted.from, names);
+    return {
+      async read(onBatch) {
+        if (limit === 0) return;
+        for await (const { records, partition } of target.read(wanted as PartitionedReadOptions).batches()) {
+          if (!(await onBatch(records, names[partition]))) return;
+        }
+      },
+    };
+  }
+  const reading = target.read({ ...wanted, ...(limit !== undefined && { limit }) });
   return {
-    async *batches() {
-      if (limit === 0) return;
-      let left = limit;
-      for await (const { records, partition } of log.read(options).batches()) {
-        yield { records: records.slice(0, left), log: log.partitions[partition]!.name };
-        left -= records.length;
-        if (left <= 0) return;
-      }
+    async read(onBatch) {
+      for await (const { records } of reading.batches()) if (!(await onBatch(records))) return;
     },
+    nextOffset: () => reading.nextOffset,
   };
+}
+
+/** @throws CommandError `usage` */
+function refuseOffset(from: ReadFrom, logs: readonly string[]): void {
+  if (typeof from !== 'object' || !('offset' in from)) return;
+  const names = `"${logs[0]}" to "${logs.at(-1)}"`;
+  throw new CommandError('usage', `each partition has its own offsets: give --from a time, or --log one of ${names}`);
+}
+
+async function print(
+  open: (wanted: Wanted) => Source,
+  { from, follow = false, limit = Number.POSITIVE_INFINITY, linearizable = false, ...options }: ReadingFrom,
+  interruption: AbortSignal,
+  { world: { out }, format }: Invocation,
+): Promise<void> {
+  const signal = AbortSignal.any([interruption, out.closed]);
+  const source = open({
+    from,
+    follow: follow && limit > 0,
+    signal,
+    ...(linearizable && { consistency: 'linearizable' }),
+  });
+  const printed = await printerOf(format, options, out);
+  out.write(printed.head);
+  let left = limit;
+  try {
+    await source.read(async (records, log) => {
+      const shown = records.slice(0, left);
+      left -= shown.length;
+      out.write(printed.records(shown, log));
+      await out.drained();
+      return left > 0 && !out.isClosed;
+    });
+  } catch (error) {
+    if (out.isClosed) return;
+    requireGoing(interruption);
+    throw error;
+  } finally {
+    // Complete the JSON, also after an error.
+    if (!out.isClosed) out.write(printed.tail(source.nextOffset?.()));
+  }
 }

@@ -2,6 +2,7 @@ import type { GroupDetails, GroupSummary, MovedCursor } from '@commitlog/client'
 import type { Command } from 'commander';
 import { confirmName } from '../confirmation.js';
 import { type ConnectionOptions, withConnection } from '../connection.js';
+import { expandLetters } from '../groups/partition-letters.js';
 import { replay } from '../groups/replay.js';
 import type { Invocation } from '../invocation.js';
 import { listOf, nonEmpty } from '../kinds.js';
@@ -65,12 +66,13 @@ export function groupCommands(parent: Command, invocation: Invocation): void {
       "\nExamples:\n  commitlog group reset billing --to start --dry-run\n  commitlog group reset billing --to 15min --log 'orders/*'",
     )
     .action((name: string, { to, log = [], dryRun = false, ...options }: ResetOptions) =>
-      (dryRun ? withRequests : withChange)(options, invocation, async ({ groups }) => {
+      (dryRun ? withRequests : withChange)(options, invocation, async (client) => {
         const where = readFrom(to, invocation.world.clock.wallMs()) as Exclude<
           ReturnType<typeof readFrom>,
           { last: number }
         >;
-        printMoved(await groups.reset(name, { to: where, logs: log, dryRun }), { name, dryRun }, invocation);
+        const logs = (await Promise.all(log.map((each) => expandLetters(client, each)))).flat();
+        printMoved(await client.groups.reset(name, { to: where, logs, dryRun }), { name, dryRun }, invocation);
       }),
     );
   withConnection(group.command('replay'))

@@ -151,3 +151,26 @@ it('keeps the name and the settings of a Kafka topic through backup and restore'
     await expect(restored.client.log(`${name}/0`).append('tea')).rejects.toThrow('only records with a key');
   }
 });
+
+it('reads and gives up the dead letters of all partitions by one name', async () => {
+  const { client } = await node.emptied();
+  const { partitions } = await client.partitioned('jobs', 3);
+  const consumer = client.consumer({ group: 'work', logs: 'jobs', maxAttempts: 1, on: { error() {} } });
+  const running = consumer.run(() => Promise.reject(new Error('no')));
+  expect(await outOf('consume --log jobs.dead')).toBe('');
+  const followed = outOf('consume --log jobs.dead --follow --limit 2');
+  await partitions[0]!.append('a');
+  await partitions[2]!.append('b');
+  expect((await followed).split('\n').sort()).toEqual(['', 'a', 'b']);
+  await Promise.all([consumer.close(), running]);
+
+  const letters = [{ log: 'jobs/0.dead' }, { log: 'jobs/2.dead' }];
+  expect(await jsonOf('consume --log jobs.dead')).toMatchObject({ records: letters });
+  expect(await outOf('consume --log jobs.dead --limit 1')).toBe('a\n');
+  expect((await run('consume --log jobs.dead --from 1')).err).toContain('"jobs/0.dead" to "jobs/2.dead"');
+  expect((await run('consume --log other.dead')).err).toContain('no log "other.dead"');
+  await outOf('group reset work.replay --log jobs.dead --to end');
+  expect((await client.groups.describe('work.replay')).logs).toMatchObject(
+    letters.map((log) => ({ ...log, cursor: 1 })),
+  );
+});
