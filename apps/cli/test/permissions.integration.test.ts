@@ -1,6 +1,17 @@
 import { text } from '@commitlog/client';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { nodeWith } from './team-node.js';
+
+it('a deletion needs only produce, and warns of partitions for which that is missing', async () => {
+  const { root, team } = await nodeWith('keys/0, produce', 'keys/1, produce');
+  const warnings = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  onTestFinished(() => warnings.mockRestore());
+  await root.partitioned('keys', 3, { compact: true });
+  await root.log('keys/1').append('old', { key: 'a' });
+  expect(await (await team.partitioned('keys')).delete('a')).toMatchObject({ partition: 0 });
+  expect((await root.log('keys/1').get(1)).isTombstone).toBe(true);
+  expect(warnings).toHaveBeenCalledWith(expect.stringContaining('produce to all partitions'), expect.anything());
+});
 
 it('log info and log trim need admin only for their log', async () => {
   const { root, create, runAsTeam } = await nodeWith('orders, admin', 'default, admin');
