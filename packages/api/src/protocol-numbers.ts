@@ -62,6 +62,8 @@ export const protocolNumbers = {
   eventLineages: 15,
   /** Searches for keys that another partitioner has written to a partition. */
   strayKeys: 15,
+  /** Cursors that note the dead letters ahead of them, so that each is written once. */
+  singleLetters: 15,
 } as const;
 
 /** The protocol numbers that this release knows, both included. */

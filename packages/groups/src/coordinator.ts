@@ -9,12 +9,13 @@ import { reportedDeaths } from './crashes.js';
 import { DueTimes } from './due-times.js';
 import type { Group, MemberReport, Selection, WantedStart } from './group.js';
 import { GroupAccess } from './group-access.js';
-import type { StoredCursor } from './group-records.js';
+import { lettersAhead, type StoredCursor } from './group-records.js';
 import { KafkaExpiry } from './kafka-expiry.js';
 import { KafkaGroups } from './kafka-groups.js';
 import { leaseMs, type MemberConnection } from './lease.js';
 import { type IndexedLog, LogIndex } from './log-index.js';
 import type { LogPositions } from './log-positions.js';
+import { notOwner, ownedCursor } from './ownership.js';
 import { lettersIdOf, ReplayMembers, replayIdOf } from './replay-members.js';
 import {
   requireFrom,
@@ -181,25 +182,16 @@ export class GroupCoordinator {
 
   /** As {@link requireOwner}, but returns the log with its id. */
   async requireOwnedLog(
-    { group: name, memberId, logId, epoch }: Omit<groupsV1.AppendDeadLettersRequest, 'batch'>,
+    request: Omit<groupsV1.AppendDeadLettersRequest, 'batch'>,
     principal: Principal,
   ): Promise<IndexedLog> {
-    const group = requireGroupName(name);
-    this.#access.requireOnGroup(principal, ['join'], group);
+    this.#access.requireOnGroup(principal, ['join'], requireGroupName(request.group));
     await this.#index.loaded();
-    const letters = lettersIdOf(logId);
-    const owning = letters === undefined ? group : replayGroupOf(group);
-    const isOwner = await this.#rounds.run({
-      ...{ groups: [group, owning], isCreating: false },
-      change: (find) => {
-        const owns = find(owning)?.owns(memberId, letters ?? logId, epoch) === true;
-        return () => owns;
-      },
-    });
-    const log = letters === undefined ? this.#index.get(logId) : this.#sourceOf(letters);
-    if (isOwner && log !== undefined) return log;
-    const message = `member "${memberId}" of group "${group}" does not have this log any more, or not in epoch ${epoch}`;
-    throw new ApiError('PRODUCER_FENCED', message, { metadata: { group, found: epoch } });
+    await ownedCursor(request, this.#rounds);
+    const letters = lettersIdOf(request.logId);
+    const log = letters === undefined ? this.#index.get(request.logId) : this.#sourceOf(letters);
+    if (log === undefined) throw notOwner(request);
+    return log;
   }
 
   /** @throws ApiError if the request is invalid, or the member may not do this */
@@ -345,6 +337,7 @@ function assignedOf(log: string, logId: string, stored: StoredCursor): groupsV1.
     skipped: BigInt(skipped),
     resetEpoch,
     ...reportedResults(stored),
+    ...(lettersAhead(stored) && { hasLettersAhead: true }),
   };
   return crashes === undefined ? assigned : { ...assigned, losses: crashes.losses, deaths: reportedDeaths(stored) };
 }

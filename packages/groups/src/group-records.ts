@@ -71,10 +71,22 @@ export interface StoredCursor {
   readonly takesReplays?: boolean | undefined;
   /** Where the unfinished replays of this log end, by the ids of its dead-letter logs. */
   readonly replayEnds?: Readonly<Record<string, number>> | undefined;
+  /** Counts only until the cursor has passed it: use {@link lettersAhead}. */
+  readonly letters?: LetterMark | undefined;
   /** Present from the loss of an owner until a later one has recovered: see `crashes.ts`. */
   readonly crashes?: StoredCrashes | undefined;
   /** What a Kafka client has committed together with this offset. */
   readonly metadata?: string | undefined;
+}
+
+/** Where the dead letters of records after a cursor are: see `letter-writer.ts`. */
+export interface LetterMark {
+  /** The id of the dead-letter log. */
+  readonly log: string;
+  /** These letters are at this offset of the dead-letter log, or after it. */
+  readonly firstOffset: number;
+  /** Their records are before this offset of the cursor's log. */
+  readonly untilOffset: number;
 }
 
 /** What is known about owners of a log that were lost without releasing it. */
@@ -135,6 +147,7 @@ export function resetCursor(stored: StoredCursor, cursor: number): StoredCursor 
     skipped: 0,
     skippedBefore,
     crashes: undefined,
+    letters: undefined,
     restoredResults: undefined,
     metadata: undefined,
   };
@@ -145,6 +158,11 @@ export function resultsAhead({ restoredResults, cursor }: StoredCursor): StoredC
   return restoredResults && Object.values(restoredResults).some((offset) => offset > cursor)
     ? restoredResults
     : undefined;
+}
+
+/** The mark of a cursor, while records after it may have dead letters. */
+export function lettersAhead({ letters, cursor }: StoredCursor): LetterMark | undefined {
+  return letters !== undefined && letters.untilOffset > cursor ? letters : undefined;
 }
 
 // Unknown fields are kept, because a later release may have written them.
@@ -177,6 +195,7 @@ const cursorRecord = z.looseObject({
   restoredResults: z.record(z.string(), z.number()).optional(),
   takesReplays: z.boolean().optional(),
   replayEnds: z.record(z.string(), z.number()).optional(),
+  letters: z.object({ log: z.string(), firstOffset: z.number(), untilOffset: z.number() }).optional(),
   crashes: crashesRecord.optional(),
   metadata: z.string().optional(),
 });

@@ -4,7 +4,9 @@ import { orphaned, type RecoveryReport, recovering, released } from './crashes.j
 import {
   firstCursor,
   type LatestCursors,
+  type LetterMark,
   latestOf,
+  lettersAhead,
   resetCursor,
   resultsAhead,
   type StoredCursor,
@@ -242,6 +244,7 @@ export class Group {
         owner: to,
         outputLog: this.#members.get(to)!.report?.outputLog,
         restoredResults: resultsAhead(stored),
+        letters: lettersAhead(stored),
         metadata: undefined,
         takesReplays: this.reportOf(to)?.takesReplays,
         epoch: stored.epoch + 1,
@@ -358,6 +361,13 @@ export class Group {
     if (stored === undefined || before === end) return;
     const ends = end === undefined ? others : { ...others, [letters]: Math.max(end, before ?? 0) };
     this.#change(log, { ...stored, replayEnds: Object.keys(ends).length > 0 ? ends : undefined });
+  }
+
+  /** Notes a dead letter that the owner of a log is about to write. */
+  markLetter(log: string, mark: LetterMark): void {
+    const stored = this.#cursors.get(log)!;
+    const untilOffset = Math.max(mark.untilOffset, stored.letters?.untilOffset ?? 0);
+    this.#change(log, { ...stored, letters: { ...mark, untilOffset } });
   }
 
   /** Deletes the cursor in a log. */

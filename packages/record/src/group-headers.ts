@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
 import { crc32 } from 'node:zlib';
-import type { RecordHeader } from './record.js';
+import type { RecordHeader, RecordInput } from './record.js';
 
 /* Headers that consumer groups add to records. Servers and clients read them. */
 
@@ -20,6 +20,14 @@ export const deadLetterHeaders = {
   attempts: 'commitlog-dead-attempts',
   error: 'commitlog-dead-error',
 } as const;
+
+/** The further header of a record that has failed in a replay: the offset of its earlier letter. */
+export const earlierLetterHeader = 'commitlog-dead-earlier';
+
+/** The same for a record and its letter. Members and servers compare it: it must not change. */
+export function letterChecksumOf({ time, key, value }: RecordInput): number {
+  return [key, value].reduce((sum: number, bytes) => (bytes?.length ? crc32(bytes, sum) : sum), crc32(`${time}`));
+}
 
 /**
  * Whether a dead letter is one of a group, according to its headers. Several groups may have dead

@@ -25,8 +25,10 @@ export { BatchError, type BatchErrorCode, type BatchErrorValues } from './errors
 export {
   currentSourceOf,
   deadLetterHeaders,
+  earlierLetterHeader,
   inputOffsetAfter,
   isDeadLetterOf,
+  letterChecksumOf,
   originalHeaders,
   type ResultSource,
   type ResultStep,

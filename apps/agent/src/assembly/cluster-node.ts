@@ -160,6 +160,7 @@ export class ClusterNode implements ClientServices {
     this.#deadLetters = new DeadLetters({
       ...{ coordinator: this.groups, store: system.store, catalog: logs.catalog, broker, principal, clock, random },
       hasGroupReplays: () => features.has('groupReplays'),
+      hasSingleLetters: () => features.has('singleLetters'),
     });
     this.batchBytesMax = () => batchBytesMaxUnder(log.metadata, founding);
     const ofServices = {

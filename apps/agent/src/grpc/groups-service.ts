@@ -84,6 +84,16 @@ export class GroupsService implements CompleteHandlers<Definition> {
     });
   }
 
+  async findDeadLetters(
+    request: groupsV1.FindDeadLettersRequest,
+    context: CallContext,
+  ): Promise<groupsV1.FindDeadLettersResponse> {
+    return await this.#atLeader(context, {
+      here: ({ deadLetters }) => deadLetters.find(request, context),
+      there: (client, settings) => client.findDeadLetters(request, settings),
+    });
+  }
+
   async readDeadLetters(
     request: groupsV1.ReadDeadLettersRequest,
     context: CallContext,

@@ -1,6 +1,7 @@
 import {
   batchBytesMaxLargest,
   deadLetterHeaders,
+  earlierLetterHeader,
   encodeBatch,
   originalHeaders,
   type RecordHeader,
@@ -110,13 +111,34 @@ export class Attempts {
     }
   }
 
+  /** Asks for the letters of former owners, until it has them or the log ends. Never rejects. */
+  async findLetters(worker: WorkerControl): Promise<void> {
+    const { group, memberId } = this.#init;
+    const { log, logId, epoch } = worker.assigned;
+    const { world, onError } = this.#with;
+    const backoff = new Backoff(world.random, rewriteMs);
+    while (!worker.isEnding && !worker.letters.isKnown) {
+      try {
+        worker.letters.found((await world.findDeadLetters!({ group, memberId, logId, epoch })).records);
+        worker.touch();
+      } catch (cause) {
+        if (worker.isEnding) return;
+        const { code, message: reason } = cause as CommitlogError;
+        const message = `cannot read the last dead letters of ${log}, so that log waits: ${reason}`;
+        onError(new CommitlogError(code, message, { retryable: true, cause }));
+        await worker.pause(backoff.nextMs());
+      }
+    }
+  }
+
   /**
-   * Puts a record into the dead-letter log. If a process dies or gets no answer, this may happen
-   * again. While the letter cannot be written, its log waits.
+   * Puts a record into the dead-letter log, unless it is there. While the letter cannot be written,
+   * its log waits.
    *
    * @returns false if the record is still to be processed, because the consumer or its log ends
    */
   async giveUp(worker: WorkerControl, view: RecordView, last: FailedRecord): Promise<boolean> {
+    if (worker.letters.has(view)) return true;
     const failed = { ...last, offset: worker.originOf(view.offset) };
     const { deadLetterLog } = this.#init;
     const { log, offset, error, attempts } = failed;
@@ -127,12 +149,14 @@ export class Attempts {
     }
     const { key, value, time } = view;
     let hasWarned = false;
-    let origin = this.#headersOf(failed);
+    const headers = this.#headersOf(failed);
+    if (worker.assigned.replay) headers.push({ key: earlierLetterHeader, value: encoder.encode(`${view.offset}`) });
+    let origin = headers;
     const backoff = new Backoff(this.#with.world.random, rewriteMs);
     while (await worker.opened()) {
       const letter = { key, value, time, headers: [...originalHeaders(view.headers), ...origin] };
       try {
-        if (deadLetterLog === undefined) await this.#append(worker, letter);
+        if (deadLetterLog === undefined) await this.#append(worker, view.offset, letter);
         else await this.#with.world.append(deadLetterLog, letter);
         this.#with.onDeadLetter(failed);
         return true;
@@ -148,14 +172,14 @@ export class Attempts {
         else this.#with.onError(waiting);
         hasWarned ||= isFinal(refusal);
         // The limit may be raised meanwhile.
-        origin = this.#headersOf(failed);
+        origin = headers;
         await worker.pause(backoff.nextMs());
       }
     }
     return false;
   }
 
-  async #append(worker: WorkerControl, letter: RecordInput): Promise<void> {
+  async #append(worker: WorkerControl, offset: number, letter: RecordInput): Promise<void> {
     const { group, memberId } = this.#init;
     const { logId, epoch } = worker.assigned;
     let batch: Buffer;
@@ -164,7 +188,9 @@ export class Attempts {
     } catch (error) {
       throw unencodable(error, [letter]);
     }
-    await this.#with.world.appendDeadLetters({ group, memberId, logId, epoch, batch });
+    const isRepeated = offset < worker.cursor || worker.letters.isRepeated(offset);
+    const once = isRepeated ? {} : { offset: BigInt(offset) };
+    await this.#with.world.appendDeadLetters({ group, memberId, logId, epoch, batch, ...once });
   }
 
   #headersOf({ log, offset, error, attempts }: FailedRecord): RecordHeader[] {

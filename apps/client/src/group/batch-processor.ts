@@ -28,15 +28,20 @@ export class BatchProcessor<T> implements Processor {
   async process(batch: StoredBatch): Promise<void> {
     let records: LogRecord<T>[] = [];
     for (const view of wantedOf(batch)) {
+      let error: unknown;
       try {
-        records.push(decode(view, batch, this.#init.codec));
-      } catch (error) {
-        const failed = { log: this.#worker.assigned.log, offset: view.offset, error, attempts: 1 };
-        if (!(await this.#handle(records, batch))) return;
-        if (!(await this.#attempts.giveUp(this.#worker, view, failed))) return;
-        this.#worker.processed(view.offset + 1);
-        records = [];
+        if (!this.#worker.letters.has(view)) {
+          records.push(decode(view, batch, this.#init.codec));
+          continue;
+        }
+      } catch (undecodable) {
+        error = undecodable;
       }
+      const failed = { log: this.#worker.assigned.log, offset: view.offset, error, attempts: 1 };
+      if (!(await this.#handle(records, batch))) return;
+      if (!(await this.#attempts.giveUp(this.#worker, view, failed))) return;
+      this.#worker.processed(view.offset + 1);
+      records = [];
     }
     await this.#handle(records, batch);
   }

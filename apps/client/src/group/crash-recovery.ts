@@ -176,6 +176,11 @@ export class CrashRecovery {
   async #processAlone(view: RecordView, part: StoredBatch, processor: Processor): Promise<void> {
     const worker = this.#worker;
     const { attempts } = this.#with;
+    // An empty part waits until the processor can start a handler: `transform` opens its output.
+    // A death during that wait must not count against the record.
+    await processor.process({ ...part, nextOffset: part.firstOffset });
+    // The last owner may have died after it had written the results.
+    if (worker.isStopping || worker.cursor > view.offset) return;
     const deaths = this.deathsAt(view.offset);
     if (deaths >= attempts.deathsMax) {
       // Without dead letters the consumer stops. A corrected program must get the record again.
@@ -188,10 +193,6 @@ export class CrashRecovery {
       if (isGivenUp && worker.cursor >= this.#givenOffset) worker.processed(part.nextOffset);
       return;
     }
-    // An empty part waits until the processor can start a handler: `transform` opens its output.
-    // A death during that wait must not count against the record.
-    await processor.process({ ...part, nextOffset: part.firstOffset });
-    if (worker.isStopping) return;
     this.#suspect = view.offset;
     this.#givenOffset = part.nextOffset;
     await this.isolate();

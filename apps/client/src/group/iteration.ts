@@ -188,7 +188,8 @@ class IterationProcessor<T> implements Processor {
   #taken: number | undefined;
   #call: HandlerCall | undefined;
   #wasAckedLate = false;
-  #undecodable: { readonly view: RecordView; readonly error: unknown } | undefined;
+  /** A record that the loop does not get: it cannot be decoded, or is a dead letter already. */
+  #withheld: { readonly view: RecordView; readonly error: unknown } | undefined;
 
   constructor(codec: Codec<T>, worker: LogWorker, attempts: Attempts, loop: SharedLoop<T>) {
     this.#codec = codec;
@@ -210,8 +211,8 @@ class IterationProcessor<T> implements Processor {
     this.#views = wantedOf(batch)[Symbol.iterator]();
     while (this.#views !== undefined && !worker.isStopping) {
       this.#loop.ready(this);
-      if (this.#undecodable === undefined) await worker.changed();
-      else await this.#giveUp(this.#undecodable);
+      if (this.#withheld === undefined) await worker.changed();
+      else await this.#giveUp(this.#withheld);
     }
     this.#views = undefined;
     this.#loop.done(this);
@@ -223,7 +224,7 @@ class IterationProcessor<T> implements Processor {
     const { lastLetters } = this.#loop;
     if (lastLetters.get(this.#owner.log) === this.#last) lastLetters.delete(this.#owner.log);
     this.#last = undefined;
-    this.#undecodable = undefined;
+    this.#withheld = undefined;
   }
 
   /** A reset replaces the worker, but cannot leave the body of the loop behind. */
@@ -234,13 +235,14 @@ class IterationProcessor<T> implements Processor {
 
   /** The next record, if the loop may have one. */
   take(): ConsumedRecord<T> | undefined {
-    if (this.#views === undefined || this.#undecodable !== undefined || !this.#worker.isReady) return undefined;
+    if (this.#views === undefined || this.#withheld !== undefined || !this.#worker.isReady) return undefined;
     const next = this.#views.next();
     if (next.done) {
       this.#views = undefined;
       this.#worker.touch();
       return undefined;
     }
+    if (this.#worker.letters.has(next.value)) return this.#withhold(next.value);
     try {
       const record = new ConsumedRecord(next.value, this.#batch!, this.#codec, this.#owner);
       this.#taken = next.value.offset;
@@ -251,10 +253,13 @@ class IterationProcessor<T> implements Processor {
       this.#noteLetter(record);
       return record;
     } catch (error) {
-      this.#undecodable = { view: next.value, error };
-      this.#worker.touch();
-      return undefined;
+      return this.#withhold(next.value, error);
     }
+  }
+
+  #withhold(view: RecordView, error?: unknown): undefined {
+    this.#withheld = { view, error };
+    this.#worker.touch();
   }
 
   finish(): void {
@@ -286,7 +291,7 @@ class IterationProcessor<T> implements Processor {
   async #giveUp({ view, error }: { readonly view: RecordView; readonly error: unknown }): Promise<void> {
     const { log } = this.#worker.assigned;
     const isGivenUp = await this.#attempts.giveUp(this.#worker, view, { log, offset: view.offset, error, attempts: 1 });
-    this.#undecodable = undefined;
+    this.#withheld = undefined;
     if (!isGivenUp) this.#views = undefined;
     else if (this.#last === undefined || this.#worker.cursor >= this.#givenOffset)
       this.#worker.processed(view.offset + 1);

@@ -6,6 +6,7 @@ import type { HandlerContext } from '../handler.js';
 import { CrashRecovery, type CrashRecoveryComponents } from './crash-recovery.js';
 import { type HandlerCall, HandlerCalls, type HandlerLimits } from './handler-calls.js';
 import { gateOf, type HandlerGate } from './handler-gate.js';
+import { LettersAhead } from './letters-ahead.js';
 import { abandonMs, type LogWork } from './member.js';
 import { type Gap, ReadAhead, type ReadAheadComponents } from './read-ahead.js';
 import type { ReplayReading } from './replay-reading.js';
@@ -39,6 +40,7 @@ export const sliceMs = 50;
 /** Processes a log from its cursor on, while a member has it. */
 export class LogWorker implements LogWork, WorkerControl {
   readonly assigned: groupsV1.AssignedLog;
+  readonly letters: LettersAhead;
   readonly #with: LogWorkerComponents;
   readonly #ahead: ReadAhead;
   readonly #changes = new Changes();
@@ -78,6 +80,7 @@ export class LogWorker implements LogWork, WorkerControl {
 
   constructor(assigned: groupsV1.AssignedLog, isPaused: boolean, components: LogWorkerComponents) {
     this.assigned = assigned;
+    this.letters = new LettersAhead(assigned);
     this.#with = components;
     this.#isPaused = isPaused;
     this.#cursor = Number(assigned.cursor);
@@ -111,6 +114,7 @@ export class LogWorker implements LogWork, WorkerControl {
     gate.add(this);
     const processor = processorOf(this);
     this.#processor = processor;
+    if (!this.letters.isKnown) void components.attempts.findLetters(this);
     const abandoned = this.#abandoned.next().then(() => this.#leaveBehind(processor));
     this.#running = Promise.race([this.#run(processor), abandoned])
       .catch(components.onDefect)
@@ -412,7 +416,7 @@ export class LogWorker implements LogWork, WorkerControl {
         if (this.#isEnding) return;
       }
       this.#reachSought();
-      const batch = this.#ahead.take();
+      const batch = this.letters.isKnown ? this.#ahead.take() : undefined;
       // Only after work: idle partners would wake each other without end.
       if (this.#hasBatch) this.#touchPartners();
       this.#hasBatch = batch !== undefined;
@@ -441,6 +445,7 @@ export class LogWorker implements LogWork, WorkerControl {
   #reachSought(): void {
     const offset = this.#unreachedOffset;
     if (offset === undefined || this.#isLost || offset > Math.max(this.#cursor, this.#ahead.endOffset ?? 0)) return;
+    this.letters.soughtFrom(this.#cursor);
     this.#cursor = offset;
     this.#unreachedOffset = undefined;
   }

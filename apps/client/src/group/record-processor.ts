@@ -112,6 +112,7 @@ export class RecordProcessor<R> implements Processor {
     const { decode, handler } = this.#init;
     const worker = this.#worker;
     if (!worker.isOpen) return this.#handleOnceOpen(view, batch);
+    if (worker.letters.has(view)) return true;
     const { signal } = worker;
     let record: R | undefined;
     try {

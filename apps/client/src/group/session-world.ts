@@ -57,6 +57,11 @@ export class SessionWorld implements GroupWorld {
     await this.#session.groups.appendDeadLetters(request).catch(rethrow);
   }
 
+  async findDeadLetters(request: groupsV1.FindDeadLettersRequest): Promise<groupsV1.FindDeadLettersResponse> {
+    const { groups, init } = this.#session;
+    return await groups.findDeadLetters(request, { timeoutMs: init.deadlineMs }).catch(rethrow);
+  }
+
   async readDeadLetters(request: groupsV1.ReadDeadLettersRequest): Promise<groupsV1.ReadDeadLettersResponse> {
     const { groups, init } = this.#session;
     return await groups.readDeadLetters(request, { timeoutMs: init.deadlineMs }).catch(rethrow);

@@ -113,6 +113,7 @@ export class TransformProcessor<T, U> implements Processor {
     const { attempts } = this.#with;
     const worker = this.#worker;
     while (!worker.isOpen) if (!(await worker.opened())) return undefined;
+    if (worker.letters.has(view)) return 'dead letter';
     let record: LogRecord<T> | undefined;
     const call = async (context: HandlerContext): Promise<readonly RecordInput[]> => {
       record = decode(view, batch, this.#init.codec);

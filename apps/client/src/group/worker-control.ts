@@ -1,6 +1,7 @@
 import type { groupsV1 } from '@commitlog/api/client';
 import type { HandlerContext } from '../handler.js';
 import type { StoredBatch } from '../read/stream.js';
+import type { LettersAhead } from './letters-ahead.js';
 
 /** Gives the records of one log to handlers. */
 export interface Processor {
@@ -22,6 +23,7 @@ export interface Processor {
 /** What retries and crash recovery need of a `LogWorker`, which describes each member. */
 export interface WorkerControl {
   readonly assigned: groupsV1.AssignedLog;
+  readonly letters: LettersAhead;
   readonly cursor: number;
   readonly lag: number | undefined;
   readonly busySinceMs: number | undefined;

@@ -20,6 +20,9 @@ export interface GroupWorld {
 
   appendDeadLetters(request: groupsV1.AppendDeadLettersRequest): Promise<void>;
 
+  /** Only for a log that was assigned with `hasLettersAhead`. */
+  findDeadLetters?(request: groupsV1.FindDeadLettersRequest): Promise<groupsV1.FindDeadLettersResponse>;
+
   /** Without it, consumers take no replays. */
   readDeadLetters?(request: groupsV1.ReadDeadLettersRequest): Promise<groupsV1.ReadDeadLettersResponse>;
 

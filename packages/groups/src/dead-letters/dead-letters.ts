@@ -1,19 +1,30 @@
 import { setMaxListeners } from 'node:events';
 import { ApiError, type groupsV1, type Principal, requireOffset } from '@commitlog/api';
 import type { Broker, Caller, Session } from '@commitlog/broker';
-import { withCatalog } from '@commitlog/broker/internal';
+import { toApiError, withCatalog } from '@commitlog/broker/internal';
 import type { Catalog } from '@commitlog/catalog';
 import { ownCopy } from '@commitlog/catalog/internal';
 import type { SystemStore } from '@commitlog/cluster';
 import { pagesOf } from '@commitlog/cluster/internal';
-import { batchBytesMaxLargest, batches, isDeadLetterOf, records, replayGroupOf } from '@commitlog/record';
+import {
+  admitBatch,
+  batchBytesMaxLargest,
+  batches,
+  isDeadLetterOf,
+  type RecordView,
+  records,
+  replayGroupOf,
+} from '@commitlog/record';
 import { bufferOf, TaskLimit, untilAborted } from '@commitlog/runtime';
 import type { GroupCoordinator } from '../coordinator.js';
 import { decodeCursor, decodeLatest, groupKeys, latestOf, parseGroupKey } from '../group-records.js';
+import type { Owner } from '../ownership.js';
 import { lettersIdOf } from '../replay-members.js';
+import { requireGroupName } from '../requests.js';
 import { type CoordinatorCalls, EarlierCoordinator } from './earlier-coordinator.js';
 import { type CountedLog, LetterCounts } from './letter-counts.js';
 import { readLetters } from './letter-pages.js';
+import { LetterWriter } from './letter-writer.js';
 import { Replay, type ReplayComponents } from './replay.js';
 
 export interface DeadLettersComponents
@@ -23,6 +34,8 @@ export interface DeadLettersComponents
   readonly broker: Pick<Broker, 'session'>;
   /** This node. */
   readonly principal: Principal;
+  /** Whether all nodes can find the letters ahead of a cursor. Default: true. */
+  readonly hasSingleLetters?: () => boolean;
 }
 
 /** The dead letters that a group has from a log, and has not processed in a replay. */
@@ -45,11 +58,15 @@ const countMsMax = 3000;
 const countingMax = 16;
 /** Maximum number of counts in the metrics of a node. */
 const reportedMax = 1000;
+/** Number of owners whose writers stay in memory. The others open their producers again. */
+const writersMax = 1000;
 
 /** Writes, counts and replays dead letters. Errors are those of the service `log.v1.Groups`. */
 export class DeadLetters {
   readonly #with: DeadLettersComponents;
   readonly #counts: LetterCounts = new LetterCounts();
+  /** By their owners, oldest first. */
+  readonly #writers: Map<string, LetterWriter> = new Map();
 
   constructor(components: DeadLettersComponents) {
     this.#with = components;
@@ -60,19 +77,27 @@ export class DeadLetters {
     request: groupsV1.AppendDeadLettersRequest,
     caller: Caller,
   ): Promise<groupsV1.AppendDeadLettersResponse> {
-    const { coordinator, catalog } = this.#with;
-    const source = await coordinator.requireOwnedLog(request, caller.principal);
-    if (source.isForDeadLetters) {
-      const message = `"${source.name}" is a dead-letter log itself, and has no other one: set deadLetterLog in the consumer`;
-      throw new ApiError('FAILED_PRECONDITION', message, { metadata: { log: source.name } });
-    }
-    const { id: logId, name: log } = await withCatalog(() => catalog.openDeadLetters(source.id), source.name);
+    const { catalog, hasSingleLetters } = this.#with;
     const batch = bufferOf(request.batch);
+    if (request.offset !== undefined && hasSingleLetters?.() !== false) {
+      const offset = requireOffset(request.offset);
+      const writer = await this.#writerOf(request, caller);
+      const found = await this.#inSession(caller, (session) => writer.append(offset, onlyRecordOf(batch), session));
+      return { log: writer.log.name, baseOffset: BigInt(found ?? 0) };
+    }
+    const { id: logId, name: log } = await this.#openLog(request, caller);
     const { baseOffset } = await this.#inSession(caller, (session) => session.append({ log, logId }, batch));
     // A node of an earlier release that the append was passed on to checks only the name.
     if ((await catalog.find(log, { isCurrent: true }))?.log.id === logId)
       return { log, baseOffset: BigInt(baseOffset) };
     throw new ApiError('UNAVAILABLE', `the dead-letter log "${log}" was deleted during the append: try again`);
+  }
+
+  /** Names the records that a new owner must skip, because they have letters. */
+  async find(request: groupsV1.FindDeadLettersRequest, caller: Caller): Promise<groupsV1.FindDeadLettersResponse> {
+    const writer = await this.#writerOf(request, caller);
+    const letters = await this.#inSession(caller, (session) => writer.find(session));
+    return { records: letters.map(({ offset, checksum }) => ({ offset: BigInt(offset), checksum })) };
   }
 
   /** Reads for the owner of a replay. It needs `consume` only for the source. */
@@ -164,6 +189,32 @@ export class DeadLetters {
       .slice(0, reportedMax);
   }
 
+  /** The dead-letter log for the owner of its source. It is created if needed. */
+  async #openLog(owner: Owner, { principal }: Caller): Promise<CountedLog> {
+    const { coordinator, catalog } = this.#with;
+    const source = await coordinator.requireOwnedLog(owner, principal);
+    if (source.isForDeadLetters) {
+      const message = `"${source.name}" is a dead-letter log itself, and has no other one: set deadLetterLog in the consumer`;
+      throw new ApiError('FAILED_PRECONDITION', message, { metadata: { log: source.name } });
+    }
+    return await withCatalog(() => catalog.openDeadLetters(source.id), source.name);
+  }
+
+  async #writerOf({ group, memberId, logId, epoch }: Owner, caller: Caller): Promise<LetterWriter> {
+    const { access, index, rounds } = this.#with.coordinator.parts;
+    access.requireOnGroup(caller.principal, ['join'], requireGroupName(group));
+    const owner = { group, memberId, logId, epoch };
+    const key = JSON.stringify(owner);
+    let writer = this.#writers.get(key);
+    if (writer !== undefined && isSameLog(writer.log, index.get(writer.log.id))) return writer;
+    const log = await this.#openLog(owner, caller);
+    writer = this.#writers.get(key);
+    if (writer === undefined || !isSameLog(writer.log, log)) writer = new LetterWriter(owner, log, rounds);
+    this.#writers.set(key, writer);
+    if (this.#writers.size > writersMax) this.#writers.delete(this.#writers.keys().next().value!);
+    return writer;
+  }
+
   /** @returns no count for logs that do not answer in time */
   async #count(wanted: readonly Counted[], timeMs: number): Promise<readonly (number | undefined)[]> {
     const { clock, principal } = this.#with;
@@ -210,6 +261,23 @@ export class DeadLetters {
     const session = this.#with.broker.session(caller, { isAuthorized: true });
     return await use(session).finally(() => session.close());
   }
+}
+
+function isSameLog({ id, name, recovery }: CountedLog, other: CountedLog | undefined): boolean {
+  return id === other?.id && name === other.name && recovery === other.recovery;
+}
+
+/** @throws ApiError `INVALID_BATCH`, `INVALID_REQUEST` */
+function onlyRecordOf(batch: Buffer): RecordView {
+  try {
+    admitBatch(batch, { batchBytesMax: batchBytesMaxLargest });
+  } catch (error) {
+    throw toApiError(error);
+  }
+  const [first, second] = records(batch);
+  if (first !== undefined && second === undefined) return first;
+  const message = 'expected one record together with an offset, got several: use one call for each';
+  throw new ApiError('INVALID_REQUEST', message, { metadata: { field: 'batch' } });
 }
 
 /** Reads the cursors of `<group>.replay` from this node's copy of the store. */

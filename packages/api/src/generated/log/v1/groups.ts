@@ -191,7 +191,11 @@ export interface AssignedLog {
     | AssignedReplay
     | undefined;
   /** Present after a restore, while partitions of the output have results beyond the cursor. */
-  restoredResults?: RestoredResults | undefined;
+  restoredResults?:
+    | RestoredResults
+    | undefined;
+  /** Records after the cursor may be dead letters: call FindDeadLetters before the first handler. */
+  hasLettersAhead?: boolean | undefined;
 }
 
 /** A restore keeps no producers, which would name the last result in each partition. */
@@ -244,13 +248,41 @@ export interface AppendDeadLettersRequest {
   epoch: number;
   /** One record batch without a producer, as in AppendRequest. */
   batch: Uint8Array;
+  /**
+   * The offset of the batch's only record, as the cursor counts it. Nothing is appended if that
+   * record has a letter already, or if the cursor has passed it.
+   */
+  offset?: bigint | undefined;
 }
 
 export interface AppendDeadLettersResponse {
   /** Name of the dead-letter log. */
   log: string;
-  /** Offset of the first record there. */
+  /** Offset of the first record there; 0 if the cursor has passed `offset`. */
   baseOffset: bigint;
+}
+
+export interface FindDeadLettersRequest {
+  group: string;
+  memberId: string;
+  /** As in AssignedLog. */
+  logId: string;
+  epoch: number;
+}
+
+export interface FindDeadLettersResponse {
+  records: GivenUpRecord[];
+}
+
+/** A record that has a dead letter. */
+export interface GivenUpRecord {
+  /** As the cursor counts it. */
+  offset: bigint;
+  /**
+   * CRC-32 of its time as decimal text, its key and its value. After a restore or a recovery, the
+   * log may have another record at this offset.
+   */
+  checksum: number;
 }
 
 export interface ReadDeadLettersRequest {
@@ -1402,6 +1434,7 @@ function createBaseAssignedLog(): AssignedLog {
     deaths: undefined,
     replay: undefined,
     restoredResults: undefined,
+    hasLettersAhead: undefined,
   };
 }
 
@@ -1442,6 +1475,9 @@ export const AssignedLog: MessageFns<AssignedLog> = {
     }
     if (message.restoredResults !== undefined) {
       RestoredResults.encode(message.restoredResults, writer.uint32(402).fork()).join();
+    }
+    if (message.hasLettersAhead !== undefined) {
+      writer.uint32(480).bool(message.hasLettersAhead);
     }
     return writer;
   },
@@ -1539,6 +1575,14 @@ export const AssignedLog: MessageFns<AssignedLog> = {
             message.restoredResults = RestoredResults.decode(reader, reader.uint32());
             continue;
           }
+          case 60: {
+            if (tag !== 480) {
+              break;
+            }
+
+            message.hasLettersAhead = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1572,6 +1616,7 @@ export const AssignedLog: MessageFns<AssignedLog> = {
     message.restoredResults = (object.restoredResults !== undefined && object.restoredResults !== null)
       ? RestoredResults.fromPartial(object.restoredResults)
       : undefined;
+    message.hasLettersAhead = object.hasLettersAhead ?? undefined;
     return message;
   },
 };
@@ -1920,7 +1965,7 @@ export const SyncStreamResponse: MessageFns<SyncStreamResponse> = {
 };
 
 function createBaseAppendDeadLettersRequest(): AppendDeadLettersRequest {
-  return { group: "", memberId: "", logId: "", epoch: 0, batch: new Uint8Array(0) };
+  return { group: "", memberId: "", logId: "", epoch: 0, batch: new Uint8Array(0), offset: undefined };
 }
 
 export const AppendDeadLettersRequest: MessageFns<AppendDeadLettersRequest> = {
@@ -1939,6 +1984,12 @@ export const AppendDeadLettersRequest: MessageFns<AppendDeadLettersRequest> = {
     }
     if (message.batch.length !== 0) {
       writer.uint32(114).bytes(message.batch);
+    }
+    if (message.offset !== undefined) {
+      if (BigInt.asUintN(64, message.offset) !== message.offset) {
+        throw new globalThis.Error("value provided for field message.offset of type uint64 too large");
+      }
+      writer.uint32(160).uint64(message.offset);
     }
     return writer;
   },
@@ -1996,6 +2047,14 @@ export const AppendDeadLettersRequest: MessageFns<AppendDeadLettersRequest> = {
             message.batch = reader.bytes();
             continue;
           }
+          case 20: {
+            if (tag !== 160) {
+              break;
+            }
+
+            message.offset = reader.uint64() as bigint;
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2018,6 +2077,7 @@ export const AppendDeadLettersRequest: MessageFns<AppendDeadLettersRequest> = {
     message.logId = object.logId ?? "";
     message.epoch = object.epoch ?? 0;
     message.batch = object.batch ?? new Uint8Array(0);
+    message.offset = (object.offset !== undefined && object.offset !== null) ? BigInt(object.offset) : undefined;
     return message;
   },
 };
@@ -2090,6 +2150,222 @@ export const AppendDeadLettersResponse: MessageFns<AppendDeadLettersResponse> = 
     message.baseOffset = (object.baseOffset !== undefined && object.baseOffset !== null)
       ? BigInt(object.baseOffset)
       : 0n;
+    return message;
+  },
+};
+
+function createBaseFindDeadLettersRequest(): FindDeadLettersRequest {
+  return { group: "", memberId: "", logId: "", epoch: 0 };
+}
+
+export const FindDeadLettersRequest: MessageFns<FindDeadLettersRequest> = {
+  encode(message: FindDeadLettersRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.group !== "") {
+      writer.uint32(82).string(message.group);
+    }
+    if (message.memberId !== "") {
+      writer.uint32(90).string(message.memberId);
+    }
+    if (message.logId !== "") {
+      writer.uint32(98).string(message.logId);
+    }
+    if (message.epoch !== 0) {
+      writer.uint32(104).uint32(message.epoch);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): FindDeadLettersRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseFindDeadLettersRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.group = reader.string();
+            continue;
+          }
+          case 11: {
+            if (tag !== 90) {
+              break;
+            }
+
+            message.memberId = reader.string();
+            continue;
+          }
+          case 12: {
+            if (tag !== 98) {
+              break;
+            }
+
+            message.logId = reader.string();
+            continue;
+          }
+          case 13: {
+            if (tag !== 104) {
+              break;
+            }
+
+            message.epoch = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<FindDeadLettersRequest>, I>>(base?: I): FindDeadLettersRequest {
+    return FindDeadLettersRequest.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<FindDeadLettersRequest>, I>>(object: I): FindDeadLettersRequest {
+    const message = createBaseFindDeadLettersRequest();
+    message.group = object.group ?? "";
+    message.memberId = object.memberId ?? "";
+    message.logId = object.logId ?? "";
+    message.epoch = object.epoch ?? 0;
+    return message;
+  },
+};
+
+function createBaseFindDeadLettersResponse(): FindDeadLettersResponse {
+  return { records: [] };
+}
+
+export const FindDeadLettersResponse: MessageFns<FindDeadLettersResponse> = {
+  encode(message: FindDeadLettersResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.records) {
+      GivenUpRecord.encode(v!, writer.uint32(82).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): FindDeadLettersResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseFindDeadLettersResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.records.push(GivenUpRecord.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<FindDeadLettersResponse>, I>>(base?: I): FindDeadLettersResponse {
+    return FindDeadLettersResponse.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<FindDeadLettersResponse>, I>>(object: I): FindDeadLettersResponse {
+    const message = createBaseFindDeadLettersResponse();
+    message.records = object.records?.map((e) => GivenUpRecord.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseGivenUpRecord(): GivenUpRecord {
+  return { offset: 0n, checksum: 0 };
+}
+
+export const GivenUpRecord: MessageFns<GivenUpRecord> = {
+  encode(message: GivenUpRecord, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.offset !== 0n) {
+      if (BigInt.asUintN(64, message.offset) !== message.offset) {
+        throw new globalThis.Error("value provided for field message.offset of type uint64 too large");
+      }
+      writer.uint32(80).uint64(message.offset);
+    }
+    if (message.checksum !== 0) {
+      writer.uint32(93).fixed32(message.checksum);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): GivenUpRecord {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseGivenUpRecord();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 80) {
+              break;
+            }
+
+            message.offset = reader.uint64() as bigint;
+            continue;
+          }
+          case 11: {
+            if (tag !== 93) {
+              break;
+            }
+
+            message.checksum = reader.fixed32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<GivenUpRecord>, I>>(base?: I): GivenUpRecord {
+    return GivenUpRecord.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<GivenUpRecord>, I>>(object: I): GivenUpRecord {
+    const message = createBaseGivenUpRecord();
+    message.offset = (object.offset !== undefined && object.offset !== null) ? BigInt(object.offset) : 0n;
+    message.checksum = object.checksum ?? 0;
     return message;
   },
 };
@@ -4040,13 +4316,31 @@ export const GroupsDefinition = {
     /**
      * Appends records that could not be processed to the dead-letter log of their log, which is
      * created if needed: `<log>.dead`, or another name if that one is taken. Only for a member that
-     * has the log; it needs no `produce`. A repeated call appends the records again.
+     * has the log; it needs no `produce`. A repeated call appends the records again, unless it has
+     * `offset`.
      */
     appendDeadLetters: {
       name: "AppendDeadLetters",
       requestType: AppendDeadLettersRequest as typeof AppendDeadLettersRequest,
       requestStream: false,
       responseType: AppendDeadLettersResponse as typeof AppendDeadLettersResponse,
+      responseStream: false,
+      options: {
+        _unknownFields: {
+          407290: [new Uint8Array([13, 97, 117, 116, 104, 101, 110, 116, 105, 99, 97, 116, 101, 100]) as Uint8Array],
+        },
+      },
+    },
+    /**
+     * Names the records after the cursor that are dead letters already. Their owner must skip them.
+     * Letters of former owners that are still on their way are refused from then on.
+     */
+    findDeadLetters: {
+      isAddedLater: true,
+      name: "FindDeadLetters",
+      requestType: FindDeadLettersRequest as typeof FindDeadLettersRequest,
+      requestStream: false,
+      responseType: FindDeadLettersResponse as typeof FindDeadLettersResponse,
       responseStream: false,
       options: {
         _unknownFields: {

@@ -1,0 +1,142 @@
+import type { Session } from '@commitlog/broker';
+import {
+  batchBytesMaxLargest,
+  deadLetterHeaders,
+  earlierLetterHeader,
+  encodeBatch,
+  isDeadLetterOf,
+  letterChecksumOf,
+  type RecordInput,
+  type RecordView,
+} from '@commitlog/record';
+import { TaskLimit } from '@commitlog/runtime';
+import { lettersAhead } from '../group-records.js';
+import { type Owner, ownedCursor } from '../ownership.js';
+import { lettersIdOf } from '../replay-members.js';
+import type { Rounds } from '../rounds.js';
+import type { CountedLog } from './letter-counts.js';
+import { readLetters } from './letter-pages.js';
+
+type LetterSession = Pick<Session, 'openProducer' | 'bounds' | 'read' | 'append'>;
+
+interface Letter {
+  /** The offset of its record, as the owner's cursor counts it. */
+  readonly offset: number;
+  readonly checksum: number;
+  /** Its own offset in the dead-letter log. */
+  readonly letterOffset: number;
+}
+
+interface Producer {
+  readonly producerId: number;
+  readonly producerEpoch: number;
+  readonly baseSequence: number;
+}
+
+/** Number of letters that are remembered. Handlers are at most 10,000 records ahead of a cursor. */
+const lettersMax = 20_000;
+
+/**
+ * Writes the dead letters of one owner of a log, each exactly once.
+ *
+ * A letter and a cursor are in different Raft groups, so a crash can leave a letter whose record
+ * the cursor has not passed. Therefore a mark is stored with the cursor before each letter. The
+ * next writer opens the same producer, which fences appends that are still on their way, and then
+ * reads the dead-letter log from that mark. All methods throw ApiError or KvError.
+ */
+export class LetterWriter {
+  readonly log: CountedLog;
+  readonly #owner: Owner;
+  readonly #rounds: Pick<Rounds, 'run'>;
+  readonly #turns: TaskLimit = new TaskLimit(1);
+  /** The letters of records after the cursor, by their offsets, oldest first. */
+  readonly #letters: Map<number, Letter> = new Map();
+  #cursor = 0;
+  /** `#letters` is complete up to this offset of the dead-letter log. */
+  #readOffset = 0;
+  /** `undefined` while the outcome of an append is unknown. */
+  #producer: Producer | undefined;
+
+  constructor(owner: Owner, log: CountedLog, rounds: Pick<Rounds, 'run'>) {
+    this.#owner = owner;
+    this.log = log;
+    this.#rounds = rounds;
+  }
+
+  /** The letters of records after the cursor. Former owners cannot add any from now on. */
+  async find(session: LetterSession): Promise<readonly Letter[]> {
+    await this.#turns.run(() => this.#open(session));
+    return [...this.#letters.values()];
+  }
+
+  /** @returns the offset of the letter; `undefined` if the cursor has passed its record */
+  async append(offset: number, letter: RecordInput, session: LetterSession): Promise<number | undefined> {
+    await this.#turns.run(() => this.#open(session));
+    const [oldest] = this.#letters.values();
+    const mark = { log: this.log.id, firstOffset: oldest?.letterOffset ?? this.#readOffset, untilOffset: offset + 1 };
+    // Outside a turn, so that the letters of concurrent handlers share a round.
+    this.#moveTo((await ownedCursor(this.#owner, this.#rounds, mark)).cursor);
+    return await this.#turns.run(() => this.#appendMarked(offset, letter, session));
+  }
+
+  async #appendMarked(offset: number, letter: RecordInput, session: LetterSession): Promise<number | undefined> {
+    const producer = await this.#open(session);
+    if (offset < this.#cursor) return undefined;
+    const [known, checksum] = [this.#letters.get(offset), letterChecksumOf(letter)];
+    if (known?.checksum === checksum) return known.letterOffset;
+    const batch = encodeBatch([letter], { ...producer, batchBytesMax: batchBytesMaxLargest });
+    this.#producer = undefined;
+    const { baseOffset } = await session.append(this.#call, batch, { group: this.#owner.group });
+    this.#producer = { ...producer, baseSequence: (producer.baseSequence + 1) >>> 0 };
+    this.#note({ offset, checksum, letterOffset: baseOffset });
+    this.#readOffset = baseOffset + 1;
+    return baseOffset;
+  }
+
+  /** Takes over from earlier writers. After a failure, the next call continues to read. */
+  async #open(session: LetterSession): Promise<Producer> {
+    if (this.#producer !== undefined) return this.#producer;
+    const { group, logId } = this.#owner;
+    const { producerId, producerEpoch } = await session.openProducer(this.#call, { name: `${logId}.letters`, group });
+    const { endOffset: end } = await session.bounds(this.#call);
+    // Last, so that the mark covers all letters before `end`, and a former owner stops here.
+    const stored = await ownedCursor(this.#owner, this.#rounds);
+    this.#moveTo(stored.cursor);
+    const mark = lettersAhead(stored);
+    const markedOffset = mark?.log === this.log.id ? mark.firstOffset : end;
+    this.#readOffset = Math.min(Math.max(this.#readOffset, markedOffset), end);
+    while (this.#readOffset < end) {
+      const { records, next } = await readLetters(session, this.log, { first: this.#readOffset, end });
+      if (next === this.#readOffset) break;
+      for (const record of records) this.#noteIfOwn(record);
+      this.#readOffset = next;
+    }
+    this.#producer = { producerId, producerEpoch, baseSequence: 0 };
+    return this.#producer;
+  }
+
+  get #call(): { readonly log: string; readonly logId: string } {
+    return { log: this.log.name, logId: this.log.id };
+  }
+
+  #noteIfOwn(record: RecordView): void {
+    const { headers } = record;
+    // The cursor of a replay counts the offsets of the dead-letter log.
+    const name = lettersIdOf(this.#owner.logId) === undefined ? deadLetterHeaders.offset : earlierLetterHeader;
+    const offset = Number(headers.findLast(({ key }) => key === name)?.value?.toString());
+    if (!Number.isSafeInteger(offset) || offset < this.#cursor || !isDeadLetterOf(this.#owner.group, headers)) return;
+    this.#note({ offset, checksum: letterChecksumOf(record), letterOffset: record.offset });
+  }
+
+  #note(letter: Letter): void {
+    this.#letters.delete(letter.offset);
+    this.#letters.set(letter.offset, letter);
+    if (this.#letters.size > lettersMax) this.#letters.delete(this.#letters.keys().next().value!);
+  }
+
+  #moveTo(cursor: number): void {
+    if (cursor <= this.#cursor) return;
+    this.#cursor = cursor;
+    for (const offset of this.#letters.keys()) if (offset < cursor) this.#letters.delete(offset);
+  }
+}
