@@ -224,6 +224,7 @@ function logOf({
   deadLetters,
   takesReplays,
   restoredResults,
+  replayEnds = [],
   metadata,
 }: groupsV1.GroupLog): GroupLogDescription {
   return {
@@ -239,6 +240,9 @@ function logOf({
     ...(deadLetterLog !== undefined && { deadLetterLog }),
     ...(deadLetters !== undefined && { deadLetters: Number(deadLetters) }),
     ...(takesReplays !== undefined && { takesReplays }),
+    ...(replayEnds.length > 0 && {
+      replayEnds: Object.fromEntries(replayEnds.map(({ lettersId, endOffset }) => [lettersId, Number(endOffset)])),
+    }),
     ...(metadata !== undefined && { metadata }),
     ...(restoredResults !== undefined && { restoredResults: restoredResults.nextOffsets.map(Number) }),
   };

@@ -66,6 +66,8 @@ export interface GroupLogDescription {
   readonly deadLetters?: number;
   /** Whether the last member that got this log can take a replay for this group alone. */
   readonly takesReplays?: boolean;
+  /** Where the unfinished replays end, by the ids of the dead-letter logs. */
+  readonly replayEnds?: Readonly<Record<string, number>>;
   /** What a Kafka client has committed together with the cursor. */
   readonly metadata?: string;
 }

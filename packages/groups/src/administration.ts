@@ -156,6 +156,10 @@ export class GroupAdministration {
         outputLog: stored!.outputLog,
         ...reportedResults(stored!),
         takesReplays: stored!.takesReplays === true,
+        replayEnds: Object.entries(stored!.replayEnds ?? {}).map(([lettersId, end]) => ({
+          lettersId,
+          endOffset: BigInt(end),
+        })),
         slowHandler: slowHandlers.get(log.id),
         deaths: stored && reportedDeaths(stored),
         metadata: stored!.metadata,

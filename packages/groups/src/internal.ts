@@ -38,3 +38,4 @@ export {
 } from './kafka-protocol.js';
 export { RoutedPositions } from './log-positions.js';
 export { type GroupToRestore, type Input, RestoredCursors } from './restored-cursors.js';
+export { RestoredLetters } from './restored-letters.js';

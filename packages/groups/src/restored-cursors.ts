@@ -21,6 +21,8 @@ export interface GroupToRestore {
   readonly outputs?: ReadonlyMap<string, string>;
   /** Whether the last owner of each log could take a replay for this group alone. */
   readonly takesReplays?: ReadonlyMap<string, boolean>;
+  /** Where the unfinished replays end, by the former id of each dead-letter log. */
+  readonly replayEnds?: ReadonlyMap<string, number>;
   /**
    * For each input, the offsets that an earlier restore has found, by partition. Their results name
    * an id that the input no longer has.

@@ -11,6 +11,7 @@ import {
   groupKeys,
   type Input,
   RestoredCursors,
+  RestoredLetters,
 } from '@commitlog/groups/internal';
 import type { LogPosition } from '@commitlog/log';
 import type { RestoredRecords } from '@commitlog/replicated-log';
@@ -153,11 +154,15 @@ async function restoreLogs(
   const others = new Map<string, RestoredLog>();
   const inputs = new Map<string, Input>([[defaultLog, { name: defaultLog, nextOffset: firstEnd.nextOffset }]]);
   const partitions = new RestoredPartitions();
+  const letters = new RestoredLetters(groups);
   for await (const log of logs) {
     const { id, name, stream, partitionOf } = log;
     if (partitionOf !== undefined) partitions.add({ ...partitionOf, id: ids.of(partitionOf.id) });
     const end = await replicas.add(createdLog(log, ids, random), observed(name, log));
     inputs.set(id, { name, nextOffset: end?.nextOffset ?? stream?.fork?.offset ?? 0 });
+    if (log.deadLettersOf !== undefined && end !== undefined) {
+      letters.add({ id, newId: ids.of(id), source: log.deadLettersOf, nextOffset: end.nextOffset });
+    }
     if (end !== undefined) others.set(name, endOf(end));
   }
   await replicas.finish();
@@ -169,7 +174,8 @@ async function restoreLogs(
     const record = { createdMs, subscriptions, isRestored: true, ...(expires && { kafkaUsedMs: clock.wallMs() }) };
     content.push([groupKeys.group(group.name), encodeGroup(record)]);
     for (const [log, cursor] of cursors.of(group, inputs, clock.wallMs())) {
-      content.push([groupKeys.cursor(group.name, ids.of(log)), encodeCursor(cursor)]);
+      const stored = { ...cursor, ...letters.of(group, log, inputs.get(log)!.nextOffset) };
+      content.push([groupKeys.cursor(group.name, ids.of(log)), encodeCursor(stored)]);
     }
   }
   return {

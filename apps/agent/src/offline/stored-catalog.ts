@@ -93,7 +93,7 @@ function catalogOf(entries: readonly KeyValue[]): StoredCatalog {
 }
 
 function groupsIn(entries: readonly KeyValue[]): readonly GroupToRestore[] {
-  type ByLog = Record<'cursors' | 'resetEpochs', Map<string, number>> & {
+  type ByLog = Record<'cursors' | 'resetEpochs' | 'replayEnds', Map<string, number>> & {
     outputs: Map<string, string>;
     metadata: Map<string, string>;
     takesReplays: Map<string, boolean>;
@@ -116,6 +116,7 @@ function groupsIn(entries: readonly KeyValue[]): readonly GroupToRestore[] {
         resetEpochs: new Map(),
         outputs: new Map(),
         takesReplays: new Map(),
+        replayEnds: new Map(),
         restoredResults: new Map(),
       });
     }
@@ -125,6 +126,7 @@ function groupsIn(entries: readonly KeyValue[]): readonly GroupToRestore[] {
     groups.get(name)?.resetEpochs.set(found.log, found.stored.resetEpoch);
     if (found.stored.metadata) groups.get(name)?.metadata.set(found.log, found.stored.metadata);
     if (found.stored.takesReplays) groups.get(name)?.takesReplays.set(found.log, true);
+    for (const [log, end] of Object.entries(found.stored.replayEnds ?? {})) groups.get(name)?.replayEnds.set(log, end);
     if (found.stored.restoredResults) groups.get(name)?.restoredResults.set(found.log, found.stored.restoredResults);
     if (found.stored.outputLog !== undefined) groups.get(name)?.outputs.set(found.log, found.stored.outputLog);
   }

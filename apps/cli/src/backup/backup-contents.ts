@@ -45,6 +45,8 @@ export interface BackedUpGroup {
   readonly outputs?: Readonly<Record<string, string>>;
   /** Whether the members take a replay for this group alone, by the id of each log. */
   readonly takesReplays?: Readonly<Record<string, boolean>>;
+  /** Where the unfinished replays end, by the id of each dead-letter log. */
+  readonly replayEnds?: Readonly<Record<string, number>>;
   /** The offsets that an earlier restore has found for a partitioned output, by input id. */
   readonly restoredResults?: Readonly<Record<string, readonly number[]>>;
   /** What Kafka clients have committed together with the cursors, by the id of each log. */

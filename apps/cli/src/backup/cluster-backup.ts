@@ -357,6 +357,7 @@ async function groupsOf({ groups }: Commitlog, only?: ReadonlySet<string>): Prom
         outputLog === undefined ? [] : [[logId, outputLog]],
       );
       const replays = described.logs.flatMap(({ logId, takesReplays }) => (takesReplays ? [[logId, true]] : []));
+      const ends = described.logs.flatMap(({ replayEnds = {} }) => Object.entries(replayEnds));
       const restored = described.logs.flatMap(({ logId, restoredResults }) =>
         restoredResults === undefined ? [] : [[logId, restoredResults]],
       );
@@ -369,6 +370,7 @@ async function groupsOf({ groups }: Commitlog, only?: ReadonlySet<string>): Prom
         resetEpochs: Object.fromEntries(epochs),
         outputs: Object.fromEntries(outputs),
         ...(replays.length > 0 && { takesReplays: Object.fromEntries(replays) }),
+        ...(ends.length > 0 && { replayEnds: Object.fromEntries(ends) }),
         ...(restored.length > 0 && { restoredResults: Object.fromEntries(restored) }),
         ...(metadata.length > 0 && { metadata: Object.fromEntries(metadata) }),
         ...('expires' in described && { expires: described.expires }),

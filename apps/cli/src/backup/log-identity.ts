@@ -112,6 +112,7 @@ export function withCursorIds(group: BackedUpGroup, idOf: (id: string) => string
     resetEpochs: withIds(group.resetEpochs),
     outputs: withIds(group.outputs),
     ...(group.takesReplays && { takesReplays: withIds(group.takesReplays) }),
+    ...(group.replayEnds && { replayEnds: withIds(group.replayEnds) }),
     ...(group.restoredResults && { restoredResults: withIds(group.restoredResults) }),
     ...(group.metadata && { metadata: withIds(group.metadata) }),
   };

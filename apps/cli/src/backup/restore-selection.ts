@@ -1,4 +1,5 @@
 import { defaultLog } from '@commitlog/api';
+import { replayGroupOf } from '@commitlog/record';
 import { CommandError } from '../errors.js';
 import type { RestoreSource } from './restore-source.js';
 
@@ -23,10 +24,13 @@ export function selected(source: RestoreSource, names: readonly string[]): Resto
   const sources = new Map(logs.map(({ id, stream }) => [id, stream?.fork?.source]));
   // The loop also visits the ids that it adds.
   for (const id of ids) ids.add(sources.get(id) ?? id);
+  const readers = source.groups.filter(({ cursors }) => [...cursors.keys()].some((id) => ids.has(id)));
+  // A replay that waits for a member has no cursor yet.
+  const groups = new Set(readers.flatMap(({ name }) => [name, replayGroupOf(name)]));
   return {
     ...source,
     first: ids.has(defaultLog) ? source.first : { copies: [], isUnused: true },
     others: source.others.filter(({ log }) => ids.has(log.id)),
-    groups: source.groups.filter(({ cursors }) => [...cursors.keys()].some((id) => ids.has(id))),
+    groups: source.groups.filter(({ name }) => groups.has(name)),
   };
 }

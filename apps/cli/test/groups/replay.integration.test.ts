@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { type AgentSettings, createAgent } from '@commitlog/agent';
 import { connect, text } from '@commitlog/client';
 import { expect, it, onTestFinished } from 'vitest';
-import { lastLine, scratch, typed } from '../command-line.js';
+import { scratch, typed } from '../command-line.js';
 
 const silent = { debug() {}, info() {}, warn() {}, error() {} };
 const patience = { timeout: 60_000 };
@@ -24,7 +24,7 @@ async function start(dir: string, node: string, others: AgentSettings = {}) {
   };
 }
 
-it('counts pending letters everywhere, and finishes a replay after a restore', async () => {
+it('counts pending letters everywhere, and continues a replay after a restore', async () => {
   const { dir } = await scratch();
   const { client, run, get, metrics } = await start(dir, 'n1', { bootstrap: true });
   for (const log of ['orders', 'bills', 'orders.dead'])
@@ -51,11 +51,11 @@ it('counts pending letters everywhere, and finishes a replay after a restore', a
   expect(await get('/console/group?group=bill')).toMatchObject({ logs: [{ deadLetters: { log, count: 2 } }] });
   expect(await metrics()).toContain('commitlog_group_pending_dead_letters{group="bill",log="orders"} 2');
 
+  // As if the backup had read the cursor before the last letter was written.
+  expect(await run('group', 'reset', 'bill', '--to', '2', '--yes')).toMatchObject({ status: 0 });
   expect(await run('backup', 'backup')).toMatchObject({ status: 0 });
   expect(await run('restore', 'backup', 'n2', '--node-id', 'n2')).toMatchObject({ status: 0, err: '' });
   const restored = await start(dir, 'n2');
-  const { out, err } = await restored.run('group', 'replay', 'bill', '--json');
-  expect({ ...lastLine(out), err }).toMatchObject({ records: 2, pending: 2, err: '' });
   const second = restored.client.consumer(settings);
   void second.transform(target, ({ value }) => ({ value }));
   await expect.poll(() => restored.get('/streams/bills'), patience).toEqual([1, 2, 3]);

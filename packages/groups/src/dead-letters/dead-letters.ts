@@ -159,7 +159,13 @@ export class DeadLetters {
     const logs = described.logs.map((log, at) => {
       const count = counts[at];
       const deadLetters = count === undefined ? count : BigInt(count);
-      return { ...log, takesReplays: log.takesReplays === true, deadLetterLog: letters[at]![0]?.name, deadLetters };
+      return {
+        ...log,
+        replayEnds: log.replayEnds ?? [],
+        takesReplays: log.takesReplays === true,
+        deadLetterLog: letters[at]![0]?.name,
+        deadLetters,
+      };
     });
     return { ...described, subscriptions: described.subscriptions ?? [], logs };
   }

@@ -389,6 +389,7 @@ export interface DescribeGroupResponse {
 
 /** {@link DescribeGroupResponse} as it is received: with the fields that a sender may leave out. */
 export interface DecodedDescribeGroupResponse extends DescribeGroupResponse {
+  logs: DecodedGroupLog[];
   subscriptions: GroupSubscription[];
 }
 
@@ -473,7 +474,23 @@ export interface GroupLog {
     | RestoredResults
     | undefined;
   /** What a Kafka client has committed together with the cursor. */
-  metadata?: string | undefined;
+  metadata?:
+    | string
+    | undefined;
+  /** The unfinished replays of this log's dead letters. */
+  replayEnds?: ReplayEnd[] | undefined;
+}
+
+/** {@link GroupLog} as it is received: with the fields that a sender may leave out. */
+export interface DecodedGroupLog extends GroupLog {
+  replayEnds: ReplayEnd[];
+}
+
+export interface ReplayEnd {
+  /** Id of the dead-letter log. */
+  lettersId: string;
+  /** The replay ends before this offset of that log. */
+  endOffset: bigint;
 }
 
 export interface ResetGroupRequest {
@@ -3451,7 +3468,7 @@ export const GroupMemberDescription: MessageFns<GroupMemberDescription> = {
   },
 };
 
-function createBaseGroupLog(): GroupLog {
+function createBaseGroupLog(): DecodedGroupLog {
   return {
     log: "",
     logId: "",
@@ -3470,10 +3487,11 @@ function createBaseGroupLog(): GroupLog {
     deadLetters: undefined,
     restoredResults: undefined,
     metadata: undefined,
+    replayEnds: [],
   };
 }
 
-export const GroupLog: MessageFns<GroupLog> = {
+export const GroupLog: MessageFns<GroupLog, DecodedGroupLog> = {
   encode(message: GroupLog, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.log !== "") {
       writer.uint32(82).string(message.log);
@@ -3544,10 +3562,13 @@ export const GroupLog: MessageFns<GroupLog> = {
     if (message.metadata !== undefined) {
       writer.uint32(482).string(message.metadata);
     }
+    for (const v of (message.replayEnds ?? [])) {
+      ReplayEnd.encode(v!, writer.uint32(562).fork()).join();
+    }
     return writer;
   },
 
-  decode(input: BinaryReader | Uint8Array, length?: number): GroupLog {
+  decode(input: BinaryReader | Uint8Array, length?: number): DecodedGroupLog {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 100) {
@@ -3696,6 +3717,14 @@ export const GroupLog: MessageFns<GroupLog> = {
             message.metadata = reader.string();
             continue;
           }
+          case 70: {
+            if (tag !== 562) {
+              break;
+            }
+
+            message.replayEnds.push(ReplayEnd.decode(reader, reader.uint32()));
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3708,10 +3737,10 @@ export const GroupLog: MessageFns<GroupLog> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<GroupLog>, I>>(base?: I): GroupLog {
+  create<I extends Exact<DeepPartial<GroupLog>, I>>(base?: I): DecodedGroupLog {
     return GroupLog.fromPartial(base ?? ({} as any));
   },
-  fromPartial<I extends Exact<DeepPartial<GroupLog>, I>>(object: I): GroupLog {
+  fromPartial<I extends Exact<DeepPartial<GroupLog>, I>>(object: I): DecodedGroupLog {
     const message = createBaseGroupLog();
     message.log = object.log ?? "";
     message.logId = object.logId ?? "";
@@ -3740,6 +3769,77 @@ export const GroupLog: MessageFns<GroupLog> = {
       ? RestoredResults.fromPartial(object.restoredResults)
       : undefined;
     message.metadata = object.metadata ?? undefined;
+    message.replayEnds = object.replayEnds?.map((e) => ReplayEnd.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseReplayEnd(): ReplayEnd {
+  return { lettersId: "", endOffset: 0n };
+}
+
+export const ReplayEnd: MessageFns<ReplayEnd> = {
+  encode(message: ReplayEnd, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.lettersId !== "") {
+      writer.uint32(82).string(message.lettersId);
+    }
+    if (message.endOffset !== 0n) {
+      if (BigInt.asUintN(64, message.endOffset) !== message.endOffset) {
+        throw new globalThis.Error("value provided for field message.endOffset of type uint64 too large");
+      }
+      writer.uint32(88).uint64(message.endOffset);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ReplayEnd {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseReplayEnd();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.lettersId = reader.string();
+            continue;
+          }
+          case 11: {
+            if (tag !== 88) {
+              break;
+            }
+
+            message.endOffset = reader.uint64() as bigint;
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<ReplayEnd>, I>>(base?: I): ReplayEnd {
+    return ReplayEnd.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<ReplayEnd>, I>>(object: I): ReplayEnd {
+    const message = createBaseReplayEnd();
+    message.lettersId = object.lettersId ?? "";
+    message.endOffset = (object.endOffset !== undefined && object.endOffset !== null) ? BigInt(object.endOffset) : 0n;
     return message;
   },
 };
