@@ -337,6 +337,7 @@ function assignedOf(log: string, logId: string, stored: StoredCursor): groupsV1.
     skipped: BigInt(skipped),
     resetEpoch,
     ...reportedResults(stored),
+    ...(cursor < (stored.unfinishedOffset ?? 0) && { isUnfinished: true }),
     ...(lettersAhead(stored) && { hasLettersAhead: true }),
   };
   return crashes === undefined ? assigned : { ...assigned, losses: crashes.losses, deaths: reportedDeaths(stored) };

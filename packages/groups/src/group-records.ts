@@ -67,6 +67,8 @@ export interface StoredCursor {
   readonly outputLog?: string | undefined;
   /** After a restore, by partition of the output: the offset up to which it has its results. */
   readonly restoredResults?: Readonly<Record<string, number>> | undefined;
+  /** An owner has released the log while records before this offset had only some results. */
+  readonly unfinishedOffset?: number | undefined;
   /** Whether the last owner can process dead letters that are replayed to this group alone. */
   readonly takesReplays?: boolean | undefined;
   /** Where the unfinished replays of this log end, by the ids of its dead-letter logs. */
@@ -149,6 +151,7 @@ export function resetCursor(stored: StoredCursor, cursor: number): StoredCursor 
     crashes: undefined,
     letters: undefined,
     restoredResults: undefined,
+    unfinishedOffset: undefined,
     metadata: undefined,
   };
 }
@@ -193,6 +196,7 @@ const cursorRecord = z.looseObject({
   resetEpoch: z.number().default(0),
   outputLog: z.string().optional(),
   restoredResults: z.record(z.string(), z.number()).optional(),
+  unfinishedOffset: z.number().optional(),
   takesReplays: z.boolean().optional(),
   replayEnds: z.record(z.string(), z.number()).optional(),
   letters: z.object({ log: z.string(), firstOffset: z.number(), untilOffset: z.number() }).optional(),

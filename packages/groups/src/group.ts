@@ -65,6 +65,7 @@ export interface HeldReport {
   readonly cursor: number | undefined;
   readonly skipped: number;
   readonly isReleased: boolean;
+  readonly unfinishedOffset?: number | undefined;
   readonly recovery?: RecoveryReport | undefined;
   /** Only for display. */
   readonly slowHandler?: groupsV1.SlowHandler | undefined;
@@ -441,7 +442,10 @@ export class Group {
     else if (member.contact.heardMs + silentMs < nowMs) this.#endingMs = Math.min(this.#endingMs, expiryMs);
   }
 
-  #hearOf({ log, epoch, cursor = 0, skipped, isReleased, recovery }: HeldReport, member: Member): void {
+  #hearOf(
+    { log, epoch, cursor = 0, skipped, isReleased, recovery, unfinishedOffset = 0 }: HeldReport,
+    member: Member,
+  ): void {
     const stored = this.#cursors.get(log);
     // The group has left the memory while the member was silent. Its finished work still counts.
     const isOrphan = stored?.owner === '' && stored.epoch === epoch && member.report!.selection.logs.has(log);
@@ -467,6 +471,9 @@ export class Group {
     if (recovery !== undefined) {
       const next = recovering(this.#cursors.get(log)!, recovery);
       if (next !== this.#cursors.get(log)) this.#change(log, next);
+    }
+    if (unfinishedOffset > (stored.unfinishedOffset ?? 0)) {
+      this.#change(log, { ...this.#cursors.get(log)!, unfinishedOffset });
     }
     if (isReleased) this.#release(log, member);
   }

@@ -85,12 +85,13 @@ export function requireHeld(held: readonly groupsV1.HeldLog[]): readonly HeldRep
   if (held.length > limits.held) {
     throw invalid('held', `expected at most ${limits.held} logs of a member, got ${held.length}`);
   }
-  return held.map(({ logId, epoch, cursor, skipped, isReleased, slowHandler, recovery }) => ({
+  return held.map(({ logId, epoch, cursor, skipped, isReleased, slowHandler, recovery, unfinishedOffset }) => ({
     log: logId,
     epoch,
     cursor: cursor === undefined ? undefined : requireOffset(cursor),
     skipped: requireInteger('skipped', skipped),
     isReleased,
+    unfinishedOffset: unfinishedOffset === undefined ? undefined : requireOffset(unfinishedOffset),
     slowHandler,
     recovery: recovery && {
       ...recovery,

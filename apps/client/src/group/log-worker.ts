@@ -379,8 +379,13 @@ export class LogWorker implements LogWork, WorkerControl {
     this.#abandonment = { atMs, timer: clock.after(afterMs, () => this.#abandoned.notify()) };
   }
 
-  report(): Pick<groupsV1.HeldLog, 'slowHandler' | 'recovery'> {
-    return { slowHandler: this.slowHandler ?? this.#processor.heldUpBy?.(), recovery: this.#recovery?.report() };
+  report(): Pick<groupsV1.HeldLog, 'slowHandler' | 'recovery' | 'unfinishedOffset'> {
+    const { begunOffset = 0 } = this.#processor;
+    return {
+      slowHandler: this.slowHandler ?? this.#processor.heldUpBy?.(),
+      recovery: this.#recovery?.report(),
+      ...(this.#isOver && begunOffset > this.#cursor && { unfinishedOffset: BigInt(begunOffset) }),
+    };
   }
 
   saved(): void {

@@ -23,6 +23,8 @@ export interface Route {
 type InterruptedStep = InputRange & ResultStep;
 
 const noGap = Number.POSITIVE_INFINITY;
+/** Number of missing ranges that are kept apart. The last one also covers all further ones. */
+const missingMax = 100;
 
 /**
  * What the former owners of an input log have written, according to the last result in each
@@ -33,19 +35,27 @@ export class StepHistory {
   doneOffset = 0;
   /** For each partition, the input offset up to which it has its results. */
   readonly #nextOffsets: number[];
+  /** The highest of them. */
+  #endOffset: number;
   readonly #sources: ResultSource[] = [];
   #interrupted: InterruptedStep | undefined;
   /** The records that this owner has handled since the last one that it has skipped. */
   #handled = { firstOffset: 0, nextOffset: 0, checksum: 0, gapOffset: noGap };
+  /** Covers the results of the interrupted step that this owner has computed again. */
+  #repeatedChecksum = 0;
+  /** Removed records that may have only some of their results. */
+  #missing: InputRange[] = [];
 
   /** @param restored the offsets that a restore has found, because it keeps no producers */
   constructor(restored: readonly number[]) {
     this.#nextOffsets = [...restored];
+    this.#endOffset = Math.max(0, ...restored);
   }
 
   /** Notes the last result of a partition. */
   add(partition: number, source: ResultSource): void {
     this.#nextOffsets[partition] = Math.max(source.nextOffset, this.#nextOffsets[partition] ?? 0);
+    this.#endOffset = Math.max(source.nextOffset, this.#endOffset);
     this.#sources.push(source);
   }
 
@@ -76,7 +86,21 @@ export class StepHistory {
 
   /** Whether a former owner may have written results for this record. */
   mayHave(offset: number): boolean {
-    return this.#nextOffsets.some((nextOffset) => offset < nextOffset);
+    return offset < this.#endOffset;
+  }
+
+  /** The input has no records in this range, so their results cannot be computed again. */
+  missed(gap: InputRange): void {
+    const firstOffset = Math.max(gap.firstOffset, this.doneOffset);
+    const nextOffset = Math.min(gap.nextOffset, this.#endOffset);
+    if (firstOffset >= nextOffset) return;
+    const merged = this.#missing.length < missingMax ? undefined : this.#missing.pop();
+    this.#missing.push({ firstOffset: merged?.firstOffset ?? firstOffset, nextOffset });
+  }
+
+  /** The missed ranges since the last call whose records may have only some of their results. */
+  takeMissing(): readonly InputRange[] {
+    return this.#missing.splice(0);
   }
 
   /**
@@ -96,13 +120,19 @@ export class StepHistory {
       gapOffset: Math.min(before.gapOffset, gapOffset),
     };
     const step = this.#interrupted;
-    if (step === undefined || nextOffset < step.nextOffset) return undefined;
+    if (step === undefined) return undefined;
+    const repeated = routes.filter(({ offset }) => offset < step.nextOffset);
+    this.#repeatedChecksum = checksumOf(repeated, this.#repeatedChecksum);
+    if (nextOffset < step.nextOffset) return undefined;
+    // The former owner had the same gaps.
+    if (this.#repeatedChecksum === step.checksum) {
+      this.#missing = this.#missing.filter((gap) => gap.nextOffset > step.nextOffset);
+    }
     this.#interrupted = undefined;
     // The checksum covers the whole step, also records that were removed since.
     if (before.firstOffset !== step.firstOffset || this.#handled.gapOffset < step.nextOffset) return undefined;
     // The step was found only afterwards, so it has a partition that this owner did not choose.
     if (firstOffset >= step.nextOffset) return step;
-    const repeated = routes.filter(({ offset }) => offset < step.nextOffset);
     return checksumOf(repeated, before.checksum) === step.checksum ? undefined : step;
   }
 }

@@ -74,7 +74,8 @@ export class StepWriter {
     );
     if (target === undefined) return undefined;
     this.#target = target;
-    const surveysFirst = target.logs.length === 1 || (this.#worker.assigned.losses ?? 0) > 0;
+    const { losses = 0, isUnfinished } = this.#worker.assigned;
+    const surveysFirst = target.logs.length === 1 || losses > 0 || isUnfinished;
     if (surveysFirst && !(await this.#survey())) return undefined;
     return this.#history?.doneOffset ?? 0;
   }
@@ -93,6 +94,7 @@ export class StepWriter {
       this.#with.fail(this.#keysChanged(changed));
       return false;
     }
+    this.#warnOfMissing();
     const batches = new Map<number, RecordInput[]>();
     for (const route of routes) {
       if (history?.has(route)) continue;
@@ -105,8 +107,26 @@ export class StepWriter {
     return (await Promise.all(writes)).every(Boolean);
   }
 
+  /** The input has no records in this range. */
+  missed(gap: InputRange): void {
+    // The gaps of a replay are the letters of other groups.
+    if (this.#worker.assigned.replay === undefined) this.#history?.missed(gap);
+  }
+
+  /** Call this before a result or the cursor passes them: the next owner would not notice them. */
+  #warnOfMissing(): void {
+    const missing = this.#history?.takeMissing() ?? [];
+    if (missing.length === 0) return;
+    const offsets = missing.map(({ firstOffset: first, nextOffset: next }) =>
+      next === first + 1 ? `offset ${first}` : `offsets ${first} to ${next - 1}`,
+    );
+    const message = `${this.#init.to} may have only some of the results for ${offsets.join(', ')} of ${this.#worker.assigned.log}: their run was interrupted, and compaction or retention has removed the input. Check these results, and let the input keep its records for longer than the group is down`;
+    this.#with.warn(new CommitlogError('OFFSET_OUT_OF_RANGE', message, { offset: missing[0]!.firstOffset }));
+  }
+
   /** A record has become a dead letter. */
   gaveUp(inputOffset: number): void {
+    this.#warnOfMissing();
     const offset = this.#worker.originOf(inputOffset);
     if (this.#history?.mayHave(inputOffset)) this.#warnOfLetter(offset);
     else if (!this.#isSurveyed && this.#letters.size < lettersMax) this.#letters.set(inputOffset, offset);

@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
 import { inspect } from 'node:util';
-import type { RecordInput, RecordView } from '@commitlog/record';
+import { isTombstone, type RecordInput, type RecordView } from '@commitlog/record';
 import type { Clock } from '@commitlog/runtime';
 import { Changes } from '../changes.js';
 import type { Codec } from '../codec.js';
@@ -8,7 +8,7 @@ import { CommitlogError } from '../errors.js';
 import type { HandlerContext, OutputRecord, TransformOutput } from '../handler.js';
 import { decode, wantedOf } from '../read/log-reading.js';
 import type { StoredBatch } from '../read/stream.js';
-import { encodeRecord, type LogRecord, type Tombstone } from '../record.js';
+import { encodeRecord, type LogRecord, type Tombstone, tombstoneOf } from '../record.js';
 import type { Attempts } from './attempts.js';
 import type { LogWorker } from './log-worker.js';
 import type { Result, Step, StepWriter } from './step-writer.js';
@@ -42,6 +42,7 @@ const stepBytesMax = 900 * 1024;
 
 /** Writes the results of a handler to another log. Collects results while others are written. */
 export class TransformProcessor<T, U> implements Processor {
+  begunOffset = 0;
   readonly #init: TransformProcessorInit<T, U>;
   readonly #worker: LogWorker;
   readonly #with: TransformProcessorComponents;
@@ -51,6 +52,8 @@ export class TransformProcessor<T, U> implements Processor {
   #isWriting = false;
   /** Input offset up to which the output log had the results at the start. */
   #doneOffset: number | undefined;
+  /** The offset of the next record, unless it was removed. */
+  #expectedOffset: number;
   /** Whether the log was lost, or the consumer must stop. */
   #isOver = false;
 
@@ -58,6 +61,7 @@ export class TransformProcessor<T, U> implements Processor {
     this.#init = init;
     this.#worker = worker;
     this.#with = components;
+    this.#expectedOffset = Number(worker.assigned.cursor - worker.assigned.skipped);
   }
 
   async process(batch: StoredBatch): Promise<void> {
@@ -74,6 +78,7 @@ export class TransformProcessor<T, U> implements Processor {
     worker.processed(this.#doneOffset);
     for (const view of wantedOf(batch)) {
       if (view.offset < this.#doneOffset) continue;
+      this.#reached(view.offset);
       const records = await this.#resultsOf(view, batch);
       if (records === undefined) return;
       if (!(await (records === 'dead letter' ? this.#skip(view.offset) : this.#add(records, view.offset)))) return;
@@ -85,6 +90,7 @@ export class TransformProcessor<T, U> implements Processor {
   }
 
   gaveUp(offset: number): void {
+    this.#reached(offset);
     this.#with.output.gaveUp(offset);
   }
 
@@ -92,6 +98,12 @@ export class TransformProcessor<T, U> implements Processor {
     await this.idle();
     this.#with.output.close();
     if (this.#doneOffset !== undefined) this.#sought();
+  }
+
+  #reached(offset: number): void {
+    if (offset > this.#expectedOffset)
+      this.#with.output.missed({ firstOffset: this.#expectedOffset, nextOffset: offset });
+    this.#expectedOffset = offset + 1;
   }
 
   /** After a seek, results are written again. */
@@ -117,7 +129,7 @@ export class TransformProcessor<T, U> implements Processor {
     let record: LogRecord<T> | undefined;
     const call = async (context: HandlerContext): Promise<readonly RecordInput[]> => {
       record = decode(view, batch, this.#init.codec);
-      return this.#encoded(await this.#init.handler(record, context));
+      return this.#encoded(await this.#init.handler(record, context), view);
     };
     const { signal } = worker;
     try {
@@ -136,7 +148,7 @@ export class TransformProcessor<T, U> implements Processor {
     }
   }
 
-  #encoded(output: TransformOutput<U>): readonly RecordInput[] {
+  #encoded(output: TransformOutput<U>, input: RecordView): readonly RecordInput[] {
     if (output === undefined) return [];
     const { outputCodec } = this.#init;
     const nowMs = this.#with.clock.wallMs();
@@ -146,7 +158,9 @@ export class TransformProcessor<T, U> implements Processor {
       const message = `result of the handler: expected { value }, a list of them, or undefined, got ${found}`;
       throw new CommitlogError('INVALID_ARGUMENT', message);
     }
-    return records.map((record) => copyOf(encodeRecord(outputCodec, record, nowMs)));
+    return records.map((record) =>
+      copyOf(passesDeletionOn(record, input) ? tombstoneOf(record, nowMs) : encodeRecord(outputCodec, record, nowMs)),
+    );
   }
 
   /** @returns false if the results cannot be written */
@@ -177,6 +191,7 @@ export class TransformProcessor<T, U> implements Processor {
       const step = this.#next;
       this.#next = undefined;
       this.#changes.notify();
+      this.begunOffset = step.nextOffset;
       if (await this.#with.output.write(step)) this.#worker.processed(step.nextOffset);
       else this.#isOver = true;
     }
@@ -196,6 +211,14 @@ function fitsInto(step: OpenStep, records: readonly RecordInput[], bytes: number
     typeof baseTime !== 'number' ||
     records.every(({ time }) => typeof time === 'number' && Number.isSafeInteger(2 * (time - baseTime)));
   return isNear && step.bytes + bytes <= stepBytesMax;
+}
+
+/** `json()` reads a tombstone as `null`. Returned with the same key, it is a tombstone again. */
+function passesDeletionOn(result: OutputRecord<unknown> | Tombstone, input: RecordView): boolean {
+  const { key, value, tombstone } = result as Partial<OutputRecord<unknown> & Tombstone>;
+  if (value !== null || tombstone !== undefined || !isTombstone(input)) return false;
+  const bytes = typeof key === 'string' ? Buffer.from(key) : key;
+  return bytes instanceof Uint8Array && input.key?.equals(bytes) === true;
 }
 
 function isList<U>(output: NonNullable<TransformOutput<U>>): output is readonly (OutputRecord<U> | Tombstone)[] {

@@ -5,6 +5,8 @@ import type { LettersAhead } from './letters-ahead.js';
 
 /** Gives the records of one log to handlers. */
 export interface Processor {
+  /** The input offset after the results that it has begun to write. */
+  readonly begunOffset?: number;
   /**
    * Starts the handlers of a batch. Returns early when `LogWorker.opened` says so. Never
    * rejects.

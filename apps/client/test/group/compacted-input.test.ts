@@ -1,6 +1,7 @@
+import { nullHeader } from '@commitlog/record';
 import { expect, test } from 'vitest';
 import { StepHistory } from '../../src/group/step-history.js';
-import { type Codec, text } from '../../src/index.js';
+import { type Codec, json, text } from '../../src/index.js';
 import { ModelWorld } from './model.js';
 
 /** A log of 100 records, of which compaction has left those at odd offsets. */
@@ -56,3 +57,24 @@ test.each([
   const changed = history.compare({ firstOffset: 0, nextOffset: 5, gapOffset }, [{ offset: 0, partition: 0 }]);
   expect(changed !== undefined).toBe(isReported);
 });
+
+test.each([
+  { input: '', key: Buffer.from('ada'), value: null, stored: '' },
+  { input: '', key: 'ada', value: null, stored: '' },
+  { input: '', key: 'bob', value: null, stored: 'null' },
+  { input: '', key: 'ada', value: 0, stored: '0' },
+  { input: 'null', key: 'ada', value: null, stored: 'null' },
+])(
+  'only null for the key of a tombstone is a tombstone: $input, $key, $value',
+  async ({ input, stored, ...result }) => {
+    const world = new ModelWorld();
+    world.add('in', [
+      { key: Buffer.from('ada'), value: Buffer.from(input), headers: input ? [] : [{ key: nullHeader }] },
+    ]);
+    world.assign('in');
+    void world.consumer({ logs: 'in', codec: json() }).transform({ to: 'out', codec: json() }, () => result);
+    await world.pass(1000);
+    const isTombstone = world.logs.get('out')![0]!.headers!.some(({ key }) => key === nullHeader);
+    expect([world.valuesOf('out'), isTombstone]).toEqual([[stored], stored === '']);
+  },
+);

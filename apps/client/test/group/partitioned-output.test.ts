@@ -115,6 +115,36 @@ test('continues after retention has removed the input of an interrupted step', a
   expect(world.results).toEqual(['abc', 'c', 'c']);
 });
 
+test.each([{ losses: 1 }, { cursor: 1n, isUnfinished: true }, { cursor: 2n, skipped: 1n, losses: 1 }])(
+  'names a record with some results that was removed: %o',
+  async (assigned) => {
+    const world = await interrupted();
+    expect(world.requests.flatMap(({ held }) => held).at(-1)).toMatchObject({ isReleased: true, unfinishedOffset: 2n });
+    world.removed.set('in', [1]);
+    const errors = [expect.stringContaining('only some of the results for offset 1 of in')];
+    expect(await world.own(assigned, () => byDigits('c2'))).toEqual({ handled: 'c', errors });
+  },
+);
+
+test('does not report a gap that the interrupted step had, too', async () => {
+  const world = new World();
+  world.put('in', 'a0', 'b01', 'c01', 'd01');
+  world.removed.set('in', [2]);
+  world.stalled.add('out/1');
+  await world.own();
+  world.stalled.clear();
+  expect(await world.own({ losses: 1 })).toEqual({ handled: 'bd', errors: [] });
+  expect(world.results).toEqual(['abd', 'bd', '']);
+});
+
+test('after a restore, names removed records that only some partitions have passed', async () => {
+  const world = new World();
+  world.put('in', 'a01', 'b01', 'c01', 'd01');
+  world.removed.set('in', [0, 1, 2]);
+  const { errors } = await world.own({ restoredResults: { nextOffsets: [2n] } });
+  expect(errors).toEqual([expect.stringContaining('for offsets 0 to 1 of in')]);
+});
+
 test('after a restore, each partition continues after its last result', async () => {
   const world = new World();
   world.put('in', 'a012', 'b012', 'c012');

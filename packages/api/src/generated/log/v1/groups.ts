@@ -87,7 +87,11 @@ export interface HeldLog {
     | SlowHandler
     | undefined;
   /** Only for a log that was assigned with `losses`. */
-  recovery?: Recovery | undefined;
+  recovery?:
+    | Recovery
+    | undefined;
+  /** With `is_released`: records before this offset may have only some of their results. */
+  unfinishedOffset?: bigint | undefined;
 }
 
 export interface SlowHandler {
@@ -195,7 +199,11 @@ export interface AssignedLog {
     | RestoredResults
     | undefined;
   /** Records after the cursor may be dead letters: call FindDeadLetters before the first handler. */
-  hasLettersAhead?: boolean | undefined;
+  hasLettersAhead?:
+    | boolean
+    | undefined;
+  /** The cursor is before the `unfinished_offset` of a former owner. */
+  isUnfinished?: boolean | undefined;
 }
 
 /** A restore keeps no producers, which would name the last result in each partition. */
@@ -872,6 +880,7 @@ function createBaseHeldLog(): HeldLog {
     skipped: 0n,
     slowHandler: undefined,
     recovery: undefined,
+    unfinishedOffset: undefined,
   };
 }
 
@@ -903,6 +912,12 @@ export const HeldLog: MessageFns<HeldLog> = {
     }
     if (message.recovery !== undefined) {
       Recovery.encode(message.recovery, writer.uint32(250).fork()).join();
+    }
+    if (message.unfinishedOffset !== undefined) {
+      if (BigInt.asUintN(64, message.unfinishedOffset) !== message.unfinishedOffset) {
+        throw new globalThis.Error("value provided for field message.unfinishedOffset of type uint64 too large");
+      }
+      writer.uint32(320).uint64(message.unfinishedOffset);
     }
     return writer;
   },
@@ -976,6 +991,14 @@ export const HeldLog: MessageFns<HeldLog> = {
             message.recovery = Recovery.decode(reader, reader.uint32());
             continue;
           }
+          case 40: {
+            if (tag !== 320) {
+              break;
+            }
+
+            message.unfinishedOffset = reader.uint64() as bigint;
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1003,6 +1026,9 @@ export const HeldLog: MessageFns<HeldLog> = {
       : undefined;
     message.recovery = (object.recovery !== undefined && object.recovery !== null)
       ? Recovery.fromPartial(object.recovery)
+      : undefined;
+    message.unfinishedOffset = (object.unfinishedOffset !== undefined && object.unfinishedOffset !== null)
+      ? BigInt(object.unfinishedOffset)
       : undefined;
     return message;
   },
@@ -1452,6 +1478,7 @@ function createBaseAssignedLog(): AssignedLog {
     replay: undefined,
     restoredResults: undefined,
     hasLettersAhead: undefined,
+    isUnfinished: undefined,
   };
 }
 
@@ -1495,6 +1522,9 @@ export const AssignedLog: MessageFns<AssignedLog> = {
     }
     if (message.hasLettersAhead !== undefined) {
       writer.uint32(480).bool(message.hasLettersAhead);
+    }
+    if (message.isUnfinished !== undefined) {
+      writer.uint32(488).bool(message.isUnfinished);
     }
     return writer;
   },
@@ -1600,6 +1630,14 @@ export const AssignedLog: MessageFns<AssignedLog> = {
             message.hasLettersAhead = reader.bool();
             continue;
           }
+          case 61: {
+            if (tag !== 488) {
+              break;
+            }
+
+            message.isUnfinished = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1634,6 +1672,7 @@ export const AssignedLog: MessageFns<AssignedLog> = {
       ? RestoredResults.fromPartial(object.restoredResults)
       : undefined;
     message.hasLettersAhead = object.hasLettersAhead ?? undefined;
+    message.isUnfinished = object.isUnfinished ?? undefined;
     return message;
   },
 };
