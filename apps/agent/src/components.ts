@@ -12,6 +12,8 @@ export {
   type GrpcTransportInit,
 } from '@commitlog/cluster/internal';
 export {
+  DeadLetters,
+  type DeadLettersComponents,
   GroupCoordinator,
   type GroupCoordinatorComponents,
   type LogPosition,

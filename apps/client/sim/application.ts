@@ -8,7 +8,7 @@ import { GroupSyncs } from '../src/group/syncs.js';
 import type { HandlerContext } from '../src/handler.js';
 import { ClientWorld, type ClientWorldComponents } from './client-world.js';
 import type { History } from './history.js';
-import { placeOf } from './log-model.js';
+import { letterTerm, placeOf } from './log-model.js';
 import { outputName, resultsOf } from './output.js';
 import type { Plan } from './plan.js';
 import { SimulatedProcess } from './process.js';
@@ -52,6 +52,7 @@ export class Application {
           error: ({ message, offset }) => {
             const log = / of (\S+) has been running/.exec(message)?.[1];
             if (log !== undefined && offset === world.plan.hangOffset) this.reported.add(log);
+            this.#noteDoubts(message);
           },
         },
       },
@@ -73,8 +74,11 @@ export class Application {
   }
 
   #run(consumer: GroupConsumer<string>): void {
-    const handle = ({ value }: { readonly value: string }, context: HandlerContext): Promise<void> =>
-      this.#handle(consumer.memberId, value, context);
+    const handle = (
+      { value, term }: { readonly value: string; readonly term: number },
+      context: HandlerContext,
+    ): Promise<void> =>
+      term === letterTerm ? this.#handleLetter(value) : this.#handle(consumer.memberId, value, context);
     const running =
       this.#world.plan.use === 'run'
         ? consumer.run(handle)
@@ -119,6 +123,29 @@ export class Application {
       throw new Error('this attempt has failed');
     }
     this.#history.succeeded(logId, offset);
+  }
+
+  /** The cause of the failure is gone, at the latest when the faults end. */
+  async #handleLetter(record: string): Promise<void> {
+    if (this.process.isDead) return await never();
+    const { random, plan, isHealed } = this.#world;
+    this.#world.trace('replayed', { process: this.process.name, record });
+    this.#history.blame.started(record, this.members, this.#running);
+    this.#running += 1;
+    await this.process.work(plan.handlerMsMax);
+    this.#running -= 1;
+    if (!isHealed && random.chance(0.6)) throw new Error('this replay has failed');
+    this.#history.letters.replayed(record);
+  }
+
+  /** Notes the records whose results an error calls into question. */
+  #noteDoubts(message: string): void {
+    const [, letter, source] = /^offset (\d+) of (\S+) became a dead letter/.exec(message) ?? [];
+    if (letter !== undefined) this.#history.mayRepeatResults.add(`${source}#${letter}`);
+    const [, ranges = '', log] = /only some of the results for (.+?) of (\S+):/.exec(message) ?? [];
+    for (const [, first, last = first] of ranges.matchAll(/(\d+)(?: to (\d+))?/g)) {
+      for (let at = Number(first); at <= Number(last); at += 1) this.#history.mayLackResults.add(`${log}#${at}`);
+    }
   }
 
   /** @param onAborted from then on, the handler does not count as running */

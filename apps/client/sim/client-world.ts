@@ -1,5 +1,5 @@
 import type { groupsV1 } from '@commitlog/api/client';
-import { type RecordInput, type RecordView, records } from '@commitlog/record';
+import type { RecordInput, RecordView } from '@commitlog/record';
 import type { Clock } from '@commitlog/runtime';
 import type { SeededRandom, Sometimes } from '@commitlog/simulation';
 import type { World } from '@commitlog/simulation/cluster';
@@ -9,7 +9,6 @@ import type { BatchSource, GroupProducer, GroupWorld, OutputLogs } from '../src/
 import type { StoredBatch } from '../src/read/stream.js';
 import type { Coordinators } from './coordinators.js';
 import type { History } from './history.js';
-import { placeOf } from './log-model.js';
 import type { Logs } from './logs.js';
 import { outputOf } from './output.js';
 import type { Plan } from './plan.js';
@@ -27,6 +26,8 @@ export interface ClientWorldComponents {
 const lateMsMax = 6000;
 /** Time after which a batch without an answer is given up, in ms. */
 const appendMsMax = 1000;
+/** The same for a call that concerns dead letters. */
+const letterMsMax = 2000;
 
 /** The cluster as one process of an application sees it. */
 export class ClientWorld implements GroupWorld {
@@ -60,11 +61,29 @@ export class ClientWorld implements GroupWorld {
   }
 
   async appendDeadLetters(request: groupsV1.AppendDeadLettersRequest): Promise<void> {
-    const { logId, batch } = request;
-    await this.#call(appendMsMax, async () => {
-      await this.#with.coordinators.requireOwner(request);
-      for (const { value } of records(Buffer.from(batch))) this.#with.history.buried(logId, placeOf(value).offset);
-    });
+    const { world, coordinators, sometimes } = this.#with;
+    if (!world.isHealed && world.random.chance(world.plan.letterKillRate)) {
+      sometimes.reached('a process was killed around a letter');
+      this.clock.after(world.random.below(world.random.pick([100, 1000])), () => this.#process.kill());
+    }
+    await this.#call(letterMsMax, () =>
+      coordinators.letters(this.host, (letters, from) => letters.append(request, from)),
+    );
+  }
+
+  async findDeadLetters(request: groupsV1.FindDeadLettersRequest): Promise<groupsV1.FindDeadLettersResponse> {
+    const { coordinators, sometimes } = this.#with;
+    const found = await this.#call(letterMsMax, () =>
+      coordinators.letters(this.host, (letters, from) => letters.find(request, from)),
+    );
+    if (found.records.length > 0) sometimes.reached('an owner found the letter of another');
+    return found;
+  }
+
+  readDeadLetters(request: groupsV1.ReadDeadLettersRequest): Promise<groupsV1.ReadDeadLettersResponse> {
+    return this.#call(letterMsMax, () =>
+      this.#with.coordinators.letters(this.host, (letters, from) => letters.read(request, from)),
+    );
   }
 
   async append(log: string, record: RecordInput): Promise<void> {

@@ -1,4 +1,4 @@
-import { GroupCoordinator } from '@commitlog/agent/components';
+import { DeadLetters, GroupCoordinator } from '@commitlog/agent/components';
 import { ApiError, type groupsV1, type Principal } from '@commitlog/api';
 import { KvError } from '@commitlog/kv';
 import type { Sometimes } from '@commitlog/simulation';
@@ -6,6 +6,7 @@ import { describe, type World } from '@commitlog/simulation/cluster';
 import { CommitlogError } from '../src/errors.js';
 import { isPassing, toCommitlogError } from '../src/failures.js';
 import type { History } from './history.js';
+import { LetterBroker } from './letter-broker.js';
 import type { Logs } from './logs.js';
 import type { Plan } from './plan.js';
 import { SimulatedProcess } from './process.js';
@@ -25,12 +26,20 @@ interface Server {
   readonly process: SimulatedProcess;
   readonly view: StoreView;
   readonly coordinator: GroupCoordinator;
+  readonly letters: DeadLetters;
 }
 
 /** Maximum time for which requests still go to a server that has been replaced, in ms. */
 const formerMsMax = 8000;
 
 const principal: Principal = { kind: 'client', subject: 'app' };
+const caller: Parameters<DeadLetters['find']>[1] = {
+  principal,
+  signal: new AbortController().signal,
+  deadlineMs: Number.POSITIVE_INFINITY,
+  timesForwarded: 0,
+  mayUse: () => true,
+};
 
 /**
  * The servers of the cluster. One leads the group `system` and coordinates the consumer groups. A
@@ -95,11 +104,12 @@ export class Coordinators {
     return response;
   }
 
-  /** Checks that a member may append dead letters of a log, as a server does first. */
-  async requireOwner(request: groupsV1.AppendDeadLettersRequest): Promise<void> {
-    const server = this.#servers[this.#leader]!;
+  /** A call that concerns dead letters. It may still reach the former leader. */
+  async letters<T>(host: string, call: (letters: DeadLetters, from: typeof caller) => Promise<T>): Promise<T> {
+    const isLate = this.#with.world.nowMs < this.#formerUntilMs && this.#behind.has(host);
+    const server = this.#servers[isLate ? this.#former : this.#leader]!;
     await server.process.hear(Promise.resolve());
-    await this.#answered(server, server.coordinator.requireOwner(request, principal));
+    return await this.#answered(server, call(server.letters, caller));
   }
 
   /** An operator moves cursors. @returns whether that has succeeded */
@@ -142,7 +152,12 @@ export class Coordinators {
         error() {},
       },
     });
-    return { name, process, view, coordinator };
+    const letters = new DeadLetters({
+      ...new LetterBroker(process, this.#with).components,
+      ...{ coordinator, store: view, principal, clock: process.clock, random: world.random },
+      hasGroupReplays: () => true,
+    });
+    return { name, process, view, coordinator, letters };
   }
 }
 

@@ -3,6 +3,7 @@ import type { groupsV1 } from '@commitlog/api/client';
 import type { Sometimes } from '@commitlog/simulation';
 import type { World } from '@commitlog/simulation/cluster';
 import { Blame } from './blame.js';
+import { LetterHistory } from './letter-history.js';
 import type { Plan } from './plan.js';
 
 export interface HistoryComponents {
@@ -15,10 +16,6 @@ interface LogHistory {
   stored: StoredCursor | undefined;
   /** Records that were processed, and those that a reset or retention has removed. */
   readonly settled: Set<number>;
-  /** Records that became dead letters. */
-  readonly buried: Set<number>;
-  /** Records whose results are in the output log. */
-  readonly written: Set<number>;
   /** Number of running handlers of each member. */
   readonly running: Map<string, number>;
   /** When the lease of each member ends, by the member's own count. */
@@ -40,12 +37,18 @@ export class History {
   /** Number of times that a log got a new owner. */
   handovers = 0;
   readonly blame: Blame;
+  readonly letters: LetterHistory;
+  /** Records for which an error has said that results may be missing, as `<log name>#<offset>`. */
+  readonly mayLackResults: Set<string> = new Set();
+  /** The same for dead letters whose replay may repeat results. */
+  readonly mayRepeatResults: Set<string> = new Set();
   readonly #with: HistoryComponents;
   readonly #logs: Map<string, LogHistory> = new Map();
 
   constructor(components: HistoryComponents) {
     this.#with = components;
     this.blame = new Blame(components);
+    this.letters = new LetterHistory(components);
   }
 
   /** A member's sync has arrived at a coordinator. */
@@ -91,6 +94,7 @@ export class History {
       this.#with.sometimes.reached('a log got another owner');
     }
     if (now.resetEpoch !== before.resetEpoch) {
+      this.letters.reset(logId);
       this.#reset(log, now.cursor);
       return;
     }
@@ -120,6 +124,7 @@ export class History {
     const { world } = this.#with;
     const { nowMs, plan } = world;
     world.trace('started', { member, logId, offset });
+    this.letters.started(`${logId}#${offset}`);
     const untilMs = log.leasesMs.get(member) ?? 0;
     const what = `${member} starts with ${logId}#${offset}`;
     if (nowMs > untilMs)
@@ -155,7 +160,6 @@ export class History {
     this.#with.sometimes.reached('a record became a dead letter');
     const log = this.#logOf(logId);
     log.settled.add(offset);
-    log.buried.add(offset);
     this.blame.buried(`${logId}#${offset}`);
   }
 
@@ -166,18 +170,9 @@ export class History {
     starts.add(start);
   }
 
-  /** The output log has the result of a record. */
-  written(logId: string, offset: number): void {
-    this.#logOf(logId).written.add(offset);
-  }
-
-  /** @throws Violation if the result of a record is missing */
-  requireWritten(logId: string, end: number): void {
-    const { written, buried, starts } = this.#logOf(logId);
-    for (let offset = Math.max(0, ...starts); offset < end; offset += 1) {
-      if (!written.has(offset) && !buried.has(offset))
-        this.#violated('every result is written', `the result of ${logId}#${offset} is missing`);
-    }
+  /** Compaction has removed a record. */
+  removed(logId: string, offset: number): void {
+    this.#logOf(logId).settled.add(offset);
   }
 
   /** The member that has a log; empty if none has. */
@@ -210,8 +205,6 @@ export class History {
       ...{ stored: undefined, started: undefined },
       ...{
         settled: new Set(),
-        buried: new Set(),
-        written: new Set(),
         running: new Map(),
         leasesMs: new Map(),
         reported: new Set(),

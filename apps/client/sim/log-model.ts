@@ -17,10 +17,17 @@ export interface OpenedProducer {
   lastOffset: number | undefined;
 }
 
+/** The term of all dead letters. It tells a handler that its record comes from a replay. */
+export const letterTerm = 2;
+
 /** One log without failures: what a quorum has committed. */
 export class LogModel {
   readonly id: string;
   readonly name: string;
+  /** The id of the source of a dead-letter log. */
+  readonly deadLettersOf: string | undefined;
+  /** The offsets that compaction has removed. */
+  readonly removed: Set<number> = new Set();
   isDeleted = false;
   /** The first offset that retention has left. */
   start = 0;
@@ -29,9 +36,10 @@ export class LogModel {
   readonly #producers: Map<string, OpenedProducer> = new Map();
   #waiting: (() => void)[] = [];
 
-  constructor({ id, name }: { readonly id: string; readonly name: string }, world: World) {
+  constructor({ id, name, deadLettersOf }: Pick<LogModel, 'id' | 'name' | 'deadLettersOf'>, world: World) {
     this.id = id;
     this.name = name;
+    this.deadLettersOf = deadLettersOf;
     this.#world = world;
   }
 
@@ -48,8 +56,9 @@ export class LogModel {
     admitBatch(bytes);
     const { end } = this;
     const timeMs = this.#world.clock.wallMs();
-    stampBatch(bytes, { index: this.#batches.length + 1, term: 1, baseOffset: end, appendTime: timeMs });
-    this.#batches.push({ bytes, firstOffset: end, nextOffset: nextOffsetOf(bytes), term: 1, timeMs });
+    const term = this.deadLettersOf === undefined ? 1 : letterTerm;
+    stampBatch(bytes, { index: this.#batches.length + 1, term, baseOffset: end, appendTime: timeMs });
+    this.#batches.push({ bytes, firstOffset: end, nextOffset: nextOffsetOf(bytes), term, timeMs });
     this.#wake();
     return this.end - 1;
   }
@@ -73,7 +82,7 @@ export class LogModel {
       throw new CommitlogError('OFFSET_OUT_OF_RANGE', message, { offset, start, end });
     }
     return this.#batches
-      .filter(({ nextOffset }) => nextOffset > offset)
+      .filter(({ firstOffset, nextOffset }) => nextOffset > offset && !this.removed.has(firstOffset))
       .map((batch) => ({ ...batch, firstOffset: Math.max(batch.firstOffset, offset) }));
   }
 

@@ -36,9 +36,9 @@ export class Logs {
     return log;
   }
 
-  create(name: string): LogModel {
+  create(name: string, deadLettersOf?: string): LogModel {
     this.#created += 1;
-    const log = new LogModel({ id: `id${this.#created}`, name }, this.#with.world);
+    const log = new LogModel({ id: `id${this.#created}`, name, deadLettersOf }, this.#with.world);
     this.#byName.set(name, log);
     this.#describe(log, 'active');
     return log;
@@ -48,6 +48,7 @@ export class Logs {
     log.delete();
     this.#byName.delete(log.name);
     this.#describe(log, 'deleted');
+    for (const letters of this.all) if (letters.deadLettersOf === log.id) this.delete(letters);
   }
 
   /** Appends a record that says where it is. */
@@ -58,6 +59,15 @@ export class Logs {
   trim(log: LogModel, start: number): void {
     log.trim(start);
     this.#with.history.trimmed(log.id, log.start);
+  }
+
+  /** Removes about half of the records, but not the last one. */
+  compact(log: LogModel): void {
+    for (let offset = log.start; offset < log.end - 1; offset += 1) {
+      if (this.#with.world.random.chance(0.5)) continue;
+      log.removed.add(offset);
+      this.#with.history.removed(log.id, offset);
+    }
   }
 
   /**
@@ -80,9 +90,9 @@ export class Logs {
   }
 
   /** Writes the log's entry in the catalog, as the agent does. */
-  #describe({ id, name }: LogModel, state: 'active' | 'deleted'): void {
+  #describe({ id, name, deadLettersOf }: LogModel, state: 'active' | 'deleted'): void {
     const settings = { replicas: 3, retention: {} };
-    const entry = { name, group: id, settings, state, createdMs: this.#with.world.clock.wallMs() };
+    const entry = { name, group: id, settings, state, deadLettersOf, createdMs: this.#with.world.clock.wallMs() };
     const value = Buffer.from(JSON.stringify(entry));
     this.#with.store.transact({ do: [{ kind: 'put', key: `logs/${id}`, value }] });
   }

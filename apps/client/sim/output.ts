@@ -41,22 +41,30 @@ export function checkOutput(
     // Backwards, because the last record of a batch has its header.
     for (const { key, value, headers } of records.toReversed()) {
       const { logId, offset } = placeOf(value);
-      if (epochs.has(`${value}`) || offset > (later.get(logId) ?? offset))
+      const isReplayed = history.letters.has(`${logId}#${offset}`);
+      const input = inputs.find(({ id }) => id === logId);
+      const mayRepeat = isReplayed && (input === undefined || history.mayRepeatResults.has(`${input.name}#${offset}`));
+      if ((epochs.has(`${value}`) && !mayRepeat) || (!isReplayed && offset > (later.get(logId) ?? offset)))
         world.violated('exactly once', `${value} is written twice or out of order in ${name}`);
       if (partitionOf(key!, { count: outputs.length, hash: 'crc32' }) !== partition)
         world.violated('a key has one partition', `${value} is in ${name}`);
       epoch = resultSourceOf(headers)?.epoch ?? epoch;
       epochs.set(`${value}`, epoch);
-      later.set(logId, offset);
+      if (!isReplayed) later.set(logId, offset);
     }
   }
-  for (const { id, end } of inputs) {
-    for (let offset = 0; offset < end; offset += 1) {
+  for (const { id, name, start, end, removed } of inputs) {
+    for (let offset = start; offset < end; offset += 1) {
       const writers = new Set(resultsOf(`${id}#${offset}`, world.plan).map(({ value }) => epochs.get(value)));
-      if (writers.has(undefined)) continue;
-      history.written(id, offset);
-      if (writers.size > 1) sometimes.reached('an owner completed the results of another');
+      if (!writers.has(undefined)) {
+        if (writers.size > 1) sometimes.reached('an owner completed the results of another');
+      } else if (!removed.has(offset)) {
+        world.violated('every result is written', `a result of ${id}#${offset} is missing`);
+      } else if (writers.size > 1) {
+        sometimes.reached('compaction removed a record with some results');
+        if (!history.mayLackResults.has(`${name}#${offset}`))
+          world.violated('all results, or an error', `${id}#${offset} has only some`);
+      }
     }
-    history.requireWritten(id, end);
   }
 }

@@ -21,6 +21,8 @@ export interface Plan extends StoreViewPlan {
   /** Every record with a multiple of this offset fails each time; 0: none does. */
   readonly poisonEvery: number;
   readonly maxAttempts: number;
+  /** Probability that a process is killed while it writes a dead letter, or just afterwards. */
+  readonly letterKillRate: number;
   /** The offset of a record in one log that ends its process each time. */
   readonly crashOffset: number | undefined;
   /** The offset of a record in one log whose handler never returns. */
@@ -63,6 +65,7 @@ export function drawPlan(seed: string): Plan {
     hangOffset: handlers.pick([undefined, 30]),
     // Without a limit only a reset helps, after which results would be written again.
     hasHandlerTimeout: use === 'transform' || handlers.chance(0.2),
+    letterKillRate: randomOf(seed).fork('letters').pick([0, 0.3]),
     rounds: 100,
     faultRate: random.pick([0.3, 1, 2]),
     // Drawn from its own generator, so that the other choices of each seed stay the same.

@@ -105,7 +105,7 @@ class GroupRun {
   }
 
   get #inputs() {
-    return this.#logs.all.filter(({ name }) => name.startsWith(inputPrefix));
+    return this.#logs.all.filter(({ name, deadLettersOf }) => name.startsWith(inputPrefix) && !deadLettersOf);
   }
 
   #start(): void {
@@ -144,6 +144,18 @@ class GroupRun {
     if (happens(0.05)) this.#changeLogs();
     // After a reset, results are written again.
     if (happens(0.02) && plan.use === 'run') this.#reset();
+    if (happens(0.1) && plan.partitions > 0) this.#logs.compact(random.pick(this.#inputs));
+    if (random.chance(0.1)) this.#replay();
+  }
+
+  /** An operator replays the pending dead letters. */
+  #replay(): void {
+    for (const { id, name: log } of this.#inputs) {
+      if (this.history.letters.pendingOf(id).length === 0) continue;
+      const request = { group: groupName, log, isToSource: false, after: '' };
+      // After a failure, the letters stay pending for the next replay.
+      this.#coordinators.letters('operator', (letters, from) => letters.replay(request, from)).catch(() => {});
+    }
   }
 
   #kill(application: Application): void {
@@ -205,7 +217,7 @@ class GroupRun {
   }
 
   /**
-   * Without further faults, each record is processed or is a dead letter, unless a reset, trim or
+   * Without further faults, each record is processed, perhaps in a replay, unless a reset, trim or
    * deletion has skipped it. A handler without a time limit may hold it up, if it is reported.
    * Records that hang or end their process keep doing so.
    */
@@ -214,11 +226,14 @@ class GroupRun {
     world.isHealed = true;
     world.trace('healed', {});
     const open = (): string[] =>
-      this.#inputs.filter(({ id, end }) => !this.history.isFinished(id, end)).map(({ id, end }) => `${id}#${end}`);
+      this.#inputs.flatMap(({ id, end }) =>
+        this.history.isFinished(id, end) ? this.history.letters.pendingOf(id) : `${id}#${end}`,
+      );
     const endMs = world.nowMs + finishedMsMax;
     for (let busyMs = world.nowMs; world.nowMs < busyMs + settledMs; await world.pass(500)) {
       this.#supervise();
       this.#skipReported();
+      this.#replay();
       if (open().length > 0) busyMs = world.nowMs;
       if (busyMs > endMs) world.violated('the group continues', `it does not finish ${open().join(', ')}`);
     }

@@ -102,6 +102,61 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
+    name: 'letters-ahead-ignored',
+    trap: 'the next owner handles a record that has a dead letter',
+    patches: [
+      {
+        file: 'apps/client/src/group/letters-ahead.ts',
+        find: 'if (!hasLettersAhead) ',
+        replace: '',
+      },
+    ],
+  },
+  {
+    name: 'letter-written-again',
+    trap: 'a repeated call appends its letter again',
+    patches: [
+      {
+        file: 'packages/groups/src/dead-letters/letter-writer.ts',
+        find: 'if (known?.checksum === checksum) return known.letterOffset;',
+        replace: '',
+      },
+    ],
+  },
+  {
+    name: 'late-letter-after-the-cursor',
+    trap: 'a late copy of a call appends a letter that the cursor has passed',
+    patches: [
+      {
+        file: 'packages/groups/src/dead-letters/letter-writer.ts',
+        find: 'if (offset < this.#cursor) return undefined;',
+        replace: '',
+      },
+    ],
+  },
+  {
+    name: 'late-letter-not-fenced',
+    trap: 'a letter with an unknown outcome arrives after its repetition',
+    patches: [
+      {
+        file: 'packages/groups/src/dead-letters/letter-writer.ts',
+        find: '{ ...producer, batchBytesMax',
+        replace: '{ batchBytesMax',
+      },
+    ],
+  },
+  {
+    name: 'removed-record-not-reported',
+    trap: 'a record keeps only some of its results, without an error',
+    patches: [
+      {
+        file: 'apps/client/src/group/step-writer.ts',
+        find: 'if (missing.length === 0) return;',
+        replace: 'if (missing.length >= 0) return;',
+      },
+    ],
+  },
+  {
     name: 'former-owner-moves-the-cursor',
     trap: 'the cursor of a replaced member is stored',
     patches: [

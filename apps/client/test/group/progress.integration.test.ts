@@ -42,7 +42,15 @@ async function loop(consumer: Consumer<string>, handler: Handler): Promise<void>
 
 /** Real coordinators in virtual time, without faults. The first log has `id1#0`, `id1#1`, … */
 function clusterWith(logCount: number, records: number) {
-  const plan = { ...drawPlan('1'), partitions: 0, networkMsMax: 1, lossRate: 0, answerMsMax: 0, lagMsMax: 0 };
+  const plan = {
+    ...drawPlan('1'),
+    partitions: 0,
+    letterKillRate: 0,
+    networkMsMax: 1,
+    lossRate: 0,
+    answerMsMax: 0,
+    lagMsMax: 0,
+  };
   const world = new World(plan, { random: new SeededRandom(1), drain: () => setImmediate(), trace() {} });
   const [sometimes, store] = [new Sometimes(states), new StoreModel()];
   const history = new History({ world, sometimes });
@@ -69,6 +77,68 @@ function clusterWith(logCount: number, records: number) {
   };
   return { world, coordinators, letters, errors, worker };
 }
+
+describe('a dead letter that the saved cursor has not passed', () => {
+  /** A worker dies right after its letter for `id1#1`. */
+  async function afterKill() {
+    const cluster = clusterWith(1, 3);
+    const { consumer, process } = cluster.worker({
+      maxAttempts: 1,
+      concurrency: 2,
+      on: { deadLetter: () => process.kill() },
+    });
+    void consumer.run(({ offset }) => (offset === 1 ? Promise.reject(new Error('no money')) : never));
+    await cluster.world.pass(2000);
+    return cluster;
+  }
+
+  test.each(Object.entries({ ...withHandlers, loop }))('is skipped by the next owner: %s', async (_name, start) => {
+    const { world, letters, worker } = await afterKill();
+    const seen: string[] = [];
+    const { consumer } = worker();
+    void start(consumer, async (value) => void seen.push(value));
+    await world.pass(10_000);
+    expect([seen, letters, consumer.logs[0]?.cursor]).toEqual([['id1#0', 'id1#2'], ['id1#1'], 3]);
+  });
+
+  test('comes again after a seek', async () => {
+    const { world, worker } = await afterKill();
+    const seen: number[] = [];
+    const { consumer } = worker();
+    void consumer.run(({ offset }) => seen.push(offset));
+    await world.pass(10_000);
+    consumer.seek('in/0', 1);
+    await world.pass(1000);
+    expect(seen).toEqual([0, 2, 1, 2]);
+  });
+
+  test('does not hide another record at its offset', async () => {
+    const findDeadLetters = async () => ({ records: [{ offset: 0n, checksum: 1 }] });
+    const world = Object.assign(new ModelWorld(), { findDeadLetters });
+    world.put('in', 'new');
+    world.assign('in');
+    world.assigned[0]!.hasLettersAhead = true;
+    const seen: string[] = [];
+    void world.consumer().run(({ value }) => seen.push(value));
+    await world.pass(1000);
+    expect(seen).toEqual(['new']);
+  });
+});
+
+test('deaths make no dead letter of a record that has its results', async () => {
+  const world = new ModelWorld();
+  world.put('in', 'a');
+  for (const crashes of [{}, { epoch: 2, losses: 9, deaths: { offset: 0n, count: 9 } }]) {
+    world.assign('in');
+    Object.assign(world.assigned[0]!, crashes);
+    const consumer = world.consumer({ logs: 'in' });
+    void consumer.transform({ to: 'out', codec: text() }, ({ value }) => ({ value }));
+    await world.pass(1000);
+    void consumer.close();
+    await world.pass(5000);
+  }
+  expect([world.valuesOf('out'), world.valuesOf('in.dead')]).toEqual([['a'], []]);
+});
 
 describe('handlers that block their process', () => {
   test('process each record once, although together they outlast the lease', async () => {
