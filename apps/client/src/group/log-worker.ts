@@ -70,6 +70,7 @@ export class LogWorker implements LogWork, WorkerControl {
    * cursor passes them: until then, the next owner would count them again.
    */
   #gaps: Gap[] = [];
+  #hasPassedGap: boolean;
   #sliceEndMs = 0;
   #isPaused: boolean;
   #isEnding = false;
@@ -85,6 +86,7 @@ export class LogWorker implements LogWork, WorkerControl {
     this.#isPaused = isPaused;
     this.#cursor = Number(assigned.cursor);
     this.#skipped = Number(assigned.skipped);
+    this.#hasPassedGap = this.#skipped > 0;
     const { world, reading, replay, processorOf } = components;
     this.#createdMs = world.clock.monotonicMs();
     this.#ahead = new ReadAhead(assigned, this.#cursor, {
@@ -327,6 +329,8 @@ export class LogWorker implements LogWork, WorkerControl {
     if (offset > this.#cursor) this.#cursor = offset;
     while (this.#gaps.length > 0 && this.#cursor >= this.#gaps[0]!.firstOffset) {
       const { firstOffset, nextOffset, isCompacted } = this.#gaps.shift()!;
+      this.#hasPassedGap = true;
+      this.#changes.notify();
       this.#cursor = Math.max(this.#cursor, nextOffset);
       if (isCompacted) continue;
       this.#skipped += nextOffset - firstOffset;
@@ -427,7 +431,10 @@ export class LogWorker implements LogWork, WorkerControl {
       this.#hasBatch = batch !== undefined;
       this.#with.replay?.processed(this.#cursor);
       if (batch !== undefined) await (this.#recovery?.process(batch, processor) ?? processor.process(batch));
-      else {
+      else if (this.#hasPassedGap) {
+        this.#hasPassedGap = false;
+        await processor.passedGap?.();
+      } else {
         await this.#changes.next();
         this.#sliceEndMs = this.#with.world.clock.monotonicMs() + sliceMs;
       }

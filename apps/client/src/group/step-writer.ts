@@ -94,7 +94,7 @@ export class StepWriter {
       this.#with.fail(this.#keysChanged(changed));
       return false;
     }
-    this.#warnOfMissing();
+    this.warnOfMissing();
     const batches = new Map<number, RecordInput[]>();
     for (const route of routes) {
       if (history?.has(route)) continue;
@@ -114,7 +114,7 @@ export class StepWriter {
   }
 
   /** Call this before a result or the cursor passes them: the next owner would not notice them. */
-  #warnOfMissing(): void {
+  warnOfMissing(): void {
     const missing = this.#history?.takeMissing() ?? [];
     if (missing.length === 0) return;
     const offsets = missing.map(({ firstOffset: first, nextOffset: next }) =>
@@ -126,7 +126,7 @@ export class StepWriter {
 
   /** A record has become a dead letter. */
   gaveUp(inputOffset: number): void {
-    this.#warnOfMissing();
+    this.warnOfMissing();
     const offset = this.#worker.originOf(inputOffset);
     if (this.#history?.mayHave(inputOffset)) this.#warnOfLetter(offset);
     else if (!this.#isSurveyed && this.#letters.size < lettersMax) this.#letters.set(inputOffset, offset);

@@ -65,24 +65,26 @@ export class TransformProcessor<T, U> implements Processor {
   }
 
   async process(batch: StoredBatch): Promise<void> {
-    const worker = this.#worker;
-    if (this.#doneOffset === undefined) {
-      const doneOffset = await this.#with.output.start();
-      // A seek during the wait counts as one before the first batch: the cursor has not moved yet.
-      const isSeeking = worker.isStopping && !worker.isEnding;
-      if (doneOffset === undefined || isSeeking) return;
-      this.#doneOffset = doneOffset;
-      // Only a seek back leads below the first cursor.
-      if (batch.firstOffset < Number(worker.assigned.cursor)) this.#sought();
-    }
-    worker.processed(this.#doneOffset);
+    const doneOffset = this.#doneOffset ?? (await this.#start(batch.firstOffset));
+    if (doneOffset === undefined) return;
+    this.#worker.processed(doneOffset);
     for (const view of wantedOf(batch)) {
-      if (view.offset < this.#doneOffset) continue;
+      if (view.offset < doneOffset) continue;
       this.#reached(view.offset);
       const records = await this.#resultsOf(view, batch);
       if (records === undefined) return;
       if (!(await (records === 'dead letter' ? this.#skip(view.offset) : this.#add(records, view.offset)))) return;
     }
+  }
+
+  async passedGap(): Promise<void> {
+    const { cursor, assigned } = this.#worker;
+    const wasInterrupted = assigned.losses || assigned.isUnfinished || assigned.restoredResults;
+    if (!wasInterrupted || cursor <= this.#expectedOffset) return;
+    if ((this.#doneOffset ?? (await this.#start(cursor))) === undefined) return;
+    this.#with.output.missed({ firstOffset: this.#expectedOffset, nextOffset: cursor });
+    this.#expectedOffset = cursor;
+    this.#with.output.warnOfMissing();
   }
 
   async idle(): Promise<void> {
@@ -98,6 +100,19 @@ export class TransformProcessor<T, U> implements Processor {
     await this.idle();
     this.#with.output.close();
     if (this.#doneOffset !== undefined) this.#sought();
+  }
+
+  /** Opens the output. @returns the first offset without results, if the work goes on */
+  async #start(firstOffset: number): Promise<number | undefined> {
+    const worker = this.#worker;
+    const doneOffset = await this.#with.output.start();
+    // A seek during the wait counts as one before the first batch: the cursor has not moved yet.
+    const isSeeking = worker.isStopping && !worker.isEnding;
+    if (doneOffset === undefined || isSeeking) return undefined;
+    this.#doneOffset = doneOffset;
+    // Only a seek back leads below the first cursor.
+    if (firstOffset < Number(worker.assigned.cursor)) this.#sought();
+    return this.#doneOffset;
   }
 
   #reached(offset: number): void {

@@ -16,6 +16,8 @@ export interface Processor {
   idle?(): Promise<void>;
   /** A record has become a dead letter without being given to `process`. */
   gaveUp?(offset: number): void;
+  /** The cursor has passed removed records, and no record follows yet. Never rejects. */
+  passedGap?(): Promise<void>;
   /** Resolves when no handler is running. Never rejects. */
   settled(): Promise<void>;
   /** A slow handler that holds up the log, although an earlier worker may have started it. */

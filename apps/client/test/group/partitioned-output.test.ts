@@ -126,6 +126,12 @@ test.each([{ losses: 1 }, { cursor: 1n, isUnfinished: true }, { cursor: 2n, skip
   },
 );
 
+test('names such a record although no other one follows', async () => {
+  const world = await interrupted();
+  world.starts.set('in', 3);
+  expect((await world.own({ losses: 1 })).errors).toEqual([expect.stringContaining('results for offset 1 of in')]);
+});
+
 test('does not report a gap that the interrupted step had, too', async () => {
   const world = new World();
   world.put('in', 'a0', 'b01', 'c01', 'd01');
