@@ -52,7 +52,7 @@ it('counts pending letters everywhere, and continues a replay after a restore', 
   expect(await metrics()).toContain('commitlog_group_pending_dead_letters{group="bill",log="orders"} 2');
 
   // As if the backup had read the cursor before the last letter was written.
-  expect(await run('group', 'reset', 'bill', '--to', '2', '--yes')).toMatchObject({ status: 0 });
+  expect(await run('group', 'reset', 'bill', '--to', '2')).toMatchObject({ status: 0 });
   expect(await run('backup', 'backup')).toMatchObject({ status: 0 });
   expect(await run('restore', 'backup', 'n2', '--node-id', 'n2')).toMatchObject({ status: 0, err: '' });
   const restored = await start(dir, 'n2');
