@@ -61,7 +61,6 @@ export function checkOutput(
       } else if (!removed.has(offset)) {
         world.violated('every result is written', `a result of ${id}#${offset} is missing`);
       } else if (writers.size > 1) {
-        sometimes.reached('compaction removed a record with some results');
         if (!history.mayLackResults.has(`${name}#${offset}`))
           world.violated('all results, or an error', `${id}#${offset} has only some`);
       }

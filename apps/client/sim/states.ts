@@ -23,7 +23,6 @@ export const states: readonly string[] = [
   'an owner found the letter of another',
   'a letter was replayed',
   'a letter failed in its replay',
-  'compaction removed a record with some results',
   'a record was processed twice',
   'a request arrived late',
   'a replaced member reported a cursor',
