@@ -27,7 +27,8 @@ export async function withEarlierCopies(
   const earlier = before.filter(isCompacted);
   for await (const kept of readKeptContents(dir, world)) earlier.push(...kept.logs.filter(isCompacted));
   const [byId, byName] = [indexed(earlier, ({ id }) => id), indexed(earlier, ({ name }) => name)];
-  return logs.map(({ earlierCopies: _, ...log }) => {
+  return logs.map((entry) => {
+    const { earlierCopies: _, ...log } = entry;
     if (!isCompacted(log)) return log;
     const entries: BackedUpLog[] = [log, ...(byId.get(log.id) ?? []), ...(byName.get(log.name) ?? [])];
     const paths = entries.flatMap(({ id, directory = id, earlierCopies = [] }) => [id, directory, ...earlierCopies]);

@@ -242,7 +242,7 @@ async function statusOf(admin: Admin) {
       client.listMembers({}, { timeoutMs }),
       // Unknown to earlier releases, and to a node that has no copy of the catalog yet.
       client.getLogsHealth({}, { timeoutMs }).catch(() => undefined),
-      client,
+      Promise.resolve(client),
     ]),
   );
   const nodes = listed.map(shownMember);
