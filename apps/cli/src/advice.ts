@@ -51,7 +51,7 @@ export const advice: Readonly<Record<ApiErrorCode, string>> = {
   OVERLOADED:
     'Retry after the delay in `RetryInfo`, and send less at once. If this happens often, check the disk of the leader and the connections to its followers.',
   NO_SPACE:
-    'Remove old records with `commitlog log trim`, or remove other files. `commitlog cluster status` names the full disks. Appends then succeed again.',
+    'Remove other files, or old records: with `commitlog log compact` from a compacted log, and with `commitlog log trim` from others. `commitlog cluster status` names the full disks. Appends then succeed again.',
   MESSAGE_TOO_LARGE:
     'Send smaller records, or raise the limit with `commitlog cluster record-limit`. To read larger records, raise the message limit of your gRPC client.',
   CANCELLED: 'If you did not cancel the call, the connection was lost: try again.',

@@ -4,6 +4,7 @@ import type { World } from './world.js';
 const verbs = {
   delete: { doing: 'deleting', done: 'deleted' },
   recover: { doing: 'recovering', done: 'changed' },
+  trim: { doing: 'trimming', done: 'deleted' },
 } as const;
 
 /**

@@ -195,7 +195,7 @@ function aboutLogs(
 function aboutSpace(fullDisks: readonly string[], isRefusingAppends: boolean): string {
   const whose = fullDisks.length === 0 ? 'The disks of a quorum are full' : `No disk space on ${fullDisks.join(', ')}`;
   const effect = isRefusingAppends ? 'appends are refused, reads go on' : 'appends go on with the other nodes';
-  return `${whose}: ${effect}. Free some space, or remove old records with \`commitlog log trim\`.`;
+  return `${whose}: ${effect}. Free some space, or remove old records: with \`commitlog log compact\` from a compacted log, and with \`commitlog log trim\` from others.`;
 }
 
 function runningOf(voters: readonly VoterStanding[], down: readonly VoterStanding[]): string {

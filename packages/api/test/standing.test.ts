@@ -127,7 +127,7 @@ describe('the summary of the state of a cluster', () => {
       fullDisks: ['n1', 'n2'],
       isRefusingAppends: true,
       sentence:
-        'All 3 voters are up. No disk space on n1, n2: appends are refused, reads go on. Free some space, or remove old records with `commitlog log trim`.',
+        'All 3 voters are up. No disk space on n1, n2: appends are refused, reads go on. Free some space, or remove old records: with `commitlog log compact` from a compacted log, and with `commitlog log trim` from others.',
     });
   });
 

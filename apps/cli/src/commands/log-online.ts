@@ -2,6 +2,7 @@ import { type adminV1, offsetOutOfRange } from '@commitlog/api';
 import type { Command } from 'commander';
 import { mapAtOnce } from '../backup/at-once.js';
 import type { Admin } from '../cluster/admin.js';
+import { confirmName } from '../confirmation.js';
 import { type ConnectionOptions, withConnection } from '../connection.js';
 import { CommandError } from '../errors.js';
 import type { Invocation } from '../invocation.js';
@@ -20,6 +21,7 @@ interface LogOptions extends ConnectionOptions {
 interface TrimOptions extends LogOptions {
   readonly before: number;
   readonly dryRun?: boolean;
+  readonly yes?: boolean;
 }
 
 type Info = ReturnType<typeof shown>;
@@ -96,23 +98,26 @@ export function logTrimCommand(parent: Command, invocation: Invocation): void {
     .requiredOption('--before <offset>', 'offset of the first record to keep', integer())
     .option('--log <name>', 'the same as the argument', nonEmpty)
     .option('--dry-run', 'only print what would be deleted')
+    .option('-y, --yes', 'trim a compacted log without asking')
     .addHelpText('after', '\nExample:\n  commitlog log trim --before 1000000 --dry-run')
-    .action((name: string | undefined, options: TrimOptions) =>
-      (options.dryRun ? withAdmin : withAdminChange)({ ...options, isForLog: true }, invocation, (admin) =>
-        trim(admin, { ...options, log: logOf(name, options) }, invocation),
-      ),
-    );
+    .action((name: string | undefined, options: TrimOptions) => trim(logOf(name, options), options, invocation));
 }
 
-async function trim(
-  admin: Admin,
-  { log, before, dryRun = false }: TrimOptions & { readonly log: string },
-  { print }: Invocation,
-): Promise<void> {
-  const { logId, startOffset, endOffset, isCompacted } = await admin.leader((client, timeoutMs) =>
-    client.getLogInfo({ log }, { timeoutMs }),
+async function trim(log: string, options: TrimOptions, invocation: Invocation): Promise<void> {
+  const { before, dryRun = false, yes = false } = options;
+  const { world, print } = invocation;
+  // Each call has the whole deadline, because the question between them may take long.
+  const connection = { ...options, isForLog: true };
+  const { logId, startOffset, endOffset, isCompacted } = await withAdmin(connection, invocation, (admin) =>
+    admin.leader((client, timeoutMs) => client.getLogInfo({ log }, { timeoutMs })),
   );
   const startBefore = Number(startOffset);
+  if (isCompacted && before > startBefore && !yes) {
+    world.err.write(
+      `commitlog: warning: "${log}" is compacted, so this trim deletes each live key whose newest record is before offset ${count(before)}. To free space and keep all keys: commitlog log compact ${log}\n`,
+    );
+    if (world.in.isTerminal && !dryRun) await confirmName(log, 'log', world, 'trim');
+  }
   if (dryRun) {
     // The same error as the leader returns.
     if (before > endOffset) throw offsetOutOfRange(before, { start: startBefore, end: Number(endOffset) });
@@ -125,7 +130,9 @@ async function trim(
   }
   // With the id, a late request cannot trim a new log with the same name.
   const request = { log, logId, beforeOffset: BigInt(before) };
-  const answer = await admin.leader((client, timeoutMs) => client.trimLog(request, { timeoutMs }));
+  const answer = await withAdminChange(connection, invocation, (admin) =>
+    admin.leader((client, timeoutMs) => client.trimLog(request, { timeoutMs })),
+  );
   const start = Number(answer.startOffset);
   const removed = Math.max(start - startBefore, 0);
   const text = `deleted ${atMost({ isCompacted })}${some(removed, 'record')}: the log now starts at offset ${count(start)}\n`;

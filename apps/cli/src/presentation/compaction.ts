@@ -16,9 +16,10 @@ export function gainOf(runs: readonly CompactionRun[]): Gain {
   };
 }
 
-/** Such as `kept 2 of 5 records, 180 B of 412 B`. */
+/** Such as `kept 2 of 5 records, 180 B of 412 B`. Copies have headers, so a size may grow. */
 export function gainText({ recordsBefore, recordsAfter, bytesBefore, bytesAfter }: Gain): string {
-  return `kept ${count(recordsAfter)} of ${some(recordsBefore, 'record')}, ${size(bytesAfter)} of ${size(bytesBefore)}`;
+  const bytes = bytesAfter < bytesBefore ? `${size(bytesAfter)} of ${size(bytesBefore)}` : `in ${size(bytesAfter)}`;
+  return `kept ${count(recordsAfter)} of ${some(recordsBefore, 'record')}, ${bytes}`;
 }
 
 /** Such as `copying, 3.0 MB of 4.0 MB`. */

@@ -18,7 +18,7 @@ it('erases one key, and says what stays', async () => {
     err: '',
   });
   expect((await run('log compact customers')).out).toMatch(
-    /^compacted the log "customers": kept 2 of 4 records, \d+ B of \d+ B\n.* within 2 min.*\n.* 1 tombstone.* 1 d\.\n$/,
+    /^compacted the log "customers": kept 2 of 4 records, (in|\d+ B of) \d+ B\n.* within 2 min.*\n.* 1 tombstone.* 1 d\.\n$/,
   );
   expect((await run('tail --log customers')).out).toMatch(/^2 .* bob {2}3\n3 .* ada {2}\(tombstone\)\n$/);
   expect((await run('log describe customers')).out).toMatch(
@@ -66,6 +66,21 @@ it('warns once that null does not delete a key of a compacted log', async () => 
   expect((await run('produce --log nulls --key a', { input })).err).toMatch(/^.*warning: line 2 .*--tombstone.*\n$/);
   expect((await run('consume --log nulls')).out).toBe('1\nnull\nnull\n');
   expect(await run('produce --log plain --key a', { input })).toMatchObject({ status: 0, err: '' });
+});
+
+it('asks before a trim of live keys, and warns a script', async () => {
+  const typing = (text: string) => ({ input: [Buffer.from(`${text}\n`)], isTerminal: true });
+  await run('log create live --compact');
+  for (const key of ['a', 'b', 'c']) await run('produce --log live --format ndjson', lines({ key, value: '1' }));
+  expect(await run('log trim live --before 1', typing('no'))).toMatchObject({ status: 2, out: '' });
+  expect((await run('log trim live --before 1', typing('live'))).out).toContain('deleted at most 1 record');
+  expect(await run('log trim live --before 2')).toMatchObject({
+    status: 0,
+    err: expect.stringMatching(/warning: .* live key .* log compact live/),
+  });
+  // The copy of a single record is larger than its original.
+  expect((await run('log compact live')).out).toMatch(/kept 1 of 1 record, in \d+ B\n/);
+  expect(await run('log trim live --before 3 --yes')).toMatchObject({ status: 0, err: '' });
 });
 
 it('a tombstone stays one on its way through consume and produce', async () => {

@@ -145,7 +145,7 @@ function compactionFactsOf({
 }: ShownCompaction): Cell[] {
   const gain =
     last &&
-    `${timeText(last.timeMs)}: kept ${countText(last.recordsAfter)} of ${recordsText(last.recordsBefore)}, ${sizeText(last.bytesAfter)} of ${sizeText(last.bytesBefore)}`;
+    `${timeText(last.timeMs)}: kept ${countText(last.recordsAfter)} of ${recordsText(last.recordsBefore)}, ${keptSizeText(last)}`;
   return [
     fact('Compacted after', minAge),
     fact('Tombstones kept for', tombstoneAge),
@@ -163,4 +163,11 @@ function fact(name: string, ...value: readonly Cell[]): Cell {
 function readerOf({ name, lag }: LogAnswer['groups'][number], at: number): (Node | string)[] {
   const link = element('a', { href: addressOf(['group', name]) }, name);
   return [at === 0 ? '' : ', ', link, lag === undefined ? '' : ` (${countText(lag)} behind)`];
+}
+
+/** Copies have headers of their own, so the size may have grown. */
+function keptSizeText({ bytesBefore, bytesAfter }: NonNullable<ShownCompaction['last']>): string {
+  return bytesAfter < bytesBefore
+    ? `${sizeText(bytesAfter)} of ${sizeText(bytesBefore)}`
+    : `in ${sizeText(bytesAfter)}`;
 }
