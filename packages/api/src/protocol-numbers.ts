@@ -56,6 +56,10 @@ export const protocolNumbers = {
   compaction: 14,
   /** Followers that wait for a slow leader, which may therefore postpone its heartbeats. */
   patientFollowers: 15,
+  /** Runs of compaction that switch several times. */
+  compactionSteps: 15,
+  /** Disk space that a run of compaction claims on other nodes. */
+  spaceClaims: 15,
   /** Kafka's producers whose first batch in a log does not have sequence 0. */
   anyFirstSequence: 15,
   /** Ids of server-sent events that have a lineage. */

@@ -33,6 +33,8 @@ export const states: readonly string[] = [
   'compaction: a process ended during its run',
   'compaction: a leader lost its role during its run',
   'compaction: a run found the disk full',
+  'compaction: a run took several steps',
+  'compaction: a run spared the newest records',
   'compaction: a run met damage',
   'compaction: records were appended during a run',
   'compaction: the log was trimmed during a run',

@@ -182,7 +182,7 @@ export function outcomeError(outcome: Exclude<ProposalOutcome, { kind: 'committe
     case 'no-space':
       return new ReplicatedLogError(
         'no-space',
-        'the disk of the leader, or those of a quorum, are full, so nothing was appended: trim the log, or free some space',
+        'the disk of the leader, or those of a quorum, are full, so nothing was appended: free some space, compact the log if it is a compacted one, or trim it otherwise',
       );
     default:
       return new ReplicatedLogError(

@@ -183,7 +183,9 @@ export class ReplicatedLog extends ServedLog {
     // Such a batch must fit into another entry.
     const wrappedBytesMax = (): number =>
       Math.min(appendBytesMax(state.metadata), batchBytesMax - carriedOverheadBytes);
-    const own = { state, bytesMax: isCompacted ? wrappedBytesMax : () => appendBytesMax(state.metadata) };
+    const own: AppendedLog = isCompacted
+      ? { state, bytesMax: wrappedBytesMax, pendingBytesMax: (): number => compactor!.pendingBytesMax }
+      : { state, bytesMax: () => appendBytesMax(state.metadata) };
     const newProducerId = (): number => (settings.producerIds === 'random' ? randomOpenedId(random) : 0);
     const ofAll = new Appender({ group, format, pendingBytesMax, newProducerId, turns });
     const appender = new LogAppender(ofAll, own);
@@ -197,7 +199,7 @@ export class ReplicatedLog extends ServedLog {
           ...{ log, state, group, applied: committed, clock, random, nowMs, reportDamage },
           node: components.compaction,
           confirm: () => administration.confirm(),
-          freeBytes: async () => (await files.freeBytes?.(settings.dir)) ?? Number.POSITIVE_INFINITY,
+          measure: () => storage.measure(),
         })
       : undefined;
     super({ state, group, appender, reader, administration, compactor });
@@ -428,6 +430,7 @@ export class ReplicatedLog extends ServedLog {
     this.#committed.set(this.#storage.state.applied.index);
     for (const id of this.#storage.carried.takeChanged()) this.#changed(id);
     this.#space.drop();
+    this.#compactor?.onApplied(entries);
   }
 
   /** The log has no work: releases what the next call opens or derives again. */

@@ -12,6 +12,7 @@ import {
   type ScrubPace,
   type ServedLog,
 } from '../src/index.js';
+import type { Reserve } from '../src/storage/reserve.js';
 
 const nodes = ['a', 'b', 'c'] as const;
 /** Nodes that are not founders. */
@@ -35,6 +36,8 @@ export class Logs {
   turns: AppendTurns | undefined;
   /** Set this before the members start. */
   compaction: CompactionComponents | undefined;
+  /** For the member that starts next. */
+  reserve: Reserve | undefined;
   readonly #hosts: RaftHost[] = [];
   readonly #paused: Set<number> = new Set();
   readonly #settings: Partial<ReplicatedLogSettings>;
@@ -65,6 +68,7 @@ export class Logs {
       clock,
       files: this.disks[at]!.files,
       random: this.random.fork(`start ${this.#starts}`),
+      reserve: this.reserve,
       ...(this.moves && { moves: this.moves }),
       ...(this.compaction && { compaction: this.compaction }),
       ...(this.scrubPace && { scrubPace: this.scrubPace }),

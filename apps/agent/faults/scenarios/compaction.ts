@@ -24,7 +24,7 @@ export const compaction: Scenario = {
   name: 'compaction',
   cycles: 20,
   needs: ['network', 'disks'],
-  // A run needs 64 MiB of free space besides its copy.
+  // A shortage of space would start runs of its own, and lift their rate.
   diskMebibytes: 192,
   // A run takes more than a second, so that the fault can meet it.
   flags: ['--compaction-rate', '1 MiB'],

@@ -58,6 +58,7 @@ import type { LogSample } from '../observability/log-activity.js';
 import { Departure } from './departure.js';
 import { batchBytesMaxUnder, foundingState, reconcilerInit } from './group-settings.js';
 import { type ClusterNodeComponents, logName, type NodeParts, openParts, otherNodesOf } from './node-parts.js';
+import { answerClaim } from './space-claims.js';
 
 /**
  * This node's part in a cluster: its log, gossip, membership changes, and the services for them.
@@ -197,7 +198,7 @@ export class ClusterNode implements ClientServices {
     this.requestService = requestService(broker, logs.seals);
     this.coordinatorService = coordinatorService(this.groups, system);
     const inspector = inspectionService({ store: system.store, replicas: logs.replicas, clock });
-    this.inspectionService = inspector;
+    this.inspectionService = { ...inspector, claimSpace: (request) => answerClaim(request, parts.space) };
     this.replicasService = replicasService({
       ...{ self: nodeId, features, forwarding, clock, random },
       ...{ store: system.store, catalog: logs.catalog, inspector, logger },

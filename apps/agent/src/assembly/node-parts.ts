@@ -33,12 +33,17 @@ import {
 } from '@commitlog/cluster/internal';
 import { rewindCursors } from '@commitlog/groups/internal';
 import { memberId, membersOf, nodeOf, type Problem, type RaftHost } from '@commitlog/raft';
-import { CompactionPace, ReplicatedLog, ScrubPace, type ScrubProblem } from '@commitlog/replicated-log';
+import {
+  CompactionPace,
+  CompactionSpace,
+  ReplicatedLog,
+  ScrubPace,
+  type ScrubProblem,
+} from '@commitlog/replicated-log';
 import { type Clock, type Datagrams, type Files, type Logger, type Random, Wakeup } from '@commitlog/runtime';
 import type { Configuration } from '../configuration/settings.js';
 import type { Metrics } from '../observability/metrics.js';
 import { processorAlarms } from '../observability/processor-alarms.js';
-import { freeBytesOn } from './free-space.js';
 import {
   batchBytesMaxUnder,
   defaultLogSettings,
@@ -48,6 +53,7 @@ import {
   systemSettings,
 } from './group-settings.js';
 import type { Network, NodeTransport } from './network.js';
+import { claimSender } from './space-claims.js';
 
 export interface ClusterNodeComponents {
   readonly files: Files;
@@ -97,6 +103,7 @@ export interface NodeParts {
   readonly system: SystemGroup;
   /** The other logs. */
   readonly logs: NodeLogs;
+  readonly space: CompactionSpace;
 }
 
 /** The name of the log that every node stores. */
@@ -237,6 +244,8 @@ export async function openParts(
     clock,
     addressOf: (node) => roster.addressOf(node),
   });
+  const mayAnswer = (other: string): boolean => ['alive', 'suspect'].includes(gossip.member(other)?.status ?? '');
+  const space = new CompactionSpace({ clock, ask: claimSender(node, { forwarding, features, isUp: mayAnswer }) });
   const logs = new NodeLogs(
     {
       ...{ node, disk, dir: directory.logsPath },
@@ -259,7 +268,7 @@ export async function openParts(
         pace: new CompactionPace({ bytesPerSecond: configuration['compaction.rate'] }),
         features,
         onRun: metrics.observeCompaction,
-        freeBytesOn: (other) => freeBytesOn(other, forwarding),
+        space,
       },
       rewindCursors: (ends) => rewindCursors(ends, { store: system.store, clock }),
       catalogClock: clocks.corrected,
@@ -291,6 +300,7 @@ export async function openParts(
     log,
     system,
     logs,
+    space,
     prove,
   };
 }

@@ -141,7 +141,7 @@ async function survey(copy: LogCopy, signal: AbortSignal): Promise<Survey> {
         const continued = last?.nextOffset === firstOffset && last.isHistory === isHistory ? runs.pop() : undefined;
         runs.push({ copy, isHistory, firstOffset: continued?.firstOffset ?? firstOffset, nextOffset });
         for (const batch of batches) termEnds.set(termOf(batch), nextOffsetOf(batch));
-        appendTime = Math.max(appendTime, appendTimeOf(batches.at(-1)!));
+        if (batches.length > 0) appendTime = Math.max(appendTime, appendTimeOf(batches.at(-1)!));
       }
     }
   } catch (error) {

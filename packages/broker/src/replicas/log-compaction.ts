@@ -5,7 +5,7 @@ import type { Logger } from '@commitlog/runtime';
 import { compactionOf, hasCompaction } from './replica-settings.js';
 
 /** What the compacted logs of a node share. */
-interface NodeCompaction extends Pick<CompactionComponents, 'pace' | 'freeBytesOn'> {
+interface NodeCompaction extends Pick<CompactionComponents, 'pace' | 'space' | 'freeBytesOn'> {
   readonly features: Features;
   readonly onRun: (outcome: 'done' | 'failed') => void;
 }
@@ -34,6 +34,7 @@ export function logCompaction(
       ...shared,
       // An older node could not read the entries of a run.
       policy: () => (features.has('compaction') ? compactionOf(described()) : undefined),
+      hasSteps: () => features.has('compactionSteps'),
       // This node's copy may have ages that were raised long ago.
       isCurrent: async (policy) => {
         const current = await currentEntry(described().id);

@@ -90,7 +90,7 @@ export class CheckedRead {
       sometimes.reached('compaction: a reader was overtaken by a switch');
     }
     this.#view = view;
-    const boundary = generation === 0 ? 0 : model.switches.get(generation)?.boundary.nextOffset;
+    const boundary = generation === 0 ? 0 : model.switches.get(generation)?.endOffset;
     const end = Math.max(historyEnd, firstOffset);
     if (boundary === undefined || end !== Math.max(boundary, firstOffset) || firstOffset > model.firstOffset) {
       this.#violated(
@@ -112,13 +112,14 @@ export class CheckedRead {
     if (content === original.stub && this.#options.withStubs === true && made !== undefined) {
       sometimes.reached('compaction: a stub was served');
       this.#requireRemovable(original, view);
-      if (!isPinned(original, made)) this.#violated('unpinned stubs go', `served one at ${original.offset}`);
+      if (made.isLast && !isPinned(original, made))
+        this.#violated('unpinned stubs go', `served one at ${original.offset}`);
       return [];
     }
     if (content !== original.content) {
       this.#violated('records never change', `served ${content} at ${record.offset} instead of ${original.content}`);
     }
-    if (made !== undefined && isReplaced(original, made)) {
+    if (made !== undefined && isReplaced(original, made.isLast ? made.boundary.nextOffset : 0)) {
       // The run began after its boundary was appended, by the clock of any leader.
       const ageMs = made.boundary.appendTime - plan.skewMsMax - original.appendTime;
       if (plan.policy.minAgeMs > 0 && ageMs < plan.policy.minAgeMs) {
@@ -152,9 +153,9 @@ export class CheckedRead {
     const made = model.switches.get(view.generation);
     if (original.offset < view.firstOffset) return 'a reader learns of a trim';
     if (made === undefined || original.offset >= made.boundary.nextOffset) return 'only the history has gaps';
-    if (original.offset === made.boundary.nextOffset - 1) return 'the last record stays';
+    if (original.offset === made.endOffset - 1) return 'the last record stays';
     if (this.#isYoung(original, made)) return 'young records stay';
-    if (isReplaced(original, made)) return undefined;
+    if (isReplaced(original, made.isLast ? made.boundary.nextOffset : made.endOffset)) return undefined;
     if (original.value !== undefined) return 'no key is lost';
     if (this.#aloneSinceMs(original) + plan.policy.tombstoneMs > made.appendTime)
       return 'tombstones stay for their time';
@@ -167,7 +168,7 @@ export class CheckedRead {
   #aloneSinceMs({ offset, previous }: Original): number {
     const { model } = this.#with;
     for (const [index, made] of model.switches) {
-      if (made.boundary.nextOffset <= offset) continue;
+      if (!made.isLast || made.boundary.nextOffset <= offset) continue;
       const isLeft = previous !== undefined && previous.offset >= model.firstOffsetAt(index);
       if (!isLeft || !this.#isYoung(previous, made)) return made.appendTime;
     }
@@ -198,11 +199,11 @@ export class CheckedRead {
   }
 }
 
-function isReplaced({ next }: Original, { boundary }: Switch): boolean {
-  return next !== undefined && next.offset < boundary.nextOffset;
+function isReplaced({ next }: Original, endOffset: number): boolean {
+  return next !== undefined && next.offset < endOffset;
 }
 
-/** Whether a record has a source header, and is the last one of its producer at a boundary. */
-function isPinned({ stub, nextOfProducer = Number.POSITIVE_INFINITY }: Original, { boundary }: Switch): boolean {
-  return stub !== undefined && nextOfProducer >= boundary.nextOffset;
+/** Whether a record has a source header, and was its producer's last one when a run began. */
+function isPinned({ stub, nextOfProducer = Number.POSITIVE_INFINITY }: Original, { endOffset }: Switch): boolean {
+  return stub !== undefined && nextOfProducer >= endOffset;
 }

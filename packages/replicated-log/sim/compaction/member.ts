@@ -65,6 +65,8 @@ export class CompactedMember extends Member {
         isRetentionCurrent: isCurrent,
         compaction: {
           ...{ pace: this.#pace, policy: () => plan.policy, isCurrent },
+          hasSteps: () => true,
+          freeBytesOn: async (node) => (node === 'c' ? plan.tightBytes : undefined),
           onRun: (outcome, error) => this.#ran(outcome, error),
         },
         onRole: (role, ...others) => {

@@ -15,6 +15,7 @@ import {
 } from '@commitlog/record';
 import type { Sometimes } from '@commitlog/simulation';
 import type { Observer } from '../../src/conformance/index.js';
+import type { SwitchFields } from '../../src/entries/switch-batch.js';
 import type { CompactionPlan } from './plan.js';
 
 /** A committed record, as it was appended. */
@@ -42,6 +43,10 @@ export interface Original {
 export interface Switch {
   readonly appendTime: number;
   readonly boundary: LogPosition;
+  /** The log's end when its run began. */
+  readonly endOffset: number;
+  /** Whether it is the last step of its run. */
+  readonly isLast: boolean;
 }
 
 /** A committed entry, by its size. */
@@ -87,8 +92,8 @@ export class Model {
   #index = 0;
   /** The entries since the newest boundary, except kept ones. */
   #tail: Sized[] = [];
-  #copying: { readonly run: number; bytes: number } = { run: 0, bytes: 0 };
-  #historyBytes = 0;
+  #copying: Sized[] = [];
+  #history: Sized[] = [];
   #historyEnd = 0;
   /** The last time at which the tail, or the whole log, may have exceeded its size limit. */
   readonly #tooLargeAtMs = { tail: Number.NEGATIVE_INFINITY, whole: Number.NEGATIVE_INFINITY };
@@ -139,7 +144,7 @@ export class Model {
     if (type === batchTypes.data) this.#append(batch);
     else if (type === batchTypes.kept) this.#keep(batch);
     else if (type === batchTypes.trim) this.#trim(index, bodyOf(batch), appendTime);
-    else if (type === batchTypes.switch) this.#switch(index, bodyOf<Switch>(batch).boundary, appendTime);
+    else if (type === batchTypes.switch) this.#switch(index, bodyOf(batch), appendTime);
   }
 
   #append(batch: Buffer): void {
@@ -175,20 +180,22 @@ export class Model {
   }
 
   #keep(entry: Buffer): void {
-    const { run } = keptHeaderOf(entry);
-    if (run !== this.#copying.run) this.#copying = { run, bytes: 0 };
-    this.#copying.bytes += entry.length;
+    if (keptHeaderOf(entry).ordinal === 0) this.#copying = [];
+    this.#copying.push({ index: indexOf(entry), bytes: entry.length });
   }
 
-  #switch(index: number, boundary: LogPosition, appendTime: number): void {
-    this.#world.trace('switch', { index, boundary });
-    this.switches.set(index, { boundary, appendTime });
-    if (boundary.nextOffset < this.endOffset) this.#sometimes.reached('compaction: records were appended during a run');
+  #switch(index: number, { boundary, endOffset = boundary.nextOffset, step }: SwitchFields, appendTime: number): void {
+    this.#world.trace('switch', { index, boundary, step });
+    const isLast = step?.unfinishedSince === undefined;
+    this.switches.set(index, { boundary, endOffset, isLast, appendTime });
+    if (!isLast) this.#sometimes.reached('compaction: a run took several steps');
+    else if (boundary.nextOffset < endOffset) this.#sometimes.reached('compaction: a run spared the newest records');
+    if (endOffset < this.endOffset) this.#sometimes.reached('compaction: records were appended during a run');
     if ((this.#trims.at(-1)?.index ?? 0) > boundary.index) {
       this.#sometimes.reached('compaction: the log was trimmed during a run');
     }
     this.#tail = this.#tail.filter((entry) => entry.index > boundary.index);
-    this.#historyBytes = this.#copying.bytes;
+    this.#history = [...this.#history.filter((entry) => entry.index > boundary.index), ...this.#copying.splice(0)];
     this.#historyEnd = boundary.nextOffset;
   }
 
@@ -229,7 +236,8 @@ export class Model {
     if (bytesMax === undefined) return;
     const tailBytes = this.#tail.reduce((sum, { bytes }) => sum + bytes, 0);
     if (tailBytes > seenShareMin * bytesMax) this.#tooLargeAtMs.tail = nowMs;
-    if (tailBytes + this.#historyBytes > seenShareMin * bytesMax) this.#tooLargeAtMs.whole = nowMs;
+    const wholeBytes = this.#history.reduce((sum, { bytes }) => sum + bytes, tailBytes);
+    if (wholeBytes > seenShareMin * bytesMax) this.#tooLargeAtMs.whole = nowMs;
   }
 }
 

@@ -19,6 +19,8 @@ export interface CompactionPlan {
   readonly slowRate: number;
   /** Maximum difference between the clocks of two members. */
   readonly skewMsMax: number;
+  /** The free space that one follower reports. A small one divides runs into steps. */
+  readonly tightBytes: number | undefined;
 }
 
 export function drawCompaction(random: SeededRandom): CompactionPlan {
@@ -29,6 +31,8 @@ export function drawCompaction(random: SeededRandom): CompactionPlan {
       everyMs: random.pick([1000, 3000]),
       keyBytesMax: random.pick([512, 65_536]),
       entryBytes: random.pick([300, 1000, 4000]),
+      headMs: random.fork('head').pick([0, 0, 500]),
+      headBytes: 4096,
       spareBytes: random.pick([0, 0, 4096]),
     },
     retention: random.pick([{}, {}, {}, { ageMsMax: 3000 }, { bytesMax: 3000 }, { bytesMax: 12_000 }]),
@@ -38,5 +42,6 @@ export function drawCompaction(random: SeededRandom): CompactionPlan {
     trimsMs: random.pick([0, 1000, 3000]),
     slowRate: random.pick([0, 0.05, 0.2]),
     skewMsMax: random.pick([0, 0, 400]),
+    tightBytes: random.pick([undefined, 1, 8000]),
   };
 }

@@ -69,7 +69,7 @@ const ofRuns: readonly Mutant[] = [
       if (error.damage === undefined) throw error;
       return {};
     });
-    if (bytes === undefined) continue;`,
+    if (bytes === undefined) return;`,
   ]),
   planted(
     'keys-compared-by-hash',
@@ -117,13 +117,18 @@ const ofRuns: readonly Mutant[] = [
   ]),
   planted('request-done-too-early', 'any earlier run answers a request', [
     'compaction/compactor.ts',
-    'this.#with.state.start.index >= index ||',
+    'this.#with.state.compactedIndex >= index ||',
     'this.#with.state.history !== undefined || index === 0 ||',
   ]),
   planted('no-run-for-age', 'a log with few appends keeps its replaced values', [
-    'compaction/compactor.ts',
-    'else if (await this.#isOld())',
-    'else if (false)',
+    'compaction/schedule.ts',
+    'return nowMs() - sinceMs >= this.#settings.everyMs;',
+    'return false;',
+  ]),
+  planted('entry-spans-steps', 'a kept entry has records from both sides of a part that another step copies', [
+    run,
+    'await keep(writer.finish());\n        this.#survivors.seek(at);',
+    'this.#survivors.seek(at);',
   ]),
 ];
 

@@ -133,7 +133,7 @@ export class Appender {
     const bytes = feeBytes + (wanted.kind === 'data' ? wanted.batch.length : 0);
     try {
       signal?.throwIfAborted();
-      this.#admit(wanted, bytes);
+      this.#admit(log, wanted, bytes);
     } catch (error) {
       linkOf(wanted)?.refuse();
       throw error;
@@ -154,10 +154,13 @@ export class Appender {
     }
   }
 
-  #admit(wanted: Wanted, bytes: number): void {
-    const { group, format, pendingBytesMax } = this.#with;
+  #admit(log: AppendedLog, wanted: Wanted, bytes: number): void {
+    const { group, format } = this.#with;
     if (this.#end !== undefined) throw this.#end;
     if (!group.isLeader) throw notLeader(group.leader);
+    const ofLog = wanted.kind === 'data' ? log.pendingBytesMax?.() : undefined;
+    if (ofLog === 0) throw compacting();
+    const pendingBytesMax = Math.min(this.#with.pendingBytesMax, ofLog ?? Number.POSITIVE_INFINITY);
     // If nothing is waiting, accept a batch of any size. Otherwise the limit could refuse a batch
     // in every attempt.
     const neededBytes = wanted.kind === 'data' ? Math.max(bytes, this.#refusedBytes) : bytes;
@@ -440,6 +443,11 @@ async function againOf(first: BatchPosition | Promise<BatchPosition>): Promise<A
 
 function overloaded(bytesMax: number): ReplicatedLogError {
   const message = `${bytesMax} bytes of appends are waiting, so nothing was appended: wait until some of them are done`;
+  return new ReplicatedLogError('overloaded', message);
+}
+
+function compacting(): ReplicatedLogError {
+  const message = 'a compaction must free disk space first, so nothing was appended: try again in a moment';
   return new ReplicatedLogError('overloaded', message);
 }
 

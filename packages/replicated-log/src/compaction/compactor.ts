@@ -1,16 +1,16 @@
 import { inspect, isDeepStrictEqual } from 'node:util';
-import { type CompleteLog, LogError } from '@commitlog/log';
-import type { Index, RaftGroup, Term } from '@commitlog/raft';
-import { appendTimeOf, batchBytesMaxDefault } from '@commitlog/record';
-import { untilAborted } from '@commitlog/runtime';
+import { LogError } from '@commitlog/log';
+import type { Entry, Index, RaftGroup, Term } from '@commitlog/raft';
+import { batchBytesMaxDefault, batchTypes, typeOf } from '@commitlog/record';
+import { bufferOf, untilAborted } from '@commitlog/runtime';
 import { carriedOverheadBytes } from '../entries/carried-batch.js';
 import type { CompactionRun } from '../entries/switch-batch.js';
 import { notLeader, ReplicatedLogError } from '../errors.js';
-import { bytesOf, servedParts } from '../state/history.js';
-import { type FreeBytesOn, freeBytesOfQuorum } from './free-space.js';
-import { NewBytes } from './new-bytes.js';
+import { MemberDisks } from './member-disks.js';
 import type { CompactionPace } from './pace.js';
 import { type CompactionPolicy, Run, type RunComponents, RunInterrupted } from './run.js';
+import { type Occasion, Schedule, type ScheduleComponents } from './schedule.js';
+import { CompactionSpace, type SpaceUser } from './space.js';
 
 /** When and how a log with `isCompacted` is compacted. Members may differ. */
 export interface CompactionSettings {
@@ -18,11 +18,15 @@ export interface CompactionSettings {
   readonly newBytesMin?: number;
   /** Otherwise it is due after this time in ms, if it may remove something. Default: 12 hours. */
   readonly everyMs?: number;
+  /** Those runs spare the records within both this age in ms and `headBytes`. Default: 5 min. */
+  readonly headMs?: number;
+  /** Default: 32 MiB. */
+  readonly headBytes?: number;
   /** Memory for keys. A run with more keys reads the log several times. Default: 64 MiB. */
   readonly keyBytesMax?: number;
   /** Size of the entries with copied records. Appends wait behind one. Default: 128 KiB. */
   readonly entryBytes?: number;
-  /** Disk space that a run needs besides twice the size of its copy. Default: 64 MiB. */
+  /** Free disk space that a run never takes. Default: 0. */
   readonly spareBytes?: number;
 }
 
@@ -34,8 +38,18 @@ export interface CompactionComponents {
   readonly policy: () => CompactionPolicy | undefined;
   /** Asked before a run, because a member may have an outdated policy. */
   readonly isCurrent: (policy: CompactionPolicy) => Promise<boolean>;
-  /** Default: only the leader's disk is checked before a run. */
-  readonly freeBytesOn?: FreeBytesOn;
+  /** Pass the same one to all logs of a node. Default: runs know nothing of each other. */
+  readonly space?: CompactionSpace;
+  /**
+   * Without `space`: the free disk space of another node in bytes, or `undefined` if it is unknown.
+   * Must not throw. Default: only the leader's disk is watched.
+   */
+  readonly freeBytesOn?: (node: string) => Promise<number | undefined>;
+  /**
+   * Whether all members run a release after 0.1.0. Then a run that lacks space for its whole copy
+   * works in several steps. Default: false.
+   */
+  readonly hasSteps?: () => boolean;
   /** Not called for a run that another leader, a trim or a new policy has interrupted. */
   readonly onRun?: (outcome: 'done' | 'failed', error?: unknown) => void;
 }
@@ -62,8 +76,9 @@ export interface CompactionProgress extends CompactionStatus {
 }
 
 export interface CompactorComponents
-  extends Omit<RunComponents, 'log' | 'group' | 'pace' | 'signal' | 'isPolicyUnchanged'> {
-  readonly log: Pick<CompleteLog, 'read' | 'sizeOf' | 'segments'>;
+  extends Omit<RunComponents, 'log' | 'group' | 'pace' | 'disks' | 'signal' | 'isPolicyUnchanged'> {
+  readonly log: RunComponents['log'] & ScheduleComponents['log'];
+  readonly measure: SpaceUser['measure'];
   readonly group: RunComponents['group'] & Pick<RaftGroup, 'leader' | 'appliedIndex'>;
   readonly node: CompactionComponents | undefined;
   /** Waits until everything that is committed now is applied here. */
@@ -83,41 +98,57 @@ const mib = 1024 * 1024;
 const defaults: Required<CompactionSettings> = {
   newBytesMin: 16 * mib,
   everyMs: 12 * 3_600_000,
+  headMs: 5 * 60_000,
+  headBytes: 32 * mib,
   keyBytesMax: 64 * mib,
   entryBytes: mib / 8,
-  spareBytes: 64 * mib,
+  spareBytes: 0,
 };
 /** Each failed run may leave a copy on the disks. So the pauses double, up to this many checks. */
 const skippedChecksMax = 120;
 
-/** Decides when the leader of a compacted log begins a run, and reports on the runs. */
+/** Begins the runs of a compacted log on its leader, and reports on them. */
 export class Compactor {
   readonly #settings: Required<CompactionSettings>;
   readonly #with: CompactorComponents;
-  readonly #newBytes: NewBytes;
+  readonly #disks: MemberDisks;
+  readonly #schedule: Schedule;
   readonly #stopping = new AbortController();
   #attempt: Attempt | undefined;
-  /** A caller waits until Raft's start has reached this index. */
+  /** A caller waits until the log is compacted up to this index. */
   #requested: Index = 0;
   #problem: string | undefined;
   /** The end of the log when a run gave up waiting for its entry, which may still be committed. */
   #abandoned: { readonly term: Term; readonly index: Index } | undefined;
   #failures = 0;
   #checksToSkip = 0;
-  /** No run is due for its age before this time, because the last one found nothing to do. */
-  #idleUntilMs = Number.NEGATIVE_INFINITY;
-  /** The append time of the first record, while that has this offset. */
-  #oldest: { readonly offset: number; readonly appendTime: number } | undefined;
+  /** Size of the records that were applied since the last look at the schedule. */
+  #grownBytes = 0;
 
   constructor(
-    settings: { readonly compaction?: CompactionSettings; readonly batchBytesMax?: number },
+    settings: {
+      readonly compaction?: CompactionSettings;
+      readonly batchBytesMax?: number;
+      readonly segmentBytes?: number;
+    },
     components: CompactorComponents,
   ) {
-    const { batchBytesMax = batchBytesMaxDefault } = settings;
+    const { batchBytesMax = batchBytesMaxDefault, segmentBytes = Number.POSITIVE_INFINITY } = settings;
     const all = checkedCompaction(settings.compaction);
     this.#settings = { ...all, entryBytes: Math.min(all.entryBytes, batchBytesMax - carriedOverheadBytes) };
     this.#with = components;
-    this.#newBytes = new NewBytes(components);
+    const { log, state, group, clock, nowMs, measure } = components;
+    const disks = new MemberDisks(
+      { segmentBytes, spareBytes: all.spareBytes },
+      { log, state, group, measure, space: spaceOf(components), onShortage: () => this.#relieve() },
+    );
+    this.#disks = disks;
+    this.#schedule = new Schedule(all, { log, state, disks, clock, nowMs });
+  }
+
+  /** The limit for the appends in flight. 0 while they would take the space that a run needs. */
+  get pendingBytesMax(): number {
+    return this.#attempt !== undefined && this.#disks.isCritical ? 0 : this.#disks.pendingBytesMax;
   }
 
   /** Whether a run reads the log. */
@@ -152,25 +183,43 @@ export class Compactor {
     }
     if (since === undefined || index > this.#requested) this.#problem = undefined;
     this.#requested = Math.max(this.#requested, index);
-    if (this.#problem === undefined) this.#start(false);
+    if (this.#problem === undefined) this.#start();
     return { ...this.status, since: index, isDone: false };
   }
 
   /** Call this regularly. Begins a run if one is due. */
   async check(): Promise<void> {
-    const { group, node } = this.#with;
-    if (!group.isLeader || this.#isEmpty) {
-      this.#problem = undefined;
-      return;
+    this.#disks.changed();
+    if (!this.#with.group.isLeader || this.#isEmpty) this.#problem = undefined;
+    if (!this.#mayStart) return;
+    if (this.#checksToSkip > 0) {
+      this.#checksToSkip -= 1;
+      if (this.#checksToSkip === 0) this.#schedule.forget();
+    } else await this.#startIfDue();
+  }
+
+  /** A log can fill its disk between two checks. */
+  onApplied(entries: readonly Entry[]): void {
+    let [bytes, recordBytes] = [0, 0];
+    for (const { data } of entries) {
+      bytes += data.length;
+      if (typeOf(bufferOf(data)) === batchTypes.data) recordBytes += data.length;
     }
-    if (this.#attempt !== undefined || node?.policy() === undefined) return;
-    if (this.#checksToSkip > 0) this.#checksToSkip -= 1;
-    else if (!this.#isCompactedThrough(this.#requested) || (await this.#hasGrown())) this.#start(false);
-    else if (await this.#isOld()) this.#start(true);
+    this.#schedule.appended(recordBytes);
+    this.#disks.changed(bytes);
+    this.#grownBytes += recordBytes;
+    const hasGrown = 4 * this.#grownBytes > this.#settings.newBytesMin;
+    if (hasGrown && this.#checksToSkip === 0 && this.#mayStart) void this.#startIfDue();
   }
 
   stop(): void {
     this.#stopping.abort(new RunInterrupted());
+    this.#disks.stop();
+  }
+
+  get #mayStart(): boolean {
+    const { group, node } = this.#with;
+    return group.isLeader && this.#attempt === undefined && !this.#isEmpty && node?.policy() !== undefined;
   }
 
   get #isEmpty(): boolean {
@@ -179,41 +228,30 @@ export class Compactor {
   }
 
   #isCompactedThrough(index: Index): boolean {
-    return this.#with.state.start.index >= index || this.#isEmpty;
+    return this.#with.state.compactedIndex >= index || this.#isEmpty;
   }
 
-  get #historyBytes(): number {
-    const { history } = this.#with.state;
-    return history === undefined ? 0 : bytesOf(servedParts(history));
+  /** A shortage does not wait for the pause after a failure. */
+  #relieve(): void {
+    if (this.#mayStart && this.#schedule.urgent() !== undefined) this.#start();
   }
 
-  /** With this rule, runs copy at most two bytes for each appended one. */
-  async #hasGrown(): Promise<boolean> {
-    return (await this.#newBytes.measure()) >= Math.max(this.#historyBytes, this.#settings.newBytesMin, 1);
+  async #startIfDue(): Promise<void> {
+    this.#grownBytes = 0;
+    if (!this.#isCompactedThrough(this.#requested) || (await this.#regular()) !== undefined) this.#start();
   }
 
-  async #isOld(): Promise<boolean> {
-    const { state, clock, nowMs } = this.#with;
-    const { history, start, applied } = state;
-    if (clock.monotonicMs() < this.#idleUntilMs) return false;
-    const { last, firstOffset = 0, copiedFrom = 0 } = history ?? {};
-    const hasChanged = applied.nextOffset > start.nextOffset || firstOffset > copiedFrom;
-    if (!hasChanged && last?.heldBack === 0 && last.tombstones === 0) return false;
-    const sinceMs = history === undefined ? await this.#firstAppendTime() : (last?.timeMs ?? start.appendTime);
-    return nowMs() - sinceMs >= this.#settings.everyMs;
-  }
-
-  /** Remembered, so that a log without appends causes no disk operation. */
-  async #firstAppendTime(): Promise<number> {
-    const { log, state } = this.#with;
-    const offset = state.start.nextOffset;
-    if (this.#oldest?.offset !== offset) {
-      this.#oldest = { offset, appendTime: appendTimeOf((await log.read({ from: { offset }, maxBytes: 1 })).bytes) };
+  async #regular(): Promise<Occasion | undefined> {
+    try {
+      return await this.#schedule.regular();
+    } catch (error) {
+      // Otherwise the log was trimmed or closed meanwhile. The next check tries again.
+      if (error instanceof LogError && error.damage !== undefined) this.#with.reportDamage();
+      return undefined;
     }
-    return this.#oldest.appendTime;
   }
 
-  #start(isOptional: boolean): void {
+  #start(): void {
     const { node } = this.#with;
     const { signal } = this.#stopping;
     if (this.#attempt !== undefined || signal.aborted) return;
@@ -224,7 +262,7 @@ export class Compactor {
     const attempt = { totalBytes: 0 };
     this.#attempt = attempt;
     // A closed log gives up the turn at once, also if its disk hangs.
-    const ended = node.pace.inTurn(() => untilAborted(this.#run(node, attempt, isOptional), signal));
+    const ended = node.pace.inTurn(() => untilAborted(this.#run(node, attempt), signal));
     void ended
       .finally(() => {
         this.#attempt = undefined;
@@ -235,13 +273,14 @@ export class Compactor {
       );
   }
 
-  async #run(node: CompactionComponents, attempt: Attempt, isOptional: boolean): Promise<boolean> {
+  async #run(node: CompactionComponents, attempt: Attempt): Promise<boolean> {
     const { state, group } = this.#with;
     const policy = node.policy();
     const { term } = group.status;
     if (policy === undefined || !group.isLeader) throw new RunInterrupted();
     if (!(await node.isCurrent(policy).catch(() => false))) throw new RunInterrupted();
-    attempt.totalBytes = this.#historyBytes + (await this.#newBytes.measure().catch(() => 0));
+    attempt.totalBytes = await this.#schedule.totalBytes();
+    const regular = this.#isCompactedThrough(this.#requested) ? await this.#regular() : undefined;
     // Afterwards the entries of earlier leaders are applied, also those of their runs.
     const isConfirmed = await group.read().then(
       () => group.isLeader && group.status.term === term,
@@ -252,26 +291,36 @@ export class Compactor {
     if (this.#abandoned?.term === term && group.appliedIndex < this.#abandoned.index) {
       throw new Error('an entry of the previous compaction is not committed yet: check the other replicas');
     }
+    // The log may have waited long for its turn, so the occasion is chosen only now.
+    const occasion: Occasion | undefined = this.#isCompactedThrough(this.#requested)
+      ? (this.#schedule.urgent() ?? regular)
+      : { reason: 'request', boundary: state.applied };
+    if (occasion === undefined || !this.#schedule.isPossible(occasion.boundary)) throw new RunInterrupted();
+    if (occasion !== regular) this.#schedule.seen();
     attempt.run = new Run(
-      { ...this.#settings, policy, isOptional },
+      { ...this.#settings, policy, occasion, hasSteps: node.hasSteps?.() === true },
       {
-        ...{ ...this.#with, pace: node.pace, signal: this.#stopping.signal },
-        freeBytes: async () => Math.min(await freeBytesOfQuorum(group, node.freeBytesOn), await this.#with.freeBytes()),
+        ...{ ...this.#with, pace: node.pace, disks: this.#disks, signal: this.#stopping.signal },
         isPolicyUnchanged: () => isDeepStrictEqual(node.policy(), policy),
       },
     );
-    return await attempt.run.complete();
+    const isSwitched = await attempt.run.complete().catch((error: unknown) => {
+      if (error instanceof RunInterrupted) this.#schedule.forget();
+      throw error;
+    });
+    if (attempt.run.heldBack > 0) this.#schedule.heldBack(policy.minAgeMs);
+    if (!isSwitched && occasion.reason === 'age') this.#schedule.idle();
+    return isSwitched;
   }
 
   #done(isSwitched: boolean): void {
-    const { clock, node } = this.#with;
+    const { node } = this.#with;
     this.#problem = undefined;
     this.#failures = 0;
     this.#checksToSkip = 0;
     if (isSwitched) node?.onRun?.('done');
-    else this.#idleUntilMs = clock.monotonicMs() + this.#settings.everyMs;
     // A request may have come during the run.
-    if (!this.#isCompactedThrough(this.#requested)) this.#start(false);
+    if (!this.#isCompactedThrough(this.#requested)) this.#start();
   }
 
   #failed(error: unknown): void {
@@ -283,10 +332,19 @@ export class Compactor {
       this.#abandoned = { term: group.status.term, index: group.status.lastIndex };
     }
     this.#problem = error instanceof Error ? error.message : String(error);
+    this.#schedule.seen();
     this.#failures += 1;
     this.#checksToSkip = Math.min(2 ** this.#failures, skippedChecksMax);
     node?.onRun?.('failed', error);
   }
+}
+
+function spaceOf({ node, clock }: CompactorComponents): CompactionSpace {
+  const ask = async (other: string) => {
+    const freeBytes = await node?.freeBytesOn?.(other);
+    return freeBytes === undefined ? undefined : { freeBytes };
+  };
+  return node?.space ?? new CompactionSpace({ clock, ask });
 }
 
 /** @throws LogError `settings` for an invalid value */

@@ -1,20 +1,10 @@
 import type { Buffer } from 'node:buffer';
-import type { Log, LogPosition, ReadRequest } from '@commitlog/log';
+import type { Log, ReadRequest } from '@commitlog/log';
 import { batchTypes, countOf, keptBatchesOf, lengthOf, nextOffsetOf, plainLengthOf, typeOf } from '@commitlog/record';
 import { type Clock, sleep } from '@commitlog/runtime';
 import { endOffsetOf } from '../read/data-slices.js';
-import type { Part } from '../state/history.js';
 import type { LogState } from '../state/log-state.js';
-
-/** The records that a run compacts. */
-export interface PassRange {
-  readonly firstOffset: number;
-  /** The kept entries of the previous run. */
-  readonly parts: readonly Part[];
-  /** The data batches after `start` and up to `boundary` follow them. */
-  readonly start: LogPosition;
-  readonly boundary: LogPosition;
-}
+import type { Piece } from './pieces.js';
 
 export interface PassesComponents {
   readonly log: Pick<Log, 'read'>;
@@ -35,43 +25,43 @@ const busyMs = 1000;
 /** The work for a record in addition to its bytes. */
 const recordFeeBytes = 128;
 
-/** Reads all records of a run, as often as needed, and leaves time for the log's appends. */
+/** Reads the pieces of a run, as often as needed, and leaves time for the log's appends. */
 export class Passes {
-  /** Size of the kept entries and data batches that the current pass has read. */
+  /** Size of the kept entries and data batches that were read. Reset it for each pass. */
   doneBytes = 0;
-  readonly #range: PassRange;
+  readonly #firstOffset: number;
   readonly #with: PassesComponents;
   #sliceBeganMs = 0;
   #endOffsetSeen: number;
   #busyUntilMs = Number.NEGATIVE_INFINITY;
   #sliceBytes: number = sliceBytes.busy;
 
-  constructor(range: PassRange, components: PassesComponents) {
-    this.#range = range;
+  constructor(firstOffset: number, components: PassesComponents) {
+    this.#firstOffset = firstOffset;
     this.#with = components;
-    this.#endOffsetSeen = range.boundary.nextOffset;
+    this.#endOffsetSeen = components.state.applied.nextOffset;
   }
 
   /**
-   * Visits each data batch with records from the first offset on, in their order.
+   * Visits each data batch of a piece with records from the first offset on, in their order.
    *
    * @param visit may return a promise, for which the pass waits
    * @throws LogError for damage. A skipped batch would lose its keys on all members
    */
-  async each(visit: (batch: Buffer) => Promise<void> | void): Promise<void> {
-    const { firstOffset, parts, start, boundary } = this.#range;
-    this.doneBytes = 0;
-    for (const [index, nextOffset] of parts) {
-      if (nextOffset <= firstOffset) continue;
+  async each(piece: Piece, visit: (batch: Buffer) => Promise<void> | void): Promise<void> {
+    if (piece.kind === 'kept') {
+      const { index } = piece;
       const { bytes } = await this.#read({ from: { index }, maxBytes: 1, throughIndex: index });
       await this.#visitAll(keptBatchesOf(bytes), visit);
       this.doneBytes += bytes.length;
+      return;
     }
-    let from: ReadRequest['from'] = { offset: start.nextOffset };
-    for (let offset = start.nextOffset; offset < boundary.nextOffset; ) {
-      const { bytes, next } = await this.#read({ from, maxBytes: readBytes, throughIndex: boundary.index });
+    const { after, end } = piece;
+    let from: ReadRequest['from'] = { offset: after.nextOffset };
+    for (let offset = after.nextOffset; offset < end.nextOffset; ) {
+      const { bytes, next } = await this.#read({ from, maxBytes: readBytes, throughIndex: end.index });
       if (bytes.length === 0) {
-        throw new Error(`expected the records up to offset ${boundary.nextOffset}, found those up to ${offset}`);
+        throw new Error(`expected the records up to offset ${end.nextOffset}, found those up to ${offset}`);
       }
       const dataBytes = await this.#visitAll(bytes, visit);
       this.doneBytes += dataBytes;
@@ -93,7 +83,7 @@ export class Passes {
   async #visitAll(bytes: Buffer, visit: (batch: Buffer) => Promise<void> | void): Promise<number> {
     let [visitedBytes, workBytes] = [0, 0];
     for (let at = 0; at < bytes.length; at += lengthOf(bytes, at)) {
-      if (typeOf(bytes, at) !== batchTypes.data || nextOffsetOf(bytes, at) <= this.#range.firstOffset) continue;
+      if (typeOf(bytes, at) !== batchTypes.data || nextOffsetOf(bytes, at) <= this.#firstOffset) continue;
       if (workBytes >= this.#sliceBytes) {
         await this.#pause(true);
         workBytes = 0;

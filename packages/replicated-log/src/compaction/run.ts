@@ -3,14 +3,17 @@ import type { Log, LogPosition, Watermark } from '@commitlog/log';
 import type { Index, RaftGroup, Term } from '@commitlog/raft';
 import { KeptWriter } from '@commitlog/record';
 import { type Clock, type Random, type Timer, untilAborted } from '@commitlog/runtime';
-import { encodeSwitch } from '../entries/switch-batch.js';
+import { encodeSwitch, type SwitchFields } from '../entries/switch-batch.js';
 import { outcomeError, ReplicatedLogError } from '../errors.js';
 import type { History } from '../state/history.js';
 import type { LogState } from '../state/log-state.js';
 import { KeyTable, shardCount } from './key-table.js';
 import { markedBefore, neededMarks } from './marks.js';
+import type { MemberDisks } from './member-disks.js';
 import type { CompactionPace } from './pace.js';
 import { Passes } from './passes.js';
+import { type Piece, piecesOf, type Step, stepsFrom } from './pieces.js';
+import type { Occasion } from './schedule.js';
 import { Survivors } from './survivors.js';
 
 /** How long a compacted log keeps records at least. */
@@ -23,15 +26,15 @@ export interface CompactionPolicy {
 
 export interface RunSettings {
   readonly policy: CompactionPolicy;
-  /** Whether the run may end after its scan, if it would change nothing. */
-  readonly isOptional: boolean;
+  readonly occasion: Occasion;
+  /** Whether all members understand a run of several steps. */
+  readonly hasSteps: boolean;
   readonly keyBytesMax: number;
   readonly entryBytes: number;
-  readonly spareBytes: number;
 }
 
 export interface RunComponents {
-  readonly log: Pick<Log, 'read'>;
+  readonly log: Pick<Log, 'read' | 'segments' | 'reached'>;
   readonly state: LogState;
   readonly group: Pick<RaftGroup, 'isLeader' | 'status' | 'propose' | 'read'>;
   /** The index of the last applied entry. */
@@ -41,30 +44,35 @@ export interface RunComponents {
   readonly pace: CompactionPace;
   /** The time from which ages are counted. */
   readonly nowMs: () => number;
-  readonly freeBytes: () => Promise<number>;
+  readonly disks: Pick<MemberDisks, 'claim' | 'release' | 'canTake' | 'isCritical'>;
   readonly isPolicyUnchanged: () => boolean;
   /** Ends the run. */
   readonly signal: AbortSignal;
 }
 
-/** Another leader, a trim or a new policy has ended a run. Nothing is wrong with the log. */
+/** Another leader, a trim, a new policy or a step that is too large has ended a run. Try again. */
 export class RunInterrupted extends Error {}
 
 const overloadedPauseMs = 100;
 /** A run that waits for a quorum must not keep the other logs of its node waiting. */
 const commitTimeoutMs = 30_000;
+/** How long a step waits for other runs, and for members to free the space of an earlier step. */
+const patienceMs = { busy: 600_000, full: 2000 } as const;
+const claimPauseMs = 100;
 
 /**
- * One compaction, on the leader. It covers everything that is applied when it is created, so only
- * committed records replace others. It changes the log only with its last entry, and can end at any
- * point before.
+ * One compaction, on the leader. It covers only entries that are applied when it is created, so
+ * only committed records replace others. It copies the survivors in as few steps as disks allow.
+ * A step changes the log only with its last entry, so a run can end at any point.
  */
 export class Run {
-  phase: 'scanning' | 'copying' = 'scanning';
+  phase: 'waiting' | 'scanning' | 'copying' = 'scanning';
   readonly #settings: RunSettings;
   readonly #with: RunComponents;
   readonly #term: Term;
-  readonly #start: LogPosition;
+  /** Each step moves it. */
+  #start: LogPosition;
+  readonly #endOffset: number;
   readonly #boundary: LogPosition;
   readonly #history: History | undefined;
   readonly #firstOffset: number;
@@ -73,19 +81,24 @@ export class Run {
   readonly #expiredMs: number;
   readonly #survivors: Survivors;
   readonly #passes: Passes;
-  #parts = 0;
+  readonly #pieces: readonly Piece[];
+  /** The size of each piece on the disk. */
+  readonly #storedBytes: number[] = [];
+  #steps = 0;
   #bytesAfter = 0;
 
   /** The leader must have applied the entries of earlier terms. */
   constructor(settings: RunSettings, components: RunComponents) {
-    const { state, group, clock } = components;
-    const { start, applied: boundary, history, firstOffset } = state;
+    const { log, state, group, clock } = components;
+    const { start, applied, history, firstOffset } = state;
+    const { boundary } = settings.occasion;
     const { minAgeMs, tombstoneMs } = settings.policy;
     const nowMs = components.nowMs();
     this.#settings = settings;
     this.#with = components;
     this.#term = group.status.term;
     this.#start = start;
+    this.#endOffset = applied.nextOffset;
     this.#boundary = boundary;
     this.#history = history;
     this.#firstOffset = firstOffset;
@@ -100,10 +113,13 @@ export class Run {
       markedBefore: marks.at(-1)?.offset ?? 0,
       pins: pinsOf(state),
     });
-    this.#passes = new Passes(
-      { firstOffset, parts: history?.parts ?? [], start, boundary },
-      { ...components, requireCurrent: () => this.#requireCurrent() },
-    );
+    this.#pieces = piecesOf(state, log, boundary);
+    this.#passes = new Passes(firstOffset, { ...components, requireCurrent: () => this.#requireCurrent() });
+  }
+
+  /** Number of replaced records that the scan has found too young. */
+  get heldBack(): number {
+    return this.#survivors.heldBack;
   }
 
   /** How much the present phase has read. */
@@ -112,23 +128,28 @@ export class Run {
   }
 
   /**
-   * @returns whether the log has a new history. If not, that would have changed nothing
+   * @returns whether the log has a new history. If not, that would have gained too little
    * @throws RunInterrupted; LogError for damage; ReplicatedLogError if an entry is not committed
    */
   async complete(): Promise<boolean> {
     try {
+      // A leader may apply a batch before its own disk has it.
+      await this.#inTime(this.#with.log.reached(this.#boundary.index));
       await this.#scan();
-      const bytesBefore = this.#passes.doneBytes;
-      if (this.#settings.isOptional && !this.#isWorthCopying) return false;
-      await this.#requireSpace(Math.min(bytesBefore, this.#survivors.bytesMax));
-      this.phase = 'copying';
-      await this.#copy();
-      await this.#switch(bytesBefore);
+      if (!this.#isWorthCopying) return false;
+      this.#passes.doneBytes = 0;
+      while (this.#start.index < this.#boundary.index) {
+        const step = await this.#claim();
+        this.phase = 'copying';
+        await this.#switch(step.end, await this.#copy(step));
+      }
       return true;
     } catch (error) {
       // A trim or a new leader explains the error.
       this.#requireCurrent();
       throw error;
+    } finally {
+      this.#with.disks.release();
     }
   }
 
@@ -141,69 +162,142 @@ export class Run {
   }
 
   get #isWorthCopying(): boolean {
+    const { occasion } = this.#settings;
+    const isTrimmed = this.#firstOffset > (this.#history?.copiedFrom ?? this.#firstOffset);
+    if (isTrimmed || this.#with.state.hasLeftovers) return true;
+    if (occasion.reason === 'shortage') return this.#gainBytes >= occasion.gainBytesMin;
     const hasNewRecords = this.#boundary.nextOffset > this.#start.nextOffset;
-    const isTrimmed = this.#firstOffset > (this.#history?.copiedFrom ?? 0);
-    return hasNewRecords || isTrimmed || this.#survivors.isWorthCopying;
+    return occasion.reason !== 'age' || hasNewRecords || this.#survivors.isWorthCopying;
+  }
+
+  /** About how much space the replaced records take. */
+  get #gainBytes(): number {
+    return this.#storedBytes.reduce((sum, storedBytes, at) => {
+      const { bytes, survivorBytes } = this.#survivors.tallyOf(at);
+      return sum + (storedBytes * (bytes - survivorBytes)) / Math.max(1, bytes);
+    }, 0);
   }
 
   async #scan(): Promise<void> {
     const seed = this.#with.random.uint32();
     for (let firstShard = 0; firstShard < shardCount; ) {
       const keys = new KeyTable({ firstShard, bytesMax: this.#settings.keyBytesMax, seed });
-      await this.#passes.each((batch) => this.#survivors.scan(batch, keys));
+      this.#passes.doneBytes = 0;
+      for (const [at, piece] of this.#pieces.entries()) {
+        const { doneBytes } = this.#passes;
+        await this.#passes.each(piece, (batch) => this.#survivors.scan(batch, keys));
+        this.#survivors.endPiece(at);
+        this.#storedBytes[at] = this.#passes.doneBytes - doneBytes;
+      }
       this.#survivors.endPass();
       firstShard = keys.endShard;
     }
   }
 
-  /** The factor leaves space for the appends during the copy. */
-  async #requireSpace(survivorBytes: number): Promise<void> {
-    const [expected, actual] = [2 * survivorBytes + this.#settings.spareBytes, await this.#with.freeBytes()];
-    if (actual >= expected) return;
-    const message = `a compaction of this log needs ${expected} bytes of free disk space on its leader and on most of its nodes, found ${actual}: free some space`;
-    throw new ReplicatedLogError('no-space', message, { expected, actual });
+  /** About the size of a piece's copy. */
+  #copyBytesOf(piece: number): number {
+    return Math.min(this.#storedBytes[piece]!, this.#survivors.tallyOf(piece).survivorBytes);
   }
 
-  async #copy(): Promise<void> {
-    const writer = new KeptWriter({ run: this.#boundary.index, entryBytes: this.#settings.entryBytes });
-    await this.#passes.each(async (batch) => {
-      for (const kept of this.#survivors.copy(batch)) {
-        const entry = writer.add(kept);
-        if (entry !== undefined) await this.#keep(entry);
+  /** Waits until the disks have space for a step, and returns the largest one. */
+  async #claim(): Promise<Step> {
+    const { disks, random } = this.#with;
+    const possible = stepsFrom(this.#start.index, this.#pieces, (at) => this.#copyBytesOf(at));
+    const steps = this.#settings.hasSteps ? possible : possible.slice(-1);
+    const waitedMs = { busy: 0, full: 0 };
+    for (;;) {
+      this.#requireCurrent();
+      const claim = await disks.claim(steps.map(({ bytes }) => bytes));
+      if (claim.kind === 'granted') return steps[claim.at]!;
+      if (waitedMs[claim.kind] >= patienceMs[claim.kind]) throw claim.error;
+      this.phase = 'waiting';
+      // Two claims may have displaced each other, so the pauses differ.
+      const pauseMs = claimPauseMs + (random.uint32() % claimPauseMs);
+      waitedMs[claim.kind] += pauseMs;
+      await this.#wait(pauseMs);
+    }
+  }
+
+  /** @returns the number of kept entries */
+  async #copy({ end, bytes }: Step): Promise<number> {
+    const writer = new KeptWriter({ run: end.index, entryBytes: this.#settings.entryBytes });
+    let [parts, restBytes] = [0, bytes];
+    const keep = async (entry: Buffer | undefined): Promise<void> => {
+      if (entry === undefined) return;
+      // Other writers have taken the space. The next run frees this copy, in smaller steps.
+      if (!this.#with.disks.canTake(restBytes)) throw new RunInterrupted();
+      await this.#keep(entry);
+      parts += 1;
+      restBytes -= entry.length;
+    };
+    let next: number | undefined;
+    for (const [at, piece] of this.#pieces.entries()) {
+      if (piece.index <= this.#start.index || piece.index > end.index) continue;
+      if (at !== next) {
+        // An entry must not span the offsets of a piece that another step copies.
+        await keep(writer.finish());
+        this.#survivors.seek(at);
       }
-    });
-    this.#survivors.endPass();
-    const last = writer.finish();
-    if (last !== undefined) await this.#keep(last);
+      const afterBytes = restBytes - this.#copyBytesOf(at);
+      await this.#passes.each(piece, async (batch) => {
+        for (const kept of this.#survivors.copy(batch)) {
+          const entry = writer.add(kept);
+          if (entry !== undefined) await keep(entry);
+        }
+      });
+      this.#survivors.endPiece(at);
+      [next, restBytes] = [at + 1, afterBytes];
+    }
+    await keep(writer.finish());
+    return parts;
   }
 
   async #keep(entry: Buffer): Promise<void> {
-    const { pace, clock } = this.#with;
-    const waitMs = pace.reserve(entry.length, clock.monotonicMs());
+    const { pace, disks, clock } = this.#with;
+    // Appends wait for the run then, so a limit of its rate would not help them.
+    const waitMs = disks.isCritical ? 0 : pace.reserve(entry.length, clock.monotonicMs());
     if (waitMs > 0) await this.#wait(waitMs);
     await this.#commit(entry);
-    this.#parts += 1;
     this.#bytesAfter += entry.length;
   }
 
-  async #switch(bytesBefore: number): Promise<void> {
-    const { state, applied, clock, isPolicyUnchanged } = this.#with;
+  async #switch(boundary: LogPosition, parts: number): Promise<void> {
+    const { state, applied, isPolicyUnchanged } = this.#with;
     if (!isPolicyUnchanged()) throw new RunInterrupted();
-    const { recordsBefore, recordsAfter, heldBack, tombstones, purgedOffset, youngOffset } = this.#survivors;
-    const durationMs = Math.round(clock.monotonicMs() - this.#beganMs);
-    const bytesAfter = this.#bytesAfter;
+    const { purgedOffset } = this.#survivors;
+    const isLast = boundary.index === this.#boundary.index;
+    const step = {
+      after: state.history?.generation ?? 0,
+      otherParts: state.history?.parts.filter(([index]) => index > boundary.index).length ?? 0,
+      ...(!isLast && { unfinishedSince: state.compactedIndex }),
+    };
     const entry = encodeSwitch({
-      boundary: this.#boundary,
-      parts: this.#parts,
-      copiedFrom: this.#firstOffset,
+      boundary,
+      parts,
+      copiedFrom: this.#history?.copiedFrom ?? this.#firstOffset,
       purgedOffset: Math.max(purgedOffset, this.#history?.purgedOffset ?? 0),
-      markOffset: youngOffset,
       marks: neededMarks(this.#history?.marks ?? [], this.#expiredMs),
-      stats: { durationMs, recordsBefore, recordsAfter, bytesBefore, bytesAfter, heldBack, tombstones },
+      ...(this.#settings.hasSteps && { endOffset: this.#endOffset }),
+      ...((!isLast || this.#steps > 0) && { step }),
+      ...(isLast && this.#results),
     });
     const index = await this.#commit(entry);
     await this.#inTime(applied.reached(index));
     if (state.history?.generation !== index) throw new RunInterrupted();
+    this.#start = boundary;
+    this.#steps += 1;
+  }
+
+  /** What holds only when all pieces are copied. */
+  get #results(): Partial<SwitchFields> {
+    const { recordsBefore, recordsAfter, heldBack, tombstones, youngOffset } = this.#survivors;
+    const durationMs = Math.round(this.#with.clock.monotonicMs() - this.#beganMs);
+    const [bytesBefore, bytesAfter] = [this.#storedBytes.reduce((sum, bytes) => sum + bytes, 0), this.#bytesAfter];
+    return {
+      copiedFrom: this.#firstOffset,
+      markOffset: youngOffset,
+      stats: { durationMs, recordsBefore, recordsAfter, bytesBefore, bytesAfter, heldBack, tombstones },
+    };
   }
 
   /** Proposes an entry, and returns its index when it is committed. */

@@ -38,20 +38,26 @@ export interface SurvivalRules {
   readonly pins: ReadonlySet<number>;
 }
 
+/** The records of a piece. The sizes are upper bounds for a copy without compression. */
+export interface Tally {
+  readonly firstOrdinal: number;
+  bytes: number;
+  survivorBytes: number;
+}
+
 /** A record that survives alone needs a header and a base time. */
 const batchOverheadBytes = headerBytes + baseTimeBytes;
 const recordsMax = 2 ** 32;
 
 /**
  * Decides which records of a log survive a compaction. It sees all data batches in their order, in
- * one or more passes of `scan`, and then in one of `copy`. Records are numbered in that order.
+ * one or more passes of `scan`. Records are numbered in that order. Then `copy` sees each piece
+ * once, in any order.
  */
 export class Survivors {
   /** Results of the scan. Stubs do not count as records. */
   recordsBefore = 0;
   heldBack = 0;
-  /** Upper bound for the size of the survivors. */
-  bytesMax = 0;
   /** Whether a copy would remove a record, or give a tombstone its mark. */
   isWorthCopying = false;
   /** The first offset of the young records; the end if there are none. */
@@ -69,7 +75,8 @@ export class Survivors {
   #firstYoung: number = Number.POSITIVE_INFINITY;
   #passes = 0;
   #ordinal = 0;
-  #firstPassRecords = 0;
+  /** One for each piece that has ended, and one for the next. */
+  readonly #tallies: Tally[] = [{ firstOrdinal: 0, bytes: 0, survivorBytes: 0 }];
   /** Sorted. The copy passes them in this order. */
   readonly #pins: Float64Array;
   #nextPin = 0;
@@ -86,12 +93,14 @@ export class Survivors {
     if (isFirstPass) this.#count(batch);
     const plain = plainOf(batch);
     const walk = new RecordWalk(plain);
+    const tally = this.#tallies.at(-1)!;
     for (let at = walk.recordEnd; walk.next(); at = walk.recordEnd) {
       const ordinal = this.#ordinal;
       const bytes = batchOverheadBytes + walk.recordEnd - at;
       this.#ordinal += 1;
       if (isFirstPass) {
-        this.bytesMax += bytes;
+        tally.bytes += bytes;
+        tally.survivorBytes += bytes;
         if (walk.valueLength === 0) this.#noteEmpty(plain, walk, ordinal);
       }
       if (walk.keyLength === none) continue;
@@ -112,12 +121,26 @@ export class Survivors {
     return !isPinned && this.#areAllGone(first, this.#ordinal) ? [] : this.#sift(batch, first, isPinned);
   }
 
-  /** @throws Error if the pass has seen another number of records than the first one */
-  endPass(): void {
-    if (this.#passes === 0) this.#firstPassRecords = this.#ordinal;
-    if (this.#ordinal !== this.#firstPassRecords) {
-      throw new Error(`expected ${this.#firstPassRecords} records in each pass over the log, found ${this.#ordinal}`);
+  tallyOf(piece: number): Readonly<Tally> {
+    return this.#tallies[piece]!;
+  }
+
+  /** Lets the copy continue with another piece than the next one. */
+  seek(piece: number): void {
+    this.#ordinal = this.tallyOf(piece).firstOrdinal;
+    this.#nextPin = 0;
+  }
+
+  /** @throws Error if the piece has another number of records than in the first pass */
+  endPiece(piece: number): void {
+    if (this.#passes === 0) this.#tallies.push({ firstOrdinal: this.#ordinal, bytes: 0, survivorBytes: 0 });
+    const expected = this.tallyOf(piece + 1).firstOrdinal;
+    if (this.#ordinal !== expected) {
+      throw new Error(`expected ${expected} records in each pass over a part of the log, found ${this.#ordinal}`);
     }
+  }
+
+  endPass(): void {
     this.#passes += 1;
     this.#ordinal = 0;
   }
@@ -152,8 +175,18 @@ export class Survivors {
       this.heldBack += 1;
       return;
     }
-    this.bytesMax -= bytes;
+    this.#tallyWith(ordinal).survivorBytes -= bytes;
     this.isWorthCopying = true;
+  }
+
+  #tallyWith(ordinal: number): Tally {
+    let low = 0;
+    for (let high = this.#tallies.length - 1; low < high; ) {
+      const middle = (low + high + 1) >>> 1;
+      if (this.#tallies[middle]!.firstOrdinal <= ordinal) low = middle;
+      else high = middle - 1;
+    }
+    return this.#tallies[low]!;
   }
 
   *#sift(batch: Buffer, first: number, isPinned: boolean): Generator<Buffer, void, undefined> {
@@ -184,7 +217,7 @@ export class Survivors {
     if (walk.offset < this.#rules.firstOffset || (isOld && this.#isReplaced(ordinal))) return false;
     if (isTombstoneAt(plain, walk)) {
       if (isOld && this.#isExpired(walk.offset)) {
-        this.purgedOffset = walk.offset + 1;
+        this.purgedOffset = Math.max(this.purgedOffset, walk.offset + 1);
         return false;
       }
       this.tombstones += 1;

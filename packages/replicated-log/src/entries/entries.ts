@@ -1,7 +1,16 @@
 import type { Buffer } from 'node:buffer';
 import type { LogPosition } from '@commitlog/log';
 import type { Entry, EntryType } from '@commitlog/raft';
-import { appendTimeOf, batches, batchTypes, indexOf, nextOffsetOf, termOf, typeOf } from '@commitlog/record';
+import {
+  appendTimeOf,
+  batches,
+  batchTypes,
+  indexOf,
+  keptHeaderOf,
+  nextOffsetOf,
+  termOf,
+  typeOf,
+} from '@commitlog/record';
 import { bufferOf } from '@commitlog/runtime';
 import { decodeCarried } from './carried-batch.js';
 import { controlRecordOf } from './control-batches.js';
@@ -37,6 +46,16 @@ export function isEssential(batch: Buffer): boolean {
   const record = decodeCarried(batch);
   if (record.kind === 'append') return essentialCarried.includes(typeOf(record.batch));
   return record.kind !== 'copy';
+}
+
+export function isKept(batch: Buffer): boolean {
+  return typeOf(batch) === batchTypes.kept;
+}
+
+/** Whether an entry is the first one that a step of a compaction copies. */
+export function beginsCopy({ data }: Entry): boolean {
+  const batch = bufferOf(data);
+  return isKept(batch) && keptHeaderOf(batch).ordinal === 0;
 }
 
 /** The index to which an entry moves the log's logical start; `undefined` for other entries. */

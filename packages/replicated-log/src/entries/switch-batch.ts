@@ -2,11 +2,11 @@ import { Buffer } from 'node:buffer';
 import type { LogPosition } from '@commitlog/log';
 import { batchTypes, encodeControlBatch } from '@commitlog/record';
 
-/* The control batch that ends a compaction by key, as JSON. `state/history.ts` applies it. */
+/* The control batch that ends a step of a compaction, as JSON. `state/history.ts` applies it. */
 
 /** The content of a switch entry. */
 export interface SwitchFields {
-  /** The run has compacted everything up to here. Its index is the `run` of the kept entries. */
+  /** The new start of Raft's log. Its index is the `run` of the kept entries. */
   readonly boundary: LogPosition;
   /** Number of kept entries. */
   readonly parts: number;
@@ -18,6 +18,17 @@ export interface SwitchFields {
   /** The earlier marks that are still needed. */
   readonly marks: readonly Mark[];
   readonly stats?: Omit<CompactionRun, 'timeMs'>;
+  /** The log's end when the run began. Default: that of the boundary. */
+  readonly endOffset?: number;
+  /** Only in a run of several steps. The history keeps its parts after the boundary. */
+  readonly step?: {
+    /** The generation of that history. */
+    readonly after: number;
+    /** Number of these parts. */
+    readonly otherParts: number;
+    /** See `History`. Absent in the last step. */
+    readonly unfinishedSince?: number;
+  };
 }
 
 /** From `timeMs` on, no tombstone below `offset` had an earlier value of its key in the log. */

@@ -115,8 +115,8 @@ export class HistoryReader {
 /** The state of a compacted log, for its readers. */
 export function viewOf({ history, start, firstOffset }: LogState): CompactionView {
   if (history === undefined) return { generation: 0, firstOffset, historyEnd: 0, purgedOffset: 0 };
-  const { generation, purgedOffset } = history;
-  return { generation, firstOffset, historyEnd: start.nextOffset, purgedOffset };
+  const { generation, purgedOffset, endOffset = 0 } = history;
+  return { generation, firstOffset, historyEnd: Math.max(start.nextOffset, endOffset), purgedOffset };
 }
 
 /** An offset before which a history has only older records than a time. */

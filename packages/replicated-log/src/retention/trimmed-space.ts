@@ -139,6 +139,8 @@ export class TrimmedSpace {
       this.#rest = { start, bytes: await log.sizeOf(start, end.index).catch(() => bytes) };
     const restBytes = this.#rest.bytes;
     const isOld = clock.monotonicMs() - this.#partial.sinceMs >= shortenedAfterMs;
+    // The next step of the compaction removes the whole segment, and needs the space.
+    if (this.#with.state.history?.unfinishedSince !== undefined && !isOld) return;
     const isUrgent = this.#init.carriesLogs || this.#isErasing || isOld;
     if (!isUrgent && bytes - restBytes < gainMin * restBytes) return;
     // One at a time, so that the copies of many logs cannot fill the disk.
@@ -148,7 +150,8 @@ export class TrimmedSpace {
   async #copy(id: number, bytes: number): Promise<void> {
     const { log, files } = this.#with;
     const freeBytes = (await files.freeBytes?.(this.#init.dir)) ?? Number.POSITIVE_INFINITY;
-    if (this.#isStopped || freeBytes < 2 * bytes + spareBytes) return;
+    // A compaction must free its space on a small disk, too.
+    if (this.#isStopped || freeBytes < 2 * bytes + (this.#isErasing ? 0 : spareBytes)) return;
     // A repaired segment begins at the log's start. This one has no batches to fetch.
     await log.mend(id, async function* () {});
   }

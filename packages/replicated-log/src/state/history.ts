@@ -27,6 +27,10 @@ export interface History {
   /** Oldest first. */
   readonly marks: readonly Mark[];
   readonly last?: CompactionRun | undefined;
+  /** Records before this offset may have displaced earlier ones. Default: Raft's start. */
+  readonly endOffset?: number | undefined;
+  /** While a run has done only some of its steps: Raft's start before them. */
+  readonly unfinishedSince?: Index | undefined;
 }
 
 /** The kept entries after Raft's start, also those of runs that have failed. */
@@ -48,7 +52,7 @@ export interface Switched {
 
 /** Upper bound for the JSON of a part or a mark, and for that of all other fields together. */
 const itemBytesMax = 80;
-const fixedBytesMax = 768;
+const fixedBytesMax = 848;
 
 /** The history of a log whose kept entries and switch follow its start, as in a restored log. */
 export function awaitedHistory(firstOffset: number): History {
@@ -75,14 +79,24 @@ export function afterSwitch(
   fields: SwitchFields,
   entry: Pick<LogPosition, 'index' | 'appendTime'> & { readonly bytes: number },
 ): Switched {
-  const { boundary, marks, markOffset, stats } = fields;
+  const { boundary, marks, markOffset, stats, step } = fields;
   const parts = copies?.pending?.run === boundary.index ? copies.pending.parts : [];
   const isWhole = parts.length === fields.parts;
-  const isAwaited = history?.generation === 0 && start.index === boundary.index;
-  const isCurrent = start.index < boundary.index && (history?.generation ?? 0) <= boundary.index;
-  if (!isWhole || !(isAwaited || isCurrent)) {
-    return { start, history, copies: copies && { ...copies, pending: undefined } };
+  const { generation = 0, parts: earlier = [] } = history ?? {};
+  const others = earlier.filter(([index]) => index > boundary.index);
+  const hasOthers = others.length === (step?.otherParts ?? 0);
+  const isLast = step?.unfinishedSince === undefined;
+  const isAwaited = history?.generation === 0 && start.index === boundary.index && isLast;
+  const isCurrent = start.index < boundary.index && (step ? generation === step.after : generation <= boundary.index);
+  const all = [...others, ...parts].sort(([, one], [, other]) => one - other);
+  if (!isWhole || !hasOthers || !(isAwaited || isCurrent)) {
+    // An awaited history collects the earlier steps of its run.
+    const isCollected = history?.generation === 0 && isWhole && !isLast;
+    const collected = isCollected ? { ...history, parts: all } : history;
+    return { start, history: collected, copies: copies && { ...copies, pending: undefined } };
   }
+  // Until the last step, the copies of failed runs may follow the boundary.
+  const leftoverBytes = isLast ? 0 : Math.max(0, (copies?.bytes ?? 0) - bytesOf(earlier) - bytesOf(parts));
   const firstOffset = Math.max(history?.firstOffset ?? start.nextOffset, fields.copiedFrom);
   const isMarked = markOffset > (marks.at(-1)?.offset ?? 0);
   return {
@@ -90,13 +104,15 @@ export function afterSwitch(
     history: {
       firstOffset,
       copiedFrom: fields.copiedFrom,
-      parts,
+      parts: all,
       generation: entry.index,
       purgedOffset: fields.purgedOffset,
       marks: isMarked ? [...marks, { offset: markOffset, timeMs: entry.appendTime }] : marks,
-      last: stats && { timeMs: entry.appendTime, ...stats },
+      last: stats ? { timeMs: entry.appendTime, ...stats } : history?.last,
+      endOffset: fields.endOffset,
+      unfinishedSince: step?.unfinishedSince,
     },
-    copies: { bytes: bytesOf(parts) + entry.bytes, lastIndex: entry.index },
+    copies: { bytes: bytesOf(all) + leftoverBytes + entry.bytes, lastIndex: entry.index },
   };
 }
 
@@ -125,6 +141,10 @@ export function withinHistory(nextOffset: number): LogPosition {
 /** The parts that have records from the first offset on. */
 export function servedParts({ parts, firstOffset }: History): readonly Part[] {
   return parts.filter(([, nextOffset]) => nextOffset > firstOffset);
+}
+
+export function servedBytes(history: History | undefined): number {
+  return history === undefined ? 0 : bytesOf(servedParts(history));
 }
 
 export function bytesOf(parts: readonly Part[]): number {

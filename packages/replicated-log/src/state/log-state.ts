@@ -83,6 +83,21 @@ export class LogState {
     return this.#copies?.bytes ?? 0;
   }
 
+  /** The index of the last of these entries; 0 if there is none. */
+  get lastCopyIndex(): number {
+    return this.#copies?.lastIndex ?? 0;
+  }
+
+  /** Whether a compaction has begun to copy records, and has not ended. */
+  get hasLeftovers(): boolean {
+    return this.#copies?.pending !== undefined || this.#history?.unfinishedSince !== undefined;
+  }
+
+  /** The index up to which whole compactions or trims have removed the replaced records. */
+  get compactedIndex(): number {
+    return this.#history?.unfinishedSince ?? this.#start.index;
+  }
+
   /** The point after the last applied batch, up to which records are served. */
   get applied(): LogPosition {
     return this.#applied;

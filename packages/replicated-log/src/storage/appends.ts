@@ -3,6 +3,7 @@ import { isNoSpace, type Log, LogError } from '@commitlog/log';
 import type { Entry, Index } from '@commitlog/raft';
 import { indexOf, termOf } from '@commitlog/record';
 import { bufferOf } from '@commitlog/runtime';
+import { isKept } from '../entries/entries.js';
 import type { Reserve } from './reserve.js';
 
 interface Append {
@@ -49,13 +50,15 @@ export class Appends {
     const appends = this.#waiting;
     if (appends.length === 0) return;
     this.#waiting = [];
-    if (appends.every(this.#isSmall)) return await this.#appendSmall(appends);
+    const areSmall = appends.every(this.#isSmall);
+    // The many entries of a compaction share a write, as long as there is space.
+    if (areSmall && !appends.some(({ batches }) => batches.some(isKept))) return await this.#appendSmall(appends);
     try {
       if (!this.#reserve.isWhole) await this.#requireReserve();
       await this.#append(appends);
     } catch (error) {
       if (isNoSpace(error)) await this.#appendSmall(await this.#withoutWhole(appends));
-      throw error;
+      if (!isNoSpace(error) || !areSmall) throw error;
     }
   }
 
@@ -72,7 +75,15 @@ export class Appends {
     // One at a time, because the log may write only some of several before the disk is full.
     for (const append of small) {
       for (const batch of append.batches) {
-        await this.#reserve.spend(() => this.#log.appendStamped([batch]), this.#reserve.urgentBytes);
+        const write = (): Promise<unknown> => this.#log.appendStamped([batch]);
+        try {
+          await (isKept(batch)
+            ? this.#reserve.lend(batch.length, write)
+            : this.#reserve.spend(write, this.#reserve.urgentBytes));
+        } catch (error) {
+          if (isNoSpace(error)) await this.#withoutWhole([append]);
+          throw error;
+        }
       }
       this.done += 1;
     }

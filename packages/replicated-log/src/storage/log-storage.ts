@@ -17,7 +17,7 @@ import { batchBytesMaxDefault, indexOf, termOf } from '@commitlog/record';
 import { bufferOf, type Clock, type Files } from '@commitlog/runtime';
 import { CarriedLogs } from '../carried/carried-logs.js';
 import { BatchFormat, type BatchFormatComponents } from '../entries/batch-format.js';
-import { entriesOf, entryOf, trimmedThrough } from '../entries/entries.js';
+import { beginsCopy, entriesOf, entryOf, isKept, trimmedThrough } from '../entries/entries.js';
 import { LogState } from '../state/log-state.js';
 import { Appends } from './appends.js';
 import { beginAfter } from './beginning.js';
@@ -222,9 +222,11 @@ export class LogStorage implements RaftStorage {
       const staged = new StagedSnapshot(dir, files, reserve);
       await staged.clear();
       const tail = (): LogPosition => log.tail;
+      const isLent = (batch: Buffer): boolean =>
+        isKept(batch) ? reserve.hasSurplus : isEssentialData?.(batch) === true;
       const format = new BatchFormat(
         { batchBytesMax },
-        { clock: newAppendClock?.(tail) ?? clock, tail, isEssentialData },
+        { clock: newAppendClock?.(tail) ?? clock, tail, isEssentialData: isLent },
       );
       const storage = new LogStorage(
         { roomBytes, isDerivable: isSnapshotDerivable, carriesLogs, isCompacted },
@@ -367,6 +369,16 @@ export class LogStorage implements RaftStorage {
   }
 
   /**
+   * What can be written before the disk counts as full, and what a compaction may write after that.
+   *
+   * @internal
+   */
+  async measure(): Promise<{ readonly freeBytes: number; readonly reserveBytes: number }> {
+    const freeBytes = Math.max(0, (await this.#reserve.freeBytes()) - this.#roomBytes);
+    return { freeBytes, reserveBytes: await this.#reserve.surplusBytes() };
+  }
+
+  /**
    * Closes the files of a log that is not used for a while, except its lock. The next write or read
    * opens them again.
    *
@@ -389,9 +401,11 @@ export class LogStorage implements RaftStorage {
 
   /**
    * The log frees whole segments, so the entries that a trim removes must not share a segment with
-   * it. A log that carries others also uses a trim to begin a segment on all members.
+   * it. A log that carries others also uses a trim to begin a segment on all members. Neither must
+   * the copies of a compaction share one with their originals.
    */
   #beginsSegment(entry: Entry): boolean {
+    if (beginsCopy(entry)) return true;
     const index = trimmedThrough(entry);
     return index !== undefined && (this.#carriesLogs || index > this.log.segments.at(-1)!.base.index);
   }

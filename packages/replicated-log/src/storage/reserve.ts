@@ -85,6 +85,36 @@ export class Reserve {
   }
 
   /**
+   * Whether the reserve is larger than its own purposes need. A compaction may borrow the surplus,
+   * because it frees as much as it writes.
+   *
+   * @internal
+   */
+  get hasSurplus(): boolean {
+    return this.#wholeBytes > this.#neededBytes;
+  }
+
+  /**
+   * The part of the surplus that is not spent.
+   *
+   * @internal
+   */
+  async surplusBytes(): Promise<number> {
+    if (!this.hasSurplus) return 0;
+    const bytes = this.#isWhole ? this.#wholeBytes : await this.#inTurn(() => this.#withFile((file) => file.size()));
+    return Math.max(0, bytes - this.#neededBytes);
+  }
+
+  /**
+   * Like {@link spend}, but releases only the surplus.
+   *
+   * @internal
+   */
+  lend<T>(bytes: number, write: () => Promise<T>): Promise<T> {
+    return this.#spend(write, () => this.#giveUpPiece(this.#neededBytes, 0, bytes));
+  }
+
+  /**
    * A start and a trim write a new manifest next to the old one, and a trim also a new snapshot.
    * From now on, the reserve is whole only with twice these sizes. {@link fill} allocates them.
    */
@@ -161,9 +191,10 @@ export class Reserve {
   /**
    * The free space of the disk in addition to the reserve; `Infinity` if it is unknown.
    *
-   * @param nowMs time of a monotonic clock
+   * @param nowMs time of a monotonic clock; with it, a recent answer is used again
    */
-  freeBytes(nowMs: number): Promise<number> {
+  freeBytes(nowMs?: number): Promise<number> {
+    if (nowMs === undefined) return this.#freeBytes();
     return this.#recent('free', nowMs, async () => {
       const freeBytes = await this.#freeBytes();
       // The next `fill` enlarges the reserve.

@@ -15,7 +15,7 @@ export class KeyedLogs extends Logs {
   readonly runs: string[] = [];
 
   constructor(seed: string, settings: Partial<ReplicatedLogSettings> = {}, pace = new CompactionPace()) {
-    const compaction = { entryBytes: 400, spareBytes: 0, ...settings.compaction };
+    const compaction = { entryBytes: 400, headMs: 0, ...settings.compaction };
     super(seed, { isCompacted: true, ...settings, compaction });
     this.compaction = {
       pace,

@@ -29,12 +29,19 @@ function compacted(batches: readonly Buffer[], rules: SurvivalRules, bytesMax: n
   const survivors = new Survivors(rules);
   for (let firstShard = 0; firstShard < shardCount; ) {
     const keys = new KeyTable({ firstShard, bytesMax, seed: 7 });
-    for (const batch of batches) survivors.scan(batch, keys);
+    for (const [at, batch] of batches.entries()) {
+      survivors.scan(batch, keys);
+      survivors.endPiece(at);
+    }
     survivors.endPass();
     firstShard = keys.endShard;
   }
-  const kept = batches.flatMap((batch) => [...survivors.copy(batch)]);
-  survivors.endPass();
+  const kept: Buffer[] = [];
+  for (const [at, batch] of [...batches.entries()].reverse()) {
+    survivors.seek(at);
+    kept.unshift(...survivors.copy(batch));
+    survivors.endPiece(at);
+  }
   return { survivors, kept };
 }
 
@@ -62,7 +69,8 @@ test('keeps what a simple model keeps, with any amount of memory', () => {
         purgedOffset: (expired.at(-1)?.offset ?? -1) + 1,
         isWorthCopying: expected.length < all.length,
       });
-      expect(survivors.bytesMax).toBeGreaterThanOrEqual(Buffer.concat(kept).length);
+      const bytes = batches.reduce((sum, _, at) => sum + survivors.tallyOf(at).survivorBytes, 0);
+      expect(bytes).toBeGreaterThanOrEqual(Buffer.concat(kept).length);
     }),
   );
 });
@@ -70,7 +78,8 @@ test('keeps what a simple model keeps, with any amount of memory', () => {
 test('refuses a pass with other records than the first one', () => {
   const rules = { firstOffset: 0, endOffset: 1, youngAfterMs: 9, expiredBefore: 0, markedBefore: 0 };
   const { survivors } = compacted(batchesOf([['a=1']]), { ...rules, pins: new Set() }, 1000);
-  expect(() => survivors.endPass()).toThrow('expected 1 records');
+  survivors.seek(0);
+  expect(() => survivors.endPiece(0)).toThrow('expected 1 records');
 });
 
 test('tells keys with the same hash apart, while its table grows', () => {

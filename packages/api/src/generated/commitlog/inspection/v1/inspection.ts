@@ -72,6 +72,33 @@ export interface LogEnd {
   appendTimeMs: number;
 }
 
+export interface ClaimSpaceRequest {
+  /** The id of the calling node. */
+  node: string;
+  /** 0 only measures. */
+  bytes: number;
+}
+
+export interface ClaimSpaceResponse {
+  /** Absent if the node has no compacted log, or cannot measure its disk. */
+  disk: DiskSpace | undefined;
+}
+
+export interface DiskSpace {
+  /** What can be written before the disk counts as full. Infinite if that is unknown. */
+  freeBytes: number;
+  /** What a run may write to a full disk. */
+  reserveBytes: number;
+  /** The claims of other nodes than the calling one. */
+  claimedBytes: number;
+  /** The part of the free space that appends must leave, so that a run can begin. */
+  headroomBytes: number;
+  /** What the compacted logs store besides the records that their last runs have kept. */
+  uncompactedBytes: number;
+  /** Number of compacted logs. */
+  logs: number;
+}
+
 function createBaseGetChecksumsRequest(): GetChecksumsRequest {
   return { logId: "", startOffset: 0, endOffset: 0, bytesMax: 0 };
 }
@@ -639,6 +666,243 @@ export const LogEnd: MessageFns<LogEnd> = {
   },
 };
 
+function createBaseClaimSpaceRequest(): ClaimSpaceRequest {
+  return { node: "", bytes: 0 };
+}
+
+export const ClaimSpaceRequest: MessageFns<ClaimSpaceRequest> = {
+  encode(message: ClaimSpaceRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.node !== "") {
+      writer.uint32(10).string(message.node);
+    }
+    if (message.bytes !== 0) {
+      writer.uint32(17).double(message.bytes);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ClaimSpaceRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseClaimSpaceRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.node = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 17) {
+              break;
+            }
+
+            message.bytes = reader.double();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<ClaimSpaceRequest>, I>>(base?: I): ClaimSpaceRequest {
+    return ClaimSpaceRequest.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<ClaimSpaceRequest>, I>>(object: I): ClaimSpaceRequest {
+    const message = createBaseClaimSpaceRequest();
+    message.node = object.node ?? "";
+    message.bytes = object.bytes ?? 0;
+    return message;
+  },
+};
+
+function createBaseClaimSpaceResponse(): ClaimSpaceResponse {
+  return { disk: undefined };
+}
+
+export const ClaimSpaceResponse: MessageFns<ClaimSpaceResponse> = {
+  encode(message: ClaimSpaceResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.disk !== undefined) {
+      DiskSpace.encode(message.disk, writer.uint32(10).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ClaimSpaceResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseClaimSpaceResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.disk = DiskSpace.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<ClaimSpaceResponse>, I>>(base?: I): ClaimSpaceResponse {
+    return ClaimSpaceResponse.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<ClaimSpaceResponse>, I>>(object: I): ClaimSpaceResponse {
+    const message = createBaseClaimSpaceResponse();
+    message.disk = (object.disk !== undefined && object.disk !== null) ? DiskSpace.fromPartial(object.disk) : undefined;
+    return message;
+  },
+};
+
+function createBaseDiskSpace(): DiskSpace {
+  return { freeBytes: 0, reserveBytes: 0, claimedBytes: 0, headroomBytes: 0, uncompactedBytes: 0, logs: 0 };
+}
+
+export const DiskSpace: MessageFns<DiskSpace> = {
+  encode(message: DiskSpace, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.freeBytes !== 0) {
+      writer.uint32(9).double(message.freeBytes);
+    }
+    if (message.reserveBytes !== 0) {
+      writer.uint32(17).double(message.reserveBytes);
+    }
+    if (message.claimedBytes !== 0) {
+      writer.uint32(25).double(message.claimedBytes);
+    }
+    if (message.headroomBytes !== 0) {
+      writer.uint32(33).double(message.headroomBytes);
+    }
+    if (message.uncompactedBytes !== 0) {
+      writer.uint32(41).double(message.uncompactedBytes);
+    }
+    if (message.logs !== 0) {
+      writer.uint32(48).uint32(message.logs);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): DiskSpace {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseDiskSpace();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 9) {
+              break;
+            }
+
+            message.freeBytes = reader.double();
+            continue;
+          }
+          case 2: {
+            if (tag !== 17) {
+              break;
+            }
+
+            message.reserveBytes = reader.double();
+            continue;
+          }
+          case 3: {
+            if (tag !== 25) {
+              break;
+            }
+
+            message.claimedBytes = reader.double();
+            continue;
+          }
+          case 4: {
+            if (tag !== 33) {
+              break;
+            }
+
+            message.headroomBytes = reader.double();
+            continue;
+          }
+          case 5: {
+            if (tag !== 41) {
+              break;
+            }
+
+            message.uncompactedBytes = reader.double();
+            continue;
+          }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.logs = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<DiskSpace>, I>>(base?: I): DiskSpace {
+    return DiskSpace.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<DiskSpace>, I>>(object: I): DiskSpace {
+    const message = createBaseDiskSpace();
+    message.freeBytes = object.freeBytes ?? 0;
+    message.reserveBytes = object.reserveBytes ?? 0;
+    message.claimedBytes = object.claimedBytes ?? 0;
+    message.headroomBytes = object.headroomBytes ?? 0;
+    message.uncompactedBytes = object.uncompactedBytes ?? 0;
+    message.logs = object.logs ?? 0;
+    return message;
+  },
+};
+
 export type InspectionServiceDefinition = typeof InspectionServiceDefinition;
 export const InspectionServiceDefinition = {
   name: "InspectionService",
@@ -659,6 +923,19 @@ export const InspectionServiceDefinition = {
       requestType: GetMemberRequest as typeof GetMemberRequest,
       requestStream: false,
       responseType: GetMemberResponse as typeof GetMemberResponse,
+      responseStream: false,
+      options: { _unknownFields: { 407290: [new Uint8Array([4, 110, 111, 100, 101]) as Uint8Array] } },
+    },
+    /**
+     * Claims disk space for a run of compaction, and measures the disk. The claim replaces the
+     * previous one of the same node, and ends after 10 s.
+     */
+    claimSpace: {
+      isAddedLater: true,
+      name: "ClaimSpace",
+      requestType: ClaimSpaceRequest as typeof ClaimSpaceRequest,
+      requestStream: false,
+      responseType: ClaimSpaceResponse as typeof ClaimSpaceResponse,
       responseStream: false,
       options: { _unknownFields: { 407290: [new Uint8Array([4, 110, 111, 100, 101]) as Uint8Array] } },
     },

@@ -1,0 +1,40 @@
+import { adminV1 } from '@commitlog/api';
+import { type Features, inspectionV1 } from '@commitlog/api/peer';
+import type { Forwarding } from '@commitlog/cluster';
+import { ofThisNode } from '@commitlog/cluster/internal';
+import type { CompactionSpace, CompactionSpaceComponents } from '@commitlog/replicated-log';
+
+export interface ClaimSenderComponents {
+  readonly forwarding: Pick<Forwarding, 'open'>;
+  readonly features: Features;
+  readonly isUp: (node: string) => boolean;
+}
+
+const timeoutMs = 2000;
+/** Nodes tell their status only in a call that is passed on, which needs a subject. */
+const principal = { kind: 'client', subject: 'compaction' } as const;
+
+/** Claims disk space for this node's compactions on other nodes, over gRPC. */
+export function claimSender(self: string, components: ClaimSenderComponents): CompactionSpaceComponents['ask'] {
+  const { forwarding, features, isUp } = components;
+  const ask: CompactionSpaceComponents['ask'] = async (node, bytes) => {
+    const { channel, settings, release } = forwarding.open(node, { ...ofThisNode, principal });
+    if (features.has('spaceClaims')) {
+      const client = channel.client(inspectionV1.InspectionServiceDefinition);
+      return (await client.claimSpace({ node: self, bytes }, { timeoutMs }).finally(release)).disk;
+    }
+    const client = channel.client(adminV1.AdminServiceDefinition);
+    const { diskFreeBytes } = await client.getClusterStatus({}, { ...settings, timeoutMs }).finally(release);
+    return diskFreeBytes === undefined ? undefined : { freeBytes: Number(diskFreeBytes) };
+  };
+  // After an error, the node is down or out of reach.
+  return async (node, bytes) => (isUp(node) ? await ask(node, bytes).catch(() => undefined) : undefined);
+}
+
+/** Answers the claim of another node. */
+export async function answerClaim(
+  { node, bytes }: inspectionV1.ClaimSpaceRequest,
+  space: Pick<CompactionSpace, 'answer'>,
+): Promise<inspectionV1.ClaimSpaceResponse> {
+  return { disk: await space.answer(node, bytes > 0 ? bytes : 0) };
+}

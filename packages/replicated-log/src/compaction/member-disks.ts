@@ -1,0 +1,162 @@
+import type { Log } from '@commitlog/log';
+import { membersOf, nodeOf, type RaftGroup } from '@commitlog/raft';
+import { ReplicatedLogError } from '../errors.js';
+import { servedBytes } from '../state/history.js';
+import type { LogState } from '../state/log-state.js';
+import { type CompactionSpace, type DiskSpace, isShort, roomOf, type SpaceUser, type Usage } from './space.js';
+
+export interface MemberDisksSettings {
+  readonly segmentBytes: number;
+  /** Free space that a run must leave. */
+  readonly spareBytes: number;
+}
+
+export interface MemberDisksComponents extends Pick<SpaceUser, 'measure' | 'onShortage'> {
+  readonly log: Pick<Log, 'segments'>;
+  readonly state: Pick<LogState, 'start' | 'history'>;
+  readonly group: Pick<RaftGroup, 'isLeader' | 'status'>;
+  readonly space: CompactionSpace;
+}
+
+export type Claim =
+  /** The space for the size at this position is claimed. */
+  | { readonly kind: 'granted'; readonly at: number }
+  /** `busy`: other runs have the space. `full`: there is none. */
+  | { readonly kind: 'busy' | 'full'; readonly error: ReplicatedLogError };
+
+/** Shares of a disk's free space. Appends get the rest. */
+const shares = {
+  /** For the steps of all runs together. */
+  usual: 1 / 4,
+  /** The same, for a step that cannot be smaller. */
+  smallest: 1 / 2,
+  /** For such a step, if no other run uses the disk. */
+  alone: 3 / 4,
+  /** For the appends to compacted logs that are not written yet. */
+  pending: 1 / 4,
+} as const;
+/** However short a disk is, a run waits for new records of this share of the log's headroom. */
+const newShareMin = 1 / 32;
+
+/** The rules for the space of one compacted log, on the disks of all of its members. */
+export class MemberDisks {
+  readonly #settings: MemberDisksSettings;
+  readonly #with: MemberDisksComponents;
+  readonly #user: SpaceUser;
+  /** Whether the claimed step may use the reserve, because no smaller one exists. */
+  #mayBorrow = false;
+  #wasLeader = false;
+
+  constructor(settings: MemberDisksSettings, components: MemberDisksComponents) {
+    const { space, measure, onShortage } = components;
+    this.#settings = settings;
+    this.#with = components;
+    this.#user = { measure, onShortage, usage: () => this.usage() };
+    space.add(this.#user);
+  }
+
+  /** Whether appends are about to take the space that runs need. A minority does not count. */
+  get isCritical(): boolean {
+    return !this.#holdsForQuorum((disk) => disk.uncompactedBytes < 3 * roomOf(disk));
+  }
+
+  /** No measurement shows the appends in flight, so they must not be able to fill the disk. */
+  get pendingBytesMax(): number {
+    const { freeBytes, logs } = this.#with.space.diskOf();
+    // A full disk refuses them with its own error.
+    return freeBytes > 0 ? Math.ceil((shares.pending * freeBytes) / logs) : Number.POSITIVE_INFINITY;
+  }
+
+  usage(): Usage {
+    const { log, state, group } = this.#with;
+    const needed = log.segments.filter(({ end }) => end.index > state.start.index);
+    const bytes = needed.reduce((sum, segment) => sum + segment.bytes, 0);
+    return {
+      // The smallest step copies one segment. A member with other segments frees it one step later.
+      headroomBytes: 2 * Math.min(bytes, this.#settings.segmentBytes),
+      uncompactedBytes: Math.max(0, bytes - servedBytes(state.history)),
+      peers: group.isLeader ? this.#peers : [],
+    };
+  }
+
+  /** Whether a disk is short of space, and a size is at least this log's share of the rest. */
+  isShortOf(bytes: number): boolean {
+    const isOverShare = this.#disks.some((disk) => isShort(disk) && bytes >= roomOf(disk) / disk.logs);
+    return isOverShare && bytes >= newShareMin * this.usage().headroomBytes;
+  }
+
+  /** Whether the rest of a step can still be written. */
+  canTake(bytes: number): boolean {
+    return this.#holdsForQuorum((disk) => bytes <= disk.freeBytes + (this.#mayBorrow ? disk.reserveBytes : 0));
+  }
+
+  /**
+   * Claims space for the largest step that fits, instead of the previous claim. It is checked again
+   * once the nodes have the claim, so the later one of two claims sees the earlier one.
+   *
+   * @param sizes of the possible steps in bytes, ascending
+   */
+  async claim(sizes: readonly number[]): Promise<Claim> {
+    const { space } = this.#with;
+    await space.claim(this.#user, this.#peers, 0);
+    const wanted = this.#choose(sizes);
+    if (wanted.kind !== 'granted') return wanted;
+    await space.claim(this.#user, this.#peers, sizes[wanted.at]!);
+    const claim = this.#choose(sizes.slice(0, wanted.at + 1));
+    if (claim.kind === 'granted') this.#mayBorrow = sizes[claim.at] === sizes[0];
+    else this.release();
+    return claim;
+  }
+
+  release(): void {
+    this.#with.space.release(this.#user);
+  }
+
+  /** Call this when the log has grown, or its start or leader may have changed. */
+  changed(grownBytes = 0): void {
+    const { group, space } = this.#with;
+    // A new leader may know nothing of the other disks, so they are measured at once.
+    const isNewLeader = group.isLeader && !this.#wasLeader;
+    this.#wasLeader = group.isLeader;
+    space.changed(this.#user, isNewLeader ? Number.POSITIVE_INFINITY : grownBytes);
+  }
+
+  stop(): void {
+    this.#with.space.remove(this.#user);
+  }
+
+  #choose(sizes: readonly number[]): Claim {
+    const { spareBytes } = this.#settings;
+    const disks = this.#disks;
+    const left = (disk: DiskSpace, share: number): number => share * (disk.freeBytes - spareBytes) - disk.claimedBytes;
+    const at = sizes.findLastIndex((bytes) => disks.every((disk) => bytes <= left(disk, shares.usual)));
+    if (at >= 0) return { kind: 'granted', at };
+    const least = sizes[0]!;
+    const isBusy = disks.some((disk) => disk.claimedBytes > 0 && least > left(disk, shares.smallest));
+    const fits = (disk: DiskSpace): boolean =>
+      least <= Math.max(left(disk, shares.alone), disk.reserveBytes - spareBytes);
+    if (!isBusy && this.#holdsForQuorum(fits)) return { kind: 'granted', at: 0 };
+    const expected = Math.ceil(least / shares.alone) + spareBytes;
+    const actual = Math.max(0, Math.min(...disks.map((disk) => disk.freeBytes - disk.claimedBytes)));
+    const message = `a compaction of this log needs ${expected} bytes of free disk space on its leader and on most of its nodes, found ${actual}: free some space`;
+    return { kind: isBusy ? 'busy' : 'full', error: new ReplicatedLogError('no-space', message, { expected, actual }) };
+  }
+
+  /** The quorum must include this member. */
+  #holdsForQuorum(holds: (disk: DiskSpace) => boolean): boolean {
+    const { group, space } = this.#with;
+    const { self, configuration } = group.status;
+    const { voters } = configuration.configuration;
+    const fit = voters.filter((voter) => voter === self || holds(space.diskOf(nodeOf(voter))));
+    return holds(space.diskOf()) && 2 * fit.length > voters.length;
+  }
+
+  get #peers(): readonly string[] {
+    const { self, configuration } = this.#with.group.status;
+    return Array.from(membersOf(configuration.configuration), nodeOf).filter((node) => node !== nodeOf(self));
+  }
+
+  get #disks(): readonly DiskSpace[] {
+    return [undefined, ...this.#peers].map((node) => this.#with.space.diskOf(node));
+  }
+}
