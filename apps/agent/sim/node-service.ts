@@ -1,5 +1,5 @@
 import { adminV1, type CallContext, logsV1, logV1, manyLogsV1 } from '@commitlog/api';
-import { membershipV1, peerProtocol, requestsV1, systemV1 } from '@commitlog/api/peer';
+import { inspectionV1, membershipV1, peerProtocol, requestsV1, systemV1 } from '@commitlog/api/peer';
 import { Tokens } from '@commitlog/auth/server';
 import { DataDirectory, type Identity } from '@commitlog/cluster';
 import { Alarms, insecurePeers, type NodeGroup, newId, Quarantine } from '@commitlog/cluster/internal';
@@ -105,6 +105,7 @@ export class NodeService implements Service {
     server.serve(adminV1.AdminServiceDefinition, node.adminService);
     server.serve(systemV1.SystemServiceDefinition, node.systemService);
     server.serve(requestsV1.RequestServiceDefinition, node.requestService);
+    server.serve(inspectionV1.InspectionServiceDefinition, node.inspectionService);
     server.serve(membershipV1.MembershipServiceDefinition, node.membershipService);
     await node.start(addressesOf(node.identity.nodeId));
   }

@@ -13,6 +13,7 @@ import { drawOrderPlan, OrderRun } from './overload/order-run.js';
 import { drawOverloadPlan, OverloadRun } from './overload/overload-run.js';
 import { drawPlan, type Plan, randomOf } from './plan.js';
 import { Sleepers } from './sleepers.js';
+import { drawSpacePlan, SpaceRun } from './space/space-run.js';
 import { states } from './states.js';
 
 export interface RunResult extends SeedResult {
@@ -37,6 +38,7 @@ export async function runSeed(seed: string, components: RunComponents): Promise<
   const sometimes = new Sometimes(states);
   // These have small clusters of their own.
   const sideRuns = [
+    { name: 'space', plan: drawSpacePlan(seed), Run: SpaceRun },
     { name: 'order', plan: drawOrderPlan(seed), Run: OrderRun },
     { name: 'overload', plan: drawOverloadPlan(seed), Run: OverloadRun },
     ...(drawPlan(seed).hasOperations

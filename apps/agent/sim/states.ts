@@ -15,6 +15,8 @@ export const states: readonly string[] = [
   'a member was stopped and started',
   'a failed sync ended a node',
   'a disk was full',
+  'compacted logs took more than their disks hold',
+  'a run on a small disk lost its leader',
   'a disk was wiped',
   'a disk was wiped because the status allowed it',
   'all disks were replaced by readiness alone',

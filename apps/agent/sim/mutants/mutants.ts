@@ -17,6 +17,17 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
+    name: 'shortage-starts-no-run',
+    trap: 'the replaced values of a few keys fill a small disk',
+    patches: [
+      {
+        file: 'packages/replicated-log/src/compaction/space.ts',
+        find: 'return disk.uncompactedBytes >= roomOf(disk);',
+        replace: 'return false;',
+      },
+    ],
+  },
+  {
     name: 'founded-without-gone-nodes',
     trap: 'while one of three nodes is gone, a new group has a single voter',
     patches: [
