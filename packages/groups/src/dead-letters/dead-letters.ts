@@ -10,6 +10,7 @@ import {
   admitBatch,
   batchBytesMaxLargest,
   batches,
+  deadLetterHeaders,
   isDeadLetterOf,
   type RecordView,
   records,
@@ -82,10 +83,12 @@ export class DeadLetters {
     if (request.offset !== undefined && hasSingleLetters?.() !== false) {
       const offset = requireOffset(request.offset);
       const writer = await this.#writerOf(request, caller);
-      const found = await this.#inSession(caller, (session) => writer.append(offset, onlyRecordOf(batch), session));
+      const letter = onlyOneOf(requireOwnLetters(request.group, batch));
+      const found = await this.#inSession(caller, (session) => writer.append(offset, letter, session));
       return { log: writer.log.name, baseOffset: BigInt(found ?? 0) };
     }
     const { id: logId, name: log } = await this.#openLog(request, caller);
+    requireOwnLetters(request.group, batch);
     const { baseOffset } = await this.#inSession(caller, (session) => session.append({ log, logId }, batch));
     // A node of an earlier release that the append was passed on to checks only the name.
     if ((await catalog.find(log, { isCurrent: true }))?.log.id === logId)
@@ -95,6 +98,11 @@ export class DeadLetters {
 
   /** Names the records that a new owner must skip, because they have letters. */
   async find(request: groupsV1.FindDeadLettersRequest, caller: Caller): Promise<groupsV1.FindDeadLettersResponse> {
+    const { coordinator } = this.#with;
+    const source = await coordinator.requireOwnedLog(request, caller.principal);
+    coordinator.parts.access.requireOnLog(caller.principal, 'consume', source.name);
+    // A member of `<group>.replay` reads the letters directly. The mark is only for a replay.
+    if (source.isForDeadLetters) return { records: [] };
     const writer = await this.#writerOf(request, caller);
     const letters = await this.#inSession(caller, (session) => writer.find(session));
     return { records: letters.map(({ offset, checksum }) => ({ offset: BigInt(offset), checksum })) };
@@ -273,14 +281,25 @@ function isSameLog({ id, name, recovery }: CountedLog, other: CountedLog | undef
   return id === other?.id && name === other.name && recovery === other.recovery;
 }
 
-/** @throws ApiError `INVALID_BATCH`, `INVALID_REQUEST` */
-function onlyRecordOf(batch: Buffer): RecordView {
+/**
+ * The records of a batch. None may name another group, which would skip the record of that letter.
+ *
+ * @throws ApiError `INVALID_BATCH`, `INVALID_REQUEST`
+ */
+function requireOwnLetters(group: string, batch: Buffer): readonly RecordView[] {
   try {
     admitBatch(batch, { batchBytesMax: batchBytesMaxLargest });
   } catch (error) {
     throw toApiError(error);
   }
-  const [first, second] = records(batch);
+  const letters = [...records(batch)];
+  if (letters.every(({ headers }) => isDeadLetterOf(group, headers))) return letters;
+  const message = `expected "${group}" in the header ${deadLetterHeaders.group}, got another name: write only the letters of the member's own group`;
+  throw new ApiError('INVALID_REQUEST', message, { metadata: { field: 'batch' } });
+}
+
+/** @throws ApiError `INVALID_REQUEST` */
+function onlyOneOf([first, second]: readonly RecordView[]): RecordView {
   if (first !== undefined && second === undefined) return first;
   const message = 'expected one record together with an offset, got several: use one call for each';
   throw new ApiError('INVALID_REQUEST', message, { metadata: { field: 'batch' } });

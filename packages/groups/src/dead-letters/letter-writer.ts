@@ -4,7 +4,6 @@ import {
   deadLetterHeaders,
   earlierLetterHeader,
   encodeBatch,
-  isDeadLetterOf,
   letterChecksumOf,
   type RecordInput,
   type RecordView,
@@ -97,9 +96,11 @@ export class LetterWriter {
   async #open(session: LetterSession): Promise<Producer> {
     if (this.#producer !== undefined) return this.#producer;
     const { group, logId } = this.#owner;
+    // A former owner must not fence the present one.
+    await ownedCursor(this.#owner, this.#rounds);
     const { producerId, producerEpoch } = await session.openProducer(this.#call, { name: `${logId}.letters`, group });
     const { endOffset: end } = await session.bounds(this.#call);
-    // Last, so that the mark covers all letters before `end`, and a former owner stops here.
+    // Last, so that the mark covers all letters before `end`, and the log has not moved meanwhile.
     const stored = await ownedCursor(this.#owner, this.#rounds);
     this.#moveTo(stored.cursor);
     const mark = lettersAhead(stored);
@@ -120,11 +121,14 @@ export class LetterWriter {
   }
 
   #noteIfOwn(record: RecordView): void {
-    const { headers } = record;
+    const header = (wanted: string): string | undefined =>
+      record.headers.findLast(({ key }) => key === wanted)?.value?.toString();
+    // Any group can write a letter without this header.
+    if (header(deadLetterHeaders.group) !== this.#owner.group) return;
     // The cursor of a replay counts the offsets of the dead-letter log.
     const name = lettersIdOf(this.#owner.logId) === undefined ? deadLetterHeaders.offset : earlierLetterHeader;
-    const offset = Number(headers.findLast(({ key }) => key === name)?.value?.toString());
-    if (!Number.isSafeInteger(offset) || offset < this.#cursor || !isDeadLetterOf(this.#owner.group, headers)) return;
+    const offset = Number(header(name));
+    if (!Number.isSafeInteger(offset) || offset < this.#cursor) return;
     this.#note({ offset, checksum: letterChecksumOf(record), letterOffset: record.offset });
   }
 
