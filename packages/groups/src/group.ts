@@ -238,8 +238,9 @@ export class Group {
     if (this.#isPlanStale) this.#makePlan(nowMs);
     for (const [log, to] of this.#free) {
       const stored = this.#cursors.get(log) ?? firstCursor(this.record);
-      const cursor = this.#checked.has(log) ? stored.cursor : this.#starts.get(log);
-      if (cursor === undefined) continue;
+      const start = this.#checked.has(log) ? stored.cursor : this.#starts.get(log);
+      if (start === undefined) continue;
+      const cursor = mustCheckGap(this.reportOf(to), stored) ? Math.min(start, stored.cursor) : start;
       this.#change(log, {
         ...orphaned(stored),
         owner: to,
@@ -520,4 +521,14 @@ export class Group {
     this.#isPlanStale = false;
     this.#plannedMs = nowMs;
   }
+}
+
+/**
+ * Whether removed records after a cursor may have only some of their results. The next owner then
+ * passes them itself, after it has named them.
+ */
+function mustCheckGap(next: MemberReport | undefined, stored: StoredCursor): boolean {
+  if (next?.outputLog === undefined || next.subscription === undefined) return false;
+  const { crashes, cursor, unfinishedOffset = 0 } = orphaned(stored);
+  return crashes !== undefined || cursor < unfinishedOffset || resultsAhead(stored) !== undefined;
 }

@@ -134,10 +134,11 @@ export class CrashRecovery {
   /** The state for the next call to the cluster. Ends an attempt that holds up others too long. */
   report(): groupsV1.Recovery {
     const { gate, world } = this.#with;
-    const { cursor, lag, isPaused, busySinceMs } = this.#worker;
+    const { cursor, heldBack, lag, isPaused, busySinceMs } = this.#worker;
     const isOverdue = gate.isWanted && world.clock.monotonicMs() > (this.#attempt?.untilMs ?? 0);
     if (isOverdue || (isPaused && busySinceMs === undefined)) this.withdraw();
-    this.#isOver ||= this.#search === undefined ? lag === 0 : cursor >= this.#search.untilOffset;
+    const isPast = this.#search === undefined ? lag === 0 : cursor >= this.#search.untilOffset;
+    this.#isOver ||= isPast && heldBack === undefined;
     this.#sentSequence = this.#sequence;
     const aloneOffset = this.#attempt && BigInt(this.#attempt.offset);
     return { sequence: this.#sequence, aloneOffset, isOver: this.#isOver };

@@ -71,6 +71,7 @@ export class LogWorker implements LogWork, WorkerControl {
    */
   #gaps: Gap[] = [];
   #hasPassedGap: boolean;
+  #beforeGap: LogWork['heldBack'];
   #sliceEndMs = 0;
   #isPaused: boolean;
   #isEnding = false;
@@ -125,6 +126,11 @@ export class LogWorker implements LogWork, WorkerControl {
 
   get cursor(): number {
     return this.#cursor;
+  }
+
+  /** The position before a gap that the processor has yet to check. A crash must not hide it. */
+  get heldBack(): LogWork['heldBack'] {
+    return this.#processor.owesWarning?.(this.#cursor) ? this.#beforeGap : undefined;
   }
 
   /** The target of the last seek, until the cursor has moved there. */
@@ -329,6 +335,7 @@ export class LogWorker implements LogWork, WorkerControl {
     if (offset > this.#cursor) this.#cursor = offset;
     while (this.#gaps.length > 0 && this.#cursor >= this.#gaps[0]!.firstOffset) {
       const { firstOffset, nextOffset, isCompacted } = this.#gaps.shift()!;
+      this.#beforeGap = this.heldBack ?? { cursor: firstOffset, skipped: this.#skipped };
       this.#hasPassedGap = true;
       this.#changes.notify();
       this.#cursor = Math.max(this.#cursor, nextOffset);
@@ -384,11 +391,12 @@ export class LogWorker implements LogWork, WorkerControl {
   }
 
   report(): Pick<groupsV1.HeldLog, 'slowHandler' | 'recovery' | 'unfinishedOffset'> {
-    const { begunOffset = 0 } = this.#processor;
+    const begunOffset = Math.max(this.#processor.begunOffset ?? 0, this.#cursor);
+    const { cursor } = this.heldBack ?? this;
     return {
       slowHandler: this.slowHandler ?? this.#processor.heldUpBy?.(),
       recovery: this.#recovery?.report(),
-      ...(this.#isOver && begunOffset > this.#cursor && { unfinishedOffset: BigInt(begunOffset) }),
+      ...(this.#isOver && begunOffset > cursor && { unfinishedOffset: BigInt(begunOffset) }),
     };
   }
 
@@ -450,6 +458,7 @@ export class LogWorker implements LogWork, WorkerControl {
     this.#reachSought();
     if (offset === undefined) return;
     this.#gaps = [];
+    this.#beforeGap = undefined;
     this.#ahead.seek(offset);
   }
 

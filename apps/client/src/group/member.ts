@@ -12,6 +12,8 @@ export interface LogWork {
   readonly cursor: number;
   /** Number of records that retention has removed before they were read. */
   readonly skipped: number;
+  /** What to save in place of these two, while a next owner would have to start there. */
+  readonly heldBack?: Pick<LogWork, 'cursor' | 'skipped'> | undefined;
   /** Starts no more handlers. Resolves when none is running: the cursor is final. Never rejects. */
   end(): Promise<void>;
   /** The lease has ended, and the cluster does not answer: another member may have the log. */
@@ -113,13 +115,14 @@ export class Member implements SyncedMember {
     const held = [...this.#held.values()].map((holding) => {
       const { assigned, work, phase, next, savedCursor } = holding;
       holding.isReleaseSent = phase === 'released';
-      holding.sentCursor = Math.max(savedCursor, work.cursor);
+      const { cursor, skipped } = work.heldBack ?? work;
+      holding.sentCursor = Math.max(savedCursor, cursor);
       const { logId, epoch } = next ?? assigned;
       const isMoved = next === undefined && holding.sentCursor > savedCursor;
       return {
         ...{ logId, epoch, isReleased: holding.isReleaseSent },
         cursor: isMoved ? BigInt(holding.sentCursor) : undefined,
-        skipped: next?.skipped ?? BigInt(work.skipped),
+        skipped: next?.skipped ?? BigInt(skipped),
         ...(next === undefined && work.report?.()),
       };
     });
@@ -201,7 +204,7 @@ export class Member implements SyncedMember {
 
   get #unsaved(): Holding[] {
     return [...this.#held.values()].filter(
-      ({ work, savedCursor, next }) => next === undefined && work.cursor > savedCursor,
+      ({ work, savedCursor, next }) => next === undefined && (work.heldBack ?? work).cursor > savedCursor,
     );
   }
 

@@ -98,6 +98,12 @@ export class StepHistory {
     this.#missing.push({ firstOffset: merged?.firstOffset ?? firstOffset, nextOffset });
   }
 
+  /** Whether records before the end of a gap would be missing after {@link missed} with it. */
+  hasMissing({ firstOffset, nextOffset }: InputRange): boolean {
+    if (this.#missing.some((gap) => gap.firstOffset < nextOffset)) return true;
+    return Math.max(firstOffset, this.doneOffset) < Math.min(nextOffset, this.#endOffset);
+  }
+
   /** The missed ranges since the last call whose records may have only some of their results. */
   takeMissing(): readonly InputRange[] {
     return this.#missing.splice(0);

@@ -113,6 +113,11 @@ export class StepWriter {
     if (this.#worker.assigned.replay === undefined) this.#history?.missed(gap);
   }
 
+  /** Whether this gap, which may be empty, or an earlier one still needs {@link warnOfMissing}. */
+  owesWarning(gap: InputRange): boolean {
+    return this.#history?.hasMissing(gap) === true;
+  }
+
   /** Call this before a result or the cursor passes them: the next owner would not notice them. */
   warnOfMissing(): void {
     const missing = this.#history?.takeMissing() ?? [];

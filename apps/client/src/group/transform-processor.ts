@@ -78,13 +78,18 @@ export class TransformProcessor<T, U> implements Processor {
   }
 
   async passedGap(): Promise<void> {
-    const { cursor, assigned } = this.#worker;
-    const wasInterrupted = assigned.losses || assigned.isUnfinished || assigned.restoredResults;
-    if (!wasInterrupted || cursor <= this.#expectedOffset) return;
+    const { cursor } = this.#worker;
+    if (!this.#wasInterrupted || cursor <= this.#expectedOffset) return;
     if ((this.#doneOffset ?? (await this.#start(cursor))) === undefined) return;
     this.#with.output.missed({ firstOffset: this.#expectedOffset, nextOffset: cursor });
     this.#expectedOffset = cursor;
     this.#with.output.warnOfMissing();
+  }
+
+  owesWarning(offset: number): boolean {
+    if (!this.#wasInterrupted || this.#worker.assigned.replay !== undefined) return false;
+    if (this.#doneOffset === undefined) return offset > this.#expectedOffset;
+    return this.#with.output.owesWarning({ firstOffset: this.#expectedOffset, nextOffset: offset });
   }
 
   async idle(): Promise<void> {
@@ -100,6 +105,11 @@ export class TransformProcessor<T, U> implements Processor {
     await this.idle();
     this.#with.output.close();
     if (this.#doneOffset !== undefined) this.#sought();
+  }
+
+  get #wasInterrupted(): boolean {
+    const { losses, isUnfinished, restoredResults } = this.#worker.assigned;
+    return Boolean(losses || isUnfinished || restoredResults);
   }
 
   /** Opens the output. @returns the first offset without results, if the work goes on */

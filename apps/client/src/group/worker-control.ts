@@ -18,6 +18,8 @@ export interface Processor {
   gaveUp?(offset: number): void;
   /** The cursor has passed removed records, and no record follows yet. Never rejects. */
   passedGap?(): Promise<void>;
+  /** Whether it may still have to warn of removed records before this offset. */
+  owesWarning?(offset: number): boolean;
   /** Resolves when no handler is running. Never rejects. */
   settled(): Promise<void>;
   /** A slow handler that holds up the log, although an earlier worker may have started it. */
@@ -29,6 +31,7 @@ export interface WorkerControl {
   readonly assigned: groupsV1.AssignedLog;
   readonly letters: LettersAhead;
   readonly cursor: number;
+  readonly heldBack: { readonly cursor: number } | undefined;
   readonly lag: number | undefined;
   readonly busySinceMs: number | undefined;
   readonly signal: AbortSignal;

@@ -132,6 +132,31 @@ test('names such a record although no other one follows', async () => {
   expect((await world.own({ losses: 1 })).errors).toEqual([expect.stringContaining('results for offset 1 of in')]);
 });
 
+test.each([
+  ['compaction', 'survey', (world: World) => world.removed.set('in', [1])],
+  ['compaction', 'handler', (world: World) => world.removed.set('in', [1])],
+  ['retention', 'survey', (world: World) => world.starts.set('in', 3)],
+])('saves no progress before it has named such a record: %s, slow %s', async (_, slow, remove) => {
+  const world = await interrupted();
+  remove(world);
+  let resume = (): void => {};
+  const resumed = new Promise<void>((resolve) => {
+    resume = resolve;
+  });
+  const output = await world.findOutput('out');
+  if (slow === 'survey') world.findOutput = () => resumed.then(() => output);
+  Object.assign(world.assigned[0]!, { epoch: 2, cursor: 1n, losses: 1 });
+  const named: unknown[] = [];
+  const consumer = world.consumer({ logs: 'in', on: { error: ({ offset }) => named.push(offset) } });
+  void consumer.transform({ to: 'out', codec: text() }, ({ value }) => resumed.then(() => byDigits(value)));
+  const state = () => ({ ...world.requests.at(-1)!.held[0], cursor: world.cursors.get('in'), named });
+  await world.pass(3000);
+  expect(state()).toMatchObject({ named: [], cursor: 1, skipped: 0n, recovery: { isOver: false } });
+  resume();
+  await world.pass(3000);
+  expect(state()).toMatchObject({ named: [1], cursor: 3, recovery: { isOver: true } });
+});
+
 test('does not report a gap that the interrupted step had, too', async () => {
   const world = new World();
   world.put('in', 'a0', 'b01', 'c01', 'd01');
