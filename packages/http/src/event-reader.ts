@@ -137,7 +137,7 @@ export class EventReader implements TailReader, LiveRead {
         if (this.#isFull) await this.#drained();
         const after = { id, lineage: this.#lineage };
         page ??= await store.read(name, { from: this.#position, bytesMax, after }, caller);
-        this.#lineage = page.lineage;
+        if (page.next === this.#position) this.#lineage = page.lineage;
         // The stream was created again, or trimmed.
         if (page.id !== id || page.next - page.values.length !== this.#position) return this.end();
         const events = pageEvents(page, this.#cursor(), this.#isAfterReturn);
@@ -161,7 +161,7 @@ export class EventReader implements TailReader, LiveRead {
     this.#leaveTail = this.#with.tails.join({ name, id, from: next, lineage, caller, isPrivate }, this);
   }
 
-  #send({ bytes, next, isAfterReturn }: PageEvents, { values, lineage, isAtEnd, isClosed }: Page): void {
+  #send({ bytes, next, lineage, isAfterReturn }: PageEvents, { values, isAtEnd, isClosed }: Page): void {
     if (!this.#mayContinue()) return;
     // The client knows already.
     if (values.length === 0 && this.#isUpToDate && !isClosed) return;

@@ -42,6 +42,8 @@ export function refusal(lastEventId: string, status: number, reason: string): st
 export interface PageEvents {
   readonly bytes: Buffer;
   readonly next: number;
+  /** Stands for the records before `next`. */
+  readonly lineage: string | undefined;
   /** Whether the text up to `next` ends with a carriage return. */
   readonly isAfterReturn: boolean;
 }
@@ -64,13 +66,16 @@ export function pageEvents(page: Page, cursor: number, isAfterReturn: boolean): 
     ...(isClosed ? { streamClosed: true } : { streamCursor: String(cursor) }),
     ...(isAtEnd && { upToDate: true }),
   };
+  // In a fork, an earlier offset may belong to the source, which has another lineage.
+  const lineage = next === page.next ? page.lineage : undefined;
   // Both events have it, because the connection may break between them.
-  const id = `\nid:${formatEventId(next, page.id, page.lineage)}`;
+  const id = `\nid:${formatEventId(next, page.id, lineage)}`;
   const data = values.length === 0 ? '' : `event: data${dataLines(sent, isAfterReturn)}${id}\n\n`;
   const lastByte = isText(contentType) ? values.findLast(({ length }) => length > 0)?.at(-1) : undefined;
   return {
     bytes: Buffer.from(`${data}event: control\ndata:${JSON.stringify(control)}${id}\n\n`),
     next,
+    lineage,
     isAfterReturn: lastByte === undefined ? isAfterReturn : lastByte === carriageReturn,
   };
 }
