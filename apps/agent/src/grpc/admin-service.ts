@@ -155,15 +155,23 @@ export class AdminService implements CompleteHandlers<Definition> {
     { nodeId, force }: adminV1.RemoveMemberRequest,
     { signal }: CallContext,
   ): Promise<adminV1.DecodedRemoveMemberResponse> {
-    const { removals, logs } = this.#with;
-    // The node is removed also if this one has no copy of the catalog.
-    const onlyCopies = async () =>
-      (await logs()
-        ?.onlyCopiesOn(nodeId)
-        .catch(() => [])) ?? [];
-    await this.#asLeader(async () => removals.remove(requireNode(nodeId), signal, force ? [] : await onlyCopies()));
-    const names = await onlyCopies();
+    const { removals } = this.#with;
+    await this.#asLeader(async () =>
+      removals.remove(requireNode(nodeId), signal, force ? [] : await this.#onlyCopiesOn(nodeId)),
+    );
+    const found = await this.#onlyCopiesOn(nodeId);
+    const names = found === 'unknown' ? [] : found;
     return { onlyCopies: names.length, examples: names.slice(0, examplesMax), logsLeft: await this.#logsLeft(nodeId) };
+  }
+
+  async #onlyCopiesOn(node: string): Promise<readonly string[] | 'unknown'> {
+    const { log, logs } = this.#with;
+    try {
+      return (await logs()?.onlyCopiesOn(node)) ?? [];
+    } catch {
+      // A new cluster has no catalog yet, and so no logs in it.
+      return decodeClusterState(log.metadata)?.system === undefined ? [] : 'unknown';
+    }
   }
 
   /** Number of logs that a removed node has not left, the catalog included. */

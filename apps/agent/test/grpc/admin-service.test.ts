@@ -1,6 +1,6 @@
-import { adminV1 } from '@commitlog/api';
-import { tagNames } from '@commitlog/cluster/internal';
-import { expect, it } from 'vitest';
+import { adminV1, type CallContext } from '@commitlog/api';
+import { encodeClusterState, tagNames } from '@commitlog/cluster/internal';
+import { expect, it, vi } from 'vitest';
 import { AdminService, type AdminServiceComponents } from '../../src/grpc/admin-service.js';
 
 const { Health, Role } = adminV1;
@@ -31,4 +31,22 @@ it('shows a voter with a new disk as down, and its new disk as alive', () => {
     ['n3', 'c', Role.VOTER, Health.FAILED, true],
     ['n3', 'd', Role.LEARNER, Health.ALIVE, false],
   ]);
+});
+
+it.each([
+  { system: { founders: [] }, force: false, onlyCopies: 'unknown' },
+  { system: { founders: [] }, force: true, onlyCopies: [] },
+  { system: undefined, force: false, onlyCopies: [] },
+])('a removal that cannot read the catalog assumes %j', async ({ system, force, onlyCopies }) => {
+  const metadata = encodeClusterState({ clusterId: 'c', targetVoters: 3, removed: new Set(), protocol: 3, system });
+  const remove = vi.fn();
+  const fail = () => Promise.reject(new Error('not open'));
+  const service = new AdminService({
+    log: { member: { isLeader: true }, metadata },
+    removals: { remove },
+    logs: () => ({ onlyCopiesOn: fail, drainProgress: fail }),
+    system: () => undefined,
+  } as unknown as AdminServiceComponents);
+  await service.removeMember({ nodeId: 'n3', force }, {} as CallContext);
+  expect(remove).toHaveBeenCalledWith('n3', undefined, onlyCopies);
 });

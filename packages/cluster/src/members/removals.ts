@@ -40,12 +40,13 @@ export class Removals {
   /**
    * Removes a node. Resolves when the configuration without it is committed.
    *
-   * @param onlyCopies logs that would stop without the node. They keep a running node in
+   * @param onlyCopies logs that would stop without the node. They keep a running node in, as does
+   * `unknown`
    * @throws ApiError `MEMBER_NOT_FOUND`; `FAILED_PRECONDITION` for the only voter, if the other
    * voters would have no quorum, or if too many nodes are removed already; ReplicatedLogError as
    * `changeMetadata` does; the signal's reason
    */
-  async remove(node: string, signal: AbortSignal, onlyCopies: readonly string[] = []): Promise<void> {
+  async remove(node: string, signal: AbortSignal, onlyCopies: readonly string[] | 'unknown' = []): Promise<void> {
     const { log, wakeup, hasReplicas } = this.#with;
     // Only the catalog knows a node that was added again, but has not returned.
     if (!this.#isKnown(node) && !(await hasReplicas(node))) {
@@ -122,10 +123,15 @@ export class Removals {
   }
 
   /** A node that is down cannot be drained, and its logs have stopped already. */
-  #requireDrained(node: string, onlyCopies: readonly string[]): void {
+  #requireDrained(node: string, onlyCopies: readonly string[] | 'unknown'): void {
     const { log, roster, isSilent } = this.#with;
     const known = roster.known(membersOf(log.member.status.configuration.configuration)).get(node);
-    if (onlyCopies.length === 0 || known === undefined || known.failedSinceMs !== undefined || isSilent(node)) return;
+    if (known === undefined || known.failedSinceMs !== undefined || isSilent(node)) return;
+    if (onlyCopies === 'unknown') {
+      const message = `the catalog of logs cannot be read, so "${node}" may have the only copy of a log: try again, or add --force to do without such records`;
+      throw new ApiError('FAILED_PRECONDITION', message, { metadata: { node } });
+    }
+    if (onlyCopies.length === 0) return;
     const logs = onlyCopies.length === 1 ? '1 log' : `${onlyCopies.length} logs`;
     const names = `${onlyCopies.slice(0, namesMax).join(', ')}${onlyCopies.length > namesMax ? ', …' : ''}`;
     const message = `"${node}" has the only copy of ${logs} (${names}): first run \`commitlog cluster drain ${node}\`, or add --force to do without these records`;

@@ -14,7 +14,7 @@ interface Situation {
   /** The node to remove instead of n3. */
   readonly node?: string;
   readonly hasReplicas?: boolean;
-  readonly onlyCopies?: readonly string[];
+  readonly onlyCopies?: readonly string[] | 'unknown';
 }
 
 /** Removes n3 from the voters n1, n2 and n3. The members change as soon as the state does. */
@@ -53,6 +53,7 @@ async function removeNode(situation: Situation) {
 
 it.each<[string, Situation, string]>([
   ['it runs, and has the only copy of a log', { onlyCopies: ['orders'] }, 'cluster drain n3'],
+  ['it runs, and the catalog cannot be read', { onlyCopies: 'unknown' }, '--force'],
   ['the state is full', { removed: Array.from({ length: 256 }, (_, at) => `old-${at}`) }, '256'],
   ['another voter has failed', { failed: ['n2'] }, 'start or remove n2 first'],
   ['another voter is silent', { silent: ['n2'] }, 'start or remove n2 first'],
@@ -82,4 +83,5 @@ it('removes a node that is no member only if it still has replicas', async () =>
 
 it.each(['failed', 'silent', 'removed'])('removes a %s node that has the only copy of a log', async (state) => {
   expect(await removeNode({ [state]: ['n3'], onlyCopies: ['orders'] })).toMatchObject({ error: undefined });
+  expect(await removeNode({ [state]: ['n3'], onlyCopies: 'unknown' })).toMatchObject({ error: undefined });
 });
