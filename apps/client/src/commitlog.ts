@@ -1,5 +1,6 @@
 import type { Cluster } from './cluster/directory.js';
 import type { Codec } from './codec.js';
+import type { CommitlogError } from './errors.js';
 import type { Consumer, ConsumerSettings } from './group/consumer.js';
 import type { Groups } from './groups.js';
 import type { Logs, PartitionedLogSettings, PartitionHash } from './logs.js';
@@ -194,7 +195,8 @@ export interface PartitionedLog<T> {
   /**
    * Appends a tombstone to the partition of its key, as {@link Commitlog.delete} does. In a
    * compacted log, it then deletes the key from each other partition that has it. The search for
-   * these needs all partitions, and may take longer than `deadlineMs`.
+   * these needs all partitions, and may take longer than `deadlineMs`. Later calls of `append` and
+   * `delete` with this key wait for it.
    *
    * @returns the position of the first tombstone
    */
@@ -203,11 +205,17 @@ export interface PartitionedLog<T> {
   /**
    * Only the second part of {@link delete}, for a caller with its own producer.
    *
-   * @returns the number of tombstones
    * @internal
    */
-  deleteStray(options: KeyedAppendOptions): Promise<number>;
+  deleteStray(options: KeyedAppendOptions): Promise<DeletedStrays>;
 
   /** Reads all partitions: `for await (const { partition, value } of orders.read())`. */
   read(options?: PartitionedReadOptions): PartitionedReading<T>;
+}
+
+/** The result of a deletion in the partitions that the hash of its key does not select. */
+export interface DeletedStrays {
+  readonly tombstones: number;
+  /** Why a partition was not searched, so that the key may stay there. */
+  readonly warning?: CommitlogError | undefined;
 }

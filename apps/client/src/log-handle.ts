@@ -28,6 +28,7 @@ import {
   type Appended,
   type AppendedBatch,
   type AppendOptions,
+  copyOfRecord,
   type LogRecord,
   type NewRecord,
   type Position,
@@ -266,10 +267,25 @@ export class LogHandle<T> implements Commitlog<T> {
     const directories = logs.map(({ log }) => this.#session.of(log).directory);
     const names = logs.map(({ log }) => log);
     const strays = partitioned?.compaction && new StrayDeletions({ name, logs: names }, this.#session.first);
-    return new Partitions(
+    const handles = names.map((log) => new LogHandle(this.#session.of(log), this.#codec));
+    return new Partitions<T>(
       { name, hash, ids: logs.map(({ id }) => id) },
-      { logs: names.map((log) => this.log(log)), directories, strays },
+      {
+        logs: handles,
+        directories,
+        strays,
+        client: this.#session.first,
+        prepare: (partition, value, options) => handles[partition]!.#prepare(value, options),
+      },
     );
+  }
+
+  #prepare(value: T, options: AppendOptions): () => Promise<Appended> {
+    requireAppendOptions(options);
+    const { expectedOffset, signal } = options;
+    const { components, appends } = this.#session;
+    const record = copyOfRecord(recordOf(this.#encoder, value, options, components.clock.wallMs()));
+    return () => appends.append(record, expectedOffset, signal);
   }
 
   async table<U = T>(name: string, options: TableOptions<U> = {}): Promise<Table<U>> {

@@ -1,13 +1,15 @@
 import { inspect } from 'node:util';
 import { type PartitionHash, type Partitioning, partitionOf } from '@commitlog/api/client';
 import type { Directory } from './cluster/directory.js';
-import type { Commitlog, DeleteOptions, KeyedAppendOptions, PartitionedLog } from './commitlog.js';
+import type { Commitlog, DeletedStrays, DeleteOptions, KeyedAppendOptions, PartitionedLog } from './commitlog.js';
 import { CommitlogError } from './errors.js';
 import { rejected } from './failures.js';
-import { optionsCheck } from './options.js';
+import type { KeyedWrite } from './key-order.js';
+import { optionsCheck, requireOptions, requireSignal } from './options.js';
 import { PartitionsReading } from './read/partitions-reading.js';
 import type { InPartition, PartitionedReading, PartitionedReadOptions, ReadOptions } from './reading.js';
 import type { Appended } from './record.js';
+import type { Session } from './session.js';
 import type { StrayDeletions } from './stray-deletions.js';
 
 const requireReadOptions = optionsCheck<PartitionedReadOptions>('offsets');
@@ -25,6 +27,9 @@ export interface PartitionsComponents<T> {
   readonly directories: readonly Pick<Directory, 'partitioning'>[];
   /** Only for a compacted log. */
   readonly strays: StrayDeletions | undefined;
+  readonly client: Pick<Session, 'keyOrder' | 'finishBeforeClose' | 'components'>;
+  /** Encodes a record for a later append, because the program may change the value meanwhile. */
+  readonly prepare: (partition: number, value: T, options: KeyedAppendOptions) => () => Promise<Appended>;
 }
 
 /** Appends to the partition of a key, and reads all partitions. */
@@ -36,8 +41,13 @@ export class Partitions<T> implements PartitionedLog<T> {
   readonly #ids: readonly string[];
   readonly #directories: PartitionsComponents<T>['directories'];
   readonly #strays: StrayDeletions | undefined;
+  readonly #client: PartitionsComponents<T>['client'];
+  readonly #prepare: PartitionsComponents<T>['prepare'];
 
-  constructor({ name, hash, ids }: PartitionsInit, { logs, directories, strays }: PartitionsComponents<T>) {
+  constructor(
+    { name, hash, ids }: PartitionsInit,
+    { logs, directories, strays, client, prepare }: PartitionsComponents<T>,
+  ) {
     this.name = name;
     this.hash = hash;
     this.partitions = logs;
@@ -45,6 +55,8 @@ export class Partitions<T> implements PartitionedLog<T> {
     this.#ids = ids;
     this.#directories = directories;
     this.#strays = strays;
+    this.#client = client;
+    this.#prepare = prepare;
   }
 
   partitionOf(key: Uint8Array | string): Commitlog<T> {
@@ -52,26 +64,44 @@ export class Partitions<T> implements PartitionedLog<T> {
   }
 
   append(value: T, options: KeyedAppendOptions): Promise<Appended & InPartition> {
-    return this.#route(options?.key, (log) => log.append(value, options));
-  }
-
-  delete(key: Uint8Array | string, options?: DeleteOptions): Promise<Appended & InPartition> {
-    return this.#route(key, async (log) => {
-      // At once, so that the tombstone keeps its place among the program's appends.
-      const appended = log.delete(key, options);
-      await this.#strays?.delete({ ...options, key }, this.#numberOf(key), appended);
-      return await appended;
+    return this.#route(options?.key, (log, partition) => {
+      const { key, signal } = options;
+      if (!this.#client.keyOrder.mustWait(this.name, key)) return log.append(value, options);
+      return this.#inOrder({ key, signal, isDeletion: false }, this.#prepare(partition, value, options));
     });
   }
 
-  async deleteStray(options: KeyedAppendOptions): Promise<number> {
-    return (await this.#strays?.delete(options, this.#numberOf(options.key))) ?? 0;
+  delete(key: Uint8Array | string, options: DeleteOptions = {}): Promise<Appended & InPartition> {
+    return this.#route(key, (log, partition) => {
+      const strays = this.#strays;
+      if (strays === undefined) return log.delete(key, options);
+      requireOptions(options);
+      requireSignal(options.signal);
+      const record = { ...options, key: typeof key === 'string' ? key : Uint8Array.from(key) };
+      return this.#inOrder({ key, signal: options.signal, isDeletion: true }, async () => {
+        const appended = await log.delete(record.key, record);
+        const { warning } = await strays.delete(record, partition);
+        if (warning !== undefined) this.#client.components.warn?.(warning);
+        return appended;
+      });
+    });
   }
 
-  #route(key: Uint8Array | string, append: (log: Commitlog<T>) => Promise<Appended>): Promise<Appended & InPartition> {
+  async deleteStray(options: KeyedAppendOptions): Promise<DeletedStrays> {
+    return (await this.#strays?.delete(options, this.#numberOf(options.key))) ?? { tombstones: 0 };
+  }
+
+  #inOrder(what: Omit<KeyedWrite, 'log'>, write: () => Promise<Appended>): Promise<Appended> {
+    return this.#client.finishBeforeClose(this.#client.keyOrder.run({ ...what, log: this.name }, write));
+  }
+
+  #route(
+    key: Uint8Array | string,
+    append: (log: Commitlog<T>, partition: number) => Promise<Appended>,
+  ): Promise<Appended & InPartition> {
     try {
       const partition = this.#numberOf(key);
-      const appended: Promise<Appended & InPartition> = append(this.partitions[partition]!).then(
+      const appended: Promise<Appended & InPartition> = append(this.partitions[partition]!, partition).then(
         ({ offset, term, timeMs }) => ({ offset, term, timeMs, partition }),
         (error: unknown) => {
           // Avoid an unhandled rejection when no caller awaits this promise.

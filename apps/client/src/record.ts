@@ -178,6 +178,16 @@ export function encodeRecord<T>(codec: Codec<T>, record: NewRecord<T> | Tombston
   throw new CommitlogError('INVALID_ARGUMENT', message, { outcome: 'not-applied' });
 }
 
+/** The same record in memory that the program cannot change. */
+export function copyOfRecord({ value, key, headers, ...rest }: RecordInput): RecordInput {
+  return {
+    ...rest,
+    value: Buffer.from(value),
+    key: key && Buffer.from(key),
+    headers: headers?.map((header) => ({ ...header, ...(header.value && { value: Buffer.from(header.value) }) })),
+  };
+}
+
 const noBytes = new Uint8Array(0);
 
 /** Converts headers to the form that a batch needs. */

@@ -8,6 +8,7 @@ import { Connections, type ConnectionsComponents, type ConnectionsInit } from '.
 import type { ConsumerObserver } from './consumer-observer.js';
 import type { CommitlogError } from './errors.js';
 import { closed } from './failures.js';
+import { KeyOrder } from './key-order.js';
 import type { ReadComponents, ReadObserver } from './read/stream.js';
 import type { Compression } from './settings.js';
 import type { LogCalls } from './shared/shared-calls.js';
@@ -61,6 +62,8 @@ export class Session {
   readonly connections: Connections;
   /** The session that owns the connections: this one, or the one that has opened it. */
   readonly first: Session;
+  /** Shared by all sessions of a client. */
+  readonly keyOrder: KeyOrder;
   readonly #calls: LogCalls;
   /** The sessions that use the connections of this one, including those that are closing. */
   readonly #others = new Set<Session>();
@@ -82,6 +85,7 @@ export class Session {
     this.init = init;
     this.components = components;
     this.first = first ?? this;
+    this.keyOrder = first?.keyOrder ?? new KeyOrder();
     this.connections = first?.connections ?? new Connections(init, components);
     this.directory = this.connections.openDirectory(init.log, () => this.#senders.size > 0);
     this.#calls = this.connections.calls.callsOf(this.directory);

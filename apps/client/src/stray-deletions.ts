@@ -2,6 +2,7 @@ import { Buffer } from 'node:buffer';
 import type { RecordInput } from '@commitlog/record';
 import { hasErrorCode, TaskLimit, untilAborted } from '@commitlog/runtime';
 import { askAnyServer } from './any-server.js';
+import type { DeletedStrays } from './commitlog.js';
 import { CommitlogError } from './errors.js';
 import { aborted } from './failures.js';
 import { type AppendOptions, tombstoneOf } from './record.js';
@@ -20,12 +21,20 @@ export interface StrayDeletionsInit {
   readonly logs: readonly string[];
 }
 
-interface Deletion {
+interface Call {
   readonly tombstone: RecordInput;
-  /** The partition that the hash of the key selects. */
-  readonly home: number;
+  readonly signal: AbortSignal | undefined;
   /** Number of other partitions that have got the tombstone. */
   appended: number;
+}
+
+/** The calls of one round that delete the same key. */
+interface Deletion {
+  readonly key: Uint8Array;
+  /** The partition that the hash of the key selects. */
+  readonly home: number;
+  readonly calls: Call[];
+  warning?: CommitlogError;
 }
 
 /** Deletions that share one search of each partition. */
@@ -54,30 +63,21 @@ export class StrayDeletions {
     this.#client = client;
   }
 
-  /**
-   * @param home the partition that the hash of the key selects
-   * @param after if this fails, so does the call, and it appends nothing
-   * @returns the number of tombstones that this call has appended
-   */
-  delete(record: AppendOptions, home: number, after?: Promise<unknown>): Promise<number> {
+  /** @param home the partition that the hash of the key selects */
+  async delete(record: AppendOptions, home: number): Promise<DeletedStrays> {
     const { signal } = record;
-    const work = Promise.resolve(after).then(async () => {
-      const deleted = this.#delete(tombstoneOf(record, this.#client.components.clock.wallMs()), home);
-      return await untilAborted(deleted, signal).catch((error: unknown) => {
-        throw signal?.aborted ? aborted(signal, { outcome: 'unknown' }) : error;
-      });
-    });
-    return this.#client.finishBeforeClose(work);
-  }
-
-  async #delete(tombstone: RecordInput, home: number): Promise<number> {
+    const tombstone = tombstoneOf(record, this.#client.components.clock.wallMs());
     const key = Buffer.from(tombstone.key!).toString('latin1');
     const round = this.#roundFor(key);
-    const deletion = { tombstone, home, appended: 0 };
+    const deletion: Deletion = round.deletions.get(key) ?? { key: tombstone.key!, home, calls: [] };
+    const call = { tombstone, signal, appended: 0 };
+    deletion.calls.push(call);
     round.deletions.set(key, deletion);
     round.keyBytes += key.length;
-    await round.done;
-    return deletion.appended;
+    await untilAborted(round.done, signal).catch((error: unknown) => {
+      throw signal?.aborted ? aborted(signal, { outcome: 'unknown' }) : error;
+    });
+    return { tombstones: call.appended, warning: deletion.warning };
   }
 
   #roundFor(key: string): Round {
@@ -93,7 +93,9 @@ export class StrayDeletions {
     if (this.#waiting === round) this.#waiting = undefined;
     let failure: CommitlogError | undefined;
     const deleteIn = async (log: string, partition: number): Promise<void> => {
-      const deletions = [...round.deletions.values()].filter(({ home }) => home !== partition);
+      const deletions = [...round.deletions.values()].filter(
+        ({ home, calls }) => home !== partition && calls.some(({ signal }) => !signal?.aborted),
+      );
       // During an outage, each further partition would take a whole deadline.
       if (deletions.length === 0 || failure !== undefined) return;
       await this.#deleteIn(log, deletions).catch((cause: CommitlogError) => {
@@ -107,21 +109,38 @@ export class StrayDeletions {
 
   async #deleteIn(log: string, deletions: readonly Deletion[]): Promise<void> {
     const strays = await this.#search(log, deletions).catch((error: CommitlogError) => {
-      // Deletions keep working during an upgrade, and for a client with only some partitions.
+      // Deletions keep working during an upgrade, and for a client without these permissions.
       if (!hasErrorCode(error, 'UNSUPPORTED', 'PERMISSION_DENIED')) throw error;
-      const why = error.code === 'UNSUPPORTED' ? 'upgrade all nodes' : 'allow this client to produce to all partitions';
-      const message = `a key that is deleted from "${this.#init.name}" may stay where another partitioner has written it: ${why}`;
-      this.#client.components.warn?.(new CommitlogError(error.code, message));
+      const why =
+        error.code === 'UNSUPPORTED'
+          ? 'upgrade all nodes'
+          : 'give this client the permissions produce and consume for all partitions';
+      const message = `a key that is deleted from "${this.#init.name}" may stay where another partitioner has written it: ${why}, and delete the key again`;
+      const warning = new CommitlogError(error.code, message);
+      for (const deletion of deletions) deletion.warning = warning;
       return [];
     });
-    await Promise.all(strays.map(({ tombstone }) => this.#client.of(log).appends.append(tombstone)));
-    for (const stray of strays) stray.appended += 1;
+    await Promise.all(strays.map((stray) => this.#append(log, stray)));
+  }
+
+  /** Appends the tombstone of the first call that is not aborted. */
+  async #append(log: string, { calls }: Deletion): Promise<void> {
+    for (const call of calls) {
+      if (call.signal?.aborted) continue;
+      try {
+        await this.#client.of(log).appends.append(call.tombstone, undefined, call.signal);
+        call.appended += 1;
+        return;
+      } catch (error) {
+        if (!call.signal?.aborted) throw error;
+      }
+    }
   }
 
   /** The deletions whose keys have a value in a partition. */
   async #search(log: string, deletions: readonly Deletion[]): Promise<readonly Deletion[]> {
     const client = this.#client;
-    const request = { log, keys: deletions.map(({ tombstone }) => tombstone.key!), fromOffset: 0n };
+    const request = { log, keys: deletions.map(({ key }) => key), fromOffset: 0n };
     const strays = new Set<number>();
     for (;;) {
       const { found, deleted, nextOffset } = await askAnyServer(

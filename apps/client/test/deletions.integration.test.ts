@@ -48,9 +48,40 @@ test('a refused deletion changes no partition, and closing the client completes 
   await expect(log.delete('ada', { expectedOffset: 0 })).rejects.toMatchObject({ code: 'OFFSET_MISMATCH' });
   expect(await values()).toEqual(['new', 'old', '']);
   const leaving = await open();
-  void (await leaving.partitioned('closed')).delete('ada');
+  const closed = await leaving.partitioned('closed');
+  void closed.delete('ada');
+  void closed.append('last', { key: 'ada' });
   await leaving.close();
-  expect(await values()).toEqual(['new deleted', 'old deleted', '']);
+  expect(await values()).toEqual(['new deleted last', 'old deleted', '']);
+});
+
+test('later writes of a key wait for its deletion, with the values that they had', async () => {
+  const { log, values } = await withStrayKey('ordered');
+  const same = await client.partitioned('ordered');
+  const [key, value, abort] = ['ada', ['a'], new AbortController()];
+  const deleted = log.delete(key);
+  const dropped = log.append('dropped', { key, signal: abort.signal });
+  const writes = [same.append(value, { key }), log.delete(key), log.append('b', { key }), same.append('c', { key })];
+  value[0] = 'changed';
+  abort.abort();
+  await expect(dropped).rejects.toMatchObject({ outcome: 'not-applied' });
+  expect(await Promise.race([deleted, ...writes])).toBe(await deleted);
+  await Promise.all(writes);
+  expect(await values()).toEqual(['new deleted a deleted b c', 'old deleted', '']);
+});
+
+test.each([
+  ['bob', 'old'],
+  ['ada', 'old deleted'],
+])('an aborted deletion of ada that shares its search with one of %s leaves: %s', async (key, left) => {
+  const { log, values } = await withStrayKey(`aborted-${key}`);
+  const abort = new AbortController();
+  const dropped = log.deleteStray({ key: 'ada', signal: abort.signal });
+  const kept = log.deleteStray({ key });
+  abort.abort();
+  await expect(dropped).rejects.toMatchObject({ outcome: 'unknown' });
+  await kept;
+  expect(await values()).toEqual(['new', left, '']);
 });
 
 test('a deletion fails, and names the partition that it cannot search', async () => {

@@ -127,6 +127,8 @@ export class Session {
 
   /** Searches a partition for keys whose hash selects another one, so that they can be deleted. */
   async findStrayKeys(log: string, search: StrayKeySearch): Promise<FoundStrayKeys> {
+    // The answer tells which keys exist.
+    this.#permissions.require('consume', log);
     return await this.#with.strayKeys.find(this.#permissions.require('produce', log), search, this.#caller);
   }
 

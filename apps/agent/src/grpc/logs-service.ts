@@ -107,9 +107,8 @@ export class LogsService implements CompleteHandlers<typeof logsV1.LogsDefinitio
   ): Promise<logsV1.FindStrayKeysResponse> {
     const search = { keys: request.keys, fromOffset: requireInteger('from_offset', request.fromOffset) };
     try {
-      const { nextOffset, ...keys } = await this.#with.broker
-        .session(context, guarded)
-        .findStrayKeys(request.log, search);
+      // Not `guarded`: the guard checks only one of the two permissions.
+      const { nextOffset, ...keys } = await this.#with.broker.session(context).findStrayKeys(request.log, search);
       return { ...keys, ...(nextOffset !== undefined && { nextOffset: BigInt(nextOffset) }) };
     } catch (error) {
       throw withAddress(error, this.#with.addressOf);

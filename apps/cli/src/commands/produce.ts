@@ -185,8 +185,9 @@ async function produce(
   };
   const report = (): void => {
     progress.end();
-    world.err.write(appended.report);
-    invocation.errorDetails = appended.lines;
+    const { text, details } = deletions.reportOf(appended);
+    world.err.write(text);
+    invocation.errorDetails = details;
   };
   try {
     if (name !== undefined && isPartitioned(target)) await unlessAborted(producers.open(target.partitions), signal);
@@ -221,11 +222,16 @@ async function produce(
   invocation.status = exitStatus.interrupted;
 }
 
-function resultOf({ result, summary }: InputReport, { strayTombstones }: InputDeletions) {
+function resultOf({ result, summary }: InputReport, { strayTombstones, isIncomplete }: InputDeletions) {
   const hasStrays = strayTombstones > 0;
   const strays = hasStrays ? `, and ${some(strayTombstones, 'tombstone')} where another partitioner had put a key` : '';
+  const doubt = isIncomplete ? ', but deleted keys may stay in other partitions' : '';
   // With ndjson, each acknowledgement was printed already.
-  return { json: { ...result, ...(hasStrays && { strayTombstones }) }, lines: [], text: `${summary}${strays}\n` };
+  return {
+    json: { ...result, ...(hasStrays && { strayTombstones }), ...(isIncomplete && { keysMayStay: true }) },
+    lines: [],
+    text: `${summary}${strays}${doubt}\n`,
+  };
 }
 
 /**

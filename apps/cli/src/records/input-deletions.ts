@@ -1,7 +1,9 @@
 import { Buffer } from 'node:buffer';
-import type { RecordOptions } from '@commitlog/client';
+import { setMaxListeners } from 'node:events';
+import type { KeyedAppendOptions, PartitionedLog, RecordOptions } from '@commitlog/client';
 import { isPartitioned, type Target } from '../log-client.js';
-import { unlessAborted } from '../pause.js';
+import { count } from '../presentation/quantity.js';
+import type { InputReport } from './appended-input.js';
 import type { InputRecord } from './records-in.js';
 
 export interface InputDeletionsSettings {
@@ -23,6 +25,10 @@ const nullValues = [Buffer.from('null'), Buffer.from('null\r')];
 export class InputDeletions {
   /** Number of tombstones in other partitions than those of their keys. */
   strayTombstones = 0;
+  /** Whether a partition was not searched, so that deleted keys may stay there. */
+  isIncomplete = false;
+  /** No later line has deleted anything in other partitions. */
+  #deletingLine = 0;
   readonly #settings: InputDeletionsSettings;
   readonly #with: InputDeletionsComponents;
   #nullWarning: Promise<void> | undefined;
@@ -30,6 +36,8 @@ export class InputDeletions {
   constructor(settings: InputDeletionsSettings, components: InputDeletionsComponents) {
     this.#settings = settings;
     this.#with = components;
+    // Each deletion of a group listens.
+    setMaxListeners(0, components.signal);
   }
 
   /**
@@ -40,19 +48,35 @@ export class InputDeletions {
     const { tombstone, shared } = this.#settings;
     const { target, signal } = this.#with;
     for await (const group of groups) {
-      const strays: Promise<number>[] = [];
+      const strays: Promise<void>[] = [];
+      const before = { line: this.#deletingLine, tombstones: this.strayTombstones };
       for (const { value, options, line, isTombstone = tombstone } of group) {
         const key = shared.key ?? options.key;
         // A compacted log refuses this record, which ends the input.
         if (key === undefined) break;
         if (isNull(value)) this.#nullWarning ??= this.#warnOfNull(line);
-        if (isTombstone && isPartitioned(target)) strays.push(target.deleteStray({ ...options, ...shared, key }));
+        if (!isTombstone || !isPartitioned(target)) continue;
+        this.#deletingLine = line;
+        strays.push(this.#deleteStray(target, { ...options, ...shared, key, signal }));
       }
-      const counts = strays.length === 0 ? [] : await unlessAborted(Promise.all(strays), signal);
-      if (counts === undefined) return;
-      for (const count of counts) this.strayTombstones += count;
+      if (strays.length > 0) {
+        await Promise.all(strays);
+        if (signal.aborted) return;
+      }
+      if (this.strayTombstones === before.tombstones) this.#deletingLine = before.line;
       for (const record of group) yield record;
     }
+  }
+
+  /** The report of an input that has ended early, with the deletions that are ahead of it. */
+  reportOf({ report, lines, unit }: InputReport): {
+    text: string;
+    details: InputReport['lines'] & { deletingLines?: number };
+  } {
+    const deletingLines = this.#deletingLine;
+    if (deletingLines <= lines.appendedLines) return { text: report, details: lines };
+    const ahead = `Tombstones up to ${unit} ${count(deletingLines)} may have deleted values that another partitioner had written. To complete these deletions, repeat the input from ${unit} ${count(lines.appendedLines + 1)}.\n`;
+    return { text: `${lines.possibleLines === 0 ? '' : report}${ahead}`, details: { ...lines, deletingLines } };
   }
 
   /** Gives the remaining warnings. Never throws. */
@@ -61,6 +85,18 @@ export class InputDeletions {
     await this.#nullWarning;
     if (this.#settings.tombstone && (await isCompacted(target)) === false) {
       warn(`the log "${target.name}" is not compacted, so it keeps the earlier values of the key`);
+    }
+  }
+
+  async #deleteStray(target: PartitionedLog<Uint8Array>, options: KeyedAppendOptions): Promise<void> {
+    try {
+      const { tombstones, warning } = await target.deleteStray(options);
+      this.strayTombstones += tombstones;
+      if (warning === undefined || this.isIncomplete) return;
+      this.isIncomplete = true;
+      this.#with.warn(warning.message);
+    } catch (error) {
+      if (!this.#with.signal.aborted) throw error;
     }
   }
 

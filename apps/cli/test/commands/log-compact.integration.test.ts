@@ -59,6 +59,18 @@ it('erases keys in each partition that has them', async () => {
   expect((await run('consume --log spread')).out.trim()).toBe('4');
 });
 
+it('reports a deletion in other partitions whose line is not in the log', async () => {
+  await run('log create ahead --compact --partitions 2 --content-type application/json');
+  for (const partition of [0, 1])
+    await run(`produce --log ahead/${partition} --format ndjson`, lines({ key: 'ada', value: '1' }));
+  const { err } = await run(
+    'produce --log ahead --format ndjson',
+    lines({ key: 'ada', value: '{' }, { key: 'ada', tombstone: true }),
+  );
+  expect(err).toMatch(/Tombstones up to line 2 .* repeat the input from line 1/);
+  expect(err).not.toContain('Nothing');
+});
+
 it('warns once that null does not delete a key of a compacted log', async () => {
   await run('log create nulls --compact');
   await run('log create plain');

@@ -25,8 +25,11 @@ function leaderOf(stored: string[], protocol: number = protocolNumbers.strayKeys
   const logs = { catalog: { find: async () => ({ log, replicas: [] }) }, replicas: { replicaOf: async () => replica } };
   const broker = brokerWith({ features: featuresOf(() => protocol), logs: () => logs });
   const keys = [Buffer.from(own!), Buffer.from(stray!)];
-  const find = async (fromOffset = 0, allowed = 'produce'): Promise<number[]> => {
-    const session = broker.session({ ...caller, mayUse: (_, actions) => actions?.includes(allowed) === true });
+  const find = async (fromOffset = 0, allowed = ['produce', 'consume']): Promise<number[]> => {
+    const session = broker.session({
+      ...caller,
+      mayUse: (_, actions) => allowed.some((action) => actions?.includes(action)),
+    });
     return (await session.findStrayKeys(log.name, { keys, fromOffset })).found;
   };
   return { find, starts };
@@ -46,7 +49,9 @@ it('still finds a key that an earlier search has skipped', async () => {
   expect([await find(1), await find()]).toEqual([[], [1]]);
 });
 
-it('needs the permission produce, and all nodes to know the call', async () => {
-  await expect(leaderOf([]).find(0, 'consume')).rejects.toMatchObject({ code: 'PERMISSION_DENIED' });
+it('needs the permissions produce and consume, and all nodes to know the call', async () => {
+  for (const only of ['produce', 'consume']) {
+    await expect(leaderOf([]).find(0, [only])).rejects.toMatchObject({ code: 'PERMISSION_DENIED' });
+  }
   await expect(leaderOf([], protocolNumbers.strayKeys - 1).find()).rejects.toThrow('need all nodes');
 });

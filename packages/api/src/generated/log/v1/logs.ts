@@ -5452,6 +5452,7 @@ export const LogsDefinition = {
     /**
      * Searches one partition of a compacted log for stray keys: keys with a value there, although
      * their hash selects another partition. A deletion needs a tombstone there, too.
+     * Also needs the permission `consume`, because the answer tells which keys exist.
      */
     findStrayKeys: {
       isAddedLater: true,
