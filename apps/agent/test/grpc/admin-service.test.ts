@@ -39,7 +39,7 @@ it.each([
   { system: undefined, force: false, onlyCopies: [] },
 ])('a removal that cannot read the catalog assumes %j', async ({ system, force, onlyCopies }) => {
   const metadata = encodeClusterState({ clusterId: 'c', targetVoters: 3, removed: new Set(), protocol: 3, system });
-  const remove = vi.fn();
+  const remove = vi.fn<(...args: unknown[]) => void>();
   const fail = () => Promise.reject(new Error('not open'));
   const service = new AdminService({
     log: { member: { isLeader: true }, metadata },
