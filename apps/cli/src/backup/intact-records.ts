@@ -25,6 +25,8 @@ export interface IntactRecords {
 interface Run extends OffsetRange {
   readonly copy: LogCopy;
   readonly isHistory: boolean;
+  /** The offset after its last batch, or 0. Compaction has removed the later ones. */
+  readonly batchesEnd: number;
 }
 
 interface Survey {
@@ -59,7 +61,9 @@ export async function intactRecords(
     isCompacted && keep === 'oldest'
       ? { kept: newest, losses: damaged.map((range) => ({ ...range, damaged: [range] })) }
       : oneSideOf(newest, damaged, keep);
-  const keptRuns = within(kept, runs);
+  // A restored log must end with a record.
+  const filled = runs.map((run) => ({ ...run, nextOffset: Math.min(run.nextOffset, run.batchesEnd) }));
+  const keptRuns = within(kept, filled);
   const nextOffset = keptRuns.at(-1)?.nextOffset ?? kept.nextOffset;
   const term = Math.max(newest.term, 1);
   const isCut = nextOffset < newest.nextOffset;
@@ -139,7 +143,8 @@ async function survey(copy: LogCopy, signal: AbortSignal): Promise<Survey> {
         signal.throwIfAborted();
         const last = runs.at(-1);
         const continued = last?.nextOffset === firstOffset && last.isHistory === isHistory ? runs.pop() : undefined;
-        runs.push({ copy, isHistory, firstOffset: continued?.firstOffset ?? firstOffset, nextOffset });
+        const batchesEnd = batches.length > 0 ? nextOffsetOf(batches.at(-1)!) : (continued?.batchesEnd ?? 0);
+        runs.push({ copy, isHistory, firstOffset: continued?.firstOffset ?? firstOffset, nextOffset, batchesEnd });
         for (const batch of batches) termEnds.set(termOf(batch), nextOffsetOf(batch));
         if (batches.length > 0) appendTime = Math.max(appendTime, appendTimeOf(batches.at(-1)!));
       }

@@ -43,6 +43,8 @@ function compactedCopyOf(written: string, generation: number): LogCopy {
       const firstOffset = history.slice(0, nextOffset - 1).replace(/\.+$/, '').length;
       if (nextOffset <= history.length) yield { firstOffset, nextOffset, batches: [batch] };
     }
+    const end = history.replace(/\.+$/, '').length;
+    if (end < history.length) yield { firstOffset: end, nextOffset: history.length, batches: [] };
   };
   return {
     ...copyOf(`${'_'.repeat(history.length)}${tail} 1`),
@@ -56,6 +58,9 @@ it.each([
   ['takes an older history whole, with the records after it', { 2: ['._.1|11'], 1: ['11|11'] }, '111111', 0],
   ['never joins the parts of two compactions', { 2: ['._.1|11'], 1: ['11|_1'] }, '___111', 1],
   ['keeps both sides of damage in a compacted log', { 2: ['1_.1|_1'] }, '1__1_1', 2],
+  ['continues after a history that ends with removed records', { 2: ['11..|11'] }, '11__11', 0],
+  ['ends with the last record of such a history, if the rest is damaged', { 2: ['11..|__'] }, '11', 1],
+  ['ends before damage that only removed records follow', { 2: ['1_..|__'] }, '1', 2],
 ] as const)('%s', async (_, written, expected, losses) => {
   const [newest, ...others] = Object.entries(written)
     .reverse()
@@ -67,4 +72,5 @@ it.each([
   let found = '';
   for await (const batch of intact.records.batches) found = `${found.padEnd(baseOffsetOf(batch), '_')}1`;
   expect([found, intact.losses.length]).toEqual([expected, losses]);
+  expect(intact.records.compacted?.end.nextOffset).toBe(expected.length);
 });
