@@ -26,7 +26,7 @@ export interface CompactionSettings {
   readonly keyBytesMax?: number;
   /** Size of the entries with copied records. Appends wait behind one. Default: 128 KiB. */
   readonly entryBytes?: number;
-  /** Free disk space that a run never takes. Default: 0. */
+  /** Free disk space that a run never takes. Default: 0, or 64 MiB without `hasSteps`. */
   readonly spareBytes?: number;
 }
 
@@ -47,7 +47,7 @@ export interface CompactionComponents {
   readonly freeBytesOn?: (node: string) => Promise<number | undefined>;
   /**
    * Whether all members run a release after 0.1.0. Then a run that lacks space for its whole copy
-   * works in several steps. Default: false.
+   * works in several steps, and automatic runs spare the newest records. Default: false.
    */
   readonly hasSteps?: () => boolean;
   /** Not called for a run that another leader, a trim or a new policy has interrupted. */
@@ -139,11 +139,12 @@ export class Compactor {
     this.#with = components;
     const { log, state, group, clock, nowMs, measure } = components;
     const disks = new MemberDisks(
-      { segmentBytes, spareBytes: all.spareBytes },
+      { segmentBytes, spareBytes: settings.compaction?.spareBytes },
       { log, state, group, measure, space: spaceOf(components), onShortage: () => this.#relieve() },
     );
     this.#disks = disks;
-    this.#schedule = new Schedule(all, { log, state, disks, clock, nowMs });
+    const hasSteps = (): boolean => components.node?.hasSteps?.() === true;
+    this.#schedule = new Schedule(all, { log, state, disks, clock, nowMs, hasSteps });
   }
 
   /** The limit for the appends in flight. 0 while they would take the space that a run needs. */

@@ -7,13 +7,13 @@ import { type CompactionSpace, type DiskSpace, isShort, roomOf, type SpaceUser, 
 
 export interface MemberDisksSettings {
   readonly segmentBytes: number;
-  /** Free space that a run must leave. */
-  readonly spareBytes: number;
+  /** Free space that a run must leave. The default depends on `hasSteps`. */
+  readonly spareBytes: number | undefined;
 }
 
 export interface MemberDisksComponents extends Pick<SpaceUser, 'measure' | 'onShortage'> {
   readonly log: Pick<Log, 'segments'>;
-  readonly state: Pick<LogState, 'start' | 'history'>;
+  readonly state: Pick<LogState, 'start' | 'history' | 'hasLeftovers'>;
   readonly group: Pick<RaftGroup, 'isLeader' | 'status'>;
   readonly space: CompactionSpace;
 }
@@ -37,6 +37,10 @@ const shares = {
 } as const;
 /** However short a disk is, a run waits for new records of this share of the log's headroom. */
 const newShareMin = 1 / 32;
+/** If only a minority of followers is short, it waits for this share of the history. */
+const minorityShareMin = 1 / 4;
+/** Nodes that know no steps make no claims, so their runs need a margin. */
+const unclaimedSpareBytes = 64 * 1024 * 1024;
 
 /** The rules for the space of one compacted log, on the disks of all of its members. */
 export class MemberDisks {
@@ -81,8 +85,11 @@ export class MemberDisks {
 
   /** Whether a disk is short of space, and a size is at least this log's share of the rest. */
   isShortOf(bytes: number): boolean {
-    const isOverShare = this.#disks.some((disk) => isShort(disk) && bytes >= roomOf(disk) / disk.logs);
-    return isOverShare && bytes >= newShareMin * this.usage().headroomBytes;
+    const isOverShare = (disk: DiskSpace): boolean => isShort(disk) && bytes >= roomOf(disk) / disk.logs;
+    if (!this.#disks.some(isOverShare) || bytes < newShareMin * this.usage().headroomBytes) return false;
+    // Other data may keep one disk full, and each run copies the whole history on all of them.
+    const isMinority = this.#holdsForQuorum((disk) => !isOverShare(disk));
+    return !isMinority || bytes >= minorityShareMin * servedBytes(this.#with.state.history);
   }
 
   /** Whether the rest of a step can still be written. */
@@ -95,10 +102,12 @@ export class MemberDisks {
    * once the nodes have the claim, so the later one of two claims sees the earlier one.
    *
    * @param sizes of the possible steps in bytes, ascending
+   * @param hasSteps if false, the only size is that of the whole copy
    */
-  async claim(sizes: readonly number[]): Promise<Claim> {
+  async claim(sizes: readonly number[], hasSteps: boolean): Promise<Claim> {
     const { space } = this.#with;
     await space.claim(this.#user, this.#peers, 0);
+    if (!hasSteps) return this.#checkWhole(sizes[0]!);
     const wanted = this.#choose(sizes);
     if (wanted.kind !== 'granted') return wanted;
     await space.claim(this.#user, this.#peers, sizes[wanted.at]!);
@@ -126,20 +135,34 @@ export class MemberDisks {
   }
 
   #choose(sizes: readonly number[]): Claim {
-    const { spareBytes } = this.#settings;
+    const { spareBytes = 0 } = this.#settings;
     const disks = this.#disks;
     const left = (disk: DiskSpace, share: number): number => share * (disk.freeBytes - spareBytes) - disk.claimedBytes;
     const at = sizes.findLastIndex((bytes) => disks.every((disk) => bytes <= left(disk, shares.usual)));
     if (at >= 0) return { kind: 'granted', at };
     const least = sizes[0]!;
-    const isBusy = disks.some((disk) => disk.claimedBytes > 0 && least > left(disk, shares.smallest));
-    const fits = (disk: DiskSpace): boolean =>
-      least <= Math.max(left(disk, shares.alone), disk.reserveBytes - spareBytes);
-    if (!isBusy && this.#holdsForQuorum(fits)) return { kind: 'granted', at: 0 };
-    const expected = Math.ceil(least / shares.alone) + spareBytes;
-    const actual = Math.max(0, Math.min(...disks.map((disk) => disk.freeBytes - disk.claimedBytes)));
+    // An interrupted copy has taken a part of the share, and only further steps can free it.
+    const limitOf = (disk: DiskSpace): number =>
+      this.#with.state.hasLeftovers ? left(disk, 1) + disk.reserveBytes : left(disk, shares.alone);
+    const fits = (disk: DiskSpace): boolean => least <= Math.max(limitOf(disk), disk.reserveBytes - spareBytes);
+    const busy = disks.filter((disk) => disk.claimedBytes > 0 && least > Math.max(0, left(disk, shares.smallest)));
+    const isWorthWaiting = busy.some((disk) => fits({ ...disk, claimedBytes: 0 }));
+    if (!isWorthWaiting && this.#holdsForQuorum(fits)) return { kind: 'granted', at: 0 };
+    const error = this.#noSpace(Math.ceil(least / shares.alone) + spareBytes);
+    return { kind: busy.length > 0 ? 'busy' : 'full', error };
+  }
+
+  /** The factor leaves space for appends, and for the runs of other nodes. */
+  #checkWhole(bytes: number): Claim {
+    const expected = 2 * bytes + (this.#settings.spareBytes ?? unclaimedSpareBytes);
+    if (this.#holdsForQuorum((disk) => disk.freeBytes >= expected)) return { kind: 'granted', at: 0 };
+    return { kind: 'full', error: this.#noSpace(expected) };
+  }
+
+  #noSpace(expected: number): ReplicatedLogError {
+    const actual = Math.max(0, Math.min(...this.#disks.map((disk) => disk.freeBytes - disk.claimedBytes)));
     const message = `a compaction of this log needs ${expected} bytes of free disk space on its leader and on most of its nodes, found ${actual}: free some space`;
-    return { kind: isBusy ? 'busy' : 'full', error: new ReplicatedLogError('no-space', message, { expected, actual }) };
+    return new ReplicatedLogError('no-space', message, { expected, actual });
   }
 
   /** The quorum must include this member. */

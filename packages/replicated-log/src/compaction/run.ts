@@ -15,6 +15,7 @@ import { Passes } from './passes.js';
 import { type Piece, piecesOf, type Step, stepsFrom } from './pieces.js';
 import type { Occasion } from './schedule.js';
 import { Survivors } from './survivors.js';
+import { copyBytesOf, gainBytesOf } from './tally.js';
 
 /** How long a compacted log keeps records at least. */
 export interface CompactionPolicy {
@@ -170,11 +171,10 @@ export class Run {
     return occasion.reason !== 'age' || hasNewRecords || this.#survivors.isWorthCopying;
   }
 
-  /** About how much space the replaced records take. */
+  /** About how much space the run would free. */
   get #gainBytes(): number {
     return this.#storedBytes.reduce((sum, storedBytes, at) => {
-      const { bytes, survivorBytes } = this.#survivors.tallyOf(at);
-      return sum + (storedBytes * (bytes - survivorBytes)) / Math.max(1, bytes);
+      return sum + gainBytesOf(this.#survivors.tallyOf(at), storedBytes);
     }, 0);
   }
 
@@ -194,9 +194,8 @@ export class Run {
     }
   }
 
-  /** About the size of a piece's copy. */
   #copyBytesOf(piece: number): number {
-    return Math.min(this.#storedBytes[piece]!, this.#survivors.tallyOf(piece).survivorBytes);
+    return copyBytesOf(this.#survivors.tallyOf(piece), this.#storedBytes[piece]!);
   }
 
   /** Waits until the disks have space for a step, and returns the largest one. */
@@ -204,10 +203,11 @@ export class Run {
     const { disks, random } = this.#with;
     const possible = stepsFrom(this.#start.index, this.#pieces, (at) => this.#copyBytesOf(at));
     const steps = this.#settings.hasSteps ? possible : possible.slice(-1);
+    const sizes = steps.map(({ bytes }) => bytes);
     const waitedMs = { busy: 0, full: 0 };
     for (;;) {
       this.#requireCurrent();
-      const claim = await disks.claim(steps.map(({ bytes }) => bytes));
+      const claim = await disks.claim(sizes, this.#settings.hasSteps);
       if (claim.kind === 'granted') return steps[claim.at]!;
       if (waitedMs[claim.kind] >= patienceMs[claim.kind]) throw claim.error;
       this.phase = 'waiting';
@@ -225,7 +225,7 @@ export class Run {
     const keep = async (entry: Buffer | undefined): Promise<void> => {
       if (entry === undefined) return;
       // Other writers have taken the space. The next run frees this copy, in smaller steps.
-      if (!this.#with.disks.canTake(restBytes)) throw new RunInterrupted();
+      if (!this.#with.disks.canTake(Math.max(restBytes, entry.length))) throw new RunInterrupted();
       await this.#keep(entry);
       parts += 1;
       restBytes -= entry.length;

@@ -4,23 +4,14 @@ import {
   baseOffsetOf,
   compressBatch,
   countOf,
-  headerBytes,
   isCompressed,
   isStub,
   isTombstone,
   nextOffsetOf,
 } from '@commitlog/record';
-import {
-  baseTimeBytes,
-  none,
-  plainOf,
-  type RecordPlace,
-  RecordView,
-  RecordWalk,
-  stretchOf,
-  stubOf,
-} from '@commitlog/record/format';
+import { none, plainOf, type RecordPlace, RecordView, RecordWalk, stretchOf, stubOf } from '@commitlog/record/format';
 import type { KeyTable } from './key-table.js';
+import { batchOverheadBytes, emptyTally, type Tally } from './tally.js';
 
 /** What decides on the records of one run, besides their keys. */
 export interface SurvivalRules {
@@ -38,15 +29,6 @@ export interface SurvivalRules {
   readonly pins: ReadonlySet<number>;
 }
 
-/** The records of a piece. The sizes are upper bounds for a copy without compression. */
-export interface Tally {
-  readonly firstOrdinal: number;
-  bytes: number;
-  survivorBytes: number;
-}
-
-/** A record that survives alone needs a header and a base time. */
-const batchOverheadBytes = headerBytes + baseTimeBytes;
 const recordsMax = 2 ** 32;
 
 /**
@@ -76,7 +58,7 @@ export class Survivors {
   #passes = 0;
   #ordinal = 0;
   /** One for each piece that has ended, and one for the next. */
-  readonly #tallies: Tally[] = [{ firstOrdinal: 0, bytes: 0, survivorBytes: 0 }];
+  readonly #tallies: Tally[] = [emptyTally(0)];
   /** Sorted. The copy passes them in this order. */
   readonly #pins: Float64Array;
   #nextPin = 0;
@@ -94,12 +76,15 @@ export class Survivors {
     const plain = plainOf(batch);
     const walk = new RecordWalk(plain);
     const tally = this.#tallies.at(-1)!;
+    if (isFirstPass) {
+      tally.plainBytes += plain.length;
+      tally.savedBytesMax = Math.max(tally.savedBytesMax, plain.length - batch.length);
+    }
     for (let at = walk.recordEnd; walk.next(); at = walk.recordEnd) {
       const ordinal = this.#ordinal;
       const bytes = batchOverheadBytes + walk.recordEnd - at;
       this.#ordinal += 1;
       if (isFirstPass) {
-        tally.bytes += bytes;
         tally.survivorBytes += bytes;
         if (walk.valueLength === 0) this.#noteEmpty(plain, walk, ordinal);
       }
@@ -133,7 +118,7 @@ export class Survivors {
 
   /** @throws Error if the piece has another number of records than in the first pass */
   endPiece(piece: number): void {
-    if (this.#passes === 0) this.#tallies.push({ firstOrdinal: this.#ordinal, bytes: 0, survivorBytes: 0 });
+    if (this.#passes === 0) this.#tallies.push(emptyTally(this.#ordinal));
     const expected = this.tallyOf(piece + 1).firstOrdinal;
     if (this.#ordinal !== expected) {
       throw new Error(`expected ${expected} records in each pass over a part of the log, found ${this.#ordinal}`);
@@ -175,18 +160,25 @@ export class Survivors {
       this.heldBack += 1;
       return;
     }
-    this.#tallyWith(ordinal).survivorBytes -= bytes;
+    const piece = this.#pieceWith(ordinal);
+    const tally = this.#tallies[piece]!;
+    const end = Math.min(this.#tallies[piece + 1]?.firstOrdinal ?? this.#ordinal, this.#firstYoung);
+    tally.survivorBytes -= bytes;
+    tally.replacedBytes += bytes - batchOverheadBytes;
+    // The record begins a gap, extends one, or joins two.
+    if (ordinal === tally.firstOrdinal || !this.#isReplaced(ordinal - 1)) tally.gaps += 1;
+    if (ordinal + 1 < end && this.#isReplaced(ordinal + 1)) tally.gaps -= 1;
     this.isWorthCopying = true;
   }
 
-  #tallyWith(ordinal: number): Tally {
+  #pieceWith(ordinal: number): number {
     let low = 0;
     for (let high = this.#tallies.length - 1; low < high; ) {
       const middle = (low + high + 1) >>> 1;
       if (this.#tallies[middle]!.firstOrdinal <= ordinal) low = middle;
       else high = middle - 1;
     }
-    return this.#tallies[low]!;
+    return low;
   }
 
   *#sift(batch: Buffer, first: number, isPinned: boolean): Generator<Buffer, void, undefined> {

@@ -175,3 +175,13 @@ test('an automatic run spares only records that are young', async () => {
   await logs.pass(1000);
   expect(await logs.served()).toMatch(/^10:k0=.* 20:a=1 21:a=2$/);
 });
+
+test('without steps, an automatic run spares no record', async () => {
+  logs = await new KeyedLogs('space', {
+    retention: { checkMs: 100 },
+    compaction: { newBytesMin: 1, headMs: 60_000 },
+  }).startAll();
+  await logs.write('a=1 a=2');
+  await logs.pass(1000);
+  expect(await logs.served()).toBe('1:a=2');
+});

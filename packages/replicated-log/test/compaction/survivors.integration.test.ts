@@ -4,6 +4,7 @@ import { expect, test } from 'vitest';
 import { hashOf, KeyTable, shardCount } from '../../src/compaction/key-table.js';
 import { markedBefore, neededMarks } from '../../src/compaction/marks.js';
 import { type SurvivalRules, Survivors } from '../../src/compaction/survivors.js';
+import { copyBytesOf, gainBytesOf } from '../../src/compaction/tally.js';
 import { keyed } from './keyed-logs.js';
 
 /** Each batch is appended one millisecond after the one before. */
@@ -107,4 +108,17 @@ test('keeps at most 64 marks, and never lets a tombstone expire earlier for that
     expect(markedBefore(marks, timeMs)).toBeGreaterThan(timeMs - 10);
   }
   expect(neededMarks(marks, 200)).toEqual([{ offset: 200, timeMs: 200 }]);
+});
+
+test.each([1, 200])('expects a larger copy if every second value of %i bytes is replaced', (bytes) => {
+  const first = Array.from({ length: 100 }, (_, at) => `k${at}=${'x'.repeat(bytes)}`);
+  const batches = batchesOf([first, first.filter((_, at) => at % 2 === 0)]);
+  const rules = { firstOffset: 0, endOffset: 150, youngAfterMs: 9, expiredBefore: 0, markedBefore: 0 };
+  const { survivors, kept } = compacted(batches, { ...rules, pins: new Set() }, 2 ** 20);
+  const [cutBytes, wholeBytes] = [batches[0]!.length, batches[1]!.length];
+  const copiedBytes = Buffer.concat(kept).length - wholeBytes;
+  expect(copiedBytes).toBeGreaterThan(2 * cutBytes);
+  expect(copyBytesOf(survivors.tallyOf(0), cutBytes)).toBeGreaterThanOrEqual(copiedBytes);
+  expect(gainBytesOf(survivors.tallyOf(0), cutBytes)).toBe(0);
+  expect(copyBytesOf(survivors.tallyOf(1), wholeBytes)).toBe(wholeBytes);
 });

@@ -1,0 +1,53 @@
+import { expect, test } from 'vitest';
+import { MemberDisks, type MemberDisksComponents } from '../../src/compaction/member-disks.js';
+import type { DiskSpace } from '../../src/compaction/space.js';
+
+const mib = 2 ** 20;
+const ample: DiskSpace = {
+  ...{ freeBytes: 10_000 * mib, reserveBytes: mib, claimedBytes: 0 },
+  ...{ headroomBytes: 32 * mib, uncompactedBytes: 0, logs: 1 },
+};
+
+/** `a` leads a log with a history of 1000 MiB. */
+function disksOf(disks: Readonly<Record<string, Partial<DiskSpace>>>, hasLeftovers = false): MemberDisks {
+  const configuration = { voters: ['a@1', 'b@1', 'c@1'], outgoing: [], learners: [] };
+  const diskOf = (node = 'a'): DiskSpace => ({ ...ample, ...disks[node] });
+  const components: unknown = {
+    log: { segments: [] },
+    state: { hasLeftovers, history: { firstOffset: 0, parts: [[1, 1, 0, 1, 1000 * mib]] } },
+    group: { isLeader: true, status: { self: 'a@1', configuration: { configuration } } },
+    space: { diskOf, add: () => {}, claim: async () => {}, release: () => {} },
+  };
+  return new MemberDisks({ segmentBytes: 16 * mib, spareBytes: undefined }, components as MemberDisksComponents);
+}
+
+test.each([
+  [20, false, 'full'],
+  [15, true, 'granted'],
+  [14, true, 'full'],
+])('a step of 16 MiB with %i MiB free, after an interruption: %s, is %s', async (free, hasLeftovers, kind) => {
+  expect(await disksOf({ a: { freeBytes: free * mib } }, hasLeftovers).claim([16 * mib], true)).toMatchObject({ kind });
+});
+
+test.each([
+  [16, 100, 'busy'],
+  [16, 0, 'granted'],
+  [0, 100, 'granted'],
+])('a step of %i MiB, with a claim on a follower that has %i MiB free, is %s', async (size, free, kind) => {
+  const disks = disksOf({ c: { freeBytes: free * mib, claimedBytes: 70 * mib } });
+  expect(await disks.claim([size * mib], true)).toMatchObject({ kind });
+});
+
+test('one full follower starts a run only for a quarter of the history', () => {
+  const full = { freeBytes: 0 };
+  expect(disksOf({ c: full }).isShortOf(249 * mib)).toBe(false);
+  expect(disksOf({ c: full }).isShortOf(250 * mib)).toBe(true);
+  expect(disksOf({ a: full }).isShortOf(mib)).toBe(true);
+  expect(disksOf({ b: full, c: full }).isShortOf(mib)).toBe(true);
+});
+
+test('without steps, a run needs twice its copy and 64 MiB', async () => {
+  const disks = disksOf({ a: { freeBytes: 264 * mib } });
+  expect(await disks.claim([100 * mib], false)).toMatchObject({ kind: 'granted' });
+  expect(await disks.claim([101 * mib], false)).toMatchObject({ kind: 'full' });
+});
