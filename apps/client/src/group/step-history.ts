@@ -52,6 +52,11 @@ export class StepHistory {
     this.#endOffset = Math.max(0, ...restored);
   }
 
+  /** No former owner is known to have written results from this offset on. */
+  get endOffset(): number {
+    return this.#endOffset;
+  }
+
   /** Notes the last result of a partition. */
   add(partition: number, source: ResultSource): void {
     this.#nextOffsets[partition] = Math.max(source.nextOffset, this.#nextOffsets[partition] ?? 0);

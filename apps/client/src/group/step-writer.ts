@@ -142,6 +142,11 @@ export class StepWriter {
     this.#with.warn(new CommitlogError('HANDLER_FAILED', message, { offset }));
   }
 
+  /** Where the known results of former owners end; 0 after a seek. */
+  get formerEndOffset(): number {
+    return this.#history?.endOffset ?? 0;
+  }
+
   /** From now on, results are written even if the output has them. */
   forgetHistory(): void {
     this.#history = undefined;

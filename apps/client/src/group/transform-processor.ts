@@ -104,7 +104,10 @@ export class TransformProcessor<T, U> implements Processor {
   async settled(): Promise<void> {
     await this.idle();
     this.#with.output.close();
-    if (this.#doneOffset !== undefined) this.#sought();
+    // A release needs the history, to keep the cursor before a gap that was not named.
+    if (this.#doneOffset !== undefined && !this.#worker.isEnding) this.#sought();
+    // The step of a former owner may still be incomplete.
+    this.begunOffset = Math.max(this.begunOffset, this.#with.output.formerEndOffset);
   }
 
   get #wasInterrupted(): boolean {

@@ -157,6 +157,20 @@ test.each([
   expect(state()).toMatchObject({ named: [1], cursor: 3, recovery: { isOver: true } });
 });
 
+test('saves no progress past such a record when it closes before naming it', async () => {
+  const world = await interrupted();
+  world.removed.set('in', [1]);
+  await world.own({ cursor: 1n, losses: 1 }, failing('c'), { maxAttempts: 1000 });
+  expect(world.cursors.get('in')).toBe(1);
+  expect(world.requests.flatMap(({ held }) => held).at(-1)).toMatchObject({ isReleased: true, unfinishedOffset: 2n });
+});
+
+test("tells the next owner of a former owner's step that it has not completed", async () => {
+  const world = await interrupted();
+  await world.own({ cursor: 1n, losses: 1 }, failing('b'), { maxAttempts: 1000 });
+  expect(world.requests.flatMap(({ held }) => held).at(-1)).toMatchObject({ isReleased: true, unfinishedOffset: 2n });
+});
+
 test('does not report a gap that the interrupted step had, too', async () => {
   const world = new World();
   world.put('in', 'a0', 'b01', 'c01', 'd01');
