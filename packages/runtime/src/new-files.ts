@@ -102,7 +102,9 @@ export class NewFiles implements Files {
   }
 
   async freeBytes(directory: string): Promise<number> {
-    return (await this.#files.freeBytes?.(this.#isSettled ? directory : this.#durable)) ?? Number.POSITIVE_INFINITY;
+    // The directory is not on the disk yet, and `durable` may be the new one itself.
+    const above = this.#directories.has(this.absolute(this.#durable)) ? dirname(this.#durable) : this.#durable;
+    return (await this.#files.freeBytes?.(this.#isSettled ? directory : above)) ?? Number.POSITIVE_INFINITY;
   }
 
   async lock(directory: string): Promise<Lock> {
