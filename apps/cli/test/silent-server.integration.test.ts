@@ -83,7 +83,6 @@ describe('a signal during a request that the server never answers', () => {
     'log change orders --retention 1d',
     'log delete orders --yes',
     'log undelete orders',
-    'log trim orders --before 1',
     'group reset billing --to end',
     'group delete billing --yes',
     'cluster add n2',
@@ -107,6 +106,18 @@ describe('a signal during a request that the server never answers', () => {
       status: 130,
       err: 'commitlog: interrupted: the cluster continues to drain n2. To stop it: commitlog cluster drain n2 --cancel\n',
     });
+  });
+
+  it('says whether log trim has begun', async () => {
+    const line = 'log trim orders --before 1';
+    const getLogInfo = adminV1.GetLogInfoResponse.fromPartial({ endOffset: 2n });
+    expect(await interrupted(line)).toEqual({
+      status: 130,
+      out: '',
+      err: 'commitlog: interrupted: nothing was trimmed\n',
+    });
+    const err = 'commitlog: interrupted: the cluster may or may not have made the change\n';
+    expect(await interrupted(line, { getLogInfo })).toEqual({ status: 130, out: '', err });
   });
 
   it('says whether log compact has begun', async () => {

@@ -9,6 +9,7 @@ import type { Invocation } from '../invocation.js';
 import { integer, nonEmpty } from '../kinds.js';
 import { withRequests } from '../log-client.js';
 import { findPartitioned, mayBePartitioned, partitionNames } from '../partitioned-logs.js';
+import { awaitChange } from '../pause.js';
 import { facts } from '../presentation/facts.js';
 import { count, moment, range, size, some } from '../presentation/quantity.js';
 import { table } from '../presentation/table.js';
@@ -108,15 +109,18 @@ async function trim(log: string, options: TrimOptions, invocation: Invocation): 
   const { world, print } = invocation;
   // Each call has the whole deadline, because the question between them may take long.
   const connection = { ...options, isForLog: true };
-  const { logId, startOffset, endOffset, isCompacted } = await withAdmin(connection, invocation, (admin) =>
-    admin.leader((client, timeoutMs) => client.getLogInfo({ log }, { timeoutMs })),
-  );
+  const { logId, startOffset, endOffset, isCompacted } = await withAdmin(connection, invocation, (admin) => {
+    const info = admin.leader((client, timeoutMs) => client.getLogInfo({ log }, { timeoutMs }));
+    return awaitChange(info, world.interruption(), 'nothing was trimmed');
+  });
   const startBefore = Number(startOffset);
   if (isCompacted && before > startBefore && !yes) {
     world.err.write(
       `commitlog: warning: "${log}" is compacted, so this trim deletes each live key whose newest record is before offset ${count(before)}. To free space and keep all keys: commitlog log compact ${log}\n`,
     );
-    if (world.in.isTerminal && !dryRun) await confirmName(log, 'log', world, 'trim');
+    if (world.in.isTerminal && !dryRun) {
+      await awaitChange(confirmName(log, 'log', world, 'trim'), world.interruption(), 'nothing was trimmed');
+    }
   }
   if (dryRun) {
     // The same error as the leader returns.
