@@ -7,9 +7,9 @@ import { text } from 'node:stream/consumers';
 import { setTimeout as pause } from 'node:timers/promises';
 import { ApiError, logsV1, logV1 } from '@commitlog/api';
 import { encodeBatch, nullHeader } from '@commitlog/record';
+import { CompactionSpace } from '@commitlog/replicated-log';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { Agent } from '../../src/index.js';
-import { DiskGauge } from '../../src/observability/disk-gauge.js';
 import { sessionOn } from '../kafka/clients.js';
 import { type SecureCluster, secureCluster, until } from './secure-cluster.js';
 import { accepted, appends, HttpError, positionsOf, reads, type Target } from './ways.js';
@@ -241,13 +241,14 @@ describe('a compacted log', () => {
   });
 
   it('is not compacted while the other nodes report too little space', async () => {
-    // The leader does not use the gauge for its own disk.
-    const spy = vi.spyOn(DiskGauge.prototype, 'measure').mockResolvedValue({ usedBytes: 1, freeBytes: 12_345 });
+    const disk = { freeBytes: 12, reserveBytes: 0, claimedBytes: 0, headroomBytes: 0, uncompactedBytes: 0, logs: 1 };
+    // The leader does not use this method for its own disk.
+    const spy = vi.spyOn(CompactionSpace.prototype, 'answer').mockResolvedValue(disk);
     onTestFinished(() => spy.mockRestore());
     await until(async () => {
       const { problem } = (await logsOn(founder).describeLog({ log })).compactionStatus ?? {};
       if (problem === undefined) await resultOf(() => logsOn(founder).compactLog({ log }));
-      return problem?.includes('found 12345') === true;
+      return problem?.includes('found 12:') === true;
     });
   });
 
