@@ -5,7 +5,6 @@ import type { Call, Caller } from './calls/call.js';
 import { type Action, Permissions, type SessionOptions } from './calls/permissions.js';
 import type { FoundStrayKeys, LogBounds, LogLocation, ReadOptions, Slice, StrayKeySearch } from './calls/read-types.js';
 import { LogAdministration } from './log-administration.js';
-import type { StrayKeys } from './reads/stray-keys.js';
 import { Appends, type AppendsComponents } from './requests/appends.js';
 import { Streams, type StreamsComponents } from './requests/streams.js';
 import type { LogLeaders } from './routing/log-leaders.js';
@@ -14,7 +13,11 @@ import { refusePartitioned } from './routing/missing-log.js';
 
 /** The parts of the broker, which all sessions share. */
 export type SessionComponents = AppendsComponents &
-  StreamsComponents & { readonly leaders: LogLeaders; readonly locations: LogLocations; readonly strayKeys: StrayKeys };
+  StreamsComponents & {
+    readonly leaders: LogLeaders;
+    readonly locations: LogLocations;
+    readonly strayKeys: { find(log: string, search: StrayKeySearch, caller: Caller): Promise<FoundStrayKeys> };
+  };
 
 /**
  * What one caller can do with the logs of the cluster, whichever node stores them. All calls end
