@@ -33,7 +33,7 @@ function project(name: string, include: string[], test: TestUserConfig): ViteUse
 /** Begins with the files that wait for servers, so that none runs alone at the end. */
 class ServersFirst extends BaseSequencer {
   override async sort(specifications: TestSpecification[]): Promise<TestSpecification[]> {
-    const slow = /\/apps\/((client|agent)\/test\/[^/]+$|\w+\/test\/(processes|commands|node)\/)/;
+    const slow = /\/apps\/(client\/test\/.*integration|agent\/test\/[^/]+$|\w+\/test\/(processes|commands|node)\/)/;
     const rankOf = ({ moduleId }: TestSpecification): number => (slow.test(moduleId) ? 0 : 1);
     return (await super.sort(specifications)).sort((one, other) => rankOf(one) - rankOf(other));
   }

@@ -1,11 +1,11 @@
 import type { Sometimes } from '@commitlog/simulation';
 import type { World } from '@commitlog/simulation/cluster';
-import { text } from '../src/codec.js';
 import { GroupConsumer } from '../src/group/group-consumer.js';
 import { ReadTurns } from '../src/group/read-turns.js';
 import { checkedSettings } from '../src/group/settings.js';
 import { GroupSyncs } from '../src/group/syncs.js';
-import type { HandlerContext } from '../src/handler.js';
+import { text } from '../src/public/codec.js';
+import type { HandlerContext } from '../src/public/handler.js';
 import { ClientWorld, type ClientWorldComponents } from './client-world.js';
 import type { History } from './history.js';
 import { letterTerm, placeOf } from './log-model.js';

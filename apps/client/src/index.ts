@@ -12,17 +12,18 @@
  * @packageDocumentation
  */
 export type { Cluster, ClusterServer } from './cluster/directory.js';
-export { bytes, type Codec, json, text } from './codec.js';
+export { type AppendOutcome, CommitlogError, type CommitlogErrorCode, type CommitlogErrorValues } from './errors.js';
+export type { FailedRecord } from './group/attempts.js';
+export type { ConsumedRecord } from './group/iteration.js';
+export { connect } from './node/connect.js';
+export { bytes, type Codec, json, text } from './public/codec.js';
 export type {
   Commitlog,
   DeleteOptions,
   GetOptions,
   KeyedAppendOptions,
   PartitionedLog,
-} from './commitlog.js';
-export type { Duration } from './duration.js';
-export { type AppendOutcome, CommitlogError, type CommitlogErrorCode, type CommitlogErrorValues } from './errors.js';
-export type { FailedRecord } from './group/attempts.js';
+} from './public/commitlog.js';
 export type {
   ConsumedLog,
   ConsumeFrom,
@@ -30,8 +31,8 @@ export type {
   ConsumerCallbacks,
   ConsumerSettings,
   TransformTarget,
-} from './group/consumer.js';
-export type { ConsumedRecord } from './group/iteration.js';
+} from './public/consumer.js';
+export type { Duration } from './public/duration.js';
 export type {
   GroupDetails,
   GroupLogDescription,
@@ -43,8 +44,8 @@ export type {
   ReplayOptions,
   ReplayStep,
   ResetOptions,
-} from './groups.js';
-export type { HandlerContext, Output, OutputRecord, TransformOutput } from './handler.js';
+} from './public/groups.js';
+export type { HandlerContext, Output, OutputRecord, TransformOutput } from './public/handler.js';
 export type {
   AdoptOptions,
   CompactedLog,
@@ -67,9 +68,8 @@ export type {
   PartitionedLogSettings,
   PartitionHash,
   Retention,
-} from './logs.js';
-export { connect } from './node/connect.js';
-export type { Producer, ProducerSettings } from './producer.js';
+} from './public/logs.js';
+export type { Producer, ProducerSettings } from './public/producer.js';
 export type {
   InPartition,
   PartitionedReading,
@@ -77,7 +77,7 @@ export type {
   ReadFrom,
   Reading,
   ReadOptions,
-} from './reading.js';
+} from './public/reading.js';
 export type {
   AppendBatchOptions,
   Appended,
@@ -91,7 +91,7 @@ export type {
   RecordBatch,
   RecordOptions,
   Tombstone,
-} from './record.js';
-export type { Compression, ConnectSettings, TlsSettings } from './settings.js';
-export type { Table, TableChange, TableOptions } from './table/table.js';
-export type { Token, TokenAction, TokenSettings } from './tokens.js';
+} from './public/record.js';
+export type { Compression, ConnectSettings, TlsSettings } from './public/settings.js';
+export type { Table, TableChange, TableOptions } from './public/table.js';
+export type { Token, TokenAction, TokenSettings } from './public/tokens.js';

@@ -4,19 +4,18 @@ import { gapsRefused } from '@commitlog/broker/internal';
 import type { SystemStore } from '@commitlog/cluster';
 import { replayGroupOf } from '@commitlog/record';
 import type { Clock, Logger } from '@commitlog/runtime';
-import { GroupAdministration, requireNoKafkaMembers } from './administration.js';
-import { reportedDeaths } from './crashes.js';
-import { DueTimes } from './due-times.js';
-import type { Group, MemberReport, Selection, WantedStart } from './group.js';
-import { GroupAccess } from './group-access.js';
-import { lettersAhead, type StoredCursor } from './group-records.js';
-import { KafkaExpiry } from './kafka-expiry.js';
-import { KafkaGroups } from './kafka-groups.js';
-import { leaseMs, type MemberConnection } from './lease.js';
-import { type IndexedLog, LogIndex } from './log-index.js';
-import type { LogPositions } from './log-positions.js';
-import { notOwner, ownedCursor } from './ownership.js';
-import { lettersIdOf, ReplayMembers, replayIdOf } from './replay-members.js';
+import { GroupAdministration, requireNoKafkaMembers } from './administration/administration.js';
+import { KafkaExpiry } from './kafka/kafka-expiry.js';
+import { KafkaGroups } from './kafka/kafka-groups.js';
+import { GroupAccess } from './logs/group-access.js';
+import { type IndexedLog, LogIndex } from './logs/log-index.js';
+import type { LogPositions } from './logs/log-positions.js';
+import { isPrefix, Selections, type Wish } from './logs/selections.js';
+import { isNewer } from './logs/subscriptions.js';
+import { DueTimes } from './members/due-times.js';
+import { notOwner, ownedCursor } from './members/ownership.js';
+import { lettersIdOf, ReplayMembers, replayIdOf } from './members/replay-members.js';
+import { StreamedMembers } from './members/streamed-members.js';
 import {
   requireFrom,
   requireGroupName,
@@ -26,11 +25,12 @@ import {
   requireMembers,
   requireWish,
 } from './requests.js';
-import { reportedResults } from './restored-cursors.js';
-import { type FindGroup, Rounds } from './rounds.js';
-import { isPrefix, Selections, type Wish } from './selections.js';
-import { StreamedMembers } from './streamed-members.js';
-import { isNewer } from './subscriptions.js';
+import { reportedResults } from './restore/restored-cursors.js';
+import { type FindGroup, Rounds } from './rounds/rounds.js';
+import { reportedDeaths } from './state/crashes.js';
+import type { Group, MemberReport, Selection, WantedStart } from './state/group.js';
+import { lettersAhead, type StoredCursor } from './state/group-records.js';
+import { leaseMs, type MemberConnection } from './state/lease.js';
 
 export interface GroupCoordinatorComponents {
   readonly store: SystemStore;

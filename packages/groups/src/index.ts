@@ -4,10 +4,10 @@
  * @packageDocumentation
  */
 
-export type { GroupAdministration } from './administration.js';
+export type { GroupAdministration } from './administration/administration.js';
 export { GroupCoordinator, type GroupCoordinatorComponents } from './coordinator.js';
 export { DeadLetters, type DeadLettersComponents } from './dead-letters/dead-letters.js';
-export type { From } from './group.js';
-export type { KafkaGroups } from './kafka-groups.js';
-export type { MemberConnection } from './lease.js';
-export type { LogPosition, LogPositions } from './log-positions.js';
+export type { KafkaGroups } from './kafka/kafka-groups.js';
+export type { LogPosition, LogPositions } from './logs/log-positions.js';
+export type { From } from './state/group.js';
+export type { MemberConnection } from './state/lease.js';

@@ -4,11 +4,21 @@
  * @internal
  */
 
-export { cursorsAhead, rewindCursors } from './cursor-rewind.js';
+export { cursorsIn, type GroupCursor } from './administration/group-cursors.js';
+export { type GroupLag, groupLags } from './administration/group-lag.js';
 export type { PendingLetters } from './dead-letters/dead-letters.js';
-export { GroupAccess } from './group-access.js';
-export { cursorsIn, type GroupCursor } from './group-cursors.js';
-export { type GroupLag, groupLags } from './group-lag.js';
+export {
+  answerKafkaCall,
+  type KafkaCoordinator,
+  remoteKafkaCoordinator,
+  type SendKafkaCall,
+} from './kafka/kafka-calls.js';
+export type { Committed } from './kafka/kafka-groups.js';
+export { GroupAccess } from './logs/group-access.js';
+export { RoutedPositions } from './logs/log-positions.js';
+export { cursorsAhead, rewindCursors } from './restore/cursor-rewind.js';
+export { type GroupToRestore, type Input, RestoredCursors } from './restore/restored-cursors.js';
+export { RestoredLetters } from './restore/restored-letters.js';
 export {
   CursorScan,
   decodeCursor,
@@ -23,9 +33,7 @@ export {
   parseGroupKey,
   type StoredCursor,
   type StoredGroup,
-} from './group-records.js';
-export { answerKafkaCall, type KafkaCoordinator, remoteKafkaCoordinator, type SendKafkaCall } from './kafka-calls.js';
-export type { Committed } from './kafka-groups.js';
+} from './state/group-records.js';
 export {
   type Commit,
   GroupRefusal,
@@ -35,7 +43,4 @@ export {
   type Profile,
   type Roster,
   type Share,
-} from './kafka-protocol.js';
-export { RoutedPositions } from './log-positions.js';
-export { type GroupToRestore, type Input, RestoredCursors } from './restored-cursors.js';
-export { RestoredLetters } from './restored-letters.js';
+} from './state/kafka-protocol.js';

@@ -9,8 +9,8 @@ import {
   requireOffset,
 } from '@commitlog/api';
 import { logsMax } from '@commitlog/catalog/internal';
-import type { From, HeldReport } from './group.js';
-import { isPrefix, type Wish } from './selections.js';
+import { isPrefix, type Wish } from './logs/selections.js';
+import type { From, HeldReport } from './state/group.js';
 
 /** Limits of one request. A member may have all logs, and `default`. */
 const limits = { members: 1000, patterns: 100, held: logsMax + 1, hostCharacters: 256 } as const;

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { CursorScan, decodeCursor, groupKeys } from '../src/group-records.js';
+import { CursorScan, decodeCursor, groupKeys } from '../src/state/group-records.js';
 import { TestGroups } from './groups.js';
 
 const four = ['orders/0', 'orders/1', 'orders/2', 'orders/3'];

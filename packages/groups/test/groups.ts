@@ -2,7 +2,7 @@ import type { groupsV1, Principal, Security } from '@commitlog/api';
 import { TestSystem } from '@commitlog/catalog/test/logs/test-system.js';
 import type { SystemStore } from '@commitlog/cluster';
 import { GroupCoordinator } from '../src/coordinator.js';
-import type { LogPositions } from '../src/log-positions.js';
+import type { LogPositions } from '../src/logs/log-positions.js';
 import { TestMember, type TestServer } from './member.js';
 
 const logger = { debug() {}, info() {}, warn() {}, error() {} };

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { Group, type StoredParts } from '../src/group.js';
-import { firstCursor } from '../src/group-records.js';
+import { Group, type StoredParts } from '../src/state/group.js';
+import { firstCursor } from '../src/state/group-records.js';
 
 it.each([
   [{ owner: 'lost' }, 'out', 2],

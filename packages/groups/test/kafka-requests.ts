@@ -1,4 +1,4 @@
-import type { JoinRequest, Profile } from '../src/kafka-protocol.js';
+import type { JoinRequest, Profile } from '../src/state/kafka-protocol.js';
 
 /** The join of a Kafka client that gets the id, or has it already. */
 export function joinRequest(id: string, profile: Partial<Profile> = {}, isKnown = false): JoinRequest {

@@ -2,10 +2,10 @@ import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ChannelCredentials } from '@commitlog/api/client';
 import { nodeClock, nodeRandom } from '@commitlog/runtime/node';
+import { Session } from '../../src/connection/session.js';
 import { type LogWork, Member } from '../../src/group/member.js';
 import { SessionWorld } from '../../src/group/session-world.js';
 import { GroupSyncs } from '../../src/group/syncs.js';
-import { Session } from '../../src/session.js';
 
 export interface SavesInit {
   readonly servers: readonly string[];

@@ -7,7 +7,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'a commit is accepted from a client that the group has removed or replaced',
     patches: [
       {
-        file: 'kafka-members.ts',
+        file: 'state/kafka-members.ts',
         find: "    this.#current(claim, nowMs);\n    if (this.#phase === 'assigning')",
         replace:
           "    if (claim.generation < 0 || claim.generation === this.#generation) return;\n    this.#current(claim, nowMs);\n    if (this.#phase === 'assigning')",
@@ -19,20 +19,24 @@ export const mutants: readonly Mutant[] = [
     isRare: true,
     trap: 'a member of an earlier generation overwrites the progress of the next owner',
     patches: [
-      { file: 'kafka-members.ts', find: 'claim.generation !== this.#generation', replace: 'claim.generation < 0' },
+      {
+        file: 'state/kafka-members.ts',
+        find: 'claim.generation !== this.#generation',
+        replace: 'claim.generation < 0',
+      },
     ],
   },
   {
     name: 'instance-not-fenced',
     trap: 'the former process of a static member continues',
-    patches: [{ file: 'kafka-members.ts', find: 'if (member.id !== memberId) throw fenced();', replace: '' }],
+    patches: [{ file: 'state/kafka-members.ts', find: 'if (member.id !== memberId) throw fenced();', replace: '' }],
   },
   {
     name: 'tool-commits-into-a-running-group',
     trap: 'a commit without a generation does not need an empty group',
     patches: [
       {
-        file: 'kafka-members.ts',
+        file: 'state/kafka-members.ts',
         find: 'claim.generation < 0 && this.#members.size === 0',
         replace: 'claim.generation < 0',
       },
@@ -42,14 +46,16 @@ export const mutants: readonly Mutant[] = [
     name: 'commit-before-the-assignment',
     isRare: true,
     trap: 'a member commits in a generation that has no assignment yet',
-    patches: [{ file: 'kafka-members.ts', find: "if (this.#phase === 'assigning') throw rebalancing();", replace: '' }],
+    patches: [
+      { file: 'state/kafka-members.ts', find: "if (this.#phase === 'assigning') throw rebalancing();", replace: '' },
+    ],
   },
   {
     name: 'commit-refused-while-joining',
     trap: 'members cannot save their work before a rebalance',
     patches: [
       {
-        file: 'kafka-members.ts',
+        file: 'state/kafka-members.ts',
         find: "if (this.#phase === 'assigning') throw rebalancing();",
         replace: "if (this.#phase !== 'stable') throw rebalancing();",
       },
@@ -58,14 +64,16 @@ export const mutants: readonly Mutant[] = [
   {
     name: 'assignments-not-stored',
     trap: 'a sync is answered although a successor would not know its assignment',
-    patches: [{ file: 'kafka-members.ts', find: "this.#enter('stable', nowMs);", replace: "this.#phase = 'stable';" }],
+    patches: [
+      { file: 'state/kafka-members.ts', find: "this.#enter('stable', nowMs);", replace: "this.#phase = 'stable';" },
+    ],
   },
   {
     name: 'replacement-not-stored',
     trap: 'a successor accepts the former process of a static member',
     patches: [
       {
-        file: 'kafka-members.ts',
+        file: 'state/kafka-members.ts',
         find: '    this.#members.set(id, member);\n    this.#isChanged = true;',
         replace: '    this.#members.set(id, member);',
       },
@@ -74,14 +82,14 @@ export const mutants: readonly Mutant[] = [
   {
     name: 'successor-without-sessions',
     trap: 'an election of the coordinator rebalances every group',
-    patches: [{ file: 'kafka-members.ts', find: 'this.#add(member, nowMs);', replace: 'this.#add(member, 0);' }],
+    patches: [{ file: 'state/kafka-members.ts', find: 'this.#add(member, nowMs);', replace: 'this.#add(member, 0);' }],
   },
   {
     name: 'waiting-members-expire',
     trap: 'a member that waits for a slow one loses its place',
     patches: [
       {
-        file: 'kafka-members.ts',
+        file: 'state/kafka-members.ts',
         find: 'for (const member of this.#absent()) if (sessionEndOf',
         replace: 'for (const member of [...this.#members.values()]) if (sessionEndOf',
       },
@@ -92,7 +100,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'the restart of a static member moves partitions',
     patches: [
       {
-        file: 'kafka-members.ts',
+        file: 'state/kafka-members.ts',
         find: "return this.#phase === 'stable' && isSame(",
         replace: 'return false && isSame(',
       },
@@ -103,7 +111,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'a member that never joins holds up the group',
     patches: [
       {
-        file: 'kafka-members.ts',
+        file: 'state/kafka-members.ts',
         find: 'const isLate = this.#phaseEndMs() <= nowMs;',
         replace: 'const isLate = false;',
       },
@@ -114,7 +122,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'a leader that never assigns holds up the group',
     patches: [
       {
-        file: 'kafka-members.ts',
+        file: 'state/kafka-members.ts',
         find: "this.#phase === 'assigning' && this.#phaseEndMs() <= nowMs",
         replace: 'false',
       },
@@ -124,20 +132,24 @@ export const mutants: readonly Mutant[] = [
     name: 'sessions-end-only-with-requests',
     trap: 'the last member of a group never expires',
     patches: [
-      { file: 'kafka-groups.ts', find: 'else this.#run(name, { change: () => {} }).catch(() => {});', replace: '' },
+      {
+        file: 'kafka/kafka-groups.ts',
+        find: 'else this.#run(name, { change: () => {} }).catch(() => {});',
+        replace: '',
+      },
     ],
   },
   {
     name: 'any-node-coordinates',
     trap: 'a client that asks the former coordinator makes it take the groups from its successor',
-    patches: [{ file: 'kafka-groups.ts', find: 'if (!isLeading()) throw notCoordinator();', replace: '' }],
+    patches: [{ file: 'kafka/kafka-groups.ts', find: 'if (!isLeading()) throw notCoordinator();', replace: '' }],
   },
   {
     name: 'rewind-in-the-same-epoch',
     trap: 'a lower commit is lost, because the highest cursor of an epoch counts',
     patches: [
       {
-        file: 'group.ts',
+        file: 'state/group.ts',
         find: '{ ...resetCursor(stored, cursor), metadata }',
         replace: '{ ...stored, cursor, metadata }',
       },
@@ -148,7 +160,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'a new cursor has the epoch of a deleted one, whose latest position still counts',
     patches: [
       {
-        file: 'group.ts',
+        file: 'state/group.ts',
         find: 'firstEpoch: Math.max(stored.epoch + 1, this.record.firstEpoch ?? 0)',
         replace: 'firstEpoch: 0',
       },
@@ -157,14 +169,16 @@ export const mutants: readonly Mutant[] = [
   {
     name: 'metadata-not-stored',
     trap: 'the metadata of a commit is lost if the offset rises',
-    patches: [{ file: 'group.ts', find: '} else if (metadata !== stored.metadata) {', replace: '} else if (false) {' }],
+    patches: [
+      { file: 'state/group.ts', find: '} else if (metadata !== stored.metadata) {', replace: '} else if (false) {' },
+    ],
   },
   {
     name: 'offsets-not-confirmed',
     trap: 'a former coordinator answers with old offsets',
     patches: [
       {
-        file: 'rounds.ts',
+        file: 'rounds/rounds.ts',
         find: 'if (operations.length === 0) await this.#office.confirm();',
         replace: 'if (operations.length === 0) await undefined;',
       },
@@ -173,14 +187,16 @@ export const mutants: readonly Mutant[] = [
   {
     name: 'names-not-escaped',
     trap: 'a slash in the name of a group hides its cursors',
-    patches: [{ file: 'group-records.ts', find: 'return group.replace(', replace: 'return group || group.replace(' }],
+    patches: [
+      { file: 'state/group-records.ts', find: 'return group.replace(', replace: 'return group || group.replace(' },
+    ],
   },
   {
     name: 'kafka-joins-native-members',
     trap: 'a Kafka client joins while a member of the SDK has the logs',
     patches: [
       {
-        file: 'kafka-groups.ts',
+        file: 'kafka/kafka-groups.ts',
         find: "takeFromNativeMembers(group, nowMs, 'INCONSISTENT_GROUP_PROTOCOL');",
         replace: '',
       },
@@ -200,16 +216,16 @@ export const mutants: readonly Mutant[] = [
   {
     name: 'groups-never-expire',
     trap: 'groups with random names fill the store',
-    patches: [{ file: 'kafka-expiry.ts', find: 'for (const group of old) group.delete();', replace: '' }],
+    patches: [{ file: 'kafka/kafka-expiry.ts', find: 'for (const group of old) group.delete();', replace: '' }],
   },
   {
     name: 'commits-do-not-count-as-use',
     trap: 'a group without members expires although it gets commits',
-    patches: [{ file: 'kafka-groups.ts', find: 'noteUse(group, this.#with.clock.wallMs());', replace: '' }],
+    patches: [{ file: 'kafka/kafka-groups.ts', find: 'noteUse(group, this.#with.clock.wallMs());', replace: '' }],
   },
   {
     name: 'native-groups-expire',
     trap: 'a group expires although the SDK has used it',
-    patches: [{ file: 'group.ts', find: '    this.#keep();\n    const member', replace: '    const member' }],
+    patches: [{ file: 'state/group.ts', find: '    this.#keep();\n    const member', replace: '    const member' }],
   },
 ];

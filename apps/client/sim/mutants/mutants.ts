@@ -161,7 +161,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'the cursor of a replaced member is stored',
     patches: [
       {
-        file: 'packages/groups/src/group.ts',
+        file: 'packages/groups/src/state/group.ts',
         find: 'if (stored?.owner !== member.id || stored.epoch !== epoch) return;',
         replace: 'if (stored === undefined) return;',
       },
@@ -172,12 +172,12 @@ export const mutants: readonly Mutant[] = [
     trap: 'a request that arrives late moves the cursor back',
     patches: [
       {
-        file: 'packages/groups/src/group.ts',
+        file: 'packages/groups/src/state/group.ts',
         find: 'if (cursor > stored.cursor || skipped > stored.skipped) {',
         replace: 'if (cursor > 0 || skipped > stored.skipped) {',
       },
       {
-        file: 'packages/groups/src/group.ts',
+        file: 'packages/groups/src/state/group.ts',
         find: 'cursor: Math.max(cursor, stored.cursor),',
         replace: 'cursor: cursor || stored.cursor,',
       },
@@ -188,7 +188,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'a new coordinator gives the logs to others at once, because it does not know the leases',
     patches: [
       {
-        file: 'packages/groups/src/group.ts',
+        file: 'packages/groups/src/state/group.ts',
         find: "if (owner !== '') this.#member(owner, nowMs).logs.add(log);",
         replace: '',
       },
@@ -199,7 +199,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'a new coordinator stores the latest cursors without those that have not moved since',
     patches: [
       {
-        file: 'packages/groups/src/group.ts',
+        file: 'packages/groups/src/state/group.ts',
         find: 'this.#together.add(log);',
         replace: '',
       },
@@ -210,7 +210,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'a coordinator that was replaced answers requests without changes',
     patches: [
       {
-        file: 'packages/groups/src/office.ts',
+        file: 'packages/groups/src/rounds/office.ts',
         find: 'if (found?.modRevision !== this.#revision) throw replaced();',
         replace: 'if (found === undefined) throw replaced();',
       },
@@ -221,7 +221,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'the writes of a coordinator that was replaced take effect',
     patches: [
       {
-        file: 'packages/groups/src/office.ts',
+        file: 'packages/groups/src/rounds/office.ts',
         find: 'if: [condition], do: part',
         replace: 'if: condition.modRevision === 0 ? [condition] : [], do: part',
       },
@@ -232,7 +232,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'a log goes to its next owner while the present one still has it',
     patches: [
       {
-        file: 'packages/groups/src/group.ts',
+        file: 'packages/groups/src/state/group.ts',
         find: 'filter(([log]) => !owners.has(log))',
         replace: 'filter(([log, to]) => owners.get(log)?.id !== to)',
       },
@@ -243,7 +243,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'a blocked process loses its logs with its lease',
     patches: [
       {
-        file: 'packages/groups/src/lease.ts',
+        file: 'packages/groups/src/state/lease.ts',
         find: 'if (connection === undefined) return',
         replace: 'if (connection?.closedMs === undefined) return',
       },
@@ -254,7 +254,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'a killed process keeps its logs as long as a blocked one',
     patches: [
       {
-        file: 'packages/groups/src/lease.ts',
+        file: 'packages/groups/src/state/lease.ts',
         find: 'closedMs + reconnectMs',
         replace: 'Infinity',
       },
@@ -265,7 +265,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'the connection of a forwarding node keeps a killed member alive',
     patches: [
       {
-        file: 'packages/groups/src/lease.ts',
+        file: 'packages/groups/src/state/lease.ts',
         find: 'return heardMs + leaseMs;',
         replace: 'return heardMs + memberTimeoutMs;',
       },
@@ -276,7 +276,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'a lost machine keeps its logs',
     patches: [
       {
-        file: 'packages/groups/src/lease.ts',
+        file: 'packages/groups/src/state/lease.ts',
         find: 'heardMs + memberTimeoutMs',
         replace: 'Infinity',
       },
@@ -287,7 +287,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'a clean close counts like a crash',
     patches: [
       {
-        file: 'packages/groups/src/group.ts',
+        file: 'packages/groups/src/state/group.ts',
         find: 'released(this.#cursors.get(log)!)',
         replace: 'orphaned(this.#cursors.get(log)!)',
       },
@@ -298,7 +298,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'a record ends one process after the other',
     patches: [
       {
-        file: 'packages/groups/src/crashes.ts',
+        file: 'packages/groups/src/state/crashes.ts',
         find: 'deaths.count + 1',
         replace: '1',
       },

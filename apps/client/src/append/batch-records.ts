@@ -1,8 +1,8 @@
 import { inspect } from 'node:util';
 import type { RecordInput } from '@commitlog/record';
-import type { Codec } from '../codec.js';
 import { CommitlogError } from '../errors.js';
-import { encodeRecord, LogRecord, type NewRecord, type Tombstone } from '../record.js';
+import type { Codec } from '../public/codec.js';
+import { encodeRecord, LogRecord, type NewRecord, type Tombstone } from '../public/record.js';
 
 const fields: ReadonlySet<string> = new Set<keyof (NewRecord<unknown> & Tombstone)>([
   'value',

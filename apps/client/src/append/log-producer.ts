@@ -1,9 +1,9 @@
 import type { Clock } from '@commitlog/runtime';
-import type { Codec } from '../codec.js';
 import { CommitlogError } from '../errors.js';
 import { closed, rejected } from '../failures.js';
-import { optionsCheck } from '../options.js';
-import type { Producer } from '../producer.js';
+import type { Codec } from '../public/codec.js';
+import { optionsCheck } from '../public/options.js';
+import type { Producer } from '../public/producer.js';
 import {
   type Appended,
   type AppendedBatch,
@@ -12,7 +12,7 @@ import {
   type RecordOptions,
   recordOf,
   type Tombstone,
-} from '../record.js';
+} from '../public/record.js';
 import { recordsOf } from './batch-records.js';
 import type { Sender } from './sender.js';
 

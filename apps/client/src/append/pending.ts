@@ -12,7 +12,7 @@ import {
 import { BufferPool } from '@commitlog/runtime';
 import type { Context } from '@opentelemetry/api';
 import type { CommitlogError } from '../errors.js';
-import type { Appended, AppendedBatch } from '../record.js';
+import type { Appended, AppendedBatch } from '../public/record.js';
 
 /** One append and its caller. All its records are in the same batch. */
 export interface PendingAppend {

@@ -1,10 +1,10 @@
 import { ApiError } from '@commitlog/api/client';
 import type { RecordInput } from '@commitlog/record';
 import type { Timer } from '@commitlog/runtime';
-import { Backoff } from '../backoff.js';
 import { CommitlogError } from '../errors.js';
 import { aborted, closed, isWorthWaiting, refused, rejected, tooLarge, tooLate, unencodable } from '../failures.js';
-import type { Appended, AppendedBatch } from '../record.js';
+import type { Appended, AppendedBatch } from '../public/record.js';
+import { Backoff } from '../waiting/backoff.js';
 import { Callers } from './callers.js';
 import { Deadlines, type TimedAppends } from './deadlines.js';
 import { InFlight } from './in-flight.js';

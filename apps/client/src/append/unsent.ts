@@ -1,5 +1,5 @@
 import type { RecordInput } from '@commitlog/record';
-import { Queue } from '../queue.js';
+import { Queue } from '../waiting/queue.js';
 import { type PendingAppend, PendingBatch } from './pending.js';
 
 /** An append that is not in a batch yet. */

@@ -2,7 +2,7 @@ import { ApiError, fromStatus, type logV1, type Partitioning } from '@commitlog/
 import { compressBatch } from '@commitlog/record';
 import type { Clock, Timer } from '@commitlog/runtime';
 import type { Directory } from '../cluster/directory.js';
-import type { Compression } from '../settings.js';
+import type { Compression } from '../public/settings.js';
 import type { LogCalls } from '../shared/shared-calls.js';
 import type { Sender } from './sender.js';
 import type { BatchPosition, Wire } from './sender-components.js';

@@ -8,10 +8,10 @@ import {
   type RecordInput,
   type RecordView,
 } from '@commitlog/record';
-import { Backoff } from '../backoff.js';
 import { CommitlogError } from '../errors.js';
 import { describeThrown, isFinal, unencodable } from '../failures.js';
-import type { HandlerContext } from '../handler.js';
+import type { HandlerContext } from '../public/handler.js';
+import { Backoff } from '../waiting/backoff.js';
 import type { WorkerControl } from './worker-control.js';
 import type { GroupWorld } from './world.js';
 

@@ -1,9 +1,9 @@
 import type { RecordView } from '@commitlog/record';
-import type { Codec } from '../codec.js';
-import type { HandlerContext } from '../handler.js';
+import type { Codec } from '../public/codec.js';
+import type { HandlerContext } from '../public/handler.js';
+import type { LogRecord, RecordBatch } from '../public/record.js';
 import { decode, wantedOf } from '../read/log-reading.js';
 import type { StoredBatch } from '../read/stream.js';
-import type { LogRecord, RecordBatch } from '../record.js';
 import type { Attempts } from './attempts.js';
 import type { LogWorker } from './log-worker.js';
 import type { Processor } from './worker-control.js';

@@ -1,8 +1,8 @@
-import type { Codec } from '../codec.js';
+import type { Session } from '../connection/session.js';
 import { closed } from '../failures.js';
-import { withNullWarning } from '../null-values.js';
-import type { Session } from '../session.js';
-import type { Consumer, ConsumerSettings } from './consumer.js';
+import { withNullWarning } from '../logs/null-values.js';
+import type { Codec } from '../public/codec.js';
+import type { Consumer, ConsumerSettings } from '../public/consumer.js';
 import { CursorReading, type CursorReadingInit } from './cursor-reading.js';
 import { type GroupComponents, GroupConsumer } from './group-consumer.js';
 import { ReadTurns } from './read-turns.js';

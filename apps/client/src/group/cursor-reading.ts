@@ -1,11 +1,11 @@
 import { Buffer } from 'node:buffer';
 import type { groupsV1 } from '@commitlog/api/client';
 import type { CompactionView } from '@commitlog/record';
-import { Changes } from '../changes.js';
 import { CommitlogError } from '../errors.js';
 import { aborted, closed } from '../failures.js';
-import type { Reading } from '../reading.js';
-import type { LogRecord, RecordBatch } from '../record.js';
+import type { Reading } from '../public/reading.js';
+import type { LogRecord, RecordBatch } from '../public/record.js';
+import { Changes } from '../waiting/changes.js';
 import type { GroupComponents } from './group-consumer.js';
 import { type LogWork, Member } from './member.js';
 import type { InputRange } from './step-history.js';

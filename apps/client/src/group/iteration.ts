@@ -1,13 +1,13 @@
 import type { groupsV1 } from '@commitlog/api/client';
 import type { RecordView } from '@commitlog/record';
 import { type Clock, sleep } from '@commitlog/runtime';
-import { Changes } from '../changes.js';
-import type { Codec } from '../codec.js';
 import { CommitlogError } from '../errors.js';
+import type { Codec } from '../public/codec.js';
+import type { BatchPlace } from '../public/record.js';
+import { LogRecord } from '../public/record.js';
 import { wantedOf } from '../read/log-reading.js';
 import type { StoredBatch } from '../read/stream.js';
-import type { BatchPlace } from '../record.js';
-import { LogRecord } from '../record.js';
+import { Changes } from '../waiting/changes.js';
 import type { Attempts } from './attempts.js';
 import type { HandlerCall } from './handler-calls.js';
 import { type LogWorker, sliceMs } from './log-worker.js';

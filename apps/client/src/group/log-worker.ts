@@ -1,8 +1,8 @@
 import type { groupsV1 } from '@commitlog/api/client';
 import { sleep, type Timer } from '@commitlog/runtime';
-import { Changes } from '../changes.js';
 import { CommitlogError } from '../errors.js';
-import type { HandlerContext } from '../handler.js';
+import type { HandlerContext } from '../public/handler.js';
+import { Changes } from '../waiting/changes.js';
 import { CrashRecovery, type CrashRecoveryComponents } from './crash-recovery.js';
 import { type HandlerCall, HandlerCalls, type HandlerLimits } from './handler-calls.js';
 import { gateOf, type HandlerGate } from './handler-gate.js';

@@ -1,8 +1,8 @@
 import { type ApiError, fromStatus, type groupsV1 } from '@commitlog/api/client';
 import type { Timer } from '@commitlog/runtime';
-import { Changes } from '../changes.js';
 import { CommitlogError } from '../errors.js';
 import { isPassing, toCommitlogError } from '../failures.js';
+import { Changes } from '../waiting/changes.js';
 import type { GroupSyncs, SyncedMember } from './syncs.js';
 import type { GroupWorld } from './world.js';
 

@@ -1,7 +1,7 @@
 import { type Clock, sleep, type TaskLimit } from '@commitlog/runtime';
-import { Backoff } from '../backoff.js';
 import { CommitlogError } from '../errors.js';
 import { isFinal } from '../failures.js';
+import { Backoff } from '../waiting/backoff.js';
 import type { LogWorker } from './log-worker.js';
 import type { GroupWorld } from './world.js';
 

@@ -1,8 +1,8 @@
-import { Backoff } from '../backoff.js';
-import { Changes } from '../changes.js';
 import type { CommitlogError } from '../errors.js';
-import { pause } from '../pause.js';
 import type { StoredBatch } from '../read/stream.js';
+import { Backoff } from '../waiting/backoff.js';
+import { Changes } from '../waiting/changes.js';
+import { pause } from '../waiting/pause.js';
 import type { ReadTurn, ReadTurns } from './read-turns.js';
 import type { BatchSource, GroupWorld } from './world.js';
 

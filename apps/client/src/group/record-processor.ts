@@ -1,8 +1,8 @@
 import type { RecordView } from '@commitlog/record';
-import { Changes } from '../changes.js';
-import type { HandlerContext } from '../handler.js';
+import type { HandlerContext } from '../public/handler.js';
 import { wantedOf } from '../read/log-reading.js';
 import type { StoredBatch } from '../read/stream.js';
+import { Changes } from '../waiting/changes.js';
 import type { Attempts } from './attempts.js';
 import type { LogWorker } from './log-worker.js';
 import type { Processor } from './worker-control.js';

@@ -1,14 +1,14 @@
 import { ApiError, type groupsV1 } from '@commitlog/api/client';
 import type { RecordInput, RecordView } from '@commitlog/record';
 import type { Clock, Random } from '@commitlog/runtime';
+import type { Session } from '../connection/session.js';
 import { groupsMissing, isOfEarlierRelease } from '../earlier-releases.js';
 import { CommitlogError } from '../errors.js';
 import { isPassing, toCommitlogError } from '../failures.js';
-import { findLog } from '../log-lookup.js';
-import { PartitionsClient } from '../partitions-client.js';
+import { findLog } from '../logs/log-lookup.js';
+import { PartitionsClient } from '../logs/partitions-client.js';
 import { wantedOf } from '../read/log-reading.js';
 import { BatchStream, type BatchStreamInit } from '../read/stream.js';
-import type { Session } from '../session.js';
 import { afterUnblocked, SyncStream } from './sync-stream.js';
 import type { BatchSource, GroupProducer, GroupWorld, OutputLogs, ProducerOwner } from './world.js';
 

@@ -1,10 +1,10 @@
 import { inspect } from 'node:util';
 import { type groupsV1, isLogName, isNativeGroupName, logNameProblem } from '@commitlog/api/client';
-import { type Codec, requireCodec } from '../codec.js';
 import { CommitlogError } from '../errors.js';
-import { optionsCheck } from '../options.js';
-import { requireSettings } from '../settings.js';
-import type { ConsumeFrom, ConsumerCallbacks, ConsumerSettings, TransformTarget } from './consumer.js';
+import { type Codec, requireCodec } from '../public/codec.js';
+import type { ConsumeFrom, ConsumerCallbacks, ConsumerSettings, TransformTarget } from '../public/consumer.js';
+import { optionsCheck } from '../public/options.js';
+import { requireSettings } from '../public/settings.js';
 
 /** The settings of a consumer, checked and complete. */
 export interface CheckedSettings<T> {

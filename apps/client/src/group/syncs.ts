@@ -1,7 +1,7 @@
 import type { groupsV1 } from '@commitlog/api/client';
 import type { Timer } from '@commitlog/runtime';
-import { Backoff } from '../backoff.js';
 import { CommitlogError } from '../errors.js';
+import { Backoff } from '../waiting/backoff.js';
 import type { GroupWorld } from './world.js';
 
 /** Interval between calls until the cluster has named one, in ms. */

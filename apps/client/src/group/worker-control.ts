@@ -1,5 +1,5 @@
 import type { groupsV1 } from '@commitlog/api/client';
-import type { HandlerContext } from '../handler.js';
+import type { HandlerContext } from '../public/handler.js';
 import type { StoredBatch } from '../read/stream.js';
 import type { LettersAhead } from './letters-ahead.js';
 

@@ -8,14 +8,14 @@ import {
   type TlsMaterial,
 } from '@commitlog/api/client';
 import { nodeClock, nodeRandom } from '@commitlog/runtime/node';
-import { bytes, type Codec, requireCodec } from '../codec.js';
-import type { Commitlog } from '../commitlog.js';
+import { Session } from '../connection/session.js';
 import { CommitlogError } from '../errors.js';
-import { LogHandle } from '../log-handle.js';
-import { optionsCheck } from '../options.js';
-import { Session } from '../session.js';
-import { type ConnectSettings, requireSettings, serversOf, type TlsSettings } from '../settings.js';
-import { UnknownOptions } from '../unknown-options.js';
+import { LogHandle } from '../handles/log-handle.js';
+import { bytes, type Codec, requireCodec } from '../public/codec.js';
+import type { Commitlog } from '../public/commitlog.js';
+import { optionsCheck } from '../public/options.js';
+import { type ConnectSettings, requireSettings, serversOf, type TlsSettings } from '../public/settings.js';
+import { UnknownOptions } from '../public/unknown-options.js';
 import { callerClock } from './clock.js';
 import { ConsumerObservation } from './consumer-observation.js';
 import { observeAppends, observeCluster, observeReads } from './observation.js';

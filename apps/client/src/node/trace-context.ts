@@ -1,7 +1,7 @@
 import { type CallObserver, tracing } from '@commitlog/api/client';
 import type { RecordHeader } from '@commitlog/record';
 import { type Context, context, ROOT_CONTEXT, type SpanContext, type Tracer, trace } from '@opentelemetry/api';
-import type { LogRecord } from '../record.js';
+import type { LogRecord } from '../public/record.js';
 
 export const tracer: Tracer = trace.getTracer('@commitlog/client');
 

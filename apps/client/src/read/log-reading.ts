@@ -1,9 +1,9 @@
 import { type CompactionView, isCompressed, type RecordView, records } from '@commitlog/record';
-import type { Codec } from '../codec.js';
 import { CommitlogError } from '../errors.js';
 import { aborted, closed, describeThrown } from '../failures.js';
-import type { Reading } from '../reading.js';
-import { LogRecord, type RecordBatch } from '../record.js';
+import type { Codec } from '../public/codec.js';
+import type { Reading } from '../public/reading.js';
+import { LogRecord, type RecordBatch } from '../public/record.js';
 import { BatchStream, type BatchStreamInit, type ReadComponents, type StoredBatch } from './stream.js';
 
 export interface LogReadingInit<T> extends Omit<BatchStreamInit, 'signal'> {

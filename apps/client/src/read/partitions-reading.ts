@@ -1,8 +1,8 @@
-import { Changes } from '../changes.js';
 import { CommitlogError } from '../errors.js';
 import { aborted } from '../failures.js';
-import type { InPartition, PartitionedReading, Reading } from '../reading.js';
-import type { LogRecord, RecordBatch } from '../record.js';
+import type { InPartition, PartitionedReading, Reading } from '../public/reading.js';
+import type { LogRecord, RecordBatch } from '../public/record.js';
+import { Changes } from '../waiting/changes.js';
 
 export interface PartitionsReadingInit<T> {
   /** Name of the partitioned log. */

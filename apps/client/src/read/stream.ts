@@ -10,14 +10,14 @@ import {
   termOf,
 } from '@commitlog/record';
 import { bufferOf, type Clock, type Random } from '@commitlog/runtime';
-import { Backoff } from '../backoff.js';
 import type { Directory } from '../cluster/directory.js';
 import { CommitlogError } from '../errors.js';
 import { isPassing, toCommitlogError } from '../failures.js';
-import { pause } from '../pause.js';
-import type { ReadFrom } from '../reading.js';
-import type { BatchPlace } from '../record.js';
+import type { ReadFrom } from '../public/reading.js';
+import type { BatchPlace } from '../public/record.js';
 import type { LogCalls } from '../shared/shared-calls.js';
+import { Backoff } from '../waiting/backoff.js';
+import { pause } from '../waiting/pause.js';
 import { LeaderPreference, type LeaderPreferenceComponents } from './leader-preference.js';
 
 export interface BatchStreamInit {

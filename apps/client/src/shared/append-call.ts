@@ -1,5 +1,5 @@
 import { ApiError, fromStatus, type logV1, type manyLogsV1, type ServiceClient } from '@commitlog/api/client';
-import { Queue } from '../queue.js';
+import { Queue } from '../waiting/queue.js';
 import type { BundledCall } from './bundled-call.js';
 import { Inbox } from './inbox.js';
 

@@ -1,9 +1,9 @@
-import { Changes } from '../changes.js';
 import { CommitlogError } from '../errors.js';
 import { aborted } from '../failures.js';
-import { Queue } from '../queue.js';
+import type { TableChange } from '../public/table.js';
+import { Changes } from '../waiting/changes.js';
+import { Queue } from '../waiting/queue.js';
 import { bytesOfRow, type Row } from './rows.js';
-import type { TableChange } from './table.js';
 
 export interface RowChange {
   readonly key: string;

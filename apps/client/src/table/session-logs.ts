@@ -1,10 +1,10 @@
 import { partitionOf } from '@commitlog/api/client';
+import type { OpenReading, Session } from '../connection/session.js';
 import { CommitlogError } from '../errors.js';
 import { closed } from '../failures.js';
-import { findLog } from '../log-lookup.js';
-import { PartitionsClient } from '../partitions-client.js';
+import { findLog } from '../logs/log-lookup.js';
+import { PartitionsClient } from '../logs/partitions-client.js';
 import { BatchStream } from '../read/stream.js';
-import type { OpenReading, Session } from '../session.js';
 import type { OpenLogs, TableLog, TableLogs } from './table-logs.js';
 
 /** The logs of one table, over the connections of its client. */

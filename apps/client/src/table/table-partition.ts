@@ -1,10 +1,10 @@
 import { type CompactionView, isTombstone, mayHaveMissedDeletion } from '@commitlog/record';
 import type { Clock, Random } from '@commitlog/runtime';
-import { Backoff } from '../backoff.js';
 import { CommitlogError } from '../errors.js';
-import { pause } from '../pause.js';
 import { wantedOf } from '../read/log-reading.js';
 import type { StoredBatch } from '../read/stream.js';
+import { Backoff } from '../waiting/backoff.js';
+import { pause } from '../waiting/pause.js';
 import { bytesOfRow, keyOf, type Row } from './rows.js';
 import type { TableBatches, TableLog, TableRead } from './table-logs.js';
 

@@ -1,6 +1,6 @@
 import { ApiError } from '@commitlog/api/client';
 import { expect, test } from 'vitest';
-import { tombstoneOf } from '../../src/record.js';
+import { tombstoneOf } from '../../src/public/record.js';
 import { openSender, outcomeOf } from './scripted-wire.js';
 
 const english = 'log "orders" takes only JSON, because it has the type application/json: unexpected token';

@@ -2,7 +2,7 @@ import { baseSequenceOf, countOf, records } from '@commitlog/record';
 import { Sender } from '../../src/append/sender.js';
 import type { SenderSettings, Wire } from '../../src/append/sender-components.js';
 import { fixedTimeouts, RestartingTimeouts } from '../../src/append/timeouts.js';
-import type { Appended } from '../../src/record.js';
+import type { Appended } from '../../src/public/record.js';
 import { SeededRandom, VirtualClock } from './network.js';
 
 interface Sent {

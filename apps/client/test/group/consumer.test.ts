@@ -3,7 +3,7 @@ import { expect, test, vi } from 'vitest';
 import { CursorReading } from '../../src/group/cursor-reading.js';
 import { GroupSyncs, type SyncedMember } from '../../src/group/syncs.js';
 import { CommitlogError, json, text } from '../../src/index.js';
-import type { Reading } from '../../src/reading.js';
+import type { Reading } from '../../src/public/reading.js';
 import { leaseMs, ModelWorld } from './model.js';
 
 /** Promises that a test resolves one by one, to control when a handler ends. */

@@ -1,7 +1,7 @@
 import { sleep } from '@commitlog/runtime';
 import { SeededRandom } from '@commitlog/simulation';
 import { expect, test, vi } from 'vitest';
-import { unobserved } from '../../src/consumer-observer.js';
+import { unobserved } from '../../src/connection/consumer-observer.js';
 import { CommitlogError, type Consumer, text } from '../../src/index.js';
 import { ModelWorld } from './model.js';
 

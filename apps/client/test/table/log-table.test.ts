@@ -1,11 +1,11 @@
 import { type CompactionView, encodeBatch, type RecordInput, stampBatch } from '@commitlog/record';
 import { describe, expect, test } from 'vitest';
-import { Changes } from '../../src/changes.js';
 import { type Codec, CommitlogError, json, type Table, text } from '../../src/index.js';
+import { tombstoneOf } from '../../src/public/record.js';
 import type { StoredBatch } from '../../src/read/stream.js';
-import { tombstoneOf } from '../../src/record.js';
 import { LogTable } from '../../src/table/log-table.js';
 import type { TableBatches, TableLog, TableRead } from '../../src/table/table-logs.js';
+import { Changes } from '../../src/waiting/changes.js';
 import { ModelWorld } from '../group/model.js';
 
 /** A compacted log in memory, with one record in each batch. */

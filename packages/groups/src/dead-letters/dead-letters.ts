@@ -18,10 +18,10 @@ import {
 } from '@commitlog/record';
 import { bufferOf, TaskLimit, untilAborted } from '@commitlog/runtime';
 import type { GroupCoordinator } from '../coordinator.js';
-import { decodeCursor, decodeLatest, groupKeys, latestOf, parseGroupKey } from '../group-records.js';
-import type { Owner } from '../ownership.js';
-import { lettersIdOf } from '../replay-members.js';
+import type { Owner } from '../members/ownership.js';
+import { lettersIdOf } from '../members/replay-members.js';
 import { requireGroupName } from '../requests.js';
+import { decodeCursor, decodeLatest, groupKeys, latestOf, parseGroupKey } from '../state/group-records.js';
 import { type CoordinatorCalls, EarlierCoordinator } from './earlier-coordinator.js';
 import { type CountedLog, LetterCounts } from './letter-counts.js';
 import { readLetters } from './letter-pages.js';

@@ -1,6 +1,6 @@
 import type { Session } from '@commitlog/broker';
 import { isDeadLetterOf } from '@commitlog/record';
-import type { IndexedLog } from '../log-index.js';
+import type { IndexedLog } from '../logs/log-index.js';
 import { readLetters } from './letter-pages.js';
 
 /** A part of a dead-letter log, and the number of a group's letters in it. */

@@ -1,7 +1,7 @@
 import { ApiError } from '@commitlog/api';
 import type { Session } from '@commitlog/broker';
 import { type RecordView, recordsFrom } from '@commitlog/record';
-import type { IndexedLog } from '../log-index.js';
+import type { IndexedLog } from '../logs/log-index.js';
 
 export interface LetterPage {
   /** Whole batches. They may have further records before and after `records`. */

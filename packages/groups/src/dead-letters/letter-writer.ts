@@ -9,10 +9,10 @@ import {
   type RecordView,
 } from '@commitlog/record';
 import { TaskLimit } from '@commitlog/runtime';
-import { lettersAhead } from '../group-records.js';
-import { type Owner, ownedCursor } from '../ownership.js';
-import { lettersIdOf } from '../replay-members.js';
-import type { Rounds } from '../rounds.js';
+import { type Owner, ownedCursor } from '../members/ownership.js';
+import { lettersIdOf } from '../members/replay-members.js';
+import type { Rounds } from '../rounds/rounds.js';
+import { lettersAhead } from '../state/group-records.js';
 import type { CountedLog } from './letter-counts.js';
 import { readLetters } from './letter-pages.js';
 

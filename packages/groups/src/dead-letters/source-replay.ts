@@ -14,9 +14,9 @@ import {
   sourceHeaderOf,
 } from '@commitlog/record';
 import { type Clock, type Random, sleep } from '@commitlog/runtime';
-import type { MemberReport } from '../group.js';
-import type { IndexedLog } from '../log-index.js';
-import type { Rounds } from '../rounds.js';
+import type { IndexedLog } from '../logs/log-index.js';
+import type { Rounds } from '../rounds/rounds.js';
+import type { MemberReport } from '../state/group.js';
 import type { Assignment, EarlierCoordinator } from './earlier-coordinator.js';
 import { type LetterPage, pageBytesMax, readLetters } from './letter-pages.js';
 

@@ -5,7 +5,7 @@
 import { BinaryReader, BinaryWriter } from "@bufbuild/protobuf/wire";
 
 export interface CallKafkaGroupsRequest {
-  /** JSON, as the stored members of a group are: see packages/groups/src/kafka-calls.ts. */
+  /** JSON, as the stored members of a group are: see packages/groups/src/kafka/kafka-calls.ts. */
   call: Uint8Array;
 }
 

@@ -1,0 +1,89 @@
+import { ApiError } from '@commitlog/api/client';
+import { sleep } from '@commitlog/runtime';
+import { featureMissing, isOfEarlierRelease } from '../earlier-releases.js';
+import { CommitlogError } from '../errors.js';
+import { closed, isPassing, toCommitlogError } from '../failures.js';
+import { Backoff } from '../waiting/backoff.js';
+import type { Session } from './session.js';
+
+/** Fields of a request that make it conditional. Servers of earlier releases ignore them. */
+export interface Condition {
+  readonly unchangedSince?: bigint | undefined;
+  readonly logId?: string | undefined;
+}
+
+export interface CallTimeout {
+  readonly timeoutMs: number;
+}
+
+export interface AnyServerOptions {
+  /** Whether a call that may have taken effect can be repeated. */
+  readonly isRepeatable?: boolean;
+  /**
+   * Whether the call is a short read. Its first attempt then gets a third of the deadline, which
+   * leaves time for another server. A node with a full disk may never answer. Default: false.
+   */
+  readonly isShortRead?: boolean;
+  /** What servers of an earlier release cannot do, such as `manage logs`. */
+  readonly feature: string;
+  /**
+   * Called before the first attempt, and again after a conflict. With a condition, an attempt that
+   * a paused node runs much later is refused, and cannot undo what the caller has done since.
+   */
+  readonly readCondition?: (how: CallTimeout) => Promise<Condition>;
+}
+
+/**
+ * Makes a call that every server of the cluster answers. Repeats it until one does.
+ *
+ * @throws CommitlogError `UNSUPPORTED` if the servers do not know the method
+ */
+export async function askAnyServer<T>(
+  session: Session,
+  call: (how: CallTimeout, condition: Condition) => Promise<T>,
+  { isRepeatable = true, isShortRead = false, feature, readCondition }: AnyServerOptions,
+): Promise<T> {
+  const { clock, random } = session.components;
+  const endMs = clock.monotonicMs() + session.init.deadlineMs;
+  const backoff = new Backoff(random);
+  let attemptEndMs = isShortRead ? clock.monotonicMs() + session.init.deadlineMs / 3 : endMs;
+  const timeLeft = (): CallTimeout => ({ timeoutMs: Math.max(attemptEndMs - clock.monotonicMs(), 1) });
+  let condition: Condition | undefined = readCondition === undefined ? {} : undefined;
+  const attempt = async (): Promise<T> => {
+    condition ??= await readCondition!(timeLeft());
+    return await call(timeLeft(), condition);
+  };
+  for (;;) {
+    if (session.isClosed) throw closed('the client');
+    try {
+      return await (condition === undefined ? session.keepOpenFor(attempt()) : attempt());
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      if (session.isClosed && error.code === 'CANCELLED') throw closed('the client');
+      const delayMs = backoff.nextMs();
+      const isOver = clock.monotonicMs() + delayMs >= endMs;
+      if (isOver || !mayRepeat(error, isRepeatable || condition === undefined)) throw explained(error, feature);
+      if (error.code === 'ABORTED' && readCondition !== undefined) condition = undefined;
+      session.connections.requireFittingTls();
+      attemptEndMs = endMs;
+      await sleep(delayMs, clock);
+    }
+  }
+}
+
+function mayRepeat(error: ApiError, isRepeatable: boolean): boolean {
+  return error.code === 'ABORTED' || (isRepeatable ? isPassing(error) : error.retry === 'yes');
+}
+
+function explained(error: ApiError, feature: string): CommitlogError {
+  if (error.code === 'DEADLINE_EXCEEDED') {
+    const message = `${error.message}: check that a majority of the nodes is running`;
+    return new CommitlogError('DEADLINE_EXCEEDED', message, { retryable: isPassing(error), cause: error });
+  }
+  if (error.code === 'ABORTED') {
+    const message = 'other changes to this log or group prevented the call until its deadline: try again';
+    return new CommitlogError('UNAVAILABLE', message, { retryable: true, cause: error });
+  }
+  if (isOfEarlierRelease(error)) return featureMissing(feature, error);
+  return toCommitlogError(error, { retryable: isPassing(error) });
+}

@@ -1,0 +1,274 @@
+import type { groupsV1, logsV1, Partitioning, ServiceClient } from '@commitlog/api/client';
+import type { Timer } from '@commitlog/runtime';
+import { KeyOrder } from '../append/key-order.js';
+import { Sender } from '../append/sender.js';
+import type { SenderObserver, SenderSettings } from '../append/sender-components.js';
+import { ProducerWire, type ProducerWireInit } from '../append/wire.js';
+import type { Directory } from '../cluster/directory.js';
+import type { CommitlogError } from '../errors.js';
+import { closed } from '../failures.js';
+import type { Compression } from '../public/settings.js';
+import type { ReadComponents, ReadObserver } from '../read/stream.js';
+import type { LogCalls } from '../shared/shared-calls.js';
+import { Connections, type ConnectionsComponents, type ConnectionsInit } from './connections.js';
+import type { ConsumerObserver } from './consumer-observer.js';
+
+export interface SessionInit extends ConnectionsInit {
+  /** The log's name. */
+  readonly log: string;
+  readonly pendingBytesMax: number;
+  /** Default: `none`. */
+  readonly compression?: Compression;
+}
+
+/** Dependencies and observers of a session. */
+export interface SessionComponents extends ConnectionsComponents {
+  /** Name of this process for operators, such as `worker-3:4711`. */
+  readonly host: string;
+  readonly senderObserver?: (log: string) => SenderObserver;
+  readonly consumerObserver?: (group: string) => ConsumerObserver;
+  readonly readObserver?: ReadObserver;
+  readonly unknownOptions?: { check(call: string, options: unknown): void };
+  /** Reports a problem that fails no call. A repeated message is ignored. */
+  readonly warn?: (problem: CommitlogError) => void;
+  /** Called when the servers or the leader of the client's first log have changed. */
+  readonly onCluster?: (directory: Directory) => void;
+  /** Releases the resources that the session was given. */
+  readonly onClosed?: () => void;
+}
+
+/** A sender, and a function that closes its connection. */
+export interface OpenSender {
+  readonly sender: Sender;
+  readonly release: () => void;
+}
+
+/** A read or a table, which ends when its session is closed. */
+export interface OpenReading {
+  end(ending: 'disconnected'): void;
+}
+
+/** How long `close` waits for a change to a log or group that has begun, in ms. */
+const keepOpenMsMax = 1000;
+
+/**
+ * The senders and reads of one log. A client's first session owns the connections, which all its
+ * sessions use in the same way. Closing it closes the client.
+ */
+export class Session {
+  readonly init: SessionInit;
+  readonly directory: Directory;
+  readonly components: SessionComponents;
+  readonly connections: Connections;
+  /** The session that owns the connections: this one, or the one that has opened it. */
+  readonly first: Session;
+  /** Shared by all sessions of a client. */
+  readonly keyOrder: KeyOrder;
+  readonly #calls: LogCalls;
+  /** The sessions that use the connections of this one, including those that are closing. */
+  readonly #others = new Set<Session>();
+  /** The newest of them for each log name. */
+  readonly #byName = new Map<string, Session>();
+  readonly #senders = new Map<Sender, ProducerWire>();
+  readonly #readings = new Set<OpenReading>();
+  #appends: Sender | undefined;
+  /** What must end before the connections are closed. */
+  readonly #closings: (() => Promise<void>)[] = [];
+  /** See {@link keepOpenFor}. */
+  readonly #unfinished = new Set<Promise<unknown>>();
+  /** See {@link finishBeforeClose}. */
+  readonly #begun = new Set<Promise<unknown>>();
+  #isClosed = false;
+  #closing: Promise<void> | undefined;
+
+  constructor(init: SessionInit, components: SessionComponents, first?: Session) {
+    this.init = init;
+    this.components = components;
+    this.first = first ?? this;
+    this.keyOrder = first?.keyOrder ?? new KeyOrder();
+    this.connections = first?.connections ?? new Connections(init, components);
+    this.directory = this.connections.openDirectory(init.log, () => this.#senders.size > 0);
+    this.#calls = this.connections.calls.callsOf(this.directory);
+    if (this.first === this) this.directory.onChange(() => components.onCluster?.(this.directory));
+  }
+
+  /**
+   * The session of another log, over the same connections.
+   *
+   * @throws CommitlogError `CLOSED`
+   */
+  of(log: string): Session {
+    if (this.first !== this) return this.first.of(log);
+    if (this.isClosed) throw closed('the client');
+    const known = this.#byName.get(log);
+    if (known !== undefined && !known.isClosed) return known;
+    const session = this.open(log);
+    this.#byName.set(log, session);
+    return session;
+  }
+
+  /**
+   * As {@link of}, but the session is not shared, so the program cannot close it by its name.
+   *
+   * @throws CommitlogError `CLOSED`
+   */
+  open(log: string): Session {
+    if (this.first !== this) return this.first.open(log);
+    if (this.isClosed) throw closed('the client');
+    const onClosed = (): void => {
+      this.#others.delete(session);
+      if (this.#byName.get(log) === session) this.#byName.delete(log);
+    };
+    const session = new Session({ ...this.init, log }, { ...this.components, onClosed }, this);
+    this.#others.add(session);
+    return session;
+  }
+
+  /** The management of all logs. */
+  get logs(): ServiceClient<typeof logsV1.LogsDefinition> {
+    return this.connections.logs;
+  }
+
+  /** The consumer groups of the cluster. */
+  get groups(): ServiceClient<typeof groupsV1.GroupsDefinition> {
+    return this.connections.groups;
+  }
+
+  /** Number of logs that this client can read at the same time. */
+  get readsMax(): number {
+    return this.connections.calls.readsMax;
+  }
+
+  /** Runs `work` when the session is closed, while its connections are still open. */
+  onClosing(work: () => Promise<void>): void {
+    this.#closings.push(work);
+  }
+
+  /** Lets work that has begun make further calls and appends during `close`, for one deadline. */
+  finishBeforeClose<T>(work: Promise<T>): Promise<T> {
+    this.#begun.add(work);
+    return work.finally(() => this.#begun.delete(work));
+  }
+
+  /** Delays `close` for work that has begun and needs another call, by a second at most. */
+  keepOpenFor<T>(work: Promise<T>): Promise<T> {
+    this.#unfinished.add(work);
+    return work.finally(() => this.#unfinished.delete(work));
+  }
+
+  /**
+   * Finds a server and the leader, and checks that the log can be used.
+   *
+   * @throws CommitlogError `UNAVAILABLE`, `LOG_NOT_FOUND`, `PERMISSION_DENIED`, `UNAUTHENTICATED`
+   */
+  async connect(): Promise<void> {
+    await this.connections.reach(this.directory);
+    await this.connections.requireUsable(this.init.log, this.directory);
+  }
+
+  /** Notes that the log is a partition. Records that were divided in another way are refused. */
+  useAsPartition(partitioning: Partitioning): void {
+    const { count, hash } = this.directory.partitioning ?? partitioning;
+    // Appends that still wait stay with the former sender.
+    if (count !== partitioning.count || hash !== partitioning.hash) this.#appends = undefined;
+    this.directory.partitioning = partitioning;
+  }
+
+  /** The sender for appends without a producer. */
+  get appends(): Sender {
+    this.#appends ??= this.openSender(this.#drawName(), { mode: 'independent', isNamed: false, settleMs: 0 }).sender;
+    return this.#appends;
+  }
+
+  /** @throws CommitlogError `CLOSED` */
+  openSender(
+    name: string | undefined,
+    { owner, ...how }: Pick<SenderSettings, 'mode' | 'isNamed' | 'settleMs'> & Pick<ProducerWireInit, 'owner'>,
+  ): OpenSender {
+    if (this.#isClosed) throw closed('the log', { outcome: 'not-applied' });
+    const { clock, backgroundClock, random, defer, senderObserver } = this.components;
+    const { log, deadlineMs, pendingBytesMax, compression } = this.init;
+    const producer = name ?? this.#drawName();
+    const { connections, directory } = this;
+    const init = { log, name: producer, deadlineMs, owner, compression };
+    const nextAttempt = () => connections.nextAttempt();
+    const { turns, timeouts } = connections;
+    const wire = new ProducerWire(init, { client: this.#calls, directory, turns, clock, backgroundClock, nextAttempt });
+    const observer = senderObserver?.(log);
+    const sender = new Sender(
+      { deadlineMs, pendingBytesMax, ...how },
+      { wire, clock, random, timeouts, defer, ...(observer !== undefined && { observer }) },
+    );
+    wire.attach(sender);
+    this.#senders.set(sender, wire);
+    const release = (): void => {
+      wire.close();
+      this.#senders.delete(sender);
+    };
+    return { sender, release };
+  }
+
+  /** @throws CommitlogError `CLOSED` */
+  addReading(reading: OpenReading): void {
+    this.#readings.add(reading);
+  }
+
+  removeReading(reading: OpenReading): void {
+    this.#readings.delete(reading);
+  }
+
+  get readComponents(): ReadComponents {
+    const { connections, directory } = this;
+    const { clock, random, readObserver: observer } = this.components;
+    const isConnected = (): boolean => connections.cluster.connected.size > 0;
+    const prefersLeader = (address: string): boolean => connections.prefersLeader(address);
+    return { client: this.#calls, directory, isConnected, prefersLeader, clock, random, ...(observer && { observer }) };
+  }
+
+  get isClosed(): boolean {
+    return this.#isClosed;
+  }
+
+  /** Never throws. Waits until all appends are settled, which their deadlines limit. */
+  close(): Promise<void> {
+    this.#closing ??= this.#close();
+    return this.#closing;
+  }
+
+  async #close(): Promise<void> {
+    // Handlers that are running may still append and read.
+    if (this.#closings.length > 0) await Promise.all(this.#closings.map((close) => close()));
+    if (this.#begun.size > 0) await this.#waitFor(this.#begun, this.init.deadlineMs);
+    this.#isClosed = true;
+    for (const sender of this.#senders.keys()) sender.close('the log');
+    await Promise.all([...this.#others].map((other) => other.close()));
+    for (const reading of [...this.#readings]) reading.end('disconnected');
+    for (const [sender, wire] of this.#senders) {
+      while (sender.pending > 0) await new Promise<void>((resolve) => sender.onProgress(resolve));
+      sender.abandon(closed('the log'));
+      wire.close();
+    }
+    if (this.#unfinished.size > 0) await this.#waitFor(this.#unfinished, keepOpenMsMax);
+    // Only now: pending appends may need a new leader.
+    this.connections.closeDirectory(this.directory);
+    if (this.first === this) this.connections.close();
+    this.components.onClosed?.();
+  }
+
+  async #waitFor(work: Iterable<Promise<unknown>>, timeoutMs: number): Promise<void> {
+    let timer: Timer | undefined;
+    const late = new Promise<void>((resolve) => {
+      timer = this.components.clock.after(timeoutMs, resolve);
+    });
+    await Promise.race([late, Promise.allSettled(work)]);
+    timer?.cancel();
+  }
+
+  /**
+   * A random name, used by this client only. Opening it again fences batches that this client sent
+   * earlier.
+   */
+  #drawName(): string {
+    return Buffer.from(this.components.random.bytes(16)).toString('hex');
+  }
+}

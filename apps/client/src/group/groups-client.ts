@@ -1,0 +1,249 @@
+import { inspect } from 'node:util';
+import {
+  anyGroupNameProblem,
+  type groupsV1,
+  isAnyGroupName,
+  isLogName,
+  type ServiceClient,
+} from '@commitlog/api/client';
+import { sleep } from '@commitlog/runtime';
+import { type AnyServerOptions, askAnyServer, type CallTimeout, type Condition } from '../connection/any-server.js';
+import type { Session } from '../connection/session.js';
+import { CommitlogError } from '../errors.js';
+import { describePartitioned } from '../logs/partitions-client.js';
+import type {
+  GroupDetails,
+  GroupLogDescription,
+  GroupSummary,
+  Groups,
+  MovedCursor,
+  ReplayOptions,
+  ReplayStep,
+  ResetOptions,
+} from '../public/groups.js';
+import { optionsCheck, requireOptions } from '../public/options.js';
+import { requireSettings } from '../public/settings.js';
+import { wireFrom } from './settings.js';
+
+type Client = ServiceClient<typeof groupsV1.GroupsDefinition>;
+type Call<T> = (client: Client, how: CallTimeout, condition: Condition) => Promise<T>;
+
+/** Maximum number of entries in one response. */
+const pageMax = 1000;
+/** How often each server may refuse a replay. An upgraded one may still be connecting. */
+const refusalsMax = 5;
+const askAgainMs = 100;
+const requireReplayOptions = optionsCheck<ReplayOptions>('toSource', 'logs', 'onWaiting');
+const requireResetOptions = optionsCheck<ResetOptions>('dryRun', 'logs');
+
+/** Manages consumer groups through any server of the cluster. */
+export class GroupsClient implements Groups {
+  readonly #session: Session;
+
+  constructor(session: Session) {
+    this.#session = session;
+  }
+
+  async *list(options: { readonly prefix?: string } = {}): AsyncGenerator<GroupSummary, void, undefined> {
+    requireOptions(options);
+    this.#session.components.unknownOptions?.check('groups.list', options);
+    const { prefix = '' } = options;
+    for (let after = '', isFirst = true; isFirst || after !== ''; isFirst = false) {
+      const request = { prefix, after, limit: pageMax };
+      const { groups, next } = await this.#call((client, how) => client.listGroups(request, how));
+      yield* groups.map(summaryOf);
+      after = next;
+    }
+  }
+
+  async describe(name: string, options?: { readonly lag?: boolean }): Promise<GroupDetails> {
+    const group = named(name);
+    const logs: GroupLogDescription[] = [];
+    for (let after = ''; ; ) {
+      const request = { group, after, limit: pageMax, ...(options?.lag === false && { omitsLag: true }) };
+      const answer = await this.#call((client, how) => client.describeGroup(request, how));
+      logs.push(...answer.logs.map(logOf));
+      after = answer.next;
+      if (after !== '') continue;
+      if (answer.group === undefined)
+        throw new CommitlogError('INTERNAL', 'the server sent a response without a group');
+      const members = answer.members.map(({ memberId: id, silentMs, ...member }) => ({
+        id,
+        ...member,
+        ...(silentMs !== undefined && { silentMs }),
+      }));
+      const { subscriptions, expires } = answer;
+      const optional = { ...(subscriptions.length > 0 && { subscriptions }), ...(expires && { expires }) };
+      return { ...summaryOf(answer.group), members, logs, ...optional };
+    }
+  }
+
+  async reset(name: string, options: ResetOptions): Promise<readonly MovedCursor[]> {
+    requireSettings(options, "{ to: 'start' }");
+    requireResetOptions(options);
+    this.#session.components.unknownOptions?.check('groups.reset', options);
+    const { to, logs = [], dryRun = false } = options;
+    const names = typeof logs === 'string' ? [logs] : [...logs];
+    const request = { group: named(name), logs: names, to: wireFrom(to, 'to'), isDryRun: dryRun };
+    const { logs: moved } = await this.#call(
+      (client, how, condition) => client.resetGroup({ ...request, ...condition }, how),
+      { readCondition: (how) => this.#unchanged(how) },
+    );
+    return moved.map(({ log, oldCursor, newCursor }) => ({
+      log,
+      ...(oldCursor !== undefined && { oldCursor: Number(oldCursor) }),
+      newCursor: Number(newCursor),
+    }));
+  }
+
+  async *replay(group: string, options: ReplayOptions = {}): AsyncGenerator<ReplayStep, void, undefined> {
+    requireReplayOptions(options);
+    this.#session.components.unknownOptions?.check('groups.replay', options);
+    const wanted = new Set([options.logs ?? []].flat());
+    const { logs } = await this.describe(group, { lag: false });
+    // Without a warning, a misspelled name looks like a log without dead letters.
+    for (const log of [...wanted].filter((name) => !logs.some((each) => each.log === name))) {
+      const partitions = await this.#partitionsOf(log);
+      for (const partition of partitions) wanted.add(partition);
+      if (logs.some((each) => partitions.includes(each.log))) continue;
+      const warning = `group "${group}" does not read a log ${JSON.stringify(log)}: \`commitlog group describe ${group}\` lists its logs`;
+      yield { log, replayed: 0, waiting: 0, skipped: 0, toSource: false, isLast: true, warnings: [warning] };
+    }
+    for (const { log, deadLetterLog, takesReplays } of logs) {
+      // A server of an earlier release names no dead-letter logs.
+      const hasNone = deadLetterLog === undefined && takesReplays !== undefined;
+      if (hasNone || (wanted.size > 0 && !wanted.has(log))) continue;
+      let after = '';
+      do {
+        const request = { group, log, after, isToSource: options.toSource === true };
+        const {
+          replayed,
+          waiting,
+          skipped,
+          isToSource: toSource,
+          warnings,
+          next,
+        } = await this.#replayStep(request, options);
+        yield {
+          log,
+          ...(deadLetterLog !== undefined && { deadLetterLog }),
+          replayed: Number(replayed),
+          waiting: Number(waiting),
+          skipped: Number(skipped),
+          toSource,
+          isLast: next === '',
+          warnings,
+        };
+        after = next;
+      } while (after !== '');
+    }
+  }
+
+  /** @returns an empty list unless a partitioned log has this name */
+  async #partitionsOf(name: string): Promise<readonly string[]> {
+    if (typeof name !== 'string' || !isLogName(name)) return [];
+    const found = await this.#call((_, how) => describePartitioned(this.#session, name, how));
+    return found?.logs.map(({ log }) => log) ?? [];
+  }
+
+  async delete(name: string): Promise<void> {
+    const request = { group: named(name) };
+    await this.#call((client, how, condition) => client.deleteGroup({ ...request, ...condition }, how), {
+      isRepeatable: false,
+      readCondition: (how) => this.#unchanged(how),
+    });
+  }
+
+  /** The servers get the calls in turn. During an upgrade, only some of them know this one. */
+  async #replayStep(
+    request: groupsV1.ReplayDeadLettersRequest,
+    { onWaiting }: ReplayOptions,
+  ): Promise<groupsV1.ReplayDeadLettersResponse> {
+    const { connections, components } = this.#session;
+    let refusals = 0;
+    for (;;) {
+      try {
+        return await this.#call((client, how) => client.replayDeadLetters(request, how));
+      } catch (error) {
+        if (!(error instanceof CommitlogError)) throw error;
+        if (error.code === 'UNSUPPORTED') refusals += 1;
+        else if (error.retryable && onWaiting !== undefined) onWaiting(error);
+        else throw error;
+      }
+      const { length } = connections.cluster.addresses;
+      if (refusals > refusalsMax * length) throw replayMissing();
+      if (refusals % length === 0) await sleep(askAgainMs, components.clock);
+    }
+  }
+
+  async #unchanged(how: CallTimeout): Promise<Condition> {
+    // An empty page is enough: names rarely begin with `~`.
+    const { revision } = await this.#session.groups.listGroups({ prefix: '~', after: '', limit: 1 }, how);
+    return { unchangedSince: revision };
+  }
+
+  #call<T>(call: Call<T>, options: Partial<AnyServerOptions> = {}): Promise<T> {
+    const session = this.#session;
+    return askAnyServer(session, (how, condition) => call(session.groups, how, condition), {
+      feature: 'store cursors',
+      ...options,
+    });
+  }
+}
+
+function replayMissing(): CommitlogError {
+  const advice = 'upgrade at least one of them, or replay with the command line or the console of their release';
+  return new CommitlogError('UNSUPPORTED', `the servers that answer run an earlier release: ${advice}`);
+}
+
+/** @throws CommitlogError `INVALID_ARGUMENT` */
+function named(group: string): string {
+  if (typeof group === 'string' && isAnyGroupName(group)) return group;
+  const problem = typeof group === 'string' ? anyGroupNameProblem(group) : `expected a name, got ${inspect(group)}`;
+  throw new CommitlogError('INVALID_ARGUMENT', `group: ${problem}`);
+}
+
+function summaryOf({ group, members, logs, createTimeMs }: groupsV1.GroupSummary): GroupSummary {
+  return { name: group, memberCount: members, logCount: logs, createTimeMs: Number(createTimeMs) };
+}
+
+function logOf({
+  log,
+  logId,
+  memberId,
+  cursor,
+  endOffset,
+  lag,
+  lagMs,
+  skipped,
+  resetEpoch,
+  outputLog,
+  slowHandler: slow,
+  deaths,
+  deadLetterLog,
+  deadLetters,
+  takesReplays,
+  restoredResults,
+  replayEnds = [],
+  metadata,
+}: groupsV1.GroupLog): GroupLogDescription {
+  return {
+    ...{ log, logId, ...(memberId !== '' && { memberId }), cursor: Number(cursor) },
+    ...(endOffset !== undefined && { end: Number(endOffset) }),
+    ...(lag !== undefined && { lag: Number(lag) }),
+    ...(lagMs !== undefined && { lagMs: Number(lagMs) }),
+    skipped: Number(skipped),
+    ...(resetEpoch !== undefined && { resetEpoch }),
+    ...(outputLog !== undefined && { outputLog }),
+    ...(slow !== undefined && { slowHandler: { offset: Number(slow.offset), runningMs: Number(slow.runningMs) } }),
+    ...(deaths !== undefined && { deaths: { offset: Number(deaths.offset), count: deaths.count } }),
+    ...(deadLetterLog !== undefined && { deadLetterLog }),
+    ...(deadLetters !== undefined && { deadLetters: Number(deadLetters) }),
+    ...(takesReplays !== undefined && { takesReplays }),
+    ...(replayEnds.length > 0 && {
+      replayEnds: Object.fromEntries(replayEnds.map(({ lettersId, endOffset }) => [lettersId, Number(endOffset)])),
+    }),
+    ...(metadata !== undefined && { metadata }),
+    ...(restoredResults !== undefined && { restoredResults: restoredResults.nextOffsets.map(Number) }),
+  };
+}

@@ -1,0 +1,374 @@
+import { Buffer } from 'node:buffer';
+import { inspect } from 'node:util';
+import { isLogName, logNameProblem } from '@commitlog/api/client';
+import { recordsOf } from '../append/batch-records.js';
+import { LogProducer } from '../append/log-producer.js';
+import type { Cluster } from '../cluster/directory.js';
+import type { Session } from '../connection/session.js';
+import { CommitlogError } from '../errors.js';
+import { closed, rejected } from '../failures.js';
+import { consumersOf } from '../group/consumers.js';
+import { GroupsClient } from '../group/groups-client.js';
+import { requireGroupName, wireFrom } from '../group/settings.js';
+import { named } from '../logs/log-messages.js';
+import { LogsClient } from '../logs/logs-client.js';
+import { withNullWarning } from '../logs/null-values.js';
+import { PartitionsClient } from '../logs/partitions-client.js';
+import { type Codec, requireCodec } from '../public/codec.js';
+import type { Commitlog, DeleteOptions, GetOptions, PartitionedLog } from '../public/commitlog.js';
+import type { Consumer, ConsumerSettings } from '../public/consumer.js';
+import type { Groups } from '../public/groups.js';
+import type { Logs, PartitionedLogSettings } from '../public/logs.js';
+import { optionsCheck, requireSignal } from '../public/options.js';
+import type { Producer, ProducerSettings } from '../public/producer.js';
+import type { ReadFrom, Reading, ReadOptions } from '../public/reading.js';
+import {
+  type AppendBatchOptions,
+  type Appended,
+  type AppendedBatch,
+  type AppendOptions,
+  copyOfRecord,
+  type LogRecord,
+  type NewRecord,
+  type Position,
+  recordOf,
+  type Tombstone,
+  tombstoneOf,
+} from '../public/record.js';
+import type { Table, TableOptions } from '../public/table.js';
+import { LogReading } from '../read/log-reading.js';
+import { LogTable } from '../table/log-table.js';
+import { SessionLogs } from '../table/session-logs.js';
+import { Partitions } from './partitioned-log.js';
+import { StrayDeletions } from './stray-deletions.js';
+
+const requireAppendOptionNames = optionsCheck<AppendOptions>(
+  'expectedOffset',
+  'key',
+  'headers',
+  'producerTimeMs',
+  'signal',
+);
+const requireProducerSettings = optionsCheck<ProducerSettings>('name');
+const requireReadOptions = optionsCheck<ReadOptions>('from', 'cursor', 'consistency', 'atLeast', 'logId');
+const requireGetOptions = optionsCheck<GetOptions>('logId');
+const requireTableOptions = optionsCheck<TableOptions<unknown>>('maxBytes');
+
+const tableBytesMaxDefault = 256 * 1024 * 1024;
+
+/** A log with values of one type. Several handles may share their connections. */
+export class LogHandle<T> implements Commitlog<T> {
+  readonly #session: Session;
+  readonly #codec: Codec<T>;
+  /** The codec for appends to this log. */
+  readonly #encoder: Codec<T>;
+
+  constructor(session: Session, codec: Codec<T>) {
+    this.#session = session;
+    this.#codec = codec;
+    this.#encoder = withNullWarning(codec, session.init.log, session);
+  }
+
+  get name(): string {
+    return this.#session.init.log;
+  }
+
+  get cluster(): Cluster {
+    const { term, servers } = this.#session.directory;
+    return { term, servers };
+  }
+
+  append(value: T, options: AppendOptions = {}): Promise<Appended> {
+    try {
+      requireAppendOptions(options);
+      const { expectedOffset, signal } = options;
+      const { components, appends } = this.#session;
+      const record = recordOf(
+        this.#encoder,
+        value,
+        hasRecordOptions(options) ? options : undefined,
+        components.clock.wallMs(),
+      );
+      return appends.append(record, expectedOffset, signal);
+    } catch (error) {
+      return rejected(error);
+    }
+  }
+
+  appendBatch(
+    records: readonly (NewRecord<T> | Tombstone)[],
+    options: AppendBatchOptions = {},
+  ): Promise<AppendedBatch> {
+    try {
+      // An offset or a second list of records would be ignored.
+      if (typeof options !== 'object' || Array.isArray(options)) {
+        throw invalid(`options: expected { expectedOffset?, signal? }, got ${inspect(options, { depth: 0 })}`);
+      }
+      requireAppendOptions(options);
+      if (hasRecordOptions(options)) {
+        throw invalid('key, headers and producerTimeMs belong to each record: write [{ value, key }]');
+      }
+      const { components, appends } = this.#session;
+      const encoded = recordsOf(records, this.#encoder, components.clock.wallMs());
+      return appends.appendBatch(encoded, options.expectedOffset, options.signal);
+    } catch (error) {
+      return rejected(error);
+    }
+  }
+
+  delete(key: Uint8Array | string, options: DeleteOptions = {}): Promise<Appended> {
+    try {
+      requireAppendOptions(options);
+      const { components, appends } = this.#session;
+      const { headers, producerTimeMs, expectedOffset, signal } = options;
+      const record = tombstoneOf({ key, headers, producerTimeMs }, components.clock.wallMs());
+      return appends.append(record, expectedOffset, signal);
+    } catch (error) {
+      return rejected(error);
+    }
+  }
+
+  producer(settings: ProducerSettings = {}): Producer<T> {
+    requireProducerSettings(settings);
+    this.#session.components.unknownOptions?.check('producer', settings);
+    const { name, settleMs = 0 } = settings;
+    if (name !== undefined) requireName(name);
+    requireOffset('settleMs', settleMs);
+    const { sender, release } = this.#session.openSender(name, {
+      mode: 'stream',
+      isNamed: name !== undefined,
+      settleMs,
+    });
+    const { clock } = this.#session.components;
+    return new LogProducer(name, { sender, codec: this.#encoder, clock, onOver: release });
+  }
+
+  read(options: ReadOptions = {}): Reading<T> {
+    requireReadOptions(options);
+    this.#session.components.unknownOptions?.check('read', options);
+    return options.cursor === undefined ? this.#read(options) : this.#readWithCursor(options.cursor, options);
+  }
+
+  consumer<U = T>(settings: ConsumerSettings<U>): Consumer<U> {
+    this.#session.components.unknownOptions?.check('consumer', settings);
+    // Without a codec of its own, the consumer has values of this log's type.
+    return consumersOf(this.#session).open(settings, this.#codec as unknown as Codec<U>);
+  }
+
+  #readWithCursor(cursor: string, { from = 'start', ...options }: ReadOptions): Reading<T> {
+    requireGroupName('cursor', cursor);
+    requireFrom(from);
+    if (typeof from === 'object' && 'last' in from) throw invalid('from: { last } cannot be used with a cursor');
+    // Check the options now, as a read without a cursor does.
+    void this.#read({ ...options, from }).close();
+    const { init } = this.#session;
+    return consumersOf(this.#session).read({
+      ...{ cursor, log: init.log, from: wireFrom(from), deadlineMs: init.deadlineMs, signal: options.signal },
+      limit: options.limit,
+      read: (offset, logId, limit, onPassed) => this.#read({ ...options, from: { offset }, logId, limit }, onPassed),
+    });
+  }
+
+  #read(options: ReadOptions, onPassed?: (nextOffset: number) => void): Reading<T> {
+    const { logId } = options;
+    const { from = 'start', follow = false, limit = Number.POSITIVE_INFINITY, consistency, atLeast, signal } = options;
+    const isForkSource = options.forkSource === true;
+    requireFrom(from);
+    requireSignal(signal);
+    if (limit !== Number.POSITIVE_INFINITY) requireOffset('limit', limit);
+    if (atLeast !== undefined) requireOffset('atLeast.offset', atLeast.offset);
+    if (consistency !== undefined && consistency !== 'committed' && consistency !== 'linearizable') {
+      throw invalid(`consistency: expected 'committed' or 'linearizable', got ${JSON.stringify(consistency)}`);
+    }
+    const session = this.#session;
+    if (session.isClosed) throw closed('the log');
+    const { readComponents, init } = session;
+    // An acknowledged record is committed, and a linearizable read includes all committed records.
+    const isLinearizable = consistency === 'linearizable' || atLeast !== undefined;
+    const confirmsEnd = consistency === undefined && atLeast === undefined;
+    const { log, deadlineMs } = init;
+    const reading: LogReading<T> = new LogReading(
+      {
+        log,
+        logId,
+        isForkSource,
+        withStubs: options.withStubs === true,
+        deadlineMs,
+        from,
+        follow,
+        limit,
+        isLinearizable,
+        confirmsEnd,
+        codec: this.#codec,
+        signal,
+      },
+      { onOver: () => session.removeReading(reading), onPassed, ...readComponents },
+    );
+    session.addReading(reading);
+    return reading;
+  }
+
+  async get(at: number | Position, given: GetOptions = {}): Promise<LogRecord<T>> {
+    requireGetOptions(given);
+    this.#session.components.unknownOptions?.check('get', given);
+    const { signal, logId, forkSource = false } = given;
+    const offset = typeof at === 'number' ? at : at?.offset;
+    requireOffset('offset', offset);
+    // The server asks the leader if it does not have the offset.
+    const options = {
+      from: { offset },
+      limit: 1,
+      consistency: 'committed',
+      forkSource,
+      logId,
+      ...(signal && { signal }),
+    } as const;
+    const reading = this.read(options);
+    try {
+      for await (const record of reading) if (record.offset === offset) return record;
+    } catch (error) {
+      // The read has continued at a later record, which the codec need not know.
+      if (reading.nextOffset === undefined || reading.nextOffset <= offset) throw error;
+    }
+    if (reading.nextOffset! > offset) {
+      const message = `compaction has removed the record at offset ${offset}: its key has a newer record, or was deleted`;
+      throw new CommitlogError('RECORD_COMPACTED', message, { offset });
+    }
+    throw new CommitlogError('OFFSET_OUT_OF_RANGE', `there is no record at offset ${offset} yet: the log ends there`, {
+      offset,
+      end: offset,
+    });
+  }
+
+  withCodec<U>(codec: Codec<U>): Commitlog<U> {
+    requireCodec(codec, 'encode', 'decode');
+    return new LogHandle(this.#session, codec);
+  }
+
+  log(name: string): Commitlog<T> {
+    if (typeof name !== 'string' || !isLogName(name)) throw invalid(logNameProblem(String(name)));
+    return new LogHandle(this.#session.of(name), this.#codec);
+  }
+
+  async partitioned(
+    name: string,
+    partitions?: number,
+    settings: PartitionedLogSettings = {},
+  ): Promise<PartitionedLog<T>> {
+    this.#session.components.unknownOptions?.check('partitioned', settings);
+    if (partitions === undefined && Object.values(settings ?? {}).some((value) => value !== undefined)) {
+      throw invalid('partitions: expected a number, because settings are for creating the log');
+    }
+    const client = new PartitionsClient(this.#session);
+    const { hash, logs, partitioned } = await (partitions === undefined
+      ? client.open(name)
+      : client.create(name, partitions, settings));
+    for (const { log } of logs) this.#session.of(log).useAsPartition({ count: logs.length, hash });
+    const directories = logs.map(({ log }) => this.#session.of(log).directory);
+    const names = logs.map(({ log }) => log);
+    const strays = partitioned?.compaction && new StrayDeletions({ name, logs: names }, this.#session.first);
+    const handles = names.map((log) => new LogHandle(this.#session.of(log), this.#codec));
+    return new Partitions<T>(
+      { name, hash, ids: logs.map(({ id }) => id) },
+      {
+        logs: handles,
+        directories,
+        strays,
+        client: this.#session.first,
+        prepare: (partition, value, options) => handles[partition]!.#prepare(value, options),
+      },
+    );
+  }
+
+  #prepare(value: T, options: AppendOptions): () => Promise<Appended> {
+    requireAppendOptions(options);
+    const { expectedOffset, signal } = options;
+    const { components, appends } = this.#session;
+    const record = copyOfRecord(recordOf(this.#encoder, value, options, components.clock.wallMs()));
+    return () => appends.append(record, expectedOffset, signal);
+  }
+
+  async table<U = T>(name: string, options: TableOptions<U> = {}): Promise<Table<U>> {
+    requireTableOptions(options);
+    const { init, components, first } = this.#session;
+    components.unknownOptions?.check('table', options);
+    // Without a codec of its own, the table has values of this log's type.
+    const { codec = this.#codec as unknown as Codec<U>, maxBytes = tableBytesMaxDefault, signal } = options;
+    requireCodec(codec, 'encode', 'decode');
+    requireOffset('maxBytes', maxBytes);
+    requireSignal(signal);
+    const logs = new SessionLogs(named(name), first);
+    const { clock, random } = components;
+    const table = new LogTable(
+      { name, codec: withNullWarning(codec, name, first), maxBytes, deadlineMs: init.deadlineMs },
+      { logs, clock, random },
+    );
+    await table.load(signal);
+    return table;
+  }
+
+  get logs(): Logs {
+    return new LogsClient(this.#session);
+  }
+
+  get groups(): Groups {
+    return new GroupsClient(this.#session);
+  }
+
+  close(): Promise<void> {
+    return this.#session.close();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+}
+
+/** @throws CommitlogError `INVALID_ARGUMENT` */
+function requireAppendOptions(options: AppendOptions): void {
+  requireAppendOptionNames(options);
+  if (options.expectedOffset !== undefined) requireOffset('expectedOffset', options.expectedOffset);
+  requireSignal(options.signal);
+}
+
+function hasRecordOptions({ key, headers, producerTimeMs }: AppendOptions): boolean {
+  return key !== undefined || headers !== undefined || producerTimeMs !== undefined;
+}
+
+/** @throws CommitlogError `INVALID_ARGUMENT` */
+function requireOffset(name: string, value: unknown): void {
+  if (isCount(value)) return;
+  throw invalid(`${name}: expected a whole number from 0 to 2^53 − 1, got ${String(value)}`);
+}
+
+function isCount(value: unknown): boolean {
+  return typeof value === 'number' && Number.isSafeInteger(value) && value >= 0;
+}
+
+function requireFrom(from: ReadFrom): void {
+  if (from === 'start' || from === 'end') return;
+  if (typeof from === 'object' && from !== null) {
+    if ('lineage' in from && from.lineage !== undefined && typeof from.lineage !== 'string') {
+      throw invalid(`from.lineage: expected that of an earlier read, got ${inspect(from.lineage)}`);
+    }
+    const count = 'offset' in from ? from.offset : 'last' in from ? from.last : undefined;
+    if (isCount(count) || ('time' in from && Number.isSafeInteger(from.time))) return;
+  }
+  throw invalid(
+    `from: expected 'start', 'end', { offset }, { time } or { last }, each a whole number, got ${JSON.stringify(from)}`,
+  );
+}
+
+/** The log accepts names of at most 256 bytes without NUL. */
+function requireName(name: string): void {
+  if (typeof name !== 'string') throw invalid(`name: expected text, got ${inspect(name)}`);
+  const bytes = Buffer.byteLength(name);
+  if (bytes >= 1 && bytes <= 256 && !name.includes('\0')) return;
+  throw invalid(
+    `the name of a producer must have 1 to 256 bytes without NUL, got ${bytes}: ${JSON.stringify(name.slice(0, 40))}`,
+  );
+}
+
+function invalid(message: string): CommitlogError {
+  return new CommitlogError('INVALID_ARGUMENT', message, { outcome: 'not-applied' });
+}

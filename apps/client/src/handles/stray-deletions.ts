@@ -1,0 +1,160 @@
+import { Buffer } from 'node:buffer';
+import type { RecordInput } from '@commitlog/record';
+import { hasErrorCode, TaskLimit, untilAborted } from '@commitlog/runtime';
+import { askAnyServer } from '../connection/any-server.js';
+import type { Session } from '../connection/session.js';
+import { CommitlogError } from '../errors.js';
+import { aborted } from '../failures.js';
+import type { DeletedStrays } from '../public/commitlog.js';
+import { type AppendOptions, tombstoneOf } from '../public/record.js';
+
+/*
+ * A producer with another partitioner may have written a key to any partition. Its value there must
+ * be deleted too. But a tombstone in every partition would do harm: partitions have no order, so a
+ * reader could get one after the key's next value, and drop a live key. So the leaders search their
+ * partitions, and only those with the key get a tombstone.
+ */
+
+export interface StrayDeletionsInit {
+  readonly name: string;
+  /** The names of the partitions. */
+  readonly logs: readonly string[];
+}
+
+interface Call {
+  readonly tombstone: RecordInput;
+  readonly signal: AbortSignal | undefined;
+  /** Number of other partitions that have got the tombstone. */
+  appended: number;
+}
+
+/** The calls of one round that delete the same key. */
+interface Deletion {
+  readonly key: Uint8Array;
+  /** The partition that the hash of the key selects. */
+  readonly home: number;
+  readonly calls: Call[];
+  warning?: CommitlogError;
+}
+
+/** Deletions that share one search of each partition. */
+interface Round {
+  /** By key, with one character for each byte. */
+  readonly deletions: Map<string, Deletion>;
+  readonly done: Promise<void>;
+  keyBytes: number;
+}
+
+const roundMax = { keys: 10_000, keyBytes: 512 * 1024 };
+/** Number of partitions that are searched at a time. */
+const searchesMax = 32;
+
+/** Deletes keys from the partitions of a compacted log that their hashes do not select. */
+export class StrayDeletions {
+  readonly #init: StrayDeletionsInit;
+  readonly #client: Session;
+  readonly #searches = new TaskLimit(searchesMax);
+  /** The last round, until it begins. A search must see all records from before its deletions. */
+  #waiting: Round | undefined;
+  #idle: Promise<unknown> = Promise.resolve();
+
+  constructor(init: StrayDeletionsInit, client: Session) {
+    this.#init = init;
+    this.#client = client;
+  }
+
+  /** @param home the partition that the hash of the key selects */
+  async delete(record: AppendOptions, home: number): Promise<DeletedStrays> {
+    const { signal } = record;
+    const tombstone = tombstoneOf(record, this.#client.components.clock.wallMs());
+    const key = Buffer.from(tombstone.key!).toString('latin1');
+    const round = this.#roundFor(key);
+    const deletion: Deletion = round.deletions.get(key) ?? { key: tombstone.key!, home, calls: [] };
+    const call = { tombstone, signal, appended: 0 };
+    deletion.calls.push(call);
+    round.deletions.set(key, deletion);
+    round.keyBytes += key.length;
+    await untilAborted(round.done, signal).catch((error: unknown) => {
+      throw signal?.aborted ? aborted(signal, { outcome: 'unknown' }) : error;
+    });
+    return { tombstones: call.appended, warning: deletion.warning };
+  }
+
+  #roundFor(key: string): Round {
+    const last = this.#waiting;
+    if (last && last.deletions.size < roundMax.keys && last.keyBytes + key.length <= roundMax.keyBytes) return last;
+    const round: Round = { deletions: new Map(), keyBytes: 0, done: this.#idle.then(() => this.#run(round)) };
+    this.#idle = Promise.allSettled([round.done]);
+    this.#waiting = round;
+    return round;
+  }
+
+  async #run(round: Round): Promise<void> {
+    if (this.#waiting === round) this.#waiting = undefined;
+    let failure: CommitlogError | undefined;
+    const deleteIn = async (log: string, partition: number): Promise<void> => {
+      const deletions = [...round.deletions.values()].filter(
+        ({ home, calls }) => home !== partition && calls.some(({ signal }) => !signal?.aborted),
+      );
+      // During an outage, each further partition would take a whole deadline.
+      if (deletions.length === 0 || failure !== undefined) return;
+      await this.#deleteIn(log, deletions).catch((cause: CommitlogError) => {
+        const message = `"${log}" may still have a value of the key, so delete the key again: ${cause.message}`;
+        failure ??= new CommitlogError(cause.code, message, { outcome: 'unknown', partition, cause });
+      });
+    };
+    await Promise.all(this.#init.logs.map((log, partition) => this.#searches.run(() => deleteIn(log, partition))));
+    if (failure !== undefined) throw failure;
+  }
+
+  async #deleteIn(log: string, deletions: readonly Deletion[]): Promise<void> {
+    const strays = await this.#search(log, deletions).catch((error: CommitlogError) => {
+      // Deletions keep working during an upgrade, and for a client without these permissions.
+      if (!hasErrorCode(error, 'UNSUPPORTED', 'PERMISSION_DENIED')) throw error;
+      const why =
+        error.code === 'UNSUPPORTED'
+          ? 'upgrade all nodes'
+          : 'give this client the permissions produce and consume for all partitions';
+      const message = `a key that is deleted from "${this.#init.name}" may stay where another partitioner has written it: ${why}, and delete the key again`;
+      const warning = new CommitlogError(error.code, message);
+      for (const deletion of deletions) deletion.warning = warning;
+      return [];
+    });
+    await Promise.all(strays.map((stray) => this.#append(log, stray)));
+  }
+
+  /** Appends the tombstone of the first call that is not aborted. */
+  async #append(log: string, { calls }: Deletion): Promise<void> {
+    for (const call of calls) {
+      if (call.signal?.aborted) continue;
+      try {
+        await this.#client.of(log).appends.append(call.tombstone, undefined, call.signal);
+        call.appended += 1;
+        return;
+      } catch (error) {
+        if (!call.signal?.aborted) throw error;
+      }
+    }
+  }
+
+  /** The deletions whose keys have a value in a partition. */
+  async #search(log: string, deletions: readonly Deletion[]): Promise<readonly Deletion[]> {
+    const client = this.#client;
+    const request = { log, keys: deletions.map(({ key }) => key), fromOffset: 0n };
+    const strays = new Set<number>();
+    for (;;) {
+      const { found, deleted, nextOffset } = await askAnyServer(
+        client,
+        (how) => client.logs.findStrayKeys(request, how),
+        {
+          feature: 'search partitions',
+          isShortRead: true,
+        },
+      );
+      for (const at of found) strays.add(at);
+      for (const at of deleted) strays.delete(at);
+      if (nextOffset === undefined) return deletions.filter((_, at) => strays.has(at));
+      request.fromOffset = nextOffset;
+    }
+  }
+}

@@ -1,0 +1,209 @@
+/** Converts the settings and descriptions of logs to and from the messages of the API. */
+import { inspect } from 'node:util';
+import { isLogName, logNameProblem, logsV1, type PartitionHash } from '@commitlog/api/client';
+import { settingsIgnored } from '../earlier-releases.js';
+import { CommitlogError } from '../errors.js';
+import type {
+  CompactionRun,
+  CompactionStatus,
+  LogDescription,
+  LogFork,
+  LogSettings,
+  LogState,
+  NameOptions,
+  Retention,
+} from '../public/logs.js';
+import { optionsCheck } from '../public/options.js';
+
+const durationMs = { ms: 1, s: 1000, min: 60_000, h: 3_600_000, d: 86_400_000 };
+const requireLogSettings = optionsCheck<LogSettings>('replicas', 'retention', 'compact');
+const requireRetention = optionsCheck<NonNullable<LogSettings['retention']>>('maxAge', 'maxAgeMs', 'maxBytes');
+
+/** @throws CommitlogError `INVALID_ARGUMENT` */
+export function named(name: string): string {
+  if (typeof name === 'string' && isLogName(name)) return name;
+  throw invalid(logNameProblem(String(name)));
+}
+
+/** The text `'false'` must not skip a guard. */
+export function forceOf({ force }: NameOptions): boolean | undefined {
+  if (force === undefined || typeof force === 'boolean') return force;
+  throw invalid(`force: expected true or false, got ${inspect(force)}`);
+}
+
+/** Checks the result of a function. Its `maxAge` replaces a `maxAgeMs` copied from the log. */
+export function returnedSettings(settings: LogSettings): LogSettings {
+  if (settings instanceof Promise) throw invalid('expected settings, got a promise: use a function that is not async');
+  if (settings?.retention?.maxAge === undefined) return settings;
+  const { maxAgeMs: _, ...retention } = settings.retention;
+  return { ...settings, retention };
+}
+
+export function wireSettings(
+  settings: LogSettings,
+): Pick<logsV1.CreateLogRequest, 'replicas' | 'retention' | 'compaction'> {
+  requireLogSettings(settings);
+  const { replicas, retention, compact } = settings;
+  if (replicas !== undefined && ![1, 3, 5].includes(replicas)) {
+    throw invalid(`replicas: expected 1, 3 or 5, got ${String(replicas)}`);
+  }
+  return { replicas, retention: wireRetention(retention), compaction: wireCompaction(compact) };
+}
+
+function wireRetention(retention: LogSettings['retention']): logsV1.Retention | undefined {
+  if (retention === undefined) return undefined;
+  // Any other value would mean "no limits", and `change` would remove the limits of the log.
+  if (typeof retention !== 'object' || retention === null) {
+    throw invalid(`retention: expected an object such as { maxAge: '30d' }, got ${inspect(retention)}`);
+  }
+  requireRetention(retention);
+  const {
+    maxAge,
+    maxAgeMs = maxAge === undefined ? undefined : msOf('retention.maxAge', maxAge),
+    maxBytes,
+  } = retention;
+  const [other] = Object.entries(retention).find(([, value]) => value !== undefined) ?? [];
+  if (maxAgeMs === undefined && maxBytes === undefined && other !== undefined) {
+    throw invalid(`retention: expected maxAge, maxAgeMs or maxBytes, got "${other}". Use {} for no limits`);
+  }
+  return {
+    maxAgeMs: wireLimit('retention.maxAgeMs', maxAgeMs, 1),
+    maxBytes: wireLimit('retention.maxBytes', maxBytes, 1),
+  };
+}
+
+function wireCompaction(compact: LogSettings['compact']): logsV1.Compaction | undefined {
+  if (compact === undefined || compact === false) return undefined;
+  if (compact === true) return {};
+  if (typeof compact !== 'object' || compact === null) {
+    throw invalid(`compact: expected true, or an object such as { minAge: '1h' }, got ${inspect(compact)}`);
+  }
+  const { minAge, minAgeMs, tombstoneAge, tombstoneMs, ...others } = compact;
+  // With a misspelled time, records would be removed too early.
+  const [other] = Object.entries(others).find(([, value]) => value !== undefined) ?? [];
+  if (other !== undefined) {
+    throw invalid(`compact: expected minAge, minAgeMs, tombstoneAge or tombstoneMs, got "${other}"`);
+  }
+  const timeOf = (name: string, text: string | undefined) => (text === undefined ? text : msOf(name, text));
+  return {
+    minAgeMs: wireLimit('compact.minAgeMs', timeOf('compact.minAge', minAge) ?? minAgeMs, 0),
+    tombstoneMs: wireLimit('compact.tombstoneMs', timeOf('compact.tombstoneAge', tombstoneAge) ?? tombstoneMs, 0),
+  };
+}
+
+function wireLimit(name: string, value: number | undefined, min: number): bigint | undefined {
+  if (value === undefined) return undefined;
+  if (Number.isSafeInteger(value) && value >= min) return BigInt(value);
+  throw invalid(`${name}: expected a whole number from ${min} up, got ${value}`);
+}
+
+/**
+ * Checks the log that a creation has returned. The servers compare only settings that they get.
+ *
+ * @throws CommitlogError `LOG_EXISTS`, `UNSUPPORTED`
+ */
+export function requireCompaction(
+  name: string,
+  { compact }: LogSettings,
+  log: { readonly compaction?: object | undefined } | undefined,
+): void {
+  if (compact && log?.compaction === undefined) throw settingsIgnored(name, 'compaction');
+  if (compact !== false || log?.compaction === undefined) return;
+  throw new CommitlogError('LOG_EXISTS', `the log "${name}" exists, and is compacted`);
+}
+
+export function compactionStatusOf({ last, running, problem }: logsV1.CompactionStatus = {}): CompactionStatus {
+  const progress = running && {
+    phase: running.phase as NonNullable<CompactionStatus['running']>['phase'],
+    doneBytes: Number(running.doneBytes),
+    totalBytes: Number(running.totalBytes),
+  };
+  return { ...(last && { last: runOf(last) }), ...(progress && { running: progress }), ...(problem && { problem }) };
+}
+
+function runOf(run: logsV1.CompactionRun): CompactionRun {
+  return {
+    timeMs: Number(run.timeMs),
+    durationMs: Number(run.durationMs),
+    recordsBefore: Number(run.recordsBefore),
+    recordsAfter: Number(run.recordsAfter),
+    bytesBefore: Number(run.bytesBefore),
+    bytesAfter: Number(run.bytesAfter),
+    heldBack: Number(run.heldBack),
+    tombstones: Number(run.tombstones),
+  };
+}
+
+export function msOf(name: string, text: string): number {
+  const [, digits, unit] = /^(\d+(?:\.\d+)?)(ms|s|min|h|d)$/.exec(text) ?? [];
+  if (unit !== undefined) return Math.round(Number(digits) * durationMs[unit as keyof typeof durationMs]);
+  throw invalid(`${name}: expected a duration such as '30d' or '12h', got ${JSON.stringify(text)}`);
+}
+
+const states: Readonly<Partial<Record<logsV1.LogState, LogState>>> = {
+  [logsV1.LogState.CREATED]: 'created',
+  [logsV1.LogState.DELETED]: 'deleted',
+};
+
+export function described(log: logsV1.LogDescription | undefined): LogDescription {
+  if (log === undefined) throw new CommitlogError('INTERNAL', 'the server sent a response without a log');
+  const { log: name, id, state, replicas, retention, createTimeMs, deleteTimeMs, deadLettersOf } = log;
+  const { contentType = 'application/octet-stream', ttlMs, expireTimeMs, fork, partition } = log;
+  return {
+    ...{ name, id, replicas },
+    state: states[state] ?? 'active',
+    retention: retentionOf(retention),
+    ...topicSettingsOf(log),
+    createTimeMs: Number(createTimeMs),
+    contentType,
+    ...(ttlMs !== undefined && { ttlMs: Number(ttlMs) }),
+    ...(expireTimeMs !== undefined && { expireTimeMs: Number(expireTimeMs) }),
+    ...(fork !== undefined && { fork: forkOf(fork) }),
+    ...(log.forks && { forks: log.forks }),
+    ...(deleteTimeMs !== undefined && { deleteTimeMs: Number(deleteTimeMs) }),
+    ...(deadLettersOf !== undefined && { deadLettersOf }),
+    ...(partition !== undefined && { partition: { ...partition, hash: partition.hash as PartitionHash } }),
+  };
+}
+
+export function describedPartitioned(log: logsV1.PartitionedLogDescription | undefined): LogDescription {
+  if (log === undefined) throw new CommitlogError('INTERNAL', 'the server sent a response without a log');
+  const { name, id, partitions, hash, replicas, retention, contentType, createTimeMs, deleteTimeMs } = log;
+  return {
+    ...{ name, id, replicas, contentType, partitions, hash: hash as PartitionHash },
+    state: deleteTimeMs === undefined ? 'active' : 'deleted',
+    ...(log.forks && { forks: log.forks }),
+    retention: retentionOf(retention),
+    ...topicSettingsOf(log),
+    createTimeMs: Number(createTimeMs),
+    ...(deleteTimeMs !== undefined && { deleteTimeMs: Number(deleteTimeMs) }),
+  };
+}
+
+function forkOf({ sourceId, offset, requestedOffset, requestedSubOffset }: logsV1.LogFork): LogFork {
+  const requested = { offset: Number(requestedOffset), subOffset: Number(requestedSubOffset) };
+  return { source: sourceId, offset: Number(offset), requested };
+}
+
+function retentionOf({ maxAgeMs, maxBytes }: logsV1.Retention = {}): Retention {
+  return {
+    ...(maxAgeMs !== undefined && { maxAgeMs: Number(maxAgeMs) }),
+    ...(maxBytes !== undefined && { maxBytes: Number(maxBytes) }),
+  };
+}
+
+function topicSettingsOf({
+  compaction,
+  kafka,
+}: Pick<logsV1.LogDescription, 'compaction' | 'kafka'>): Pick<LogDescription, 'compaction' | 'kafka'> {
+  const { minAgeMs, tombstoneMs } = compaction ?? {};
+  const times = {
+    ...(minAgeMs !== undefined && { minAgeMs: Number(minAgeMs) }),
+    ...(tombstoneMs !== undefined && { tombstoneMs: Number(tombstoneMs) }),
+  };
+  return { ...(compaction && { compaction: times }), ...(kafka && { kafka: kafka.values }) };
+}
+
+export function invalid(message: string): CommitlogError {
+  return new CommitlogError('INVALID_ARGUMENT', message);
+}

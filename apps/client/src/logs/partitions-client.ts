@@ -1,0 +1,130 @@
+import { inspect } from 'node:util';
+import {
+  ApiError,
+  isPartitionHash,
+  type logsV1,
+  type PartitionHash,
+  partitionName,
+  partitionsMax,
+} from '@commitlog/api/client';
+import { askAnyServer, type CallTimeout } from '../connection/any-server.js';
+import type { Session } from '../connection/session.js';
+import { isOfEarlierRelease } from '../earlier-releases.js';
+import { CommitlogError } from '../errors.js';
+import type { AdoptOptions, NewLogSettings, PartitionedLogSettings } from '../public/logs.js';
+import { optionsCheck } from '../public/options.js';
+import { requireSettings } from '../public/settings.js';
+import { forceOf, invalid, named, requireCompaction, wireSettings } from './log-messages.js';
+
+/** A partitioned log that has all of its partitions. */
+export interface OpenPartitions {
+  /** Absent if the partitions are ordinary logs. */
+  readonly partitioned?: logsV1.PartitionedLogDescription | undefined;
+  readonly hash: PartitionHash;
+  readonly logs: readonly logsV1.LogDescription[];
+}
+
+const requirePartitionedSettings = optionsCheck<PartitionedLogSettings>('hash', 'contentType');
+
+/** Creates, finds and adopts partitioned logs through any server of the cluster. */
+export class PartitionsClient {
+  readonly #session: Session;
+
+  constructor(session: Session) {
+    this.#session = session;
+  }
+
+  /**
+   * Succeeds if the log exists with these settings. Next to a plain log with this name, and during
+   * an upgrade, the partitions are ordinary logs. With `refusesOrdinaryLogs`, the call fails then.
+   */
+  async create(
+    name: string,
+    partitions: number,
+    settings: NewLogSettings,
+    { refusesOrdinaryLogs }: { readonly refusesOrdinaryLogs?: boolean } = {},
+  ): Promise<OpenPartitions> {
+    requirePartitioning(partitions, settings);
+    const { hash, contentType, ttl } = settings;
+    if (ttl !== undefined)
+      throw invalid('ttl: expected none, because partitions would expire one by one. Use retention');
+    const request = { name: named(name), partitions, ...wireSettings(settings), force: forceOf(settings) };
+    const isBasic = hash !== 'murmur2' && contentType === undefined && request.compaction === undefined;
+    const { logs } = this.#session;
+    const call = (how: CallTimeout) =>
+      logs.createPartitionedLog({ ...request, hash, contentType, refusesOrdinaryLogs }, how).catch((error: unknown) => {
+        if (isBasic && !refusesOrdinaryLogs && isOfEarlierRelease(error)) return logs.openPartitions(request, how);
+        throw error;
+      });
+    const feature = isBasic ? 'create partitioned logs' : 'store these settings of a partitioned log';
+    const created = opened(await askAnyServer(this.#session, call, { feature }));
+    requireCompaction(name, settings, created.logs[0]);
+    return created;
+  }
+
+  /** @throws CommitlogError `LOG_NOT_FOUND`, also if one partition is missing */
+  async open(name: string): Promise<OpenPartitions> {
+    const request = { name: named(name) };
+    const call = (how: CallTimeout) => this.#session.logs.describePartitionedLog(request, how);
+    const feature = 'open a partitioned log without its number of partitions';
+    return whole(name, await askAnyServer(this.#session, call, { feature, isShortRead: true }));
+  }
+
+  /** As {@link open}, but returns `undefined` if no partitioned log has this name. */
+  async find(name: string): Promise<OpenPartitions | undefined> {
+    const call = (how: CallTimeout) => describePartitioned(this.#session, name, how);
+    const found = await askAnyServer(this.#session, call, { feature: 'find logs', isShortRead: true });
+    return found && whole(name, found);
+  }
+
+  async adopt(name: string, options: AdoptOptions): Promise<logsV1.PartitionedLogDescription | undefined> {
+    requireSettings(options, '{ partitions: 8 }');
+    const { partitions, hash } = options;
+    requirePartitioning(partitions, options);
+    const request = { name: named(name), partitions, hash };
+    const call = (how: CallTimeout) => this.#session.logs.adoptPartitions(request, how);
+    return (await askAnyServer(this.#session, call, { feature: 'adopt partitions' })).partitioned;
+  }
+}
+
+/** One attempt. Returns `undefined` if no partitioned log has this name. */
+export async function describePartitioned(
+  session: Session,
+  name: string,
+  how: CallTimeout,
+): Promise<logsV1.DescribePartitionedLogResponse | undefined> {
+  try {
+    return await session.logs.describePartitionedLog({ name }, how);
+  } catch (error) {
+    if (isOfEarlierRelease(error) || (isMissingOrDenied(error) && !('partitions' in error.metadata))) return undefined;
+    throw error;
+  }
+}
+
+/** Calls for one log answer the name of a partitioned log in this way, and the other way round. */
+export function isMissingOrDenied(error: unknown): error is ApiError {
+  return error instanceof ApiError && (error.code === 'LOG_NOT_FOUND' || error.code === 'PERMISSION_DENIED');
+}
+
+function whole(name: string, response: logsV1.DescribePartitionedLogResponse): OpenPartitions {
+  const [first, ...others] = response.missing;
+  if (first === undefined) return opened(response);
+  const more = others.length === 0 ? '' : ` and ${others.length} more`;
+  const message = `"${name}" lacks its partition ${partitionName(name, first)}${more}: undelete it, or create it again`;
+  throw new CommitlogError('LOG_NOT_FOUND', message, { partition: first });
+}
+
+function opened({ partitioned, logs }: Omit<OpenPartitions, 'hash'>): OpenPartitions {
+  const hash = partitioned?.hash ?? 'crc32';
+  if (isPartitionHash(hash)) return { partitioned, hash, logs };
+  throw new CommitlogError('UNSUPPORTED', `this client does not know the hash ${inspect(hash)} of the log: upgrade it`);
+}
+
+function requirePartitioning(partitions: number, settings: PartitionedLogSettings): void {
+  if (!(Number.isSafeInteger(partitions) && partitions >= 1 && partitions <= partitionsMax)) {
+    throw invalid(`partitions: expected a whole number from 1 to ${partitionsMax}, got ${inspect(partitions)}`);
+  }
+  requirePartitionedSettings(settings);
+  if (settings.hash === undefined || isPartitionHash(settings.hash)) return;
+  throw invalid(`hash: expected 'crc32' or 'murmur2', got ${inspect(settings.hash)}`);
+}

@@ -1,0 +1,221 @@
+import type { Cluster } from '../cluster/directory.js';
+import type { CommitlogError } from '../errors.js';
+import type { Codec } from './codec.js';
+import type { Consumer, ConsumerSettings } from './consumer.js';
+import type { Groups } from './groups.js';
+import type { Logs, PartitionedLogSettings, PartitionHash } from './logs.js';
+import type { Producer, ProducerSettings } from './producer.js';
+import type { InPartition, PartitionedReading, PartitionedReadOptions, Reading, ReadOptions } from './reading.js';
+import type {
+  AppendBatchOptions,
+  Appended,
+  AppendedBatch,
+  AppendOptions,
+  LogRecord,
+  NewRecord,
+  Position,
+  Tombstone,
+} from './record.js';
+import type { Table, TableOptions } from './table.js';
+
+/** Options of {@link Commitlog.get}. */
+export interface GetOptions {
+  readonly signal?: AbortSignal | undefined;
+  /** As in {@link ReadOptions}. */
+  readonly forkSource?: boolean;
+  /** As in {@link ReadOptions}. */
+  readonly logId?: string | undefined;
+}
+
+/** Options of {@link Commitlog.delete}. */
+export type DeleteOptions = Omit<AppendOptions, 'key'>;
+
+/**
+ * A log of a cluster, with values of type `T`. Every call settles within `deadlineMs` and fails
+ * only with a {@link CommitlogError}. Rejections that the program does not handle do not end the
+ * process.
+ */
+export interface Commitlog<T = Uint8Array> {
+  /** The log's name. */
+  readonly name: string;
+  /** The servers of the cluster, and the current leader. */
+  readonly cluster: Cluster;
+
+  /**
+   * Appends a record. Resolves with its position once a quorum has it on disk. The record is in the
+   * log exactly once, even if it was sent again.
+   *
+   * Appends keep their order. Those that wait are sent together. Each succeeds or fails by itself.
+   * Do not change the bytes of the value, the key or a header until the promise settles.
+   *
+   * @throws CommitlogError (rejected) with an `outcome`: see {@link AppendOutcome}
+   */
+  append(value: T, options?: AppendOptions): Promise<Appended>;
+
+  /**
+   * Appends all of these records or none. They get consecutive offsets, so no record of another
+   * append is between them. Everything else is as for {@link append}.
+   *
+   * ```ts
+   * await log.appendBatch([{ value: 'debit', key: 'a' }, { value: 'credit', key: 'b' }]);
+   * ```
+   *
+   * @param records at least one. Together they may be as large as a single record
+   * @throws CommitlogError (rejected) with one `outcome` for all records
+   */
+  appendBatch(records: readonly (NewRecord<T> | Tombstone)[], options?: AppendBatchOptions): Promise<AppendedBatch>;
+
+  /**
+   * Appends a tombstone, which deletes a key from a compacted log and from its tables. Everything
+   * else is as for {@link append}. To delete a log, use `logs.delete`.
+   */
+  delete(key: Uint8Array | string, options?: DeleteOptions): Promise<Appended>;
+
+  /**
+   * Appends many records in order, with backpressure. The producer is opened at its first append.
+   */
+  producer(settings?: ProducerSettings): Producer<T>;
+
+  /** Reads records, by default from the start: `for await (const record of log.read())`. */
+  read(options?: ReadOptions): Reading<T>;
+
+  /**
+   * Reads one record by its offset, its position or its acknowledgement. A server that does not
+   * have an acknowledged record yet waits for it.
+   *
+   * @throws CommitlogError `OFFSET_OUT_OF_RANGE`, with the bounds, if there is no such record;
+   * `RECORD_COMPACTED` if compaction has removed it
+   */
+  get(at: number | Position, options?: GetOptions): Promise<LogRecord<T>>;
+
+  /**
+   * Returns the same log with values of another type. Both share their connections: closing one
+   * closes the other.
+   */
+  withCodec<U>(codec: Codec<U>): Commitlog<U>;
+
+  /**
+   * Returns another log of the cluster, with values of the same type, over the same connections. It
+   * is used with the first call, which fails with `LOG_NOT_FOUND` if it does not exist. Closing it
+   * ends its appends and reads. Closing the log from {@link connect} closes all logs.
+   *
+   * The results for one name share their state, so closing one closes the others. The log from
+   * {@link connect} is separate even with this name: concurrent appends to the two have no order.
+   *
+   * @throws CommitlogError `INVALID_ARGUMENT` if no log can have this name; `CLOSED`
+   */
+  log(name: string): Commitlog<T>;
+
+  /**
+   * Opens a partitioned log: several logs that share records by key, for more throughput than one
+   * log has. With a number of partitions, the first call creates them, and needs the permission
+   * `admin` for each. The number cannot be changed.
+   *
+   * ```ts
+   * const orders = await client.partitioned('orders', 8); // orders/0 to orders/7
+   * await orders.append(Buffer.from('tea'), { key: 'table 4' });
+   * ```
+   *
+   * @param partitions 1 to 1,024. Default: the log must exist
+   * @param settings of each partition. Default: as for `logs.create`
+   * @throws CommitlogError `LOG_EXISTS` if there is another number of partitions, or if they have
+   * other settings; `LOG_NOT_FOUND` without a number, if the log or a partition is missing
+   */
+  partitioned(name: string, partitions?: number, settings?: PartitionedLogSettings): Promise<PartitionedLog<T>>;
+
+  /**
+   * Joins a consumer group: the cluster stores how far it is in each log, and shares its logs among
+   * its consumers. Nothing happens before the consumer is started.
+   *
+   * ```ts
+   * const group = client.consumer({ group: 'billing', logs: 'orders/*', codec: json<Order>() });
+   * await group.run(async (record) => charge(record.value));
+   * ```
+   *
+   * @throws CommitlogError `INVALID_ARGUMENT`, `CLOSED`
+   */
+  consumer<U = T>(settings: ConsumerSettings<U>): Consumer<U>;
+
+  /**
+   * Loads the current value of each key of a log or a partitioned log into memory, and keeps it up
+   * to date. The table has all records that were acknowledged before this call. Loading may take
+   * longer than `deadlineMs`.
+   *
+   * ```ts
+   * await using customers = await client.table('customers', { codec: json<Customer>() });
+   * await customers.set('ada', { city: 'London' });
+   * ```
+   *
+   * @throws CommitlogError `TOO_LARGE` above `maxBytes`, and the errors of a read
+   */
+  table<U = T>(name: string, options?: TableOptions<U>): Promise<Table<U>>;
+
+  /** Creates, lists, changes and deletes the logs of the cluster. */
+  readonly logs: Logs;
+
+  /** Lists, describes, resets and deletes the consumer groups of the cluster. */
+  readonly groups: Groups;
+
+  /**
+   * Closes all consumers, waits for open appends, ends reads with `CLOSED`, and disconnects. Takes
+   * at most `deadlineMs`, and as long again for consumers, and for deletions in a partitioned log.
+   * Never throws. A second call waits for the first.
+   */
+  close(): Promise<void>;
+  [Symbol.asyncDispose](): Promise<void>;
+}
+
+/** Options of an append to a partitioned log. */
+export interface KeyedAppendOptions extends AppendOptions {
+  /** Selects the partition. Text is encoded as UTF-8. */
+  readonly key: Uint8Array | string;
+}
+
+/**
+ * Several logs that share records by key. All records with the same key are in one of them, in
+ * order.
+ */
+export interface PartitionedLog<T> {
+  /** For example `orders`, with the partitions `orders/0`, `orders/1` and so on. */
+  readonly name: string;
+  readonly hash: PartitionHash;
+  /** The logs, in the order of their numbers. */
+  readonly partitions: readonly Commitlog<T>[];
+
+  /** The log that has the records with this key. */
+  partitionOf(key: Uint8Array | string): Commitlog<T>;
+
+  /**
+   * Appends a record to the partition of its key. Resolves with that partition and the position.
+   *
+   * @throws CommitlogError (rejected) as {@link Commitlog.append} does
+   */
+  append(value: T, options: KeyedAppendOptions): Promise<Appended & InPartition>;
+
+  /**
+   * Appends a tombstone to the partition of its key, as {@link Commitlog.delete} does. In a
+   * compacted log, it then deletes the key from each other partition that has it. The search for
+   * these needs all partitions, and may take longer than `deadlineMs`. Later calls of `append` and
+   * `delete` with this key wait for it.
+   *
+   * @returns the position of the first tombstone
+   */
+  delete(key: Uint8Array | string, options?: DeleteOptions): Promise<Appended & InPartition>;
+
+  /**
+   * Only the second part of {@link delete}, for a caller with its own producer.
+   *
+   * @internal
+   */
+  deleteStray(options: KeyedAppendOptions): Promise<DeletedStrays>;
+
+  /** Reads all partitions: `for await (const { partition, value } of orders.read())`. */
+  read(options?: PartitionedReadOptions): PartitionedReading<T>;
+}
+
+/** The result of a deletion in the partitions that the hash of its key does not select. */
+export interface DeletedStrays {
+  readonly tombstones: number;
+  /** Why a partition was not searched, so that the key may stay there. */
+  readonly warning?: CommitlogError | undefined;
+}

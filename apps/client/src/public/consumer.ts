@@ -1,0 +1,233 @@
+import type { CommitlogError } from '../errors.js';
+import type { FailedRecord } from '../group/attempts.js';
+import type { ConsumedRecord } from '../group/iteration.js';
+import type { Codec } from './codec.js';
+import type { HandlerContext, TransformOutput } from './handler.js';
+import type { LogRecord, RecordBatch } from './record.js';
+
+/** Settings of {@link Commitlog.consumer}. */
+export interface ConsumerSettings<T> {
+  /**
+   * Name of the group: 1 to 128 letters, digits, `-`, `_` and `.`, beginning with a letter or a
+   * digit. Consumers of one group share its logs. The first one creates the group.
+   */
+  readonly group: string;
+  /**
+   * Names of logs and partitioned logs, and prefixes followed by `*`, such as `shops/*`. At most
+   * 100. They also match logs that are created later.
+   */
+  readonly logs: string | readonly string[];
+  /** Converts values. Default: the codec of the client. */
+  readonly codec?: Codec<T>;
+  /**
+   * Where the group begins in a log that has no cursor yet: at the oldest record, after the newest
+   * one, at the first record appended at or after a time in ms since 1970, or at an offset. Default
+   * `'start'`. Logs that are newer than the group are read from their start.
+   */
+  readonly from?: ConsumeFrom;
+  /**
+   * How many records of one log {@link Consumer.run} processes at the same time. 1: in order. A
+   * higher number, up to 1,000: in no order. `'key'`: up to 64 at a time, and those with the same
+   * key in order; records without a key count as one key. Default 1.
+   */
+  readonly concurrency?: number | 'key';
+  /**
+   * Maximum size of records that were read and wait for a handler, in bytes, for all logs together.
+   * Each log may have one batch in any case. Default 16 MiB.
+   */
+  readonly prefetchBytes?: number;
+  /**
+   * Number of times that a handler may fail with a record before it becomes a dead letter. A record
+   * that ends the process becomes one after as many deaths, but at least two. Up to three deaths
+   * before these serve to find the record. Default 10.
+   */
+  readonly maxAttempts?: number;
+  /**
+   * Time after which `on.error` and `group describe` report a running handler, in ms. Default
+   * 30,000.
+   */
+  readonly slowHandlerMs?: number;
+  /**
+   * Time after which a handler counts as failed, in ms. Its `signal` is aborted, and the next
+   * attempt does not wait for it. Not for `for await`. Default: no limit.
+   */
+  readonly handlerTimeoutMs?: number;
+  /**
+   * How long {@link Consumer.close} waits for running handlers, in ms. Then their `signal` is
+   * aborted, and the next owner gets their records. Default: no limit.
+   */
+  readonly closeTimeoutMs?: number;
+  /**
+   * Delay before the second attempt, and the longest delay, in ms. It doubles each time. Default
+   * 100 and 10,000.
+   */
+  readonly retryMs?: { readonly first: number; readonly max: number };
+  /**
+   * Log for records that cannot be processed. Default: `<log>.dead`, which the cluster creates.
+   * Another log needs the permission `produce`. `false`: the consumer stops with `HANDLER_FAILED`.
+   */
+  readonly deadLetterLog?: string | false;
+  /**
+   * Patterns match the dead-letter logs instead of all others. Default false. Full names match any
+   * log.
+   */
+  readonly readsDeadLetters?: boolean;
+  /**
+   * Called when something happens. A callback that throws or rejects stops the consumer with
+   * `HANDLER_FAILED`. The consumer does not wait for an async callback. A rejection after the
+   * consumer has ended becomes a process warning.
+   */
+  readonly on?: ConsumerCallbacks;
+}
+
+/** See {@link ConsumerSettings.from}. */
+export type ConsumeFrom = 'start' | 'end' | { readonly time: number } | { readonly offset: number };
+
+/** Callbacks of a consumer. */
+export interface ConsumerCallbacks {
+  /** The consumer has a log, and begins to read it. */
+  readonly assigned?: (log: string, logId: string) => void;
+  /** The consumer has given up a log, which it has processed up to `cursor`. No handler runs. */
+  readonly revoked?: (log: string, cursor: number) => void;
+  /** Retention has removed records before the group has processed them. */
+  readonly skipped?: (log: string, count: number) => void;
+  /** All logs of this consumer, about once a second. */
+  readonly progress?: (logs: readonly ConsumedLog[]) => void;
+  /** A handler has failed, and is called again after `delayMs`. */
+  readonly retry?: (failed: FailedRecord, delayMs: number) => void;
+  /** A record was written to the dead-letter log. */
+  readonly deadLetter?: (failed: FailedRecord) => void;
+  /**
+   * A call to the cluster has failed. The consumer repeats it until it succeeds, except for the
+   * last save of cursors: see {@link Consumer.close}.
+   *
+   * Also gets a retryable `UNAVAILABLE` if the consumer loses a log after its lease has ended, or
+   * if the end of the lease interrupts a repeated handler. Gets a retryable `DEADLINE_EXCEEDED` for
+   * a handler that runs very long, or that the consumer no longer waits for.
+   *
+   * Two problems come here, or else as a process warning: the failure of a `run()` that is not
+   * awaited, and a retryable `LOG_NOT_FOUND` if no permitted log matches `logs`.
+   */
+  readonly error?: (error: CommitlogError) => void;
+}
+
+/** A log that a consumer has. */
+export interface ConsumedLog {
+  readonly log: string;
+  /** The next offset to process. The cluster learns of it once a second. */
+  readonly cursor: number;
+  /** Number of records that are not processed yet; `undefined` before the first was read. */
+  readonly lag: number | undefined;
+  readonly isPaused: boolean;
+}
+
+/** Where {@link Consumer.transform} writes. */
+export interface TransformTarget<U> {
+  /** Name of a log or a partitioned log. It needs the permissions `produce` and `consume`. */
+  readonly to: string;
+  /**
+   * Id of the output log. If another log has its name, `transform` fails with `LOG_NOT_FOUND`.
+   * Default: the results go to any log with this name.
+   */
+  readonly toId?: string | undefined;
+  readonly codec: Codec<U>;
+}
+
+/**
+ * A member of a consumer group. The group processes each record at least once. The cluster stores
+ * how far the group is in each log, and shares the logs among the members.
+ *
+ * Start it with one of {@link run}, {@link runBatches} and {@link transform}, or with a `for await`
+ * loop. These resolve when the consumer was closed, and reject with a `CommitlogError` when it
+ * cannot continue, for example without the permission `join` for the group. They wait while the
+ * cluster cannot be reached.
+ *
+ * If a process dies, others continue within about 5 s, from its last saved cursor: records since
+ * then are processed again. No handler starts after the process has lost contact to the cluster for
+ * 3 s, because others may have its logs. A handler that is running at that time may overlap with
+ * theirs: its `signal` is aborted. A process that a handler blocks keeps its logs for 15 s.
+ */
+export interface Consumer<T> extends AsyncIterable<ConsumedRecord<T>> {
+  /** Random id of this member, as `commitlog group describe` shows it. */
+  readonly memberId: string;
+  /** The logs that this consumer has now. */
+  readonly logs: readonly ConsumedLog[];
+
+  /**
+   * Calls a handler for each record. When it has returned, or its promise has resolved, the record
+   * is processed. If it throws, it is called again after a delay; see
+   * {@link ConsumerSettings.maxAttempts}.
+   */
+  run(handler: (record: LogRecord<T>, context: HandlerContext) => unknown): Promise<void>;
+
+  /**
+   * Calls a handler for each batch of records, which is faster. The batches of a log come in order,
+   * one at a time. If a batch keeps failing, the handler gets its records one by one, and those
+   * that still fail become dead letters.
+   */
+  runBatches(handler: (batch: RecordBatch<T>, context: HandlerContext) => unknown): Promise<void>;
+
+  /**
+   * Writes what a handler returns for each record to another log, exactly once: none, one or
+   * several records, in the order of the input. Some of them get a header `commitlog-source`, which
+   * says how far the input was processed. Results are copied, so the handler and the codec may
+   * reuse their buffers.
+   *
+   * **Promised:** the output log has the results of each input record once, and those of one input
+   * record together, even if processes die at any point, are replaced or lose their connection. The
+   * results of an input record that became a dead letter are missing.
+   *
+   * **Not promised:** the handler may run several times for a record, and only the results of one
+   * run are written. So its other effects may repeat. Results are written again after `commitlog
+   * group reset` and {@link seek}. Up to a second of results may be written again if a process died
+   * and, before another one takes over, the output log was deleted, its retention has removed the
+   * last results, or 100,000 other producers have appended to it. The same holds if a consumer
+   * closed or gave up a log while its appends failed.
+   *
+   * **In a partitioned log,** each result goes to the partition of its key. Each run of the handler
+   * for a record must return the same keys, because a later run completes the partitions that an
+   * interrupted one has not reached. Values may differ. A result without a key stops the consumer
+   * with `INVALID_ARGUMENT`, and a detected change of keys with `HANDLER_FAILED`.
+   */
+  transform<U>(
+    target: TransformTarget<U>,
+    handler: (record: LogRecord<T>, context: HandlerContext) => TransformOutput<U> | Promise<TransformOutput<U>>,
+  ): Promise<void>;
+
+  /**
+   * Iterates over the records of all logs. Call `record.ack()` when a record is processed. Records
+   * that were not acknowledged come again after a restart. Leaving the loop closes the consumer.
+   */
+  [Symbol.asyncIterator](): AsyncIterator<ConsumedRecord<T>, undefined>;
+
+  /**
+   * Starts no more handlers, for one log or for all. The consumer keeps its logs. The pause also
+   * holds for a log that it gets later. A name that `logs` does not match has no effect, here and
+   * in `resume`: `on.error` or a process warning reports the first one.
+   */
+  pause(log?: string): void;
+  /**
+   * Continues one log or all, however they were paused. After the consumer has ended, this only
+   * causes a process warning.
+   */
+  resume(log?: string): void;
+
+  /**
+   * Continues at another offset of a log, once its running handlers have ended. Only this consumer
+   * moves back: the saved cursor does not. To move a group back, use `commitlog group reset`. If
+   * the consumer loses the log before it gets there, `on.error` or a process warning says so.
+   *
+   * @throws CommitlogError `INVALID_ARGUMENT` if this consumer does not have the log
+   */
+  seek(log: string, offset: number): void;
+
+  /**
+   * Waits for running handlers, saves the cursors and leaves the group, so that others continue at
+   * once. Do not await it in a handler, or in a loop before `record.ack()`. Never throws.
+   *
+   * If the cursors cannot be saved within three seconds, the last records may be processed
+   * again. Then `on.error` gets `UNAVAILABLE` with `retryable: false` before this call resolves.
+   */
+  close(): Promise<void>;
+  [Symbol.asyncDispose](): Promise<void>;
+}

@@ -1,0 +1,179 @@
+import type { CommitlogError } from '../errors.js';
+import type { ConsumeFrom } from './consumer.js';
+
+/** A consumer group. */
+export interface GroupSummary {
+  readonly name: string;
+  /** Number of members that are alive. */
+  readonly memberCount: number;
+  /** Number of logs with a cursor. `describe` counts all its `logs`. */
+  readonly logCount: number;
+  /** In milliseconds since 1970-01-01T00:00:00Z. */
+  readonly createTimeMs: number;
+}
+
+/** A member of a group that is alive. */
+export interface GroupMemberDescription {
+  readonly id: string;
+  /** Host and process, such as `worker-3:4711`. */
+  readonly host: string;
+  /** Subject of its certificate. */
+  readonly subject: string;
+  /** Names and patterns of the logs that it processes. */
+  readonly logs: readonly string[];
+  /** Number of logs that it has now. */
+  readonly assigned: number;
+  /** Time since its last call in ms, if its lease has ended: it is blocked or cut off. */
+  readonly silentMs?: number;
+}
+
+/** How far a group has processed a log. */
+export interface GroupLogDescription {
+  /** Name of the log. */
+  readonly log: string;
+  readonly logId: string;
+  /** The member that has the log; absent if none has it. */
+  readonly memberId?: string;
+  /** Offset of the next record to process. */
+  readonly cursor: number;
+  /**
+   * Offset after the newest record. This value and the next two are absent if no server of the log
+   * answered in time.
+   */
+  readonly end?: number;
+  /** Number of records that were not processed yet. */
+  readonly lag?: number;
+  /** Age of the oldest of these records in ms; 0 if there is none. */
+  readonly lagMs?: number;
+  /** Number of records that retention removed before the group has processed them. */
+  readonly skipped: number;
+  /** Rises with each reset of the cursor. Absent from servers of earlier releases. */
+  readonly resetEpoch?: number;
+  /** The log with the results, if the last member that got this log runs `transform`. */
+  readonly outputLog?: string;
+  /**
+   * After a restore, for each partition of the output: the offset up to which it has its results.
+   * Absent once the cursor has passed them all.
+   */
+  readonly restoredResults?: readonly number[];
+  /** The oldest running handler, if it has run for longer than its consumer's `slowHandlerMs`. */
+  readonly slowHandler?: { readonly offset: number; readonly runningMs: number };
+  /** A record that is still to be processed, and how many processes died while it ran alone. */
+  readonly deaths?: { readonly offset: number; readonly count: number };
+  /** Name of the log with its dead letters, if it has one. */
+  readonly deadLetterLog?: string;
+  /** Number of this group's dead letters that no replay has finished. Absent if not counted. */
+  readonly deadLetters?: number;
+  /** Whether the last member that got this log can take a replay for this group alone. */
+  readonly takesReplays?: boolean;
+  /** Where the unfinished replays end, by the ids of the dead-letter logs. */
+  readonly replayEnds?: Readonly<Record<string, number>>;
+  /** What a Kafka client has committed together with the cursor. */
+  readonly metadata?: string;
+}
+
+/** What members of a group have asked for. The group remembers it after they have stopped. */
+export interface GroupSubscription {
+  /** Subject of their certificate. Only logs that it may consume count. */
+  readonly subject: string;
+  /** Names and patterns of logs. */
+  readonly patterns: readonly string[];
+  readonly matchesDeadLetters: boolean;
+  /** Whether logs that are older than the group are read from their start, too. */
+  readonly isFromStart: boolean;
+}
+
+/** A group with its members and logs. */
+export interface GroupDetails extends GroupSummary {
+  readonly members: readonly GroupMemberDescription[];
+  /** Absent if there are none, and from servers of earlier releases. */
+  readonly subscriptions?: readonly GroupSubscription[];
+  /** The logs with a cursor, and those that wait for their first member, ordered by name. */
+  readonly logs: readonly GroupLogDescription[];
+  /** Only Kafka clients have used the group. It is deleted after 7 days without use. */
+  readonly expires?: boolean;
+}
+
+export interface ResetOptions {
+  /** Where the group continues. */
+  readonly to: ConsumeFrom;
+  /**
+   * Names of logs, and patterns such as `orders/*`. A log that is named in full gets a cursor if it
+   * has none, which also creates the group. Default: all logs of the group.
+   */
+  readonly logs?: readonly string[];
+  /** Change nothing, and return what would change. */
+  readonly dryRun?: boolean;
+}
+
+export interface ReplayOptions {
+  /** The logs or partitioned logs that the dead letters come from. Default: all of the group. */
+  readonly logs?: readonly string[];
+  /** Append the letters to these logs, where all groups get them again. Default: false. */
+  readonly toSource?: boolean;
+  /**
+   * Called when an outage or another replay has held up a step until the client's deadline. The
+   * replay keeps trying, unless this function throws. Default: the replay fails.
+   */
+  readonly onWaiting?: (reason: CommitlogError) => void;
+}
+
+/** A part of a replay. A log with many dead letters may take several. */
+export interface ReplayStep {
+  /** Name of the log that the letters come from. */
+  readonly log: string;
+  /** Name of its dead-letter log, if the server has said it. */
+  readonly deadLetterLog?: string;
+  /** Number of letters that were given to the group, or appended. */
+  readonly replayed: number;
+  /** Number of letters of earlier replays that the group has yet to process. */
+  readonly waiting: number;
+  /** Number of letters, of any group, that were trimmed before their replay. */
+  readonly skipped: number;
+  /** Whether they were appended to the log: on request, or for members of an earlier release. */
+  readonly toSource: boolean;
+  /** Whether the log has no further step. */
+  readonly isLast: boolean;
+  /** For example, which other groups get the records again. */
+  readonly warnings: readonly string[];
+}
+
+/** A cursor that was moved. */
+export interface MovedCursor {
+  readonly log: string;
+  /** Absent if there was none. */
+  readonly oldCursor?: number;
+  readonly newCursor: number;
+}
+
+/**
+ * The consumer groups of a cluster. Each call settles within `deadlineMs` and fails only with a
+ * `CommitlogError`.
+ */
+export interface Groups {
+  /** The groups that this client may join or administer, ordered by name. */
+  list(options?: { readonly prefix?: string }): AsyncIterable<GroupSummary>;
+  /**
+   * Needs the permission `join` or `admin` for `group:NAME`.
+   *
+   * @param options `lag: false` lets the server omit `end`, `lag`, `lagMs` and `deadLetters`, for
+   * which it must read each log
+   */
+  describe(name: string, options?: { readonly lag?: boolean }): Promise<GroupDetails>;
+  /**
+   * Moves cursors, also backwards. Members continue from there, but Kafka clients must be stopped
+   * first. Needs `admin` for `group:NAME`, and `consume` for the logs.
+   */
+  reset(name: string, options: ResetOptions): Promise<readonly MovedCursor[]>;
+  /**
+   * Lets a group process its pending dead letters again. Iterate to the end: each step is a call.
+   * Needs `admin` for `group:NAME`, and `consume` for the logs.
+   */
+  replay(name: string, options?: ReplayOptions): AsyncIterable<ReplayStep>;
+  /**
+   * Deletes a group with its cursors. Needs `admin` for `group:NAME`, and `consume` for its logs.
+   *
+   * @throws CommitlogError if the group has members: stop them first
+   */
+  delete(name: string): Promise<void>;
+}

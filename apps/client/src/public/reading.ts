@@ -1,0 +1,151 @@
+import type { CompactionView } from '@commitlog/record';
+import type { CommitlogError } from '../errors.js';
+import type { LogRecord, Position, RecordBatch } from './record.js';
+
+/**
+ * Start of a read: the oldest record that is kept; the end of the log; an offset from 0 to 2^53 −
+ * 1; the first record appended at or after a time, in ms since 1970 by the leaders' clocks; or the
+ * last n records. To continue an earlier read, add its {@link Reading.lineage} to the offset.
+ */
+export type ReadFrom =
+  | 'start'
+  | 'end'
+  | { readonly offset: number; readonly lineage?: string | undefined }
+  | { readonly time: number }
+  | { readonly last: number };
+
+export interface ReadOptions {
+  /** Default `'start'`. With a stored `cursor`, this has no effect. */
+  readonly from?: ReadFrom;
+  /**
+   * Name of a cursor that the cluster stores, such as `nightly-export`: 1 to 128 letters, digits,
+   * `-`, `_` and `.`. The read continues after the last record that an earlier read with this
+   * cursor was done with: its loop had asked for the next one. So if a loop is left, its last
+   * record comes again. The cursor is saved once a second, and when the read ends: see
+   * {@link Reading.saveError}.
+   *
+   * A cursor is a consumer group with one member, and needs the permission `join`. One read has it
+   * at a time: another one fails with `UNAVAILABLE` after `deadlineMs`. In a fork, it begins at
+   * the fork's own records, and skips those of the source.
+   */
+  readonly cursor?: string;
+  /**
+   * Wait for new records at the end of the log. Default false: the read ends there. The read also
+   * stays open if the log is closed: see {@link Reading.logClosed}.
+   */
+  readonly follow?: boolean;
+  /** Maximum number of records: an integer from 0 up. */
+  readonly limit?: number;
+  /**
+   * - `committed`: the records that the server knows to be committed. Other servers may have more;
+   *   a read without `follow` ends at this server's end.
+   * - `linearizable`: includes all records that were committed when the read began, on any server.
+   *   Needs a leader to begin.
+   * - Default: starts as `committed`. Without `follow`, the leader confirms the end before the read
+   *   ends; `UNAVAILABLE` if no leader does within `deadlineMs`.
+   */
+  readonly consistency?: 'committed' | 'linearizable';
+  /**
+   * An acknowledgement of any process. The read includes all records up to it, on any server. It
+   * does not wait for a record that was not appended yet: use `follow` for that.
+   */
+  readonly atLeast?: Position;
+  /**
+   * Read the log also if it was deleted, as long as forks need its records. `logs.list` with
+   * `forkSources` finds such logs. Of a fork, this reads only its own records.
+   */
+  readonly forkSource?: boolean;
+  /** The read fails with `LOG_NOT_FOUND` unless the log has this id. Default: any. */
+  readonly logId?: string | undefined;
+  /**
+   * Also return what is left of a replaced record whose source header `transform` needs.
+   *
+   * @internal
+   */
+  readonly withStubs?: boolean;
+  /** Cancels the read with `ABORTED`. */
+  readonly signal?: AbortSignal;
+}
+
+/**
+ * Reads records in order, without gaps or duplicates, also when servers fail. Iterate it once, by
+ * record or by {@link batches}. Leaving the loop releases the server's stream. The read starts at
+ * the first `next()`. In a compacted log, the offsets of removed records are left out.
+ *
+ * The iteration throws a {@link CommitlogError} with the `offset` at which to continue:
+ * `OFFSET_OUT_OF_RANGE` if retention has removed the next record, `UNAVAILABLE` after `deadlineMs`
+ * without a server. It recovers from other failures by itself. A read with a cursor skips removed
+ * records instead of failing. If a recovery has removed records that the read has passed, it throws
+ * `OFFSET_OUT_OF_RANGE` with `logWentBack`.
+ */
+export interface Reading<T> extends AsyncIterable<LogRecord<T>> {
+  /** Iterates over batches, which is faster. */
+  batches(): AsyncIterable<RecordBatch<T>>;
+
+  /** Offset of the next record; `undefined` until the server has reported the start of the read. */
+  readonly nextOffset: number | undefined;
+
+  /**
+   * Number of unread records, by the server's last response; `undefined` before the first one. In a
+   * compacted log it counts offsets, so there may be fewer.
+   */
+  readonly lag: number | undefined;
+
+  /** Whether all records that the server has reported were read. */
+  readonly caughtUp: boolean;
+
+  /** Whether the server has reported that the log is closed: nothing is appended to it any more. */
+  readonly logClosed: boolean;
+
+  /**
+   * Id of the log, for {@link ReadOptions.logId} of a later read. Known after the first response,
+   * except for `default` and from servers of earlier releases.
+   */
+  readonly logId?: string | undefined;
+
+  /**
+   * Stands for the records before {@link nextOffset}. A later read with `from: { offset, lineage }`
+   * fails if the log has lost any of them. Opaque, and absent from servers of earlier releases.
+   */
+  readonly lineage?: string | undefined;
+
+  /** Only for a compacted log: its state by the response with the batch that was returned last. */
+  readonly compaction?: CompactionView | undefined;
+
+  /**
+   * `UNAVAILABLE` if a read with a cursor has ended and could not save it: the next read may repeat
+   * the last records. Check it after the loop or {@link close}, which do not throw this error. It
+   * stays `undefined` if the cursor was reset or another reader has taken it over.
+   */
+  readonly saveError?: CommitlogError | undefined;
+
+  /** Ends the read. A pending `next()` resolves as done. */
+  close(): Promise<void>;
+  [Symbol.asyncDispose](): Promise<void>;
+}
+
+/** Part of the records and acknowledgements of a partitioned log. */
+export interface InPartition {
+  /** Number of the partition, from 0. Each has its own offsets. */
+  readonly partition: number;
+}
+
+/** As {@link ReadOptions}. `limit` counts the records of all partitions together. */
+export interface PartitionedReadOptions
+  extends Pick<ReadOptions, 'cursor' | 'follow' | 'limit' | 'consistency' | 'signal'> {
+  /** Where to begin in each partition. Default `'start'`. */
+  readonly from?: Exclude<ReadFrom, { readonly offset: number }>;
+  /** The first offset to read, by partition. Partitions without one begin at `from`. */
+  readonly offsets?: readonly (number | undefined)[];
+}
+
+/**
+ * Reads all partitions, each as a {@link Reading} does. Records of different partitions have no
+ * order. If one partition fails, the read throws an error with its number as `partition`.
+ */
+export interface PartitionedReading<T>
+  extends AsyncIterable<LogRecord<T> & InPartition>,
+    Pick<Reading<T>, 'saveError' | 'close' | typeof Symbol.asyncDispose> {
+  /** Iterates over batches, which is faster. The read must have no `limit`. */
+  batches(): AsyncIterable<RecordBatch<T> & InPartition>;
+}

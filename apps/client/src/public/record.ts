@@ -1,0 +1,214 @@
+import { Buffer } from 'node:buffer';
+import { inspect } from 'node:util';
+import {
+  isTombstone,
+  nullHeader,
+  type RecordHeader,
+  type RecordHeaderView,
+  type RecordInput,
+  type RecordView,
+} from '@commitlog/record';
+import { CommitlogError } from '../errors.js';
+import { type Codec, encodeValue } from './codec.js';
+
+/**
+ * A position in a log. Acknowledgements and records are positions. It is plain data and can be sent
+ * to other processes.
+ */
+export interface Position {
+  /** 0 to 2^53 − 1. */
+  readonly offset: number;
+}
+
+/** Acknowledgement: a quorum has the record on disk. */
+export interface Appended extends Position {
+  /** Term of the leader that appended the record. */
+  readonly term: number;
+  /** Append time by the leader's clock, in ms since 1970. Never decreases within a log. */
+  readonly timeMs: number;
+}
+
+/** Acknowledgement of several records. `offset` is that of the last one. */
+export interface AppendedBatch extends Appended {
+  /** Offset of the first record. The others follow it without a gap. */
+  readonly firstOffset: number;
+}
+
+/** Key, headers and time of a record. */
+export interface RecordOptions {
+  /** Text is encoded as UTF-8. An empty key differs from no key. */
+  readonly key?: Uint8Array | string | undefined;
+  /** In list form, names may repeat and keep their order. */
+  readonly headers?: HeadersInput | undefined;
+  /**
+   * Creation time in ms since 1970: an integer. Default: this machine's clock. It does not affect
+   * the order of records.
+   */
+  readonly producerTimeMs?: number | undefined;
+}
+
+/** Options of an append of one record. */
+export interface AppendOptions extends RecordOptions, AppendBatchOptions {}
+
+/** Options of an append of any number of records. */
+export interface AppendBatchOptions {
+  /**
+   * Append only if the first record gets exactly this offset, the current end of the log. Otherwise
+   * the append fails with `OFFSET_MISMATCH`, and `actual` is the current end. Conditional appends
+   * are sent one at a time.
+   */
+  readonly expectedOffset?: number | undefined;
+  /**
+   * Cancels the append: it fails with `ABORTED`. The outcome is `unknown` if it was sent already.
+   */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** A record to append. */
+export interface NewRecord<T> extends RecordOptions {
+  readonly value: T;
+}
+
+/** A record without a value, which deletes its key from a compacted log. */
+export interface Tombstone extends RecordOptions {
+  readonly key: Uint8Array | string;
+  readonly tombstone: true;
+}
+
+/** `{ name: value }`, or a list of `{ key, value }`. Text is encoded as UTF-8. */
+export type HeadersInput =
+  | Readonly<Record<string, Uint8Array | string>>
+  | readonly { readonly key: string; readonly value?: Uint8Array | string | undefined }[];
+
+/** Values that all records of a batch share. */
+export interface BatchPlace {
+  /** For the batch of one replayed dead letter: the offset that the record has in its log. */
+  readonly originOffset?: number;
+  readonly term: number;
+  readonly timeMs: number;
+}
+
+/**
+ * A record that was read. Its key, headers and bytes are views of the batch and keep all of it in
+ * memory: copy them to keep them for long.
+ */
+export class LogRecord<T> implements Appended {
+  readonly offset: number;
+  /** Decoded by the log's codec. */
+  readonly value: T;
+  readonly key: Buffer | undefined;
+  /** Term of the leader that appended the record. */
+  readonly term: number;
+  /** Append time by the leader's clock, in ms since 1970. Never decreases within a log. */
+  readonly timeMs: number;
+  /** Creation time by the producer's clock, in ms since 1970. */
+  readonly producerTimeMs: number;
+  // Private, so that a printed record does not show the whole batch.
+  readonly #view: RecordView;
+
+  constructor(view: RecordView, place: BatchPlace, codec: Codec<T>) {
+    this.offset = place.originOffset ?? view.offset;
+    this.value = codec.decodeNull !== undefined && isTombstone(view) ? codec.decodeNull() : codec.decode(view.value);
+    this.key = view.key;
+    this.term = place.term;
+    this.timeMs = place.timeMs;
+    this.producerTimeMs = view.time;
+    this.#view = view;
+  }
+
+  /** Whether the record deletes its key. Its value is then empty, or `null` with `json()`. */
+  get isTombstone(): boolean {
+    return isTombstone(this.#view);
+  }
+
+  /** All headers in their order. Decoded at each access. */
+  get headers(): readonly RecordHeaderView[] {
+    return this.#view.headers;
+  }
+
+  /** Value of the first header with this name; `undefined` if there is none. */
+  header(name: string): Buffer | undefined {
+    return this.#view.headers.find(({ key }) => key === name)?.value;
+  }
+}
+
+/** Records of one batch. The first and the last batch of a read may be incomplete. */
+export interface RecordBatch<T> extends BatchPlace {
+  readonly records: readonly LogRecord<T>[];
+  /** Offset of the first record. */
+  readonly firstOffset: number;
+  /** Offset after the last record. */
+  readonly nextOffset: number;
+  /** Set by `Reading.batches` if the log stores the batch compressed. */
+  readonly isCompressed?: boolean;
+}
+
+/**
+ * Converts a value and its options to a record for a batch.
+ *
+ * @throws CommitlogError `INVALID_ARGUMENT` for an invalid value or invalid headers
+ */
+export function recordOf<T>(codec: Codec<T>, value: T, options: RecordOptions | undefined, nowMs: number): RecordInput {
+  if (options === undefined) return { value: encodeValue(codec, value), time: nowMs };
+  const { key, producerTimeMs = nowMs } = options;
+  const headers = options.headers === undefined ? undefined : headersOf(options.headers);
+  // `json()` reads a tombstone as `null`. A copy of that record must be a tombstone again.
+  const isNull = value === null && headers?.some((header) => header.key === nullHeader);
+  return { value: isNull ? noBytes : encodeValue(codec, value), key: bytesOf(key), headers, time: producerTimeMs };
+}
+
+/** @throws CommitlogError `INVALID_ARGUMENT` without a key, or for invalid headers */
+export function tombstoneOf(options: RecordOptions, nowMs: number): RecordInput {
+  const { key, headers = [], producerTimeMs = nowMs } = options;
+  if (typeof key !== 'string' && !(key instanceof Uint8Array)) {
+    const message = `key: expected the key to delete, as text or bytes, got ${inspect(key, { depth: 0 })}`;
+    throw new CommitlogError('INVALID_ARGUMENT', message, { outcome: 'not-applied' });
+  }
+  const others = headersOf(headers).filter((header) => header.key !== nullHeader);
+  return { value: noBytes, key: bytesOf(key), headers: [...others, { key: nullHeader }], time: producerTimeMs };
+}
+
+/** Converts a record of `appendBatch` or `transform`. @throws CommitlogError `INVALID_ARGUMENT` */
+export function encodeRecord<T>(codec: Codec<T>, record: NewRecord<T> | Tombstone, nowMs: number): RecordInput {
+  const { value, tombstone = false } = record as NewRecord<T> & { readonly tombstone?: unknown };
+  if (tombstone === false) return recordOf(codec, value, record, nowMs);
+  if (tombstone === true && (value === undefined || value === null)) return tombstoneOf(record, nowMs);
+  const found = tombstone === true ? 'a value, too' : `tombstone: ${inspect(tombstone, { depth: 0 })}`;
+  const message = `expected { key, tombstone: true } to delete a key, got ${found}`;
+  throw new CommitlogError('INVALID_ARGUMENT', message, { outcome: 'not-applied' });
+}
+
+/** The same record in memory that the program cannot change. */
+export function copyOfRecord({ value, key, headers, ...rest }: RecordInput): RecordInput {
+  return {
+    ...rest,
+    value: Buffer.from(value),
+    key: key && Buffer.from(key),
+    headers: headers?.map((header) => ({ ...header, ...(header.value && { value: Buffer.from(header.value) }) })),
+  };
+}
+
+const noBytes = new Uint8Array(0);
+
+/** Converts headers to the form that a batch needs. */
+export function headersOf(input: HeadersInput): RecordHeader[] {
+  try {
+    if (isList(input)) return input.map(({ key, value }) => ({ key, value: bytesOf(value) }));
+    // `Object.entries` returns no entries of a Map, and the characters of a text.
+    if (Symbol.iterator in Object(input)) throw new TypeError('the headers are iterable, but not an array');
+    return Object.entries(input).map(([key, value]) => ({ key, value: bytesOf(value) }));
+  } catch (cause) {
+    const message = 'headers: expected { name: value }, or a list of { key, value }';
+    throw new CommitlogError('INVALID_ARGUMENT', message, { outcome: 'not-applied', cause });
+  }
+}
+
+/** Encodes text as UTF-8, and returns other values unchanged. */
+function bytesOf<B>(value: B | string): B | Uint8Array {
+  // Not `TextEncoder`, which allocates an `ArrayBuffer` for each key.
+  return typeof value === 'string' ? Buffer.from(value) : value;
+}
+
+function isList(input: HeadersInput): input is Extract<HeadersInput, readonly unknown[]> {
+  return Array.isArray(input);
+}

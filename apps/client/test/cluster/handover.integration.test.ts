@@ -1,0 +1,109 @@
+import {
+  ApiServer,
+  ChannelCredentials,
+  logV1,
+  manyLogsV1,
+  notLeader,
+  ServerCredentials,
+  toStatus,
+} from '@commitlog/api';
+import type { Clock } from '@commitlog/runtime';
+import { nodeClock, nodeRandom } from '@commitlog/runtime/node';
+import { expect, onTestFinished, test } from 'vitest';
+import { Session } from '../../src/connection/session.js';
+import { until } from '../fake-server.js';
+
+/** Two servers, one of which leads all logs. The other one names it when it refuses an append. */
+async function startServers() {
+  const state = { leader: 'n1', term: 1n };
+  const nodes = new Map<string, ApiServer>();
+  const addressOf = (id: string): string => `127.0.0.1:${nodes.get(id)!.port}`;
+  const addresses: string[] = [];
+  const servers = () =>
+    [...nodes.keys()].map((id, at) => ({ id, rpcAddr: addresses[at]!, isLeader: id === state.leader }));
+  const none = () => Promise.reject(new Error('not here'));
+  const producer = logV1.OpenProducerResponse.fromPartial({ producerId: 1n, epoch: 1, inFlightMax: 5 });
+  for (const id of ['n1', 'n2']) {
+    const server = new ApiServer(
+      { address: '127.0.0.1:0' },
+      { credentials: ServerCredentials.createInsecure(), security: 'insecure', onDefect: console.error },
+    );
+    const append = (): logV1.AppendResponse['result'] =>
+      id === state.leader
+        ? { $case: 'appended', value: logV1.Appended.fromPartial({ term: state.term }) }
+        : { $case: 'error', value: toStatus(notLeader({ id: state.leader, address: addressOf(state.leader) })) };
+    server.serve(logV1.LogDefinition, {
+      ...{ produce: none, produceStream: none, consume: none, consumeStream: none, read: none },
+      getServers: () => ({ term: state.term, servers: servers() }),
+      openProducer: () => producer,
+      append: async (requests, _context, responses) => {
+        for await (const _ of requests) await responses.write({ result: append() });
+      },
+    });
+    server.serve(manyLogsV1.ManyLogsDefinition, {
+      readMany: none,
+      locateLogs: ({ logs }) => ({
+        ...{ servers: servers(), batchBytesMax: 1 << 20 },
+        logs: logs.map(() => ({ serverIds: ['n1', 'n2'], leaderId: state.leader, term: state.term, error: undefined })),
+      }),
+      appendMany: async (requests, _context, responses) => {
+        for await (const { number, action } of requests) {
+          const result = action?.$case === 'append' ? append() : ({ $case: 'opened', value: producer } as const);
+          await responses.write({ number, result });
+        }
+      },
+    });
+    await server.start();
+    onTestFinished(() => server.stop(0));
+    nodes.set(id, server);
+    addresses.push(addressOf(id));
+  }
+  return { addresses, former: nodes.get('n1')!, handOver: () => Object.assign(state, { leader: 'n2', term: 2n }) };
+}
+
+/** @param logs the first one is the client's first log */
+async function given(logs: readonly string[]) {
+  const servers = await startServers();
+  const timers = { areStopped: false };
+  const clock: Clock = {
+    monotonicMs: () => nodeClock.monotonicMs(),
+    wallMs: () => nodeClock.wallMs(),
+    after: (ms, callback) => nodeClock.after(ms, () => void (timers.areStopped || callback())),
+  };
+  const first = new Session(
+    { log: logs[0]!, servers: servers.addresses, deadlineMs: 120_000, pendingBytesMax: 1 << 21 },
+    {
+      ...{ credentials: ChannelCredentials.createInsecure(), clock, backgroundClock: clock },
+      ...{ random: nodeRandom, host: 'test', defer: queueMicrotask },
+    },
+  );
+  onTestFinished(() => first.close());
+  const sessions = [first, ...logs.slice(1).map((log) => first.of(log))];
+  for (const session of sessions) await session.connect();
+  await until('both servers are connected', () => first.connections.cluster.connected.size === 2);
+  return { ...servers, sessions, timers };
+}
+
+test('the appends of every log reach the successor of their leader without any timer', async () => {
+  // Some have a call of their own, and the others share one.
+  const logs = ['first', 'default', ...Array.from({ length: 18 }, (_, at) => `orders/${at}`)];
+  const { sessions, timers, handOver } = await given(logs);
+  const terms = () =>
+    Promise.all(sessions.map(async ({ appends }) => (await appends.append({ value: Buffer.from('tea') })).term));
+  expect(await terms()).toEqual(logs.map(() => 1));
+  timers.areStopped = true;
+
+  handOver();
+
+  expect(await terms()).toEqual(logs.map(() => 2));
+});
+
+test('idle logs learn of the successor when their leader closes its connection', async () => {
+  const { sessions, addresses, former, timers, handOver } = await given(['first', 'default', 'other']);
+  timers.areStopped = true;
+
+  handOver();
+  await former.stop(0);
+
+  await expect.poll(() => sessions.map(({ directory }) => directory.leader)).toEqual(sessions.map(() => addresses[1]));
+});

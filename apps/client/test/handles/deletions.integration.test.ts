@@ -1,0 +1,116 @@
+import { createTestCluster, type TestCluster } from '@commitlog/agent';
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
+import { type Commitlog, connect, json } from '../../src/index.js';
+
+let cluster: TestCluster;
+let client: Commitlog<unknown>;
+const open = () => connect({ servers: cluster.addresses, insecure: true, codec: json(), deadlineMs: 120_000 });
+
+beforeAll(async () => {
+  cluster = await createTestCluster({ nodes: 3 });
+  client = await open();
+});
+afterAll(async () => {
+  await client.close();
+  await cluster.stop();
+});
+
+/** A log in whose partition `other` another partitioner has written the key `ada`. */
+async function withStrayKey(name: string) {
+  const log = await client.partitioned(name, 3, { compact: true, replicas: 1 });
+  const home = log.partitionOf('ada');
+  const [other, third] = log.partitions.filter((each) => each !== home);
+  await other!.append('old', { key: 'ada' });
+  await log.append('new', { key: 'ada' });
+  const valuesIn = async (partition: Commitlog<unknown>): Promise<string> => {
+    const values: unknown[] = [];
+    for await (const { key, value, isTombstone } of partition.read({ consistency: 'linearizable' })) {
+      if (`${key}` === 'ada') values.push(isTombstone ? 'deleted' : value);
+    }
+    return values.join(' ');
+  };
+  return { log, other: other!, third: third!, values: () => Promise.all([home, other!, third!].map(valuesIn)) };
+}
+
+test('a deletion reaches exactly the partitions that have its key, and keeps its order', async () => {
+  const { log, other, third, values } = await withStrayKey('spread');
+  // More than one call searches.
+  for (const partition of [other, third]) await partition.append('x'.repeat(3_000_000), { key: 'filler' });
+  await Promise.all([log.delete('ada'), log.append('newer', { key: 'ada' })]);
+  expect(await values()).toEqual(['new deleted newer', 'old deleted', '']);
+  await third.append('late', { key: 'ada' });
+  await log.delete('ada');
+  expect(await values()).toEqual(['new deleted newer deleted', 'old deleted', 'late deleted']);
+});
+
+test('a refused deletion changes no partition, and closing the client completes one', async () => {
+  const { log, values } = await withStrayKey('closed');
+  await expect(log.delete('ada', { expectedOffset: 0 })).rejects.toMatchObject({ code: 'OFFSET_MISMATCH' });
+  expect(await values()).toEqual(['new', 'old', '']);
+  const leaving = await open();
+  const closed = await leaving.partitioned('closed');
+  void closed.delete('ada');
+  void closed.append('last', { key: 'ada' });
+  await leaving.close();
+  expect(await values()).toEqual(['new deleted last', 'old deleted', '']);
+});
+
+test('later writes of a key wait for its deletion, with the values that they had', async () => {
+  const { log, values } = await withStrayKey('ordered');
+  const same = await client.partitioned('ordered');
+  const [key, value, abort] = ['ada', ['a'], new AbortController()];
+  const deleted = log.delete(key);
+  const dropped = log.append('dropped', { key, signal: abort.signal });
+  const writes = [same.append(value, { key }), log.delete(key), log.append('b', { key }), same.append('c', { key })];
+  value[0] = 'changed';
+  abort.abort();
+  await expect(dropped).rejects.toMatchObject({ outcome: 'not-applied' });
+  expect(await Promise.race([deleted, ...writes])).toBe(await deleted);
+  await Promise.all(writes);
+  expect(await values()).toEqual(['new deleted a deleted b c', 'old deleted', '']);
+});
+
+test.each([
+  ['bob', 'old'],
+  ['ada', 'old deleted'],
+])('an aborted deletion of ada that shares its search with one of %s leaves: %s', async (key, left) => {
+  const { log, values } = await withStrayKey(`aborted-${key}`);
+  const abort = new AbortController();
+  const dropped = log.deleteStray({ key: 'ada', signal: abort.signal });
+  const kept = log.deleteStray({ key });
+  abort.abort();
+  await expect(dropped).rejects.toMatchObject({ outcome: 'unknown' });
+  await kept;
+  expect(await values()).toEqual(['new', left, '']);
+});
+
+test('a deletion fails, and names the partition that it cannot search', async () => {
+  const { log, other } = await withStrayKey('incomplete');
+  await client.logs.delete(other.name);
+  await expect(log.delete('ada')).rejects.toMatchObject({
+    outcome: 'unknown',
+    partition: log.partitions.indexOf(other),
+  });
+});
+
+test('null stays a value, with one warning for each compacted log', async () => {
+  const warnings = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  onTestFinished(() => warnings.mockRestore());
+  const writer = await open();
+  const record = { key: 'a', value: null };
+  for (const name of ['batch', 'producer', 'results', 'copy']) await writer.logs.create(name, { compact: true });
+  await writer.append(null, record);
+  await writer.log('copy').append(null, { key: 'a', headers: [{ key: 'commitlog-null' }] });
+  await writer.log('batch').appendBatch([record, record]);
+  await writer.log('producer').producer().append(null, record);
+  const { partitions } = await writer.partitioned('appends', 2, { compact: true });
+  for (const partition of partitions) await partition.append(null, record);
+  await writer.partitioned('table', 2, { compact: true });
+  await (await writer.table('table')).set('a', null);
+  void writer.consumer({ group: 'g', logs: 'batch' }).transform({ to: 'results', codec: json() }, () => record);
+  const results = await writer.table('results');
+  await expect.poll(() => results.get('a'), { timeout: 120_000 }).toBeNull();
+  const warned = () => warnings.mock.calls.flatMap(([text]) => /"(.*)".*tombstone/.exec(`${text}`)?.[1] ?? []).sort();
+  await expect.poll(warned, { timeout: 120_000 }).toEqual(['appends', 'batch', 'producer', 'results', 'table']);
+  await writer.close();
+});

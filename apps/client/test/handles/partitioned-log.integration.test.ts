@@ -1,0 +1,141 @@
+import { createTestCluster, type TestCluster } from '@commitlog/agent';
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { type Commitlog, connect, type PartitionedLog, text } from '../../src/index.js';
+
+let cluster: TestCluster;
+let client: Commitlog<string>;
+let sales: PartitionedLog<string>;
+const keys = ['coffee', 'milk', 'tea', 'water', 'wine'];
+const patience = { timeout: 120_000 };
+
+async function all<I>(items: AsyncIterable<I>): Promise<I[]> {
+  const found: I[] = [];
+  for await (const item of items) found.push(item);
+  return found;
+}
+
+async function valuesOf(records: AsyncIterable<{ readonly value: string }>): Promise<string[]> {
+  return (await all(records)).map(({ value }) => value).sort();
+}
+
+beforeAll(async () => {
+  cluster = await createTestCluster({ nodes: 1 });
+  client = await connect({ servers: cluster.addresses, insecure: true, codec: text(), deadlineMs: 120_000 });
+  sales = await client.partitioned('sales', 3);
+  await Promise.all(keys.map((key) => sales.append(key, { key })));
+});
+afterAll(async () => {
+  await client.close();
+  await cluster.stop();
+});
+
+test('opens by its name, with its hash and content type', async () => {
+  await client.partitioned('typed', 7, { hash: 'murmur2', contentType: 'application/json' });
+  const typed = await client.partitioned('typed');
+  // The murmur2 of this key is 479,470,107.
+  const place = { partition: 479_470_107 % 7, offset: 0 };
+  expect(await typed.append('1', { key: 'abc' })).toMatchObject(place);
+  expect(await all(typed.read())).toMatchObject([place]);
+  await expect(typed.append('tea', { key: 'abc' })).rejects.toMatchObject({ code: 'INVALID_ARGUMENT' });
+});
+
+test('a read continues at offsets, and at a cursor', async () => {
+  const first = await all(sales.read({ limit: 2, cursor: 'export' }));
+  const offsets: number[] = [];
+  for (const { partition, offset } of first) offsets[partition] = offset + 1;
+  const rest = keys.filter((key) => !first.some(({ value }) => value === key));
+  expect(rest).toHaveLength(3);
+  expect(await valuesOf(sales.read({ offsets }))).toEqual(rest);
+  expect(await valuesOf(sales.read({ cursor: 'export' }))).toEqual(rest);
+  expect((await all(sales.read().batches())).flatMap(({ records }) => records)).toHaveLength(5);
+});
+
+test('a read ends by close, by its signal, and with the error of a partition', async () => {
+  const abort = new AbortController();
+  const follow = () => sales.read({ from: 'end', follow: true, signal: abort.signal });
+  const reading = follow();
+  const [closed, aborted] = [all(reading), all(follow())];
+  await reading.close();
+  abort.abort();
+  await expect(aborted).rejects.toMatchObject({ code: 'ABORTED' });
+  expect(await closed).toEqual([]);
+  await expect(all(sales.read({ offsets: [0, 99] }))).rejects.toMatchObject({
+    code: 'OFFSET_OUT_OF_RANGE',
+    partition: 1,
+  });
+  expect(() => sales.read({ from: { offset: 1 } as never })).toThrow('sales/0 to sales/2');
+});
+
+test('is adopted and managed by its name', async () => {
+  const { logs } = client;
+  await logs.create('chat');
+  await logs.delete('chat');
+  for (const log of ['chat/0', 'chat/1']) await logs.create(log);
+  await expect(client.partitioned('chat')).rejects.toThrow('adopt');
+  const { id } = await logs.adopt('chat', { partitions: 2 });
+  const changed = { retention: { maxAgeMs: 60_000 } };
+  await logs.change('chat', () => changed);
+  expect(await logs.describe('chat')).toMatchObject({ id, partitions: 2, logs: [changed, changed] });
+  await expect(logs.trim('chat', { before: 0 })).rejects.toThrow('chat/0 to chat/1');
+  await logs.delete('chat');
+  expect(await all(logs.list({ prefix: 'chat' }))).toEqual([]);
+  expect(await logs.undelete('chat')).toMatchObject({ id, state: 'active' });
+  await logs.delete('chat/1');
+  await expect(client.partitioned('chat')).rejects.toMatchObject({ code: 'LOG_NOT_FOUND', partition: 1 });
+  await logs.delete('chat');
+  expect(await logs.purge('chat')).toEqual([expect.any(String), id]);
+});
+
+test('refuses to use its old count after the log was created again', async () => {
+  const old = await client.partitioned('grown', 1);
+  await old.append('first', { key: 'tea' });
+  const producer = old.partitionOf('tea').producer();
+  await producer.append('second', { key: 'tea' });
+  await client.logs.delete('grown');
+  await client.logs.create('grown', { partitions: 2 });
+  const refusal = { code: 'LOG_NOT_FOUND', outcome: 'not-applied' };
+  for (const key of keys) await expect(old.append('stale', { key })).rejects.toMatchObject(refusal);
+  await expect(all(old.read())).rejects.toMatchObject({ code: 'LOG_NOT_FOUND' });
+  const grown = await client.partitioned('grown');
+  await Promise.all(keys.map((key) => grown.append(key, { key })));
+  await expect(old.append('stale', { key: 'tea' })).rejects.toMatchObject(refusal);
+  await expect(producer.append('stale', { key: 'tea' })).rejects.toMatchObject({
+    outcome: 'not-applied',
+    cause: { code: 'LOG_NOT_FOUND' },
+  });
+  expect(await valuesOf(grown.read())).toEqual(keys);
+});
+
+test('a group pauses, transforms and replays by names', async () => {
+  await client.logs.create('bills', { partitions: 2, hash: 'murmur2' });
+  const bills = await client.partitioned('bills');
+  await using consumer = client.consumer({ group: 'billing', logs: 'sales', maxAttempts: 1 });
+  const failures = new Set(['tea']);
+  consumer.pause('sales');
+  consumer.resume('sales/1');
+  void consumer.transform({ to: 'bills', codec: text() }, ({ key, value }) => {
+    if (failures.delete(value)) throw new Error('sold out');
+    return { key, value };
+  });
+  await vi.waitUntil(() => consumer.logs.length === 3, patience);
+  expect(consumer.logs.filter(({ isPaused }) => !isPaused)).toMatchObject([{ log: 'sales/1' }]);
+  consumer.resume('sales');
+  await vi.waitUntil(() => consumer.logs.reduce((sum, { cursor }) => sum + cursor, 0) === 5, patience);
+  await all(client.groups.replay('billing', { logs: ['sales'] }));
+  await expect.poll(() => valuesOf(bills.read()), patience).toEqual(keys);
+  for (const key of keys) expect(await valuesOf(bills.partitionOf(key).read())).toContain(key);
+});
+
+test('a token for its name is for its partitions', async () => {
+  const { logs } = await client.logs.createToken({ logs: ['sales', 'default'], allow: 'consume' });
+  expect(logs).toEqual(['sales/*', 'default']);
+});
+
+test('logs.create fails next to a plain log with the name, and creates nothing', async () => {
+  await client.logs.create('plain');
+  await expect(client.logs.create('plain', { partitions: 2 })).rejects.toMatchObject({ code: 'LOG_EXISTS' });
+  expect(await all(client.logs.list({ prefix: 'plain/' }))).toEqual([]);
+  // Programs of earlier releases rely on this.
+  expect((await client.partitioned('plain', 2)).partitions).toHaveLength(2);
+  await expect(client.logs.create('plain', { partitions: 2 })).rejects.toThrow('ordinary logs');
+});

@@ -1,0 +1,111 @@
+import { freePorts } from '@commitlog/runtime/node';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { type Commitlog, connect } from '../../src/index.js';
+
+const [port] = await freePorts(1);
+const unconnected = { servers: `127.0.0.1:${port}`, insecure: true, lazy: true, deadlineMs: 50 };
+const value = Buffer.from('tea');
+const first = (items: AsyncIterable<unknown>) => items[Symbol.asyncIterator]().next();
+
+const calls = {
+  connect: (_, options) => connect({ ...unconnected, ...(options as object) }),
+  append: (log, options) => log.append(value, options),
+  producer: (log, options) => log.producer(options),
+  'producer.append': (log, options) => log.producer().append(value, options),
+  read: (log, options) => log.read(options),
+  get: (log, options) => log.get(0, options),
+  consumer: (log, options) => log.consumer({ group: 'a', logs: 'a', ...(options as object) }),
+  partitioned: (log, options) => log.partitioned('a', 2, options),
+  'logs.create': (log, options) => log.logs.create('a', options),
+  'logs.change': (log, options) => log.logs.change('a', options),
+  'logs.list': (log, options) => first(log.logs.list(options)),
+  'logs.undelete': (log, options) => log.logs.undelete('a', options),
+  'logs.createToken': (log, options) => log.logs.createToken({ logs: 'a', allow: 'consume', ...(options as object) }),
+  'groups.list': (log, options) => first(log.groups.list(options)),
+  'groups.reset': (log, options) => log.groups.reset('a', { to: 'start', ...(options as object) }),
+} satisfies Record<string, (log: Commitlog, options: never) => unknown>;
+
+type Call = keyof typeof calls;
+
+async function call(name: Call, options: unknown): Promise<unknown> {
+  const log = await connect(unconnected);
+  onTestFinished(() => log.close().catch(() => {}));
+  return await calls[name](log, options as never);
+}
+
+test.each<[Call, object, string]>([
+  ['groups.reset', { dryrun: true }, 'dryRun'],
+  ['groups.reset', { 'dry-run': true }, 'dryRun'],
+  ['groups.reset', { Logs: ['a'] }, 'logs'],
+  ['append', { expected_offset: 0 }, 'expectedOffset'],
+  ['append', { Key: 'a' }, 'key'],
+  ['producer', { Name: 'a' }, 'name'],
+  ['producer.append', { Headers: { a: 'b' } }, 'headers'],
+  ['read', { logID: 'a' }, 'logId'],
+  ['read', { cursor: 'a', atleast: { offset: 1 } }, 'atLeast'],
+  ['get', { log_id: 'a' }, 'logId'],
+  ['consumer', { deadletterLog: false }, 'deadLetterLog'],
+  ['connect', { Log: 'a' }, 'log'],
+  ['partitioned', { Replicas: 5 }, 'replicas'],
+  ['logs.create', { content_type: 'application/json' }, 'contentType'],
+  ['logs.create', { retention: { maxAge: '1d', max_bytes: 1 } }, 'maxBytes'],
+  ['logs.change', { retention: { maxage: '30d' } }, 'maxAge'],
+  ['logs.createToken', { TTL: '1s' }, 'ttl'],
+])('%s refuses %j', async (name, options, meant) => {
+  const message = expect.stringContaining(`did you mean "${meant}"?`);
+  await expect(call(name, options)).rejects.toMatchObject({ code: 'INVALID_ARGUMENT', message });
+});
+
+test.each<[Call, object]>([
+  ['append', { comment: 'a' }],
+  ['groups.reset', { comment: 'a' }],
+  ['groups.reset', { dryRun: true, 'dry-run': true }],
+  ['groups.reset', { dryrun: undefined }],
+])('%s accepts %o', async (name, options) => {
+  const code = expect.stringMatching(/^(DEADLINE_EXCEEDED|UNAVAILABLE)$/);
+  await expect(call(name, options)).rejects.toMatchObject({ code });
+});
+
+test('a producer refuses a condition, which it would not check', async () => {
+  const message = expect.stringContaining('use `log.append`');
+  const appended = call('producer.append', { expectedOffset: 0 });
+  await expect(appended).rejects.toMatchObject({ code: 'INVALID_ARGUMENT', outcome: 'not-applied', message });
+});
+
+test.each<Call>([
+  'append',
+  'producer',
+  'producer.append',
+  'read',
+  'get',
+  'partitioned',
+  'logs.create',
+  'logs.list',
+  'logs.undelete',
+  'groups.list',
+])('%s refuses null as its options', async (name) => {
+  const message = expect.stringContaining('got null');
+  await expect(call(name, null)).rejects.toMatchObject({ code: 'INVALID_ARGUMENT', message });
+});
+
+async function warningsOf(name: Call, options: object): Promise<unknown[]> {
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  onTestFinished(() => warn.mockRestore());
+  await Promise.allSettled([call(name, options), call(name, options)]);
+  return warn.mock.calls.map(([message]) => message);
+}
+
+test.each((Object.keys(calls) as Call[]).filter((name) => !name.endsWith('append')))(
+  '%s warns once of an unknown option',
+  async (name) => {
+    expect(await warningsOf(name, { colour: 'red', size: undefined })).toEqual([
+      expect.stringContaining(`${name} has no option 'colour'`),
+    ]);
+  },
+);
+
+test('warns of an unknown limit of retention', async () => {
+  expect(await warningsOf('logs.create', { retention: { maxAge: '1d', size: 1 } })).toEqual([
+    "retention has no option 'size': expected one of maxAge, maxAgeMs, maxBytes",
+  ]);
+});

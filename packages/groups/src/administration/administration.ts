@@ -1,0 +1,471 @@
+import { ApiError, type groupsV1, type Principal } from '@commitlog/api';
+import { groupRuleName } from '@commitlog/auth/server';
+import { anyAction } from '@commitlog/broker/internal';
+import { ownCopy, partitionNames } from '@commitlog/catalog/internal';
+import type { SystemStore } from '@commitlog/cluster';
+import { pagesOf, revisionOf } from '@commitlog/cluster/internal';
+import type { KeyValue } from '@commitlog/kv';
+import { type Clock, sleep, TaskLimit, untilAborted } from '@commitlog/runtime';
+import type { GroupAccess } from '../logs/group-access.js';
+import type { IndexedLog, LogIndex } from '../logs/log-index.js';
+import type { LogPositions } from '../logs/log-positions.js';
+import { isPrefix, matcherOf, mayConsume } from '../logs/selections.js';
+import { isBacklog, subscribersOf } from '../logs/subscriptions.js';
+import { requireAnyGroupName, requireFrom, requireWish } from '../requests.js';
+import { reportedResults } from '../restore/restored-cursors.js';
+import type { FindGroup, Rounds } from '../rounds/rounds.js';
+import { reportedDeaths } from '../state/crashes.js';
+import type { Group } from '../state/group.js';
+import {
+  decodeGroup,
+  decodeRoster,
+  firstCursor,
+  groupKeys,
+  parseGroupKey,
+  type StoredCursor,
+} from '../state/group-records.js';
+import { emptyRoster } from '../state/kafka-members.js';
+import type { Roster } from '../state/kafka-protocol.js';
+import { cursorGrowth } from '../state/key-limits.js';
+import { leaseMs } from '../state/lease.js';
+import { isResetNeeded, requireUnchanged, within } from './conditions.js';
+import { describedKafkaMembers, kafkaOwnersOf } from './kafka-shares.js';
+
+export interface GroupAdministrationComponents {
+  readonly store: SystemStore;
+  readonly positions: LogPositions;
+  readonly clock: Clock;
+  readonly access: GroupAccess;
+  readonly index: LogIndex;
+  readonly rounds: Rounds;
+}
+
+/** Number of groups or logs in a response, by default and at most. */
+const page = { default: 100, max: 1000 };
+/** A response ends after this much metadata of Kafka's commits, so that it fits into a message. */
+const metadataBytesMax = 2 ** 20;
+/** Number of logs that are asked for a position at the same time. */
+const askingMax = 64;
+/** How long a description waits for positions at most. */
+const lagsMsMax = 30_000;
+
+/** How long a deletion waits at most, for example after the clock was set back. */
+const epochWaitMsMax = 5000;
+
+/** A log of a group, with the cursor that the group has in it. */
+interface CursorOf {
+  readonly log: IndexedLog;
+  readonly stored: StoredCursor | undefined;
+}
+
+type RosterSummary = Pick<Roster, 'phase' | 'protocolType'>;
+
+type Lag = Pick<groupsV1.GroupLog, 'endOffset' | 'lag' | 'lagMs'>;
+
+/** What administrators do with consumer groups. Errors are those of the service `log.v1.Groups`. */
+export class GroupAdministration {
+  readonly #with: GroupAdministrationComponents;
+  readonly #asking: TaskLimit = new TaskLimit(askingMax);
+
+  constructor(components: GroupAdministrationComponents) {
+    this.#with = components;
+  }
+
+  async list(
+    { prefix, after, limit }: groupsV1.ListGroupsRequest,
+    principal: Principal,
+  ): Promise<groupsV1.ListGroupsResponse> {
+    const wanted = pageOf(limit);
+    const revision = BigInt(await revisionOf(this.#with.store));
+    const groups: groupsV1.GroupSummary[] = [];
+    for await (const entry of this.#records(prefix, after)) {
+      const { group } = parseGroupKey(entry.key);
+      if (!this.#with.access.has(principal, ['join', 'admin'], group, 'group')) continue;
+      groups.push(await this.#summaryOf(group, decodeGroup(entry).createdMs));
+      if (groups.length === wanted) return { groups, next: group, revision };
+    }
+    return { groups, next: '', revision };
+  }
+
+  /** The groups whose names are accepted, for Kafka's clients. */
+  async rosters(isWanted: (group: string) => boolean): Promise<ReadonlyMap<string, RosterSummary>> {
+    // This node's copy must have the groups that were created before the call.
+    await revisionOf(this.#with.store);
+    const found = new Map<string, RosterSummary>();
+    for await (const entry of this.#records('', '')) {
+      const { group } = parseGroupKey(entry.key);
+      if (!isWanted(group)) continue;
+      const { phase, protocolType } = await this.#rosterOf(group);
+      found.set(group, { phase: this.#nativeCountOf(group) > 0 ? 'stable' : phase, protocolType });
+    }
+    return found;
+  }
+
+  /** @param deadlineMs when the caller gives up, in ms since 1970 */
+  async describe(
+    { group: name, after, limit, omitsLag = false }: groupsV1.DescribeGroupRequest,
+    principal: Principal,
+    deadlineMs: number = Number.POSITIVE_INFINITY,
+  ): Promise<groupsV1.DecodedDescribeGroupResponse> {
+    const group = requireAnyGroupName(name);
+    const { access, index, rounds } = this.#with;
+    access.requireOnGroup(principal, ['join', 'admin'], group);
+    await index.loaded();
+    // An administrator of the group also sees these names in the answer to a reset.
+    const mayKnow = (log: IndexedLog): boolean =>
+      access.has(principal, anyAction, log.name) || access.has(principal, ['admin'], group, 'group');
+    const { record, members, owners, slowHandlers, cursors } = await rounds.run({
+      ...{ groups: [group], isCreating: false },
+      change: (find, nowMs) => {
+        const found = requireGroup(find, group);
+        return () => {
+          const alive = found.members(nowMs);
+          const { roster } = found.kafka;
+          const waiting = this.#withoutCursor(found).filter(({ log, isWaiting }) => isWaiting && mayKnow(log));
+          return {
+            record: found.record,
+            members: [...alive.map((member) => describedMember(member, nowMs)), ...describedKafkaMembers(roster)],
+            slowHandlers: slowHandlersOf(found, nowMs),
+            owners: new Map([
+              ...alive.flatMap(({ id, logs }) => [...logs].map((log) => [log, id] as const)),
+              ...kafkaOwnersOf(roster, index),
+            ]),
+            cursors: sorted([
+              ...this.#cursorsOf(found),
+              ...waiting.map(({ log }) => ({ log, stored: firstCursor(found.record) })),
+            ]),
+          };
+        };
+      },
+    });
+    const { createdMs, subscriptions = [], kafkaUsedMs } = record;
+    const wanted = pageOf(limit);
+    const rest = cursors.filter(({ log }) => log.name > after);
+    const shown = withinBytes(rest.slice(0, wanted));
+    const lags = await this.#lagsOf(omitsLag ? [] : shown, deadlineMs);
+    return {
+      group: { group, members: members.length, logs: cursors.length, createTimeMs: BigInt(createdMs) },
+      members,
+      subscriptions: subscriptions.map((each) => ({ ...each, patterns: [...each.patterns] })),
+      ...(kafkaUsedMs !== undefined && { expires: true }),
+      logs: shown.map(({ log, stored }) => ({
+        ...{ log: log.name, logId: log.id, memberId: owners.get(log.id) ?? '' },
+        cursor: BigInt(stored!.cursor),
+        skipped: BigInt(stored!.skipped + stored!.skippedBefore),
+        resetEpoch: stored!.resetEpoch,
+        outputLog: stored!.outputLog,
+        ...reportedResults(stored!),
+        takesReplays: stored!.takesReplays === true,
+        replayEnds: Object.entries(stored!.replayEnds ?? {}).map(([lettersId, end]) => ({
+          lettersId,
+          endOffset: BigInt(end),
+        })),
+        slowHandler: slowHandlers.get(log.id),
+        deaths: stored && reportedDeaths(stored),
+        metadata: stored!.metadata,
+        ...lags.get(log.id),
+      })),
+      next: rest.length > shown.length ? shown.at(-1)!.log.name : '',
+    };
+  }
+
+  async reset(
+    request: groupsV1.ResetGroupRequest,
+    principal: Principal,
+    signal?: AbortSignal,
+  ): Promise<groupsV1.ResetGroupResponse> {
+    const { access, index, rounds, positions, store } = this.#with;
+    const name = requireAnyGroupName(request.group);
+    const wish = requireWish(request.logs, false);
+    if (request.to === undefined) {
+      const message = 'expected where to move the cursors: start, end, time_ms or offset';
+      throw new ApiError('INVALID_REQUEST', message, { metadata: { field: 'to' } });
+    }
+    const to = requireFrom(request.to);
+    access.requireOnGroup(principal, ['admin'], name);
+    await index.loaded();
+    const names = wish.patterns.filter((pattern) => !isPrefix(pattern));
+    // Before the lookup, whose error tells whether a log exists.
+    if (!access.mayChangeAnyCursor(principal, name)) {
+      for (const log of names) access.requireConsumer(principal, log, index);
+    }
+    const named = this.#named(names);
+    const { known, deleted, isNew } = await rounds.run({
+      ...{ groups: [name], isCreating: false },
+      change: (find) => {
+        const group = named.length > 0 ? find(name) : requireGroup(find, name);
+        return () => ({
+          known: group === undefined ? [] : [...this.#cursorsOf(group), ...this.#withoutCursor(group)],
+          deleted: [...(group?.cursors.keys() ?? [])].filter((log) => index.get(log) === undefined),
+          isNew: group === undefined,
+        });
+      },
+    });
+    const isWanted = wish.patterns.length === 0 ? () => true : matcherOf(wish);
+    const chosen = known.filter(({ log }) => isWanted(log));
+    const isKnown = new Set(known.map(({ log }) => log.id));
+    const added = named.filter(({ id }) => !isKnown.has(id)).map((log) => ({ log, stored: undefined }));
+    const cursors = sorted(within(request.only, [...chosen, ...added]));
+    this.#requireCursors(principal, name, cursors, 'the reset includes this one: name the other logs');
+    const moves = await Promise.all(
+      cursors.map(async ({ log, stored }) => {
+        const { offset } = await this.#asking.run(() => positions.find(log.name, to, log.id));
+        return { log, stored, offset };
+      }),
+    );
+    if (!request.isDryRun && moves.length > 0) {
+      // The revision of the write is not known yet. This is the lowest that it can be.
+      const nextRevision = (await revisionOf(store)) + 1;
+      signal?.throwIfAborted();
+      await rounds.run({
+        ...{ groups: [name], isCreating: named.length > 0 },
+        growth: (find) =>
+          cursorGrowth(
+            requireGroup(find, name),
+            moves.flatMap(({ stored }) => (stored === undefined ? 1 : [])),
+          ),
+        change: (find) => {
+          const group = requireGroup(find, name);
+          if (!isResetNeeded(group, request.unchangedSince, { moves, deleted, isNew })) return () => undefined;
+          // Kafka's clients read their cursors only when they get a partition.
+          requireNoKafkaMembers(group, 'stop them first');
+          for (const { log, offset } of moves) group.reset(log.id, offset, nextRevision);
+          return () => undefined;
+        },
+      });
+    }
+    return {
+      logs: moves.map(({ log, stored, offset }) => ({
+        ...{ log: log.name, logId: log.id, newCursor: BigInt(offset) },
+        ...(stored !== undefined && { oldCursor: BigInt(stored.cursor) }),
+      })),
+    };
+  }
+
+  async delete(
+    { group: name, unchangedSince, only }: groupsV1.DeleteGroupRequest,
+    principal: Principal,
+    signal?: AbortSignal,
+  ): Promise<groupsV1.DeleteGroupResponse> {
+    const group = requireAnyGroupName(name);
+    const { access, index, rounds } = this.#with;
+    access.requireOnGroup(principal, ['admin'], group);
+    await index.loaded();
+    await this.#untilOwnersAreKnown(group);
+    await this.#untilEpochsArePast(group);
+    return await rounds.run({
+      ...{ groups: [group], isCreating: false },
+      change: (find, nowMs) => {
+        signal?.throwIfAborted();
+        const found = requireUnused(find, group, nowMs);
+        requireUnchanged(found, unchangedSince);
+        const cursors = this.#cursorsOf(found);
+        this.#requireCursors(principal, group, cursors, 'the deletion would remove this one');
+        if (within(only, cursors).length < cursors.length) {
+          throw new ApiError('ABORTED', `group "${group}" has begun another log, so it was not deleted: try again`);
+        }
+        found.delete();
+        return () => ({});
+      },
+    });
+  }
+
+  /** Refuses the whole change if one of its cursors is denied. @throws ApiError `PERMISSION_DENIED` */
+  #requireCursors(principal: Principal, group: string, cursors: readonly CursorOf[], advice: string): void {
+    const { access } = this.#with;
+    if (access.mayChangeAnyCursor(principal, group)) return;
+    const denied = cursors.find(({ log }) => !mayConsume(principal, log, this.#with));
+    if (denied === undefined) return;
+    const rule = `admin for "${groupRuleName(group)}" changes only cursors in logs that the client may read`;
+    throw access.denial(principal, ['consume'], denied.log.name, 'log', `: ${rule}, and ${advice}`);
+  }
+
+  /** Waits for one lease if all members are only known from the store: they may have died. */
+  async #untilOwnersAreKnown(name: string): Promise<void> {
+    const { rounds, clock } = this.#with;
+    const isUnsure = await rounds.run({
+      ...{ groups: [name], isCreating: false },
+      change: (find, nowMs) => {
+        const members = requireGroup(find, name).members(nowMs);
+        return () => members.length > 0 && members.every(({ report }) => report === undefined);
+      },
+    });
+    if (isUnsure) await sleep(leaseMs, clock);
+  }
+
+  /**
+   * Waits if a group has had more owners than seconds, shortly after its creation. Otherwise its
+   * successor with the same name would repeat epochs.
+   */
+  async #untilEpochsArePast(name: string): Promise<void> {
+    const { rounds, clock } = this.#with;
+    const last = await rounds.run({
+      ...{ groups: [name], isCreating: false },
+      change: (find, nowMs) => {
+        const group = requireUnused(find, name, nowMs);
+        return () => Math.max(0, ...[...group.cursors.values()].map(({ epoch }) => epoch));
+      },
+    });
+    const waitMs = (last + 1) * 1000 - clock.wallMs();
+    if (waitMs > 0) await sleep(Math.min(waitMs, epochWaitMsMax), clock);
+  }
+
+  /** The records of all groups, ordered by name. Jumps over the cursors between them. */
+  async *#records(prefix: string, afterGroup: string): AsyncGenerator<KeyValue, void, undefined> {
+    const options = { prefix: groupKeys.group(prefix), limit: 1, ...ownCopy };
+    for (let after = groupKeys.group(afterGroup); ; ) {
+      const [entry] = (await this.#with.store.range({ ...options, after })).entries;
+      if (entry === undefined) return;
+      const { kind, group } = parseGroupKey(entry.key);
+      if (kind === 'group') yield entry;
+      after = kind === 'group' ? entry.key : `${groupKeys.parts(group)}~`;
+    }
+  }
+
+  async #summaryOf(group: string, createdMs: number): Promise<groupsV1.GroupSummary> {
+    const { store, clock } = this.#with;
+    let logs = 0;
+    const range = { prefix: groupKeys.cursors(group), ...ownCopy };
+    for await (const { entries } of pagesOf(range, { store, clock })) logs += entries.length;
+    const members = this.#nativeCountOf(group) + (await this.#rosterOf(group)).members.length;
+    return { group, members, logs, createTimeMs: BigInt(createdMs) };
+  }
+
+  #nativeCountOf(group: string): number {
+    const { rounds, clock } = this.#with;
+    return rounds.current(group)?.members(clock.monotonicMs()).length ?? 0;
+  }
+
+  async #rosterOf(group: string): Promise<Roster> {
+    const found = await this.#with.store.get(groupKeys.roster(group), ownCopy);
+    return found === undefined ? emptyRoster : decodeRoster(found);
+  }
+
+  /** Without deleted logs, whose cursors are kept until their data is deleted. */
+  #cursorsOf(group: Group): readonly CursorOf[] {
+    return sorted(
+      [...group.cursors].flatMap(([id, stored]) => {
+        const log = this.#with.index.get(id);
+        return log === undefined ? [] : [{ log, stored }];
+      }),
+    );
+  }
+
+  /** The logs that match the group's subscriptions, and that no member has got yet. */
+  #withoutCursor(group: Group): readonly (CursorOf & { readonly isWaiting: boolean })[] {
+    const { index, access } = this.#with;
+    const find = subscribersOf(group.record.subscriptions ?? [], { index, access });
+    return [...index.all()].flatMap((log) => {
+      const subscribers = group.cursors.has(log.id) ? [] : find(log);
+      return subscribers.length === 0 ? [] : { log, stored: undefined, isWaiting: isBacklog(log, group, subscribers) };
+    });
+  }
+
+  /** @throws ApiError `LOG_NOT_FOUND` */
+  #named(names: readonly string[]): readonly IndexedLog[] {
+    const { index } = this.#with;
+    const logs = names.flatMap((name) => {
+      const [first] = index.named(name);
+      const wanted = first?.partitioned === name ? partitionNames(name, first.partitions!) : [name];
+      const missing = wanted.find((each) => index.named(each).length === 0);
+      if (missing === undefined) return index.named(name);
+      throw new ApiError('LOG_NOT_FOUND', `there is no log "${missing}"`, { metadata: { log: missing } });
+    });
+    return [...new Set(logs)];
+  }
+
+  /**
+   * The lags that are known after half of the caller's time, by the id of the log. Each stopped log
+   * takes seconds, and a backup needs the cursors also then.
+   */
+  async #lagsOf(cursors: readonly CursorOf[], deadlineMs: number): Promise<ReadonlyMap<string, Lag>> {
+    const { clock } = this.#with;
+    const nowMs = clock.wallMs();
+    const lags = new Map<string, Lag>();
+    const late = new AbortController();
+    const timer = clock.after(Math.min(Math.max(deadlineMs - nowMs, 0) / 2, lagsMsMax), () => late.abort());
+    const ask = async ({ log, stored }: CursorOf): Promise<void> => {
+      if (!late.signal.aborted) lags.set(log.id, await this.#lagOf(log, stored!.cursor, nowMs));
+    };
+    try {
+      await untilAborted(Promise.all(cursors.map((each) => this.#asking.run(() => ask(each)))), late.signal);
+    } catch (error) {
+      if (!late.signal.aborted) throw error;
+    } finally {
+      timer.cancel();
+    }
+    return lags;
+  }
+
+  /** Fields are absent if the log does not answer. */
+  async #lagOf(log: IndexedLog, cursor: number, nowMs: number): Promise<Lag> {
+    const { positions } = this.#with;
+    try {
+      const { offset, endOffset } = await positions.find(log.name, { offset: cursor }, log.id);
+      const lag = Math.max(endOffset - offset, 0);
+      const lagMs = lag === 0 ? 0 : Math.max(nowMs - (await positions.appendTimeAt(log.name, offset, log.id)), 0);
+      return { endOffset: BigInt(endOffset), lag: BigInt(lag), lagMs: BigInt(lagMs) };
+    } catch (error) {
+      if (error instanceof ApiError) return {};
+      throw error;
+    }
+  }
+}
+
+/** @throws ApiError `GROUP_NOT_FOUND` */
+export function requireGroup(find: FindGroup, name: string): Group {
+  const group = find(name);
+  if (group !== undefined) return group;
+  const message = `there is no group "${name}": list the groups with \`commitlog group list\``;
+  throw new ApiError('GROUP_NOT_FOUND', message, { metadata: { group: name } });
+}
+
+/** @throws ApiError `GROUP_NOT_FOUND`, `GROUP_IN_USE` */
+function requireUnused(find: FindGroup, name: string, nowMs: number): Group {
+  const group = requireGroup(find, name);
+  const count = group.memberCount(nowMs);
+  if (count === 0) return group;
+  const message = `group "${name}" has ${count} ${count === 1 ? 'member' : 'members'}: stop them first`;
+  throw new ApiError('GROUP_IN_USE', message, { metadata: { group: name } });
+}
+
+/** @throws ApiError `GROUP_IN_USE` */
+export function requireNoKafkaMembers({ name, kafka }: Group, advice: string): void {
+  if (kafka.size === 0) return;
+  const message = `group "${name}" has Kafka clients as members: ${advice}`;
+  throw new ApiError('GROUP_IN_USE', message, { metadata: { group: name } });
+}
+
+function describedMember(member: ReturnType<Group['members']>[number], nowMs: number): groupsV1.GroupMemberDescription {
+  const { id, report, logs, contact, isLapsed } = member;
+  const { subject = '', patterns = [] } = report?.subscription ?? {};
+  const silentMs = isLapsed ? Math.round(nowMs - contact.heardMs) : undefined;
+  return { memberId: id, host: report?.host ?? '', subject, logs: [...patterns], assigned: logs.size, silentMs };
+}
+
+/** The handlers that run very long, by the ids of their logs. */
+function slowHandlersOf(group: Group, nowMs: number): ReadonlyMap<string, groupsV1.SlowHandler> {
+  const found = new Map<string, groupsV1.SlowHandler>();
+  for (const { logs, report } of group.members(nowMs)) {
+    for (const { log, slowHandler } of report?.held ?? []) {
+      if (slowHandler !== undefined && logs.has(log)) found.set(log, slowHandler);
+    }
+  }
+  return found;
+}
+
+function withinBytes(cursors: readonly CursorOf[]): readonly CursorOf[] {
+  let bytes = 0;
+  return cursors.filter(({ stored }) => {
+    bytes += Buffer.byteLength(stored?.metadata ?? '');
+    return bytes <= metadataBytesMax;
+  });
+}
+
+function pageOf(limit: number): number {
+  return limit === 0 ? page.default : Math.min(limit, page.max);
+}
+
+function sorted<Item extends { readonly log: IndexedLog }>(items: readonly Item[]): Item[] {
+  return [...items].sort((one, other) => (one.log.name < other.log.name ? -1 : 1));
+}

@@ -1,0 +1,58 @@
+import { ownCopy } from '@commitlog/catalog/internal';
+import { pagesOf } from '@commitlog/cluster/internal';
+import type { ServedLog } from '@commitlog/replicated-log';
+import { CursorScan, decodeGroup, groupKeys, parseGroupKey } from '../state/group-records.js';
+import { type LocalLog, type ScannedGroup, type WaitingLogsComponents, waitingLogs } from './waiting-logs.js';
+
+/** How far a group is behind in a log. */
+export interface GroupLag {
+  readonly group: string;
+  readonly log: string;
+  /** Number of records that the group has not processed. */
+  readonly lag: number;
+  /** Number of records that retention removed before the group has processed them. */
+  readonly skipped: number;
+}
+
+export interface GroupLagComponents extends WaitingLogsComponents {
+  /** The logs that this node stores. */
+  readonly logs: readonly LocalLog[];
+  /** The log with this id if this node leads it, unless it was deleted. */
+  readonly ledLog: (id: string) => { readonly name: string; readonly log: ServedLog } | undefined;
+}
+
+/** Maximum number of results, so that the metrics of a node stay small. */
+const lagsMax = 1000;
+
+/**
+ * The groups that read the logs which this node leads, the largest lag first. So each group and log
+ * is reported by one node, and no node asks another.
+ */
+export async function groupLags(components: GroupLagComponents): Promise<readonly GroupLag[]> {
+  const { logs, ledLog } = components;
+  const isLed = (id: string): boolean => ledLog(id) !== undefined;
+  const found: GroupLag[] = [];
+  const add = (group: string, id: string, cursor: number, skipped: number): void => {
+    const led = ledLog(id);
+    if (led === undefined) return;
+    const lag = Math.max(led.log.endOffset - Math.max(cursor, led.log.firstOffset), 0);
+    found.push({ group, log: led.name, lag, skipped });
+  };
+  // Before the scan, which passes over the cursors in other logs.
+  const led = new Map(logs.filter(({ id }) => isLed(id)).map((log) => [log.id, log]));
+  const groups = new Map<string, ScannedGroup>();
+  const scan = new CursorScan();
+  for await (const { entries } of pagesOf({ prefix: groupKeys.prefix, ...ownCopy }, components)) {
+    for (const entry of entries) {
+      const { kind, group: name } = parseGroupKey(entry.key);
+      const { createRevision } = entry;
+      if (kind === 'group') groups.set(name, { name, createRevision, record: decodeGroup(entry), begun: new Set() });
+      const next = scan.next(entry, (id) => led.has(id) || isLed(id));
+      if (next === undefined) continue;
+      groups.get(name)?.begun.add(next.log);
+      add(name, next.log, next.stored.cursor, next.stored.skipped + next.stored.skippedBefore);
+    }
+  }
+  for await (const { group, log } of waitingLogs(groups.values(), [...led.values()], components)) add(group, log, 0, 0);
+  return found.sort((one, other) => other.lag - one.lag).slice(0, lagsMax);
+}

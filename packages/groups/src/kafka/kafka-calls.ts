@@ -1,0 +1,182 @@
+/*
+ * Carries the requests of Kafka's clients to the coordinator on another node, and its answers back.
+ * Both are JSON. The first node has checked the permissions: only it knows the client's token.
+ */
+import { ApiError, type ApiErrorCode, isAnyGroupName } from '@commitlog/api';
+import { subjectOf } from '@commitlog/auth/server';
+import { KvError } from '@commitlog/kv';
+import * as z from 'zod';
+import type { GroupAdministration } from '../administration/administration.js';
+import { profileRecord, shareRecord } from '../state/group-records.js';
+import { GroupRefusal, type RefusalCode } from '../state/kafka-protocol.js';
+import type { KafkaGroups } from './kafka-groups.js';
+
+/** What Kafka's front end uses of a coordinator, on its own node or on another one. */
+export interface KafkaCoordinator {
+  readonly kafka: Pick<
+    KafkaGroups,
+    'join' | 'sync' | 'heartbeat' | 'leave' | 'commit' | 'committed' | 'deleteOffsets' | 'describe'
+  >;
+  readonly administration: Pick<GroupAdministration, 'rosters' | 'delete'>;
+}
+
+/** Sends a call to {@link answerKafkaCall} on the coordinator's node. */
+export type SendKafkaCall = (call: Uint8Array) => Promise<Uint8Array>;
+
+/** Above the size of any request that the coordinator accepts, and below that of a message. */
+const callBytesMax = 8 * 2 ** 20;
+
+const group = z.string().refine(isAnyGroupName);
+const log = z.string().regex(/^[^/]+$/);
+const logIds = z.object({ ids: z.array(log) });
+const memberName = z.object({ memberId: z.string(), instanceId: z.string().optional() });
+const claim = memberName.extend({ generation: z.number() });
+const join = z.object({
+  memberId: z.string(),
+  newMemberId: z.string(),
+  confirmsId: z.boolean(),
+  profile: profileRecord,
+});
+const sync = claim.extend({ protocolType: z.string().optional(), protocol: z.string().optional() });
+const commit = z.object({ log, offset: z.number(), metadata: z.string() });
+
+/** A call, and how the coordinator answers it. Maps travel as lists of their entries. */
+interface Method<Input, Output> {
+  readonly input: z.ZodType<Input>;
+  run(coordinator: KafkaCoordinator, input: Input, signal: AbortSignal): Promise<Output>;
+}
+
+function method<Input, Output>(input: z.ZodType<Input>, run: Method<Input, Output>['run']): Method<Input, Output> {
+  return { input, run };
+}
+
+/** Other releases use these names and fields, too. */
+const methods = {
+  join: method(z.object({ group, join }), ({ kafka }, input, signal) => kafka.join(input.group, input.join, signal)),
+  sync: method(
+    z.object({ group, sync, shares: z.array(z.tuple([z.string(), shareRecord])) }),
+    ({ kafka }, input, signal) => kafka.sync(input.group, { ...input.sync, shares: new Map(input.shares) }, signal),
+  ),
+  heartbeat: method(z.object({ group, claim }), ({ kafka }, input) => kafka.heartbeat(input.group, input.claim)),
+  leave: method(z.object({ group, members: z.array(memberName).readonly() }), async ({ kafka }, input) => {
+    const refusals = await kafka.leave(input.group, input.members);
+    return refusals.map((refusal) => (refusal === undefined ? null : fieldsOf(refusal)));
+  }),
+  commit: method(z.object({ group, claim, commits: z.array(commit).readonly() }), ({ kafka }, input) =>
+    kafka.commit(input.group, input.claim, input.commits),
+  ),
+  committed: method(z.object({ group }), async ({ kafka }, input) => [...(await kafka.committed(input.group))]),
+  deleteOffsets: method(
+    z.object({ group, logs: z.array(z.object({ topic: z.string(), log })).readonly() }),
+    async ({ kafka }, input) => [...(await kafka.deleteOffsets(input.group, input.logs))],
+  ),
+  describe: method(z.object({ group }), ({ kafka }, input) => kafka.describe(input.group)),
+  rosters: method(z.object({}), async ({ administration }) => [...(await administration.rosters(() => true))]),
+  delete: method(
+    z.object({ group, subject: z.string(), only: logIds.optional() }),
+    ({ administration }, input, signal) =>
+      administration.delete(
+        { group: input.group, only: input.only },
+        { kind: 'client', subject: input.subject },
+        signal,
+      ),
+  ),
+};
+
+type Name = keyof typeof methods;
+type InputOf<Of extends Name> = Parameters<(typeof methods)[Of]['run']>[1];
+type OutputOf<Of extends Name> = Awaited<ReturnType<(typeof methods)[Of]['run']>>;
+
+const callRecord = z.object({ name: z.enum(Object.keys(methods) as Name[]), input: z.unknown() });
+
+interface Failure<Code> {
+  readonly code: Code;
+  readonly message: string;
+}
+
+/** Has one of its fields at most. */
+interface Answer<Output> {
+  readonly output?: Output;
+  readonly refusal?: Failure<RefusalCode>;
+  readonly error?: Failure<ApiErrorCode>;
+}
+
+/**
+ * The coordinator on another node. Its methods throw what those of a local one throw, and the
+ * errors of `send`. They ignore signals: `send` must end when the client has left.
+ */
+export function remoteKafkaCoordinator(send: SendKafkaCall): KafkaCoordinator {
+  const ask = async <Of extends Name>(name: Of, input: InputOf<Of>): Promise<OutputOf<Of>> => {
+    const call = Buffer.from(JSON.stringify({ name, input }));
+    if (call.length > callBytesMax) {
+      const message = `expected a request of at most ${callBytesMax} bytes, got ${call.length}: send less metadata`;
+      throw new GroupRefusal('INVALID_REQUEST', message);
+    }
+    const { output, refusal, error } = jsonOf(await send(call)) as Answer<OutputOf<Of>>;
+    if (refusal !== undefined) throw new GroupRefusal(refusal.code, refusal.message);
+    if (error !== undefined) throw new ApiError(error.code, error.message);
+    return output as OutputOf<Of>;
+  };
+  return {
+    kafka: {
+      join: (name, request) => ask('join', { group: name, join: request }),
+      sync: (name, { shares, ...request }) => ask('sync', { group: name, sync: request, shares: [...shares] }),
+      heartbeat: (name, member) => ask('heartbeat', { group: name, claim: member }),
+      leave: async (name, members) => {
+        const refusals = await ask('leave', { group: name, members });
+        return refusals.map((each) => (each === null ? undefined : new GroupRefusal(each.code, each.message)));
+      },
+      commit: (name, member, commits) => ask('commit', { group: name, claim: member, commits }),
+      committed: async (name) => new Map(await ask('committed', { group: name })),
+      deleteOffsets: async (name, logs) => new Set(await ask('deleteOffsets', { group: name, logs })),
+      describe: (name) => ask('describe', { group: name }),
+    },
+    administration: {
+      rosters: async (isWanted) => new Map((await ask('rosters', {})).filter(([name]) => isWanted(name))),
+      delete: (request, principal) =>
+        ask('delete', { group: request.group, subject: subjectOf(principal), only: request.only }),
+    },
+  };
+}
+
+/**
+ * Runs a call of {@link remoteKafkaCoordinator}. The answer includes refusals, so that they differ
+ * from failures of the connection.
+ *
+ * @throws ApiError `INVALID_REQUEST` for a malformed call
+ */
+export async function answerKafkaCall(
+  call: Uint8Array,
+  coordinator: KafkaCoordinator,
+  signal: AbortSignal,
+): Promise<Uint8Array> {
+  const { wanted, input } = parseCall(call);
+  const answer = await wanted.run(coordinator, input, signal).then((output) => ({ output }), failedAnswer);
+  return Buffer.from(JSON.stringify(answer));
+}
+
+function parseCall(call: Uint8Array): { readonly wanted: Method<unknown, unknown>; readonly input: unknown } {
+  try {
+    const { name, input } = callRecord.parse(jsonOf(call));
+    return { wanted: methods[name], input: methods[name].input.parse(input) };
+  } catch (cause) {
+    const message = "expected a request of a Kafka client about a group, as this node's release knows it";
+    throw new ApiError('INVALID_REQUEST', message, { cause, metadata: { field: 'call' } });
+  }
+}
+
+/** @throws the error itself if it is a defect */
+function failedAnswer(error: unknown): Answer<never> {
+  if (error instanceof GroupRefusal) return { refusal: fieldsOf(error) };
+  if (error instanceof KvError) return { refusal: { code: 'NOT_COORDINATOR', message: error.message } };
+  if (error instanceof ApiError) return { error: fieldsOf(error) };
+  throw error;
+}
+
+function fieldsOf<Code>({ code, message }: Failure<Code>): Failure<Code> {
+  return { code, message };
+}
+
+function jsonOf(bytes: Uint8Array): unknown {
+  return JSON.parse(new TextDecoder().decode(bytes));
+}

@@ -1,0 +1,300 @@
+import { type Clock, type Timer, untilAborted } from '@commitlog/runtime';
+import type { IndexedLog, LogIndex } from '../logs/log-index.js';
+import type { Rounds } from '../rounds/rounds.js';
+import type { Group } from '../state/group.js';
+import { type Reply, unknownMember } from '../state/kafka-members.js';
+import {
+  type Commit,
+  GroupRefusal,
+  type Joined,
+  type JoinRequest,
+  jsonBytesOf,
+  kafkaLimits,
+  type MemberClaim,
+  type MemberName,
+  type Roster,
+  type Synced,
+  type SyncRequest,
+} from '../state/kafka-protocol.js';
+import { cursorGrowth, type Growth, memberGrowth } from '../state/key-limits.js';
+import { noteUse } from './kafka-expiry.js';
+
+/** While a group has members, the coordinator checks this often that it still leads, in ms. */
+const checkMs = 500;
+/** Size of a stored cursor without metadata. */
+const cursorBytes = 128;
+
+export interface KafkaGroupsComponents {
+  readonly rounds: Rounds;
+  readonly index: LogIndex;
+  readonly clock: Clock;
+  readonly isLeading: () => boolean;
+}
+
+/** A committed offset, with its log unless that was deleted. */
+export interface Committed extends Commit {
+  readonly indexed: IndexedLog | undefined;
+}
+
+interface KafkaStep<Answer> {
+  readonly isCreating?: boolean;
+  readonly growth?: (group: Group) => Growth;
+  readonly change: (group: Group | undefined, nowMs: number) => Answer;
+}
+
+/**
+ * Runs the requests of Kafka clients in the rounds of the coordinator. So every answer is stored,
+ * or confirmed by the store, before it is sent. The caller checks names and permissions.
+ *
+ * Methods throw {@link GroupRefusal}, ApiError `RESOURCE_EXHAUSTED`, and KvError.
+ */
+export class KafkaGroups {
+  readonly #with: KafkaGroupsComponents;
+  /** The joins and syncs that wait, by their tickets. */
+  readonly #waiting: Map<number, (answer: Reply['answer']) => void> = new Map();
+  readonly #timers: Map<string, Timer> = new Map();
+  #tickets = 0;
+  #isClosed = false;
+
+  constructor(components: KafkaGroupsComponents) {
+    this.#with = components;
+  }
+
+  /** @param signal ends the wait, which frees the request. The member stays in the rebalance */
+  join(name: string, request: JoinRequest, signal?: AbortSignal): Promise<Joined> {
+    return this.#ask(name, signal, {
+      isCreating: request.memberId === '',
+      growth: (group) => memberGrowth(group, group.kafka.growthBy(request)),
+      send: (group, ticket, nowMs) => {
+        takeFromNativeMembers(group, nowMs, 'INCONSISTENT_GROUP_PROTOCOL');
+        group.kafka.join(request, ticket, nowMs);
+      },
+    });
+  }
+
+  /** @param signal as for {@link join} */
+  sync(name: string, request: SyncRequest, signal?: AbortSignal): Promise<Synced> {
+    return this.#ask(name, signal, {
+      growth: (group) => memberGrowth(group, group.kafka.growthByShares(request.shares)),
+      send: ({ kafka }, ticket, nowMs) => kafka.sync(request, ticket, nowMs),
+    });
+  }
+
+  heartbeat(name: string, claim: MemberClaim): Promise<void> {
+    return this.#run(name, { change: (group, nowMs) => existing(group).kafka.heartbeat(claim, nowMs) });
+  }
+
+  /** @returns for each member why it could not leave */
+  async leave(name: string, members: readonly MemberName[]): Promise<readonly (GroupRefusal | undefined)[]> {
+    if (members.length > kafkaLimits.members) {
+      throw new GroupRefusal(
+        'INVALID_REQUEST',
+        `expected at most ${kafkaLimits.members} members, got ${members.length}`,
+      );
+    }
+    return await this.#run(name, {
+      change: (group, nowMs) => members.map((member) => refusalOf(() => existing(group).kafka.leave(member, nowMs))),
+    });
+  }
+
+  /** Stores offsets, also lower ones. As in Kafka, a member may commit for any partition. */
+  async commit(name: string, claim: MemberClaim, commits: readonly Commit[]): Promise<void> {
+    const bytes = jsonBytesOf(commits.map(({ metadata }) => metadata));
+    if (bytes > kafkaLimits.requestMetadataBytes) {
+      const message = `expected at most ${kafkaLimits.requestMetadataBytes} bytes of metadata, got ${bytes}: commit fewer partitions at once`;
+      throw new GroupRefusal('INVALID_COMMIT_OFFSET_SIZE', message);
+    }
+    await this.#run(name, {
+      isCreating: claim.generation < 0,
+      growth: (group) =>
+        cursorGrowth(
+          group,
+          commits.map((commit) => growthBy(commit, group)),
+        ),
+      change: (found, nowMs) => {
+        const group = existing(found);
+        // Kafka's answer to a commit from outside a group that has members.
+        takeFromNativeMembers(group, nowMs, 'UNKNOWN_MEMBER_ID');
+        group.kafka.requireCommitter(claim, nowMs);
+        for (const commit of commits) group.commit(commit);
+        noteUse(group, this.#with.clock.wallMs());
+      },
+    });
+  }
+
+  /** The offsets of a group by the ids of the logs. A group that does not exist has none. */
+  async committed(name: string): Promise<ReadonlyMap<string, Committed>> {
+    const { index } = this.#with;
+    const cursors = await this.#run(name, { change: (group) => [...(group?.cursors ?? [])] });
+    return new Map(
+      cursors.map(([log, { cursor, metadata = '' }]) => [
+        log,
+        { log, offset: cursor, metadata, indexed: index.get(log) },
+      ]),
+    );
+  }
+
+  /**
+   * Deletes cursors, except those in topics that members read.
+   *
+   * @returns these topics
+   */
+  deleteOffsets(
+    name: string,
+    logs: readonly { readonly topic: string; readonly log: string }[],
+  ): Promise<ReadonlySet<string>> {
+    return this.#run(name, {
+      change: (group, nowMs) => {
+        if (group === undefined) throw new GroupRefusal('GROUP_ID_NOT_FOUND', 'there is no such group');
+        takeFromNativeMembers(group, nowMs, 'NON_EMPTY_GROUP');
+        const { members, protocolType } = group.kafka.roster;
+        if (members.length > 0 && protocolType !== 'consumer') {
+          throw new GroupRefusal('NON_EMPTY_GROUP', 'the group has members: stop them first');
+        }
+        const subscribed = new Set(members.flatMap(({ profile }) => profile.topics));
+        for (const { topic, log } of logs) if (!subscribed.has(topic)) group.commit({ log, offset: -1, metadata: '' });
+        return subscribed;
+      },
+    });
+  }
+
+  /** The SDK's members appear without subscriptions and shares. `undefined`: there is no group. */
+  describe(name: string): Promise<Roster | undefined> {
+    return this.#run(name, { change: (group, nowMs) => group && rosterOf(group, nowMs) });
+  }
+
+  /** Sends the replies of groups whose changes are stored. */
+  settled(groups: readonly Group[]): void {
+    for (const group of groups) {
+      for (const { ticket, answer } of group.kafka.takeReplies()) {
+        this.#waiting.get(ticket)?.(answer);
+        this.#waiting.delete(ticket);
+      }
+      this.#watch(group.name);
+    }
+  }
+
+  /** The groups in memory no longer count. Their members find the coordinator again. */
+  abandon(): void {
+    for (const answer of this.#waiting.values()) answer(notCoordinator());
+    this.#waiting.clear();
+    for (const timer of this.#timers.values()) timer.cancel();
+    this.#timers.clear();
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.abandon();
+  }
+
+  /** Runs a round for a group when a session or a rebalance ends. */
+  #watch(name: string): void {
+    const { rounds, clock, isLeading } = this.#with;
+    this.#timers.get(name)?.cancel();
+    this.#timers.delete(name);
+    const kafka = rounds.current(name)?.kafka;
+    if (kafka === undefined || kafka.isIdle || this.#isClosed) return;
+    const { dueMs } = kafka;
+    const timer = clock.after(Math.min(Math.max(Math.ceil(dueMs - clock.monotonicMs()), 0), checkMs), () => {
+      // A round would take the groups from the new coordinator.
+      if (!isLeading()) rounds.resign();
+      else if (clock.monotonicMs() < dueMs) this.#watch(name);
+      // After a failure the group is read again with the next request.
+      else this.#run(name, { change: () => {} }).catch(() => {});
+    });
+    this.#timers.set(name, timer);
+  }
+
+  /** Runs a request whose reply may come in a later round. */
+  async #ask<Answer extends Joined | Synced>(
+    name: string,
+    signal: AbortSignal | undefined,
+    step: Omit<KafkaStep<void>, 'change'> & { readonly send: (group: Group, ticket: number, nowMs: number) => void },
+  ): Promise<Answer> {
+    const { reply } = await this.#run(name, {
+      ...step,
+      change: (group, nowMs) => {
+        if (this.#isClosed) throw notCoordinator();
+        this.#tickets += 1;
+        step.send(existing(group), this.#tickets, nowMs);
+        return { reply: new Promise<Reply['answer']>((resolve) => this.#waiting.set(this.#tickets, resolve)) };
+      },
+    });
+    const answer = await untilAborted(reply, signal);
+    if (answer instanceof GroupRefusal) throw answer;
+    return answer as Answer;
+  }
+
+  async #run<Answer>(name: string, { isCreating = false, growth, change }: KafkaStep<Answer>): Promise<Answer> {
+    const { rounds, index, clock, isLeading } = this.#with;
+    await index.loaded();
+    if (!isLeading()) throw notCoordinator();
+    return await rounds.run({
+      ...{ groups: [name], isCreating, isKafka: true },
+      growth: (find) => {
+        const group = find(name);
+        return group && growth?.(group);
+      },
+      change: (find, nowMs) => {
+        const group = find(name);
+        // An earlier step of this round has deleted the group. The client's retry creates it.
+        if (group === undefined && isCreating) throw notReady('the group is being deleted');
+        if (group !== undefined && group.kafka.size > 0) noteUse(group, clock.wallMs());
+        const answer = change(group, nowMs);
+        return () => answer;
+      },
+    });
+  }
+}
+
+function existing(group: Group | undefined): Group {
+  if (group === undefined) throw unknownMember();
+  return group;
+}
+
+function growthBy({ log, offset, metadata }: Commit, { cursors }: Group): number {
+  if (offset < 0) return 0;
+  const stored = cursors.get(log);
+  return jsonBytesOf(metadata) + (stored === undefined ? cursorBytes : -jsonBytesOf(stored.metadata ?? ''));
+}
+
+function rosterOf(group: Group, nowMs: number): Roster {
+  const members = group.members(nowMs).map(({ id, report }) => ({
+    id,
+    profile: {
+      ...{ sessionTimeoutMs: 0, rebalanceTimeoutMs: 0, protocolType: '', protocols: [], topics: [] },
+      ...{ clientId: 'commitlog', host: report?.host ?? '', subject: '' },
+    },
+  }));
+  return members.length === 0 ? group.kafka.roster : { ...group.kafka.roster, phase: 'stable', members };
+}
+
+/** Takes the logs from members of the SDK that have expired. @throws `code` if one is alive */
+function takeFromNativeMembers(group: Group, nowMs: number, code: GroupRefusal['code']): void {
+  const members = group.members(nowMs);
+  if (members.length === 0) {
+    group.releaseAll();
+    return;
+  }
+  // Owners that are only known from the store may have died. One lease shows it.
+  if (members.every(({ report }) => report === undefined)) throw notReady('the group may have members');
+  throw new GroupRefusal(code, "the group has members that use Commitlog's SDK: stop them, or use another group");
+}
+
+function notReady(reason: string): GroupRefusal {
+  return new GroupRefusal('COORDINATOR_LOAD_IN_PROGRESS', `${reason}: try again`);
+}
+
+function notCoordinator(): GroupRefusal {
+  return new GroupRefusal('NOT_COORDINATOR', 'another node coordinates the consumer groups');
+}
+
+function refusalOf(work: () => void): GroupRefusal | undefined {
+  try {
+    work();
+    return undefined;
+  } catch (error) {
+    if (error instanceof GroupRefusal) return error;
+    throw error;
+  }
+}

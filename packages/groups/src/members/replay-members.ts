@@ -1,0 +1,78 @@
+import { replayGroupOf } from '@commitlog/record';
+import type { LogIndex } from '../logs/log-index.js';
+import type { FindGroup, Rounds } from '../rounds/rounds.js';
+import type { Group, HeldReport, MemberReport, Selection } from '../state/group.js';
+
+const suffix = '.replay';
+
+/** The id under which a member has the replay of a dead-letter log. No log has such an id. */
+export function replayIdOf(letters: string): string {
+  return `${letters}${suffix}`;
+}
+
+/** The reverse of {@link replayIdOf}; `undefined` for the id of a log. */
+export function lettersIdOf(id: string): string | undefined {
+  return id.endsWith(suffix) ? id.slice(0, -suffix.length) : undefined;
+}
+
+interface ReplayMembersComponents {
+  readonly rounds: Pick<Rounds, 'current'>;
+  readonly index: Pick<LogIndex, 'get'>;
+}
+
+/**
+ * Gives the replay of a log's dead letters to the owner of that log. For that time, the owner is
+ * also a member of `<group>.replay`. So a replay has the lease, epoch and cursor of any other log.
+ */
+export class ReplayMembers {
+  readonly #with: ReplayMembersComponents;
+
+  constructor(components: ReplayMembersComponents) {
+    this.#with = components;
+  }
+
+  /** Whether a request concerns `<group>.replay`, too. */
+  isConcerned(name: string, { id, held, takesReplays }: MemberReport): boolean {
+    if (!takesReplays) return false;
+    const { rounds } = this.#with;
+    const cursors = rounds.current(name)?.cursors;
+    if (held.some(({ log }) => log.endsWith(suffix) || cursors?.get(log)?.replayEnds !== undefined)) return true;
+    return rounds.current(replayGroupOf(name))?.reportOf(id) !== undefined;
+  }
+
+  /** Splits a request between a group and `<group>.replay`. @returns the latter */
+  hear(group: Group, report: MemberReport, find: FindGroup, nowMs: number): Group | undefined {
+    const replay = find(replayGroupOf(group.name));
+    const held = report.held.flatMap((each): HeldReport[] => {
+      const log = lettersIdOf(each.log);
+      // A member skips the letters of other groups, which are no loss.
+      return log === undefined ? [] : [{ ...each, log, skipped: 0 }];
+    });
+    // A slow handler of a replay holds up its source.
+    const slow = new Map(held.map(({ log, slowHandler }) => [this.#with.index.get(log)?.deadLettersOf, slowHandler]));
+    const own = report.held
+      .filter(({ log }) => !log.endsWith(suffix))
+      .map((each) => ({ ...each, slowHandler: each.slowHandler ?? slow.get(each.log) }));
+    group.hear({ ...report, held: own }, nowMs);
+    if (replay === undefined) return undefined;
+    const selection = this.#selectionOf(group, report.id, replay.reportOf(report.id)?.selection);
+    const isLeaving = report.isLeaving || selection.logs.size === 0;
+    replay.hear({ ...report, selection, held, isLeaving, from: 'start', subscription: undefined }, nowMs);
+    for (const { log } of own) {
+      for (const [letters, end] of Object.entries(group.cursors.get(log)?.replayEnds ?? {})) {
+        if ((replay.cursors.get(letters)?.cursor ?? 0) >= end) group.setReplayEnd(log, letters, undefined);
+      }
+    }
+    return replay;
+  }
+
+  /** @param last is returned if nothing has changed, so that the plan stays */
+  #selectionOf(group: Group, member: string, last: Selection | undefined): Selection {
+    const logs = group
+      .logsOf(member)
+      .flatMap(([, { replayEnds = {} }]) => Object.keys(replayEnds))
+      .filter((letters) => this.#with.index.get(letters) !== undefined);
+    const isSame = last?.logs.size === logs.length && logs.every((log) => last.logs.has(log));
+    return isSame ? last : { logs: new Set(logs), version: 1 };
+  }
+}

@@ -1,0 +1,60 @@
+import type { SystemStore } from '@commitlog/cluster';
+import { pagesOf } from '@commitlog/cluster/internal';
+import type { Clock } from '@commitlog/runtime';
+import { CursorScan, encodeCursor, type FoundCursor, groupKeys, resetCursor } from '../state/group-records.js';
+
+interface RewindComponents {
+  readonly store: SystemStore;
+  readonly clock: Clock;
+}
+
+/** The end offsets of logs, by their ids. */
+type Ends = ReadonlyMap<string, number>;
+
+/** Number of keys that are read, and at most written, together. */
+const pageKeys = 500;
+
+/** The cursors that are after the ends of their logs. */
+export async function cursorsAhead(ends: Ends, components: RewindComponents): Promise<readonly FoundCursor[]> {
+  const ahead: FoundCursor[] = [];
+  for await (const page of cursorPages(ends, components)) {
+    ahead.push(...page.filter(({ log, stored }) => stored.cursor > ends.get(log)!));
+  }
+  return ahead;
+}
+
+/**
+ * Moves cursors back to the ends of logs that have lost records. Otherwise groups would skip the
+ * new records at those offsets. Cursors before the end are reset in place, because their owners
+ * may have read further.
+ *
+ * @throws an error if a cursor has changed meanwhile: call this again
+ */
+export async function rewindCursors(ends: Ends, components: RewindComponents): Promise<void> {
+  for await (const page of cursorPages(ends, components)) {
+    const puts = page.map(({ key, log, stored }) => {
+      const value = encodeCursor(resetCursor(stored, Math.min(stored.cursor, ends.get(log)!)));
+      return { kind: 'put', key, value } as const;
+    });
+    const { succeeded } = await components.store.transact({
+      if: page.map(({ key, modRevision }) => ({ key, modRevision })),
+      // The coordinator has the cursors in memory. It reads them again when its key has changed.
+      do: [...puts, { kind: 'put', key: groupKeys.coordinator, value: Buffer.alloc(0) }],
+    });
+    if (!succeeded) throw new Error('a consumer group has changed its cursor during the recovery');
+  }
+}
+
+async function* cursorPages(
+  ends: Ends,
+  components: RewindComponents,
+): AsyncGenerator<readonly (FoundCursor & { readonly key: string; readonly modRevision: number })[], void, undefined> {
+  const scan = new CursorScan();
+  for await (const { entries } of pagesOf({ prefix: groupKeys.prefix, limit: pageKeys }, components)) {
+    const page = entries.flatMap((entry) => {
+      const found = scan.next(entry, (log) => ends.has(log));
+      return found === undefined ? [] : { ...found, key: entry.key, modRevision: entry.modRevision };
+    });
+    if (page.length > 0) yield page;
+  }
+}

@@ -1,0 +1,49 @@
+import { replayGroupOf } from '@commitlog/record';
+import type { StoredCursor } from '../state/group-records.js';
+import type { GroupToRestore } from './restored-cursors.js';
+
+/** A restored dead-letter log. `id` and `source` are ids in the former cluster. */
+interface LetterLog {
+  readonly id: string;
+  readonly newId: string;
+  readonly source: string;
+  readonly nextOffset: number;
+}
+
+/**
+ * Decides what restored cursors know of dead letters. A backup copies cursors before logs, so any
+ * pending letter may be ahead of its cursor.
+ */
+export class RestoredLetters {
+  readonly #groups: ReadonlyMap<string, GroupToRestore>;
+  readonly #replayGroups: ReadonlySet<string>;
+  readonly #byId: Map<string, LetterLog> = new Map();
+  readonly #bySource: Map<string, readonly LetterLog[]> = new Map();
+
+  constructor(groups: readonly GroupToRestore[]) {
+    this.#groups = new Map(groups.map((group) => [group.name, group]));
+    this.#replayGroups = new Set(groups.map(({ name }) => replayGroupOf(name)));
+  }
+
+  add(log: LetterLog): void {
+    this.#byId.set(log.id, log);
+    this.#bySource.set(log.source, [...(this.#bySource.get(log.source) ?? []), log]);
+  }
+
+  /** @param log the former id of the cursor's log, which ends before `untilOffset` */
+  of(group: GroupToRestore, log: string, untilOffset: number): Pick<StoredCursor, 'letters' | 'replayEnds'> {
+    const replayed = this.#replayGroups.has(group.name) ? this.#byId.get(log) : undefined;
+    const replay = replayed === undefined ? this.#groups.get(replayGroupOf(group.name)) : group;
+    const logs = replayed === undefined ? (this.#bySource.get(log) ?? []) : [replayed];
+    const pendingFrom = (id: string): number => replay?.cursors.get(id) ?? 0;
+    const pending = logs.find(({ id, nextOffset }) => pendingFrom(id) < nextOffset);
+    if (pending === undefined) return {};
+    const letters = { log: pending.newId, firstOffset: pendingFrom(pending.id), untilOffset };
+    const ends = logs.flatMap(({ id, newId, nextOffset }) => {
+      const end = Math.min(group.replayEnds?.get(id) ?? 0, nextOffset);
+      return end > pendingFrom(id) ? [[newId, end] as const] : [];
+    });
+    // If the backup could not read `<group>.replay`, the replay would repeat all earlier ones.
+    return replay === undefined || ends.length === 0 ? { letters } : { letters, replayEnds: Object.fromEntries(ends) };
+  }
+}

@@ -1,0 +1,377 @@
+import { ApiError, isNativeGroupName } from '@commitlog/api';
+import { keys } from '@commitlog/catalog/internal';
+import type { SystemStore } from '@commitlog/cluster';
+import { pagesOf } from '@commitlog/cluster/internal';
+import type { Operation } from '@commitlog/kv';
+import { type Clock, type Logger, sleep } from '@commitlog/runtime';
+import type { LogIndex } from '../logs/log-index.js';
+import { remember, subscriptionLimits } from '../logs/subscriptions.js';
+import { Group, type StoredParts } from '../state/group.js';
+import {
+  decodeCursor,
+  decodeGroup,
+  decodeLatest,
+  decodeRoster,
+  encodeCursor,
+  encodeGroup,
+  encodeLatest,
+  encodeRoster,
+  groupKeys,
+  type LatestCursors,
+  parseGroupKey,
+  type StoredCursor,
+  type StoredGroup,
+} from '../state/group-records.js';
+import { emptyRoster } from '../state/kafka-members.js';
+import { cursorGrowth, type Growth, keysMax, type Need, noRoom, plainGrowth } from '../state/key-limits.js';
+import { memberTimeoutMsDefault } from '../state/lease.js';
+import { KeyCount } from './key-count.js';
+import { Office } from './office.js';
+
+/** A larger value counts as several groups or cursors. */
+const valueBytes = 448;
+const recountMs = 10_000;
+/**
+ * A round begins this long after its first request, in ms. It costs a transaction, however many
+ * requests share it.
+ */
+const gatherMs = 30;
+/** Interval at which groups without members leave the memory. */
+const sweepMs = 60_000;
+
+export interface RoundsComponents {
+  readonly store: SystemStore;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly index: Pick<LogIndex, 'get'>;
+  /** Whether all nodes can read cursors that are stored together. Default: true. */
+  readonly isUpgraded?: () => boolean;
+  /** Whether all nodes can read the names of Kafka's groups. Default: true. */
+  readonly hasKafka?: () => boolean;
+  /** How long a silent member with an open connection keeps its logs, in ms. Default: 15,000. */
+  readonly memberTimeoutMs?: number;
+  /** Called after each round with the groups that took part. */
+  readonly onSettled: (groups: readonly Group[]) => void;
+  /** Called when the groups in memory no longer count. Later rounds read them again. */
+  readonly onLeft: () => void;
+  /** Called from time to time. */
+  readonly onSweep: () => void;
+}
+
+/** Finds a group that was requested; `undefined` if it does not exist. */
+export type FindGroup = (name: string) => Group | undefined;
+
+export interface Step<Answer> {
+  /** The groups that it needs. */
+  readonly groups: readonly string[];
+  /** Create groups that do not exist. */
+  readonly isCreating: boolean;
+  /** Whether it comes from a Kafka client, whose groups expire. Default: false. */
+  readonly isKafka?: boolean;
+  /** The values that it adds, or only their sizes. Without room for them, the step fails. */
+  readonly growth?: (find: FindGroup) => Growth | readonly number[] | undefined;
+  /**
+   * Changes the groups at once. Returns a function that makes the answer when the changes are
+   * stored.
+   *
+   * @throws ApiError before it has changed anything
+   */
+  readonly change: (find: FindGroup, nowMs: number) => () => Answer;
+}
+
+interface Waiting extends Step<unknown> {
+  readonly resolve: (answer: unknown) => void;
+  readonly reject: (error: unknown) => void;
+}
+
+/**
+ * Runs requests on groups in rounds. Requests that arrive shortly after each other share a round,
+ * and its changes are written together. A round without changes confirms that this node still
+ * coordinates the groups. So no answer comes from a node that was replaced before the request.
+ */
+export class Rounds {
+  readonly #with: RoundsComponents;
+  readonly #office: Office;
+  readonly #count: KeyCount;
+  readonly #groups: Map<string, Group> = new Map();
+  /** Groups for which the limit on subscriptions was logged. */
+  readonly #overLimit: WeakSet<Group> = new WeakSet();
+  #waiting: Waiting[] = [];
+  #isRunning = false;
+  #isResigning = false;
+  #sweptMs = Number.NEGATIVE_INFINITY;
+
+  constructor(node: string, components: RoundsComponents) {
+    this.#with = components;
+    this.#office = new Office(node, components.store);
+    this.#count = new KeyCount({ prefix: groupKeys.prefix, valueBytes, everyMs: recountMs }, components);
+  }
+
+  /**
+   * @throws ApiError of the step; KvError if the changes could not be written, or if it is unknown
+   *   whether they were
+   */
+  run<Answer>(step: Step<Answer>): Promise<Answer> {
+    return new Promise((resolve, reject) => {
+      this.#waiting.push({ ...step, resolve: resolve as Waiting['resolve'], reject });
+      if (!this.#isRunning) void this.#run();
+    });
+  }
+
+  /** A group that is in memory because it had members lately. */
+  current(name: string): Group | undefined {
+    return this.#groups.get(name);
+  }
+
+  /** Another node leads the store. If this one coordinates again, members get full sessions. */
+  resign(): void {
+    if (this.#isRunning) this.#isResigning = true;
+    else this.#leave();
+  }
+
+  /** The data of a log was deleted. Its cursors are deleted with the next change of their group. */
+  purged(log: string): void {
+    for (const group of this.#groups.values()) group.forget(log);
+  }
+
+  /** @throws ApiError `RESOURCE_EXHAUSTED` unless the store has room for one more cursor */
+  async requireRoom(group?: Group): Promise<void> {
+    const growth = group === undefined ? plainGrowth('', [1]) : cursorGrowth(group, [1]);
+    if (!(await this.#hasRoom(growth))) throw noRoom(growth);
+  }
+
+  #hasRoom({ sizes, need }: Omit<Growth, 'group'>): Promise<boolean> {
+    return this.#count.hasRoom(sizes, keysMax[need]);
+  }
+
+  async #run(): Promise<void> {
+    this.#isRunning = true;
+    while (this.#waiting.length > 0) {
+      await sleep(gatherMs, this.#with.clock);
+      const steps = this.#waiting.splice(0);
+      try {
+        await this.#round(steps);
+      } catch (error) {
+        // The memory may differ from the store now.
+        this.#leave();
+        for (const { reject } of steps) reject(error);
+      }
+      if (this.#isResigning) this.#leave();
+    }
+    this.#isRunning = false;
+  }
+
+  #leave(): void {
+    this.#isResigning = false;
+    this.#office.leave();
+    this.#with.onLeft();
+  }
+
+  async #round(steps: readonly Waiting[]): Promise<void> {
+    const { clock, onSettled } = this.#with;
+    if (!this.#office.isHeld) {
+      this.#groups.clear();
+      await this.#office.take();
+    }
+    const creators = new Map<string, Waiting | undefined>();
+    for (const step of steps) {
+      for (const name of step.groups) creators.set(name, step.isCreating ? step : creators.get(name));
+    }
+    const problems = new Map<string, ApiError>();
+    await Promise.all(
+      [...creators].map(async ([name, creator]) => {
+        const problem = await this.#load(name, creator);
+        if (problem !== undefined) problems.set(name, problem);
+      }),
+    );
+    const find: FindGroup = (name) => {
+      const problem = problems.get(name);
+      if (problem !== undefined) throw problem;
+      const group = this.#groups.get(name);
+      return group?.isDeleted === true ? undefined : group;
+    };
+    const claims = await this.#claimRoom(steps, find);
+    const nowMs = clock.monotonicMs();
+    const groups = [...creators.keys()].flatMap((name) => this.#groups.get(name) ?? []);
+    const records = new Map(groups.map((group) => [group, group.record]));
+    const outcomes = steps.map((step) => {
+      const claim = claims.get(step);
+      if (claim instanceof ApiError) return { error: claim };
+      const outcome = attempt(() => step.change(find, nowMs));
+      // Otherwise a client that repeats a refused request would use up the room of the others.
+      if ('error' in outcome && claim !== undefined) this.#count.release(claim.sizes);
+      return outcome;
+    });
+    for (const group of groups) group.settle(nowMs);
+    const unused = this.#sweep(nowMs);
+    await this.#storeRecords(records);
+    await this.#store([...new Set([...groups, ...unused])]);
+    for (const [at, { resolve, reject }] of steps.entries()) {
+      const outcome = outcomes[at]!;
+      const answer = 'error' in outcome ? outcome : attempt(outcome.value);
+      if ('error' in answer) reject(answer.error);
+      else resolve(answer.value);
+    }
+    onSettled(groups.filter(({ isDeleted }) => !isDeleted));
+    for (const { name } of unused) this.#groups.delete(name);
+  }
+
+  /** @returns for each step that adds values, the room that it has got, or its refusal */
+  async #claimRoom(steps: readonly Waiting[], find: FindGroup): Promise<ReadonlyMap<Waiting, Growth | ApiError>> {
+    const claims = new Map<Waiting, Growth | ApiError>();
+    for (const step of steps) {
+      const found = attempt(() => step.growth?.(find));
+      if ('error' in found || found.value === undefined) continue;
+      const wanted = 'need' in found.value ? found.value : plainGrowth(step.groups[0] ?? '', found.value);
+      const growth = { ...wanted, sizes: wanted.sizes.filter((bytes) => bytes > 0) };
+      if (growth.sizes.length > 0) claims.set(step, (await this.#hasRoom(growth)) ? growth : noRoom(growth));
+    }
+    return claims;
+  }
+
+  /** Stores the records that have changed. Cursors may rely on them, so they go first. */
+  async #storeRecords(before: ReadonlyMap<Group, StoredGroup>): Promise<void> {
+    const changed = [...before.keys()].filter((group) => group.record !== before.get(group) && !group.isDeleted);
+    if (changed.length > 0) await this.#office.write(changed.map(({ name, record }) => putRecord(name, record)));
+  }
+
+  async #store(groups: readonly Group[]): Promise<void> {
+    const isUpgraded = this.#with.isUpgraded?.() ?? true;
+    const operations = groups.flatMap((group) => operationsOf(group, isUpgraded));
+    for (const group of groups) if (!group.isDeleted) operations.push(...(await this.#subscribe(group)));
+    if (operations.length === 0) await this.#office.confirm();
+    else await this.#office.write(operations);
+    for (const { name, isDeleted } of groups) if (isDeleted) this.#groups.delete(name);
+  }
+
+  /** Adds the subscriptions of the members to a group's record. Usually it has them already. */
+  async #subscribe(group: Group): Promise<readonly Operation[]> {
+    const { clock, logger } = this.#with;
+    const { subscriptions = [] } = group.record;
+    const used = group.members(clock.monotonicMs()).flatMap(({ report }) => report?.subscription ?? []);
+    const { kept, isComplete } = remember(subscriptions, used);
+    if (kept === subscriptions && isComplete) return [];
+    const record = { ...group.record, subscriptions: kept };
+    const value = encodeGroup(record);
+    const growth = cursorGrowth(group, [value.length]);
+    if (kept !== subscriptions && (value.length <= valueBytes || (await this.#hasRoom(growth)))) {
+      group.record = record;
+      return [{ kind: 'put', key: groupKeys.group(group.name), value }];
+    }
+    if (!this.#overLimit.has(group)) {
+      const message =
+        'a consumer group cannot remember more patterns: its lag may miss new logs while its members are down';
+      logger.warn({ group: group.name, limits: { ...subscriptionLimits, cursorsMax: keysMax[growth.need] } }, message);
+    }
+    this.#overLimit.add(group);
+    return [];
+  }
+
+  /** Reads a group into memory. @returns why it cannot be created */
+  async #load(name: string, creator: Waiting | undefined): Promise<ApiError | undefined> {
+    if (this.#groups.has(name)) return undefined;
+    const { store, clock, memberTimeoutMs = memberTimeoutMsDefault } = this.#with;
+    const found = await store.get(groupKeys.group(name));
+    if (found === undefined && creator === undefined) return undefined;
+    if (found === undefined && !isNativeGroupName(name) && this.#with.hasKafka?.() === false) return notUpgraded(name);
+    if (found === undefined) {
+      const growth = { group: name, need: await this.#needToCreate(name), sizes: [1] };
+      if (!(await this.#hasRoom(growth))) return noRoom(growth);
+    }
+    const stored =
+      found === undefined
+        ? { cursors: new Map(), latest: new Map(), revision: 0, roster: emptyRoster }
+        : await this.#partsOf(name);
+    const createdMs = clock.wallMs();
+    const record = found ? decodeGroup(found) : { createdMs, ...(creator?.isKafka && { kafkaUsedMs: createdMs }) };
+    const createRevision = found?.createRevision ?? (await this.#office.write([putRecord(name, record)]));
+    const group = new Group({ name, record, createRevision }, stored, clock.monotonicMs(), memberTimeoutMs);
+    for (const log of stored.cursors.keys()) if (await this.#isPurged(log)) group.forget(log);
+    this.#groups.set(name, group);
+    return undefined;
+  }
+
+  /** `billing.replay` only holds further cursors of `billing`. */
+  async #needToCreate(name: string): Promise<Need> {
+    const owner = name.replace(/\.replay$/, '');
+    const isReplay = owner !== name && (await this.#with.store.get(groupKeys.group(owner))) !== undefined;
+    return isReplay ? 'firstCursors' : 'newGroup';
+  }
+
+  async #partsOf(name: string): Promise<StoredParts> {
+    const prefix = groupKeys.parts(name);
+    const cursors = new Map<string, StoredCursor>();
+    let latest: LatestCursors = new Map();
+    let roster = emptyRoster;
+    let revision = 0;
+    for await (const { entries } of pagesOf({ prefix }, this.#with)) {
+      for (const entry of entries) {
+        const key = parseGroupKey(entry.key);
+        if (key.kind === 'latest') latest = decodeLatest(entry);
+        if (key.kind === 'roster') roster = decodeRoster(entry);
+        if (key.kind !== 'cursor') continue;
+        cursors.set(key.log, decodeCursor(entry));
+        revision = Math.max(revision, entry.modRevision);
+      }
+    }
+    return { cursors, latest, revision, roster };
+  }
+
+  /** Ids are never used again, so a log that is missing in the current catalog never comes back. */
+  async #isPurged(log: string): Promise<boolean> {
+    return this.#with.index.get(log) === undefined && (await this.#with.store.get(keys.log(log))) === undefined;
+  }
+
+  /** From time to time, returns the groups that can leave the memory once they are stored. */
+  #sweep(nowMs: number): readonly Group[] {
+    if (nowMs - this.#sweptMs < sweepMs) return [];
+    this.#sweptMs = nowMs;
+    const unused = [...this.#groups.values()].filter(
+      (group) => group.members(nowMs - sweepMs).length === 0 && group.kafka.isIdle,
+    );
+    for (const group of unused) group.releaseAll();
+    this.#with.onSweep();
+    return unused;
+  }
+}
+
+function notUpgraded(name: string): ApiError {
+  const message = `a group cannot have the name ${JSON.stringify(name)} until all nodes are upgraded: use only letters, digits, "-", "_" and "."`;
+  return new ApiError('FAILED_PRECONDITION', message);
+}
+
+function putRecord(name: string, record: StoredGroup): Operation {
+  return { kind: 'put', key: groupKeys.group(name), value: encodeGroup(record) };
+}
+
+function operationsOf(group: Group, isUpgraded: boolean): readonly Operation[] {
+  const { name } = group;
+  if (group.isDeleted) {
+    return [
+      { kind: 'delete', key: groupKeys.group(name) },
+      { kind: 'delete-prefix', prefix: groupKeys.parts(name) },
+    ];
+  }
+  const roster = group.kafka.takeChange();
+  const cursors = cursorOperationsOf(group, isUpgraded);
+  if (roster === undefined) return cursors;
+  return [...cursors, { kind: 'put', key: groupKeys.roster(name), value: encodeRoster(roster) }];
+}
+
+function cursorOperationsOf(group: Group, isUpgraded: boolean): readonly Operation[] {
+  const { name } = group;
+  const { cursors, latest } = group.takeChanges(isUpgraded);
+  if (latest !== undefined) return [{ kind: 'put', key: groupKeys.latest(name), value: encodeLatest(latest) }];
+  return cursors.map(([log, cursor]) => {
+    const key = groupKeys.cursor(name, log);
+    return cursor === undefined ? { kind: 'delete', key } : { kind: 'put', key, value: encodeCursor(cursor) };
+  });
+}
+
+function attempt<Value>(work: () => Value): { readonly value: Value } | { readonly error: unknown } {
+  try {
+    return { value: work() };
+  } catch (error) {
+    return { error };
+  }
+}

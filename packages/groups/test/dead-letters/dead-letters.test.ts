@@ -1,0 +1,91 @@
+import type { Session } from '@commitlog/broker';
+import { deadLetterHeaders, encodeBatch, stampBatch } from '@commitlog/record';
+import { expect, it, vi } from 'vitest';
+import { DeadLetters } from '../../src/dead-letters/dead-letters.js';
+import { TestGroups } from '../groups.js';
+
+function letterOf(offset: number, group?: string): Buffer {
+  const headers: { key: string; value: Buffer }[] = [
+    { key: deadLetterHeaders.offset, value: Buffer.from(`${offset}`) },
+  ];
+  if (group !== undefined) headers.push({ key: deadLetterHeaders.group, value: Buffer.from(group) });
+  return encodeBatch([{ value: Buffer.from('!'), headers }]);
+}
+
+/** The log `orders`, with an empty dead-letter log. */
+async function open() {
+  const groups = await TestGroups.open(['orders']);
+  const { system, coordinator } = groups;
+  const { catalog, clock, random, store } = system;
+  await system.result(catalog.find('orders').then((found) => catalog.openDeadLetters(found!.log.id)));
+  groups.logs.set('orders.dead', { start: 0, end: 0 });
+  const stored: Buffer[] = [];
+  const session = {
+    bounds: async () => ({ startOffset: 0, endOffset: stored.length }),
+    async *read(_: unknown, { from: { offset } }: { from: { offset: number } }) {
+      yield { bytes: stored[offset], nextOffset: offset + 1 };
+    },
+    openProducer: vi.fn<() => Promise<object>>(async () => ({ producerId: 1, producerEpoch: 0 })),
+    append: vi.fn<(call: unknown, batch: Buffer) => Promise<object>>(async (_, batch) => {
+      stampBatch(batch, { index: 1, term: 1, baseOffset: stored.length, appendTime: 1 });
+      return { baseOffset: stored.push(batch) - 1 };
+    }),
+    close() {},
+  };
+  const principal = { kind: 'client', subject: 'root' } as const;
+  const letters = new DeadLetters({
+    ...{ coordinator, catalog, clock, random, store, principal },
+    ...{ broker: { session: () => session as unknown as Session }, hasGroupReplays: () => true },
+  });
+  const { signal } = new AbortController();
+  const caller = { principal, signal, deadlineMs: Number.POSITIVE_INFINITY, timesForwarded: 0, mayUse: () => true };
+  const join = async (group: string, log = 'orders') => {
+    const member = groups.member({ group, logs: [log] });
+    await member.sync();
+    const { id: logId, epoch } = member.held.get(log)!;
+    const owner = { group, memberId: member.id, logId, epoch };
+    return {
+      leave: () => member.leave(),
+      append: (batch: Buffer, offset?: bigint) => system.result(letters.append({ ...owner, batch, offset }, caller)),
+      find: async () => (await system.result(letters.find(owner, caller))).records.map(({ offset }) => offset),
+    };
+  };
+  return { join, session, access: coordinator.parts.access };
+}
+
+it.each([1n, undefined])('no group can make another one skip a record (offset: %s)', async (offset) => {
+  const { join } = await open();
+  const [billing, audit] = [await join('billing'), await join('audit')];
+  await billing.append(letterOf(2, 'billing'), 2n);
+  await expect(audit.append(letterOf(1, 'billing'), offset)).rejects.toMatchObject({ code: 'INVALID_REQUEST' });
+  await audit.append(letterOf(1), offset);
+  await billing.leave();
+  expect(await (await join('billing')).find()).toEqual([2n]);
+});
+
+it('checks the permission and the owner each time it finds letters', async () => {
+  const { join, access } = await open();
+  const billing = await join('billing');
+  await billing.find();
+  vi.spyOn(access, 'requireOnLog').mockImplementationOnce((_, action, log) => {
+    throw new Error(`no ${action} for ${log}`);
+  });
+  await expect(billing.find()).rejects.toThrow('no consume for orders');
+  await billing.leave();
+  await expect(billing.find()).rejects.toMatchObject({ code: 'PRODUCER_FENCED' });
+});
+
+it('a former owner does not open the producer again', async () => {
+  const { join, session } = await open();
+  const billing = await join('billing');
+  session.append.mockRejectedValueOnce(new Error('no answer'));
+  await expect(billing.append(letterOf(1, 'billing'), 1n)).rejects.toThrow('no answer');
+  await billing.leave();
+  await expect(billing.append(letterOf(1, 'billing'), 1n)).rejects.toMatchObject({ code: 'PRODUCER_FENCED' });
+  expect(session.openProducer).toHaveBeenCalledOnce();
+});
+
+it('a direct reader of a dead-letter log has nothing to skip', async () => {
+  const { join } = await open();
+  expect(await (await join('billing.replay', 'orders.dead')).find()).toEqual([]);
+});

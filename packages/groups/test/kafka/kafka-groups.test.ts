@@ -1,0 +1,131 @@
+import { expect, it, vi } from 'vitest';
+import { GroupCoordinator } from '../../src/coordinator.js';
+import { KeyCount } from '../../src/rounds/key-count.js';
+import { TestGroups } from '../groups.js';
+import { joinRequest } from '../kafka-requests.js';
+
+const tool = { memberId: '', generation: -1 };
+const logger = { debug() {}, info() {}, warn() {}, error() {} };
+
+async function opened(names = ['orders/0']) {
+  const groups = await TestGroups.open(names);
+  const { system } = groups;
+  const ids = await Promise.all(names.map(async (name) => (await system.catalog.find(name))!.log.id));
+  const commit = (offset: number, metadata = '', logs = ids) => {
+    const commits = logs.map((log) => ({ log, offset, metadata }));
+    return system.result(groups.coordinator.kafka.commit('billing', tool, commits));
+  };
+  const coordinatorWith = (components: object) => {
+    const { store, clock } = system;
+    const { positions } = groups;
+    return new GroupCoordinator('b', { store, clock, positions, logger, security: 'insecure', ...components });
+  };
+  return { groups, system, ids, commit, coordinatorWith };
+}
+
+it('lets a successor read a rewind, and an offset after a deletion', async () => {
+  const { groups, system, ids, commit } = await opened();
+  const stored = async () => {
+    groups.coordinator = groups.newCoordinator('b');
+    return (await system.result(groups.coordinator.kafka.committed('billing'))).get(ids[0]!)?.offset;
+  };
+  for (const offset of [5, 9, -1]) await commit(offset);
+  expect(await stored()).toBeUndefined();
+  await commit(2);
+  expect(await stored()).toBe(2);
+  for (const offset of [8, 3]) await commit(offset);
+  expect(await stored()).toBe(3);
+});
+
+it('refuses only commits that need room while the store is full', async () => {
+  const { commit } = await opened();
+  await commit(1, 'abc');
+  using full = vi.spyOn(KeyCount.prototype, 'hasRoom').mockResolvedValue(false);
+  await commit(2, 'def');
+  await expect(commit(3, 'x'.repeat(1000))).rejects.toMatchObject({ code: 'RESOURCE_EXHAUSTED' });
+  expect(full).toHaveBeenCalledExactlyOnceWith([997], 250_000);
+});
+
+it('gives a member of the SDK a committed offset beyond the end as the end', async () => {
+  const { groups, commit } = await opened();
+  groups.logs.get('orders/0')!.end = 7;
+  await commit(100, 'stream time');
+  const member = groups.member();
+  await member.sync();
+  expect(member.held.get('orders/0')?.cursor).toBe(7);
+  await expect(commit(1)).rejects.toMatchObject({ code: 'UNKNOWN_MEMBER_ID' });
+  const join = groups.coordinator.kafka.join('billing', joinRequest('a'));
+  await expect(groups.system.result(join)).rejects.toMatchObject({ code: 'INCONSISTENT_GROUP_PROTOCOL' });
+});
+
+it('ends a waiting join when another node leads', async () => {
+  const { system, coordinatorWith } = await opened();
+  let isLeading = true;
+  const { kafka } = coordinatorWith({ isLeading: () => isLeading });
+  await system.result(kafka.join('billing', joinRequest('a')));
+  const waiting = kafka.join('billing', joinRequest('b')).catch((error) => error.code);
+  await system.pass(1000);
+  isLeading = false;
+  expect(await system.result(waiting)).toBe('NOT_COORDINATOR');
+});
+
+it('stores no escaped name until all nodes can read it', async () => {
+  const { system, coordinatorWith } = await opened();
+  const { administration } = coordinatorWith({ hasKafka: () => false });
+  const request = { group: 'my sink', logs: ['orders/0'], to: { $case: 'end', value: true } as const, isDryRun: false };
+  const reset = administration.reset(request, { kind: 'client', subject: 'root' });
+  await expect(system.result(reset)).rejects.toMatchObject({ code: 'FAILED_PRECONDITION' });
+});
+
+it('lists groups with any name once, page by page', async () => {
+  const { groups, system, ids } = await opened();
+  const names = ['a', 'a b', 'a%20b', 'a/logs/x', 'a-b', 'ü', '__proto__'];
+  const commits = [{ log: ids[0]!, offset: 1, metadata: '' }];
+  await system.result(Promise.all(names.map((name) => groups.coordinator.kafka.commit(name, tool, commits))));
+  const listed: string[] = [];
+  for (let after: string | undefined; after !== ''; ) {
+    const page = await groups.result((of, principal) =>
+      of.list({ prefix: '', after: after ?? '', limit: 2 }, principal),
+    );
+    listed.push(...page.groups.map(({ group, logs }) => `${group}: ${logs}`));
+    after = page.next;
+  }
+  expect(listed.sort()).toEqual(names.map((name) => `${name}: 1`).sort());
+});
+
+it('ignores a member of the SDK that has expired, also after an election', async () => {
+  const { groups, system, ids } = await opened();
+  const expired = groups.member();
+  await expired.sync();
+  await system.pass(4000);
+  const joined = await system.result(groups.coordinator.kafka.join('billing', joinRequest('a')));
+  await system.result(groups.coordinator.kafka.sync('billing', { ...joined, shares: new Map() }));
+  groups.coordinator = groups.newCoordinator('b');
+  const { kafka } = groups.coordinator;
+  await system.result(kafka.commit('billing', joined, [{ log: ids[0]!, offset: 4, metadata: '' }]));
+  expired.process('orders/0', 9);
+  await expired.leave();
+  expect((await system.result(kafka.committed('billing'))).get(ids[0]!)?.offset).toBe(4);
+});
+
+it('refuses a commit with more than 1 MiB of metadata', async () => {
+  const { commit } = await opened();
+  const logs = Array.from({ length: 300 }, (_, at) => `${at}`);
+  await expect(commit(1, 'x'.repeat(4096), logs)).rejects.toMatchObject({ code: 'INVALID_COMMIT_OFFSET_SIZE' });
+});
+
+it('shows a group as empty whose members have died together with the coordinator', async () => {
+  const { groups, system, coordinatorWith } = await opened();
+  await system.result(groups.coordinator.kafka.join('billing', joinRequest('a')));
+  groups.coordinator.close();
+  // It looks for unused groups after a second.
+  const after = (ms: number, callback: () => void) => system.clock.after(Math.min(ms, 1000), callback);
+  const { clock } = system;
+  groups.coordinator = coordinatorWith({
+    clock: { after, monotonicMs: () => clock.monotonicMs(), wallMs: () => clock.wallMs() },
+  });
+  const phase = async () => (await groups.result((of) => of.rosters(() => true))).get('billing')?.phase;
+  expect(await phase()).toBe('assigning');
+  await system.pass(13_000);
+  expect(await phase()).toBe('empty');
+});

@@ -1,0 +1,49 @@
+import { LogRecovery } from '@commitlog/broker/internal';
+import { inspecting } from '@commitlog/broker/test/recovery/inspected-nodes.js';
+import { LogNodes } from '@commitlog/broker/test/replicas/log-nodes.js';
+import { expect, it, onTestFinished } from 'vitest';
+import { cursorsAhead, rewindCursors } from '../../src/restore/cursor-rewind.js';
+import { Office } from '../../src/rounds/office.js';
+import { decodeCursor, encodeCursor, encodeLatest, firstCursor, groupKeys } from '../../src/state/group-records.js';
+
+it.each([
+  ['a log with its own group', 0],
+  ['a small log', 4096],
+])('moves cursors back when %s is recovered, and tells the coordinator', async (_, smallBytesMax) => {
+  const nodes = await LogNodes.open('recovery', 'abc', smallBytesMax);
+  onTestFinished(() => nodes.stop());
+  nodes.rewindCursors = (ends) => rewindCursors(ends, nodes.system);
+  const result = <T>(promise: Promise<T>) => nodes.system.result(promise);
+  const cut = async (names: string) => {
+    await nodes.system.pass(200);
+    for (const name of names) await nodes.cutPower(name);
+  };
+  const log = await nodes.create('orders', { replicas: 3 });
+  const { store } = nodes.system;
+  const office = new Office('a', store);
+  const first = firstCursor({ createdMs: 0 });
+  const keys = [groupKeys.cursor('fast', log.id), groupKeys.cursor('slow', log.id), groupKeys.cursor('slow', 'x')];
+  await result(office.take());
+  await result(
+    office.write([
+      ...keys.map((key) => ({ kind: 'put', key, value: encodeCursor(first) }) as const),
+      { kind: 'put', key: groupKeys.latest('fast'), value: encodeLatest([[log.id, { ...first, cursor: 2 }]]) },
+    ]),
+  );
+  await cut('c');
+  await nodes.append(log, 'lost');
+  await cut('ab');
+  await nodes.start('c');
+  const recovery = () =>
+    new LogRecovery('orders', { ...inspecting(nodes), cursorsAhead: (ends) => cursorsAhead(ends, nodes.system) });
+  const plan = await result(recovery().plan());
+  expect(plan.logs).toMatchObject([{ groupsAhead: ['fast'] }]);
+  await result(recovery().carryOut(plan.planId));
+  const stored = await result(Promise.all(keys.map((key) => store.get(key))));
+  expect(stored.map((entry) => decodeCursor(entry!))).toMatchObject([
+    { cursor: 1, epoch: 1, resetEpoch: 1 },
+    { cursor: 0, epoch: 1 },
+    first,
+  ]);
+  await expect(result(office.confirm())).rejects.toMatchObject({ code: 'not-leader' });
+});
