@@ -43,8 +43,8 @@ export const layers = {
   client: ['api', 'record', 'runtime'],
   // packages
   groups: ['api', 'auth', 'broker', 'catalog', 'cluster', 'kv', 'record', 'replicated-log', 'runtime'],
-  broker: ['api', 'auth', 'catalog', 'cluster', 'kv', 'log', 'raft', 'record', 'replicated-log', 'runtime'],
-  catalog: ['api', 'cluster', 'kv', 'raft', 'runtime'],
+  broker: ['api', 'auth', 'catalog', 'cluster', 'kv', 'raft', 'record', 'replicated-log', 'runtime'],
+  catalog: ['api', 'cluster', 'kv', 'log', 'raft', 'record', 'replicated-log', 'runtime'],
   cluster: ['api', 'auth', 'kv', 'log', 'membership', 'raft', 'record', 'replicated-log', 'runtime'],
   kv: ['replicated-log', 'raft', 'log', 'record', 'runtime'],
   'replicated-log': ['raft', 'log', 'record', 'runtime'],

@@ -427,9 +427,6 @@ importers:
       '@commitlog/kv':
         specifier: workspace:^
         version: link:../kv
-      '@commitlog/log':
-        specifier: workspace:^
-        version: link:../log
       '@commitlog/raft':
         specifier: workspace:^
         version: link:../raft
@@ -464,9 +461,18 @@ importers:
       '@commitlog/kv':
         specifier: workspace:^
         version: link:../kv
+      '@commitlog/log':
+        specifier: workspace:^
+        version: link:../log
       '@commitlog/raft':
         specifier: workspace:^
         version: link:../raft
+      '@commitlog/record':
+        specifier: workspace:^
+        version: link:../record
+      '@commitlog/replicated-log':
+        specifier: workspace:^
+        version: link:../replicated-log
       '@commitlog/runtime':
         specifier: workspace:^
         version: link:../runtime

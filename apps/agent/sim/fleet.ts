@@ -1,5 +1,4 @@
-import type { Nodes } from '@commitlog/catalog';
-import type { NodeState, Zones } from '@commitlog/catalog/internal';
+import type { NodeState, Nodes, Zones } from '@commitlog/catalog';
 import type { Sometimes } from '@commitlog/simulation';
 import type { World } from '@commitlog/simulation/cluster';
 import { Channels } from './network/channels.js';

@@ -1,8 +1,8 @@
 import { adminV1, type CallContext, logsV1, logV1, manyLogsV1 } from '@commitlog/api';
 import { inspectionV1, membershipV1, peerProtocol, requestsV1, systemV1 } from '@commitlog/api/peer';
 import { Tokens } from '@commitlog/auth/server';
-import { DataDirectory, type Identity } from '@commitlog/cluster';
-import { Alarms, insecurePeers, type NodeGroup, newId, Quarantine } from '@commitlog/cluster/internal';
+import { DataDirectory, type Identity, type NodeGroup } from '@commitlog/cluster';
+import { Alarms, insecurePeers, newId, Quarantine } from '@commitlog/cluster/internal';
 import type { Service } from '@commitlog/simulation/cluster';
 import { ClusterNode } from '../src/assembly/cluster-node.js';
 import type { ClusterNodeComponents } from '../src/assembly/node-parts.js';

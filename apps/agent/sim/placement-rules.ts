@@ -1,5 +1,4 @@
-import type { CatalogEntry, Nodes } from '@commitlog/catalog';
-import type { Zones } from '@commitlog/catalog/internal';
+import type { CatalogEntry, Nodes, Zones } from '@commitlog/catalog';
 
 /**
  * Says what is wrong with the places of a log's replicas at rest. These are the rules for users,

@@ -13,11 +13,10 @@ import {
 } from '@commitlog/api';
 import { coordinatorV1, inspectionV1, membershipV1, raftV1, requestsV1, systemV1 } from '@commitlog/api/peer';
 import { searchNames } from '@commitlog/catalog/internal';
-import { AgentError, DataDirectory, type Identity } from '@commitlog/cluster';
+import { AgentError, DataDirectory, type HostNames, type Identity } from '@commitlog/cluster';
 import {
   Alarms,
   addressText,
-  type HostNames,
   identify,
   introduce,
   KeyringFile,
@@ -47,8 +46,7 @@ import { HttpAccess } from './http/access.js';
 import { HttpGateway } from './http/http-gateway.js';
 import type { KafkaListener } from './kafka/listener.js';
 import type { KafkaSockets } from './kafka/sockets.js';
-import type { EndpointAnswer, EndpointRequest } from './observability/endpoints.js';
-import { Endpoints } from './observability/endpoints.js';
+import { type EndpointAnswer, type EndpointRequest, Endpoints } from './observability/endpoints.js';
 import { LogActivity } from './observability/log-activity.js';
 import { Metrics } from './observability/metrics.js';
 import { TraceStreams } from './observability/trace-streams.js';

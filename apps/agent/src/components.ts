@@ -4,13 +4,8 @@
  * @packageDocumentation
  */
 
-export { GrpcTransport } from '@commitlog/cluster';
-export {
-  GossipExchanges,
-  type GossipExchangesComponents,
-  type GrpcTransportComponents,
-  type GrpcTransportInit,
-} from '@commitlog/cluster/internal';
+export { GrpcTransport, type GrpcTransportComponents, type GrpcTransportInit } from '@commitlog/cluster';
+export { GossipExchanges, type GossipExchangesComponents } from '@commitlog/cluster/internal';
 export {
   DeadLetters,
   type DeadLettersComponents,

@@ -4,14 +4,13 @@
  * @packageDocumentation
  */
 
+export { NodeLogs, type StreamCatalog } from '@commitlog/catalog';
 export { Broker, type BrokerComponents } from './broker.js';
 export type { AppendCall, Appended, AppendOptions, ProducerAnswer, ProducerRequest } from './calls/append-types.js';
 export type { Call, Caller } from './calls/call.js';
 export type { SessionOptions } from './calls/permissions.js';
 export type { Compacting, LogBounds, LogInfo, LogLocation, ReadOptions, Slice } from './calls/read-types.js';
 export type { LogAdministration } from './log-administration.js';
-export { NodeLogs } from './replicas/node-logs.js';
-export type { StreamCatalog } from './replicas/stream-catalog.js';
 export { MissingStream, type Streams } from './requests/streams.js';
 export { withAddress } from './routing/errors.js';
 export type { Session } from './session.js';

@@ -5,10 +5,13 @@ import {
   type CatalogEntry,
   CatalogError,
   type CatalogLog,
+  type ChangeOptions,
+  type DeletedLog,
   type LogPurpose,
   type LogSettings,
+  type NameOptions,
 } from '@commitlog/catalog';
-import { type ChangeOptions, type DeletedLog, type NameOptions, startOf } from '@commitlog/catalog/internal';
+import { startOf } from '@commitlog/catalog/internal';
 import type { Call, Caller } from './calls/call.js';
 import { withCatalog } from './calls/catalog-errors.js';
 import { lastDeleted, namesWithDeadLetters, placeOf } from './calls/deleted-logs.js';

@@ -1,14 +1,16 @@
 import { ApiError, partitionName, requireLogName } from '@commitlog/api';
 import type {
   Catalog,
+  ChangeOptions,
   LogSettings,
+  NameOptions,
   OpenedPartitions,
   PartitionedCatalog,
   PartitionedEntry,
   PartitionedLog,
   WantedPartitions,
 } from '@commitlog/catalog';
-import { type ChangeOptions, type NameOptions, partitionNames } from '@commitlog/catalog/internal';
+import { partitionNames } from '@commitlog/catalog/internal';
 import type { Caller } from './calls/call.js';
 import { withCatalog } from './calls/catalog-errors.js';
 import { deletedPartitions, namesWithDeadLetters } from './calls/deleted-logs.js';

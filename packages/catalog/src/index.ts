@@ -24,4 +24,6 @@ export type {
   PartitionedLog,
   WantedPartitions,
 } from './records/catalog-types.js';
+export { NodeLogs } from './replicas/node-logs.js';
+export type { StreamCatalog } from './replicas/stream-catalog.js';
 export type * from './signature-types.js';

@@ -10,24 +10,9 @@ export { logsMax } from './logs/log-count.js';
 export { defaultSettings } from './logs/log-settings.js';
 export { type NameSearch, searchNames } from './logs/name-search.js';
 export { partitionNames } from './logs/partitions.js';
-export { TaskSweeper } from './partitioned/task-sweeper.js';
 export { balancingMoves, leaderChanges } from './placement/balance.js';
 export { CopyLimit } from './placement/copy-limit.js';
-export { type DrainProgress, drainProgress } from './placement/drain-progress.js';
-export {
-  examplesMax,
-  healthOf,
-  isUnderReplicated,
-  isVoting,
-  type LogRisk,
-  type LogsHealth,
-  onlyCopiesOn,
-  riskOf,
-  spareVoters,
-} from './placement/logs-health.js';
-export { NodeRecords } from './placement/node-records.js';
-export { NodeStates } from './placement/node-states.js';
-export { type NodeState, nextChange, promisedVoters, type Zones } from './placement/placement.js';
+export { examplesMax, type LogRisk } from './placement/logs-health.js';
 export { preferredLeader } from './placement/preferred-leader.js';
 export { notFound } from './records/catalog-error.js';
 export {
@@ -35,9 +20,7 @@ export {
   decodeReplica,
   encodeLog,
   encodeReplica,
-  entryChange,
   entryOf,
-  findStored,
   isForksOnly,
   isPlaced,
   keys,
@@ -45,16 +28,11 @@ export {
   memberOf,
   ownCopy,
   prefixes,
-  putReplica,
   readEntry,
-  type StoredEntry,
-  servedEntry,
   startOf,
 } from './records/catalog-records.js';
-export type { ChangeOptions, DeletedLog, NameOptions } from './records/catalog-types.js';
 export {
   decodePartitioned,
-  findPartitioned,
   type PartitionedRecord,
   parsePartition,
   partitionedNameOf,
@@ -63,6 +41,17 @@ export {
   partitionsText,
   placeIn,
 } from './records/partitioned-records.js';
-export { decodeSeal, isPending, nameOf, type PendingSeal, sealsPrefix } from './records/pending-seals.js';
-export { ReplicaRegister } from './records/replica-register.js';
+export { sealsPrefix } from './records/pending-seals.js';
 export { transact } from './records/transact.js';
+export { Inspection, type InspectionComponents, type Inspector } from './recovery/inspection.js';
+export { LogRecovery, type LogRecoveryComponents } from './recovery/log-recovery.js';
+export { verifyLogs } from './recovery/verify-logs.js';
+export { CatchUp } from './replicas/catch-up.js';
+export { deleteDirectory } from './replicas/delete-directory.js';
+export type { SharedLogSettings } from './replicas/hosted-log.js';
+export { LogChanges } from './replicas/log-changes.js';
+export { carrierSegmentBytesMax } from './replicas/replica-settings.js';
+export { isSealed, mayLackSeal } from './replicas/seal.js';
+export { SealDelivery, type SendSeal } from './replicas/seal-delivery.js';
+export { Sealer } from './replicas/sealer.js';
+export { sealSender } from './replicas/send-seal.js';

@@ -10,7 +10,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'a replica whose directory is missing is created again, and votes without its promises',
     patches: [
       {
-        file: 'packages/broker/src/replicas/hosted-log.ts',
+        file: 'packages/catalog/src/replicas/hosted-log.ts',
         find: 'storageId: replica.id, create: files !== undefined }',
         replace: 'storageId: replica.id, create: true }',
       },
@@ -54,7 +54,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'a node with a new disk is ready before its lost replicas are replaced',
     patches: [
       {
-        file: 'packages/broker/src/replicas/awaited-groups.ts',
+        file: 'packages/catalog/src/replicas/awaited-groups.ts',
         find: 'const isComplete = !this.#hasForgotten && (await this.#with.isComplete());',
         replace: 'const isComplete = true;',
       },
@@ -65,7 +65,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'the catalog does not know that a replica was created, so that each start creates it',
     patches: [
       {
-        file: 'packages/broker/src/replicas/hosted-log.ts',
+        file: 'packages/catalog/src/replicas/hosted-log.ts',
         find: 'const noted = await register.setCreated(replica, disk);',
         replace: 'const noted = { disk };',
       },
@@ -74,7 +74,7 @@ export const mutants: readonly Mutant[] = [
   {
     name: 'new-replica-never-written',
     trap: 'a new replica takes part before its files are on the disk',
-    patches: [{ file: 'packages/broker/src/replicas/hosted-log.ts', find: 'await files?.settle();', replace: '' }],
+    patches: [{ file: 'packages/catalog/src/replicas/hosted-log.ts', find: 'await files?.settle();', replace: '' }],
   },
   {
     name: 'founded-twice',
@@ -92,7 +92,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'the leader reports that a replica has left before its group has agreed on that',
     patches: [
       {
-        file: 'packages/broker/src/replicas/group-changes.ts',
+        file: 'packages/catalog/src/replicas/group-changes.ts',
         find: "if (replica.state === 'wanted' || replica.state === 'left' || present.has(memberOf(replica))) continue;",
         replace: "if (replica.state === 'wanted' || replica.state === 'left') continue;",
       },
@@ -103,7 +103,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'a replica that has failed is not opened again',
     patches: [
       {
-        file: 'packages/broker/src/replicas/hosted-log.ts',
+        file: 'packages/catalog/src/replicas/hosted-log.ts',
         find: "if (this.#open?.log.member.state === 'failed') await this.#close();",
         replace: '',
       },
@@ -114,7 +114,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'a removed node that is added again keeps its old replicas open, and cannot open new ones',
     patches: [
       {
-        file: 'packages/broker/src/replicas/hosted-log.ts',
+        file: 'packages/catalog/src/replicas/hosted-log.ts',
         find: 'if (this.#open !== undefined && (await this.#isForgotten(this.#open.replica))) await this.#close();',
         replace: '',
       },
@@ -125,7 +125,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'the catalog forgets a replica whose directory was not deleted',
     patches: [
       {
-        file: 'packages/broker/src/replicas/hosted-log.ts',
+        file: 'packages/catalog/src/replicas/hosted-log.ts',
         find: 'await deleteDirectory(this.#directoryOf(replica), files);',
         replace: '',
       },
@@ -262,7 +262,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'only one founder of a moving log copies its records, and the others found an empty log',
     patches: [
       {
-        file: 'packages/broker/src/replicas/hosted-log.ts',
+        file: 'packages/catalog/src/replicas/hosted-log.ts',
         find: 'isNew && log.carrier !== undefined',
         replace: 'isNew && log.carrier !== undefined && founders?.[0] === memberOf(replica)',
       },
@@ -273,7 +273,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'a shared group removes the batches of a log before its new group has them',
     patches: [
       {
-        file: 'packages/broker/src/replicas/arrival.ts',
+        file: 'packages/catalog/src/replicas/arrival.ts',
         find: 'const prepared = await log.prepareMove(signal);',
         replace:
           'const prepared = await log.prepareMove(signal); if (carrier.member.isLeader) await log.freeze().then(() => log.release());',
@@ -285,7 +285,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'the batches of a small log stay in the shared group after the log has left',
     patches: [
       {
-        file: 'packages/broker/src/replicas/departures.ts',
+        file: 'packages/catalog/src/replicas/departures.ts',
         find: 'return await group.carried(id).release();',
         replace: 'return;',
       },
@@ -296,7 +296,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'a node removes records by a limit that only its old copy of the catalog still has',
     patches: [
       {
-        file: 'packages/broker/src/replicas/hosted-log.ts',
+        file: 'packages/catalog/src/replicas/hosted-log.ts',
         find: 'if (log.isCarrier && id === log.id) return true;',
         replace: 'if (policy) return true;',
       },
@@ -318,7 +318,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'a node that has just started accepts appends to a log that was deleted long ago',
     patches: [
       {
-        file: 'packages/broker/src/replicas/node-logs.ts',
+        file: 'packages/catalog/src/replicas/node-logs.ts',
         find: '#isCatchingUp = true;',
         replace: '#isCatchingUp = false;',
       },

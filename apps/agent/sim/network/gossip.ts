@@ -1,6 +1,6 @@
 import { peerProtocol } from '@commitlog/api/peer';
-import { Gossip as AgentGossip } from '@commitlog/cluster';
-import { type NodeAddresses, type StorageIds, storageTags, tagNames } from '@commitlog/cluster/internal';
+import { Gossip as AgentGossip, type NodeAddresses } from '@commitlog/cluster';
+import { type StorageIds, storageTags, tagNames } from '@commitlog/cluster/internal';
 import type { Member } from '@commitlog/membership';
 import type { World } from '@commitlog/simulation/cluster';
 

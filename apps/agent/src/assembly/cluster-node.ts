@@ -19,15 +19,20 @@ import type {
   requestsV1,
   systemV1,
 } from '@commitlog/api/peer';
-import type { NodeLogs } from '@commitlog/broker';
-import { Broker, withAddress } from '@commitlog/broker';
+import { Broker, type NodeLogs, withAddress } from '@commitlog/broker';
 import { toApiError } from '@commitlog/broker/internal';
 import { partitionedNameOf } from '@commitlog/catalog/internal';
-import { type Forwarding, type Gossip, type Identity, Reconciler, type SystemGroup } from '@commitlog/cluster';
+import {
+  type Forwarding,
+  type Gossip,
+  type Identity,
+  type NodeAddresses,
+  Reconciler,
+  type SystemGroup,
+} from '@commitlog/cluster';
 import {
   GossipKeys,
   isMissing,
-  type NodeAddresses,
   openRepaired,
   PeerConnections,
   ProtocolUpgrade,

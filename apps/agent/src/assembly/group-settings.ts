@@ -1,15 +1,8 @@
 import { protocolNumbers } from '@commitlog/api/peer';
-import type { SharedLogSettings } from '@commitlog/broker/internal';
 import type { LogSettings } from '@commitlog/catalog';
-import { prefixes, sealsPrefix } from '@commitlog/catalog/internal';
-import type { Identity } from '@commitlog/cluster';
-import {
-  type ClusterState,
-  decodeClusterState,
-  type ReconcilerInit,
-  type SystemGroupInit,
-  storageIdIn,
-} from '@commitlog/cluster/internal';
+import { prefixes, type SharedLogSettings, sealsPrefix } from '@commitlog/catalog/internal';
+import type { Identity, ReconcilerInit, SystemGroupInit } from '@commitlog/cluster';
+import { type ClusterState, decodeClusterState, storageIdIn } from '@commitlog/cluster/internal';
 import { groupKeys } from '@commitlog/groups/internal';
 import { memberId } from '@commitlog/raft';
 import { batchBytesMaxFor, batchBytesMaxLargest, recordBytesMaxLargest } from '@commitlog/record';

@@ -2,14 +2,16 @@ import type { Security } from '@commitlog/api';
 import { checkHandshake, type Features, featuresOf, type peerV1 } from '@commitlog/api/peer';
 import type { Tokens } from '@commitlog/auth/server';
 import { NodeLogs } from '@commitlog/broker';
-import { sealSender } from '@commitlog/broker/internal';
+import { sealSender } from '@commitlog/catalog/internal';
 import {
   AgentError,
   type DataDirectory,
   Forwarding,
   type Gossip,
+  type HostNames,
   type Identity,
   Roster,
+  type RosterComponents,
   SystemGroup,
 } from '@commitlog/cluster';
 import {
@@ -20,14 +22,12 @@ import {
   type Dialer,
   decodeClusterState,
   GrpcSystemPeers,
-  type HostNames,
   identify,
   isDiskFull,
   type KeyringFile,
   memberHandshake,
   type PeerCredentials,
   type Quarantine,
-  type RosterComponents,
   storageIdIn,
   VoterClocks,
 } from '@commitlog/cluster/internal';

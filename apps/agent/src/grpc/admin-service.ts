@@ -8,10 +8,9 @@ import {
   requireLogName,
 } from '@commitlog/api';
 import { protocolNumbers } from '@commitlog/api/peer';
-import type { NodeLogs } from '@commitlog/broker';
-import { type Broker, withAddress } from '@commitlog/broker';
-import { type CatchUp, needsUpgrade, toApiError, withCatalog } from '@commitlog/broker/internal';
-import { examplesMax } from '@commitlog/catalog/internal';
+import { type Broker, type NodeLogs, withAddress } from '@commitlog/broker';
+import { needsUpgrade, toApiError, withCatalog } from '@commitlog/broker/internal';
+import { type CatchUp, examplesMax } from '@commitlog/catalog/internal';
 import {
   type Alarms,
   decodeClusterState,

@@ -8,17 +8,16 @@ import {
   type ServiceClient,
 } from '@commitlog/api';
 import { type Features, inspectionV1 } from '@commitlog/api/peer';
+import { needsUpgrade, withCatalog } from '@commitlog/broker/internal';
+import type { Catalog } from '@commitlog/catalog';
 import {
   Inspection,
   type InspectionComponents,
   type Inspector,
   LogRecovery,
   type LogRecoveryComponents,
-  needsUpgrade,
   verifyLogs,
-  withCatalog,
-} from '@commitlog/broker/internal';
-import type { Catalog } from '@commitlog/catalog';
+} from '@commitlog/catalog/internal';
 import type { Forwarding } from '@commitlog/cluster';
 
 export interface ReplicasServiceComponents extends Omit<LogRecoveryComponents, 'inspectorOf' | 'signal'> {

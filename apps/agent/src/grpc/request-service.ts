@@ -2,7 +2,7 @@ import { setMaxListeners } from 'node:events';
 import { ApiError, type CallContext, type CompleteHandlers, type Outgoing, toStatus } from '@commitlog/api';
 import type { requestsV1 } from '@commitlog/api/peer';
 import { type Broker, withAddress } from '@commitlog/broker';
-import type { SealDelivery } from '@commitlog/broker/internal';
+import type { SealDelivery } from '@commitlog/catalog/internal';
 import { bufferOf } from '@commitlog/runtime';
 import { guarded } from './listener.js';
 

@@ -1,6 +1,6 @@
 import { lookup } from 'node:dns/promises';
 import { networkInterfaces } from 'node:os';
-import type { HostNames } from '@commitlog/cluster/internal';
+import type { HostNames } from '@commitlog/cluster';
 
 export const nodeHostNames: HostNames = {
   resolve: async (host) => (await lookup(host, { all: true })).map(({ address }) => address),

@@ -1,7 +1,6 @@
 import { defaultLog } from '@commitlog/api';
-import { carrierSegmentBytesMax } from '@commitlog/broker/internal';
 import type { CatalogEntry, CatalogLog, CatalogReplica } from '@commitlog/catalog';
-import { canShare, defaultSettings, memberOf, newCarrier } from '@commitlog/catalog/internal';
+import { canShare, carrierSegmentBytesMax, defaultSettings, memberOf, newCarrier } from '@commitlog/catalog/internal';
 import type { DataDirectory, Identity } from '@commitlog/cluster';
 import { newId } from '@commitlog/cluster/internal';
 import type { LogPosition } from '@commitlog/log';

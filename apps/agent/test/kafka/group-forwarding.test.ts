@@ -1,5 +1,5 @@
 import { ApiError, type CallSettings } from '@commitlog/api';
-import type { ForwardedCall } from '@commitlog/cluster/internal';
+import type { ForwardedCall } from '@commitlog/cluster';
 import { untilAborted } from '@commitlog/runtime';
 import { SimulatedClock } from '@commitlog/simulation';
 import { expect, it, vi } from 'vitest';

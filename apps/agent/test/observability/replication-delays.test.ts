@@ -1,4 +1,4 @@
-import { LogNodes } from '@commitlog/broker/test/replicas/log-nodes.js';
+import { LogNodes } from '@commitlog/catalog/test/replicas/log-nodes.js';
 import { encodeBatch } from '@commitlog/record';
 import { expect, it } from 'vitest';
 import { ReplicationDelays } from '../../src/observability/replication-delays.js';

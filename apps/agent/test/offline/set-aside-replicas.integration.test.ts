@@ -1,5 +1,5 @@
 import { dirname } from 'node:path';
-import { returned } from '@commitlog/broker/test/replicas/returned-node.js';
+import { returned } from '@commitlog/catalog/test/replicas/returned-node.js';
 import { decideQuarantine } from '@commitlog/cluster/internal';
 import { componentsOn, identity } from '@commitlog/cluster/test/identity/simulated-directory.js';
 import type { SimulatedDisk } from '@commitlog/simulation';

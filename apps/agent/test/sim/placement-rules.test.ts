@@ -1,5 +1,4 @@
-import type { CatalogEntry, CatalogReplica, Nodes } from '@commitlog/catalog';
-import type { NodeState } from '@commitlog/catalog/internal';
+import type { CatalogEntry, CatalogReplica, NodeState, Nodes } from '@commitlog/catalog';
 import { expect, test } from 'vitest';
 import { misplaced } from '../../sim/placement-rules.js';
 

@@ -1,5 +1,5 @@
 import { ApiError, fromStatus, logV1, manyLogsV1 } from '@commitlog/api';
-import type { ForwardedCall } from '@commitlog/cluster/internal';
+import type { ForwardedCall } from '@commitlog/cluster';
 import type { AppendCall, Appended, AppendOptions } from '../calls/append-types.js';
 
 export type ForwardedOptions = AppendOptions & Pick<AppendCall, 'logId'>;

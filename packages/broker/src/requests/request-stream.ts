@@ -1,6 +1,6 @@
 import { ApiError, fromStatus } from '@commitlog/api';
 import { requestsV1 } from '@commitlog/api/peer';
-import type { ForwardedCall } from '@commitlog/cluster/internal';
+import type { ForwardedCall } from '@commitlog/cluster';
 import type { RequestResult } from '@commitlog/replicated-log';
 
 interface Waiting {

@@ -1,7 +1,7 @@
 import { ApiError, defaultLog, isLogName, partitionOf } from '@commitlog/api';
 import type { Features } from '@commitlog/api/peer';
 import type { CatalogEntry, CatalogLog, LogStream, PartitionedLog } from '@commitlog/catalog';
-import { contentTypeOf, isForksOnly, startOf } from '@commitlog/catalog/internal';
+import { contentTypeOf, isForksOnly, isSealed, mayLackSeal, startOf } from '@commitlog/catalog/internal';
 import type { LogRequest, RequestResult, ServedLog } from '@commitlog/replicated-log';
 import { mediaTypeOf } from '@commitlog/runtime';
 import type { Caller } from '../calls/call.js';
@@ -10,7 +10,6 @@ import type { Permissions } from '../calls/permissions.js';
 import type { LogBounds } from '../calls/read-types.js';
 import { deadLetterSourceOf, requireSource } from '../calls/source-denials.js';
 import type { LogReader, LogReaderComponents } from '../reads/log-reader.js';
-import { isSealed, mayLackSeal } from '../replicas/seal.js';
 import type { LogRouter } from '../routing/log-router.js';
 import type { Logs } from '../routing/routes.js';
 import type { LocalLeader, LogRequests } from './log-requests.js';

@@ -1,6 +1,6 @@
 import { adminV1, logsV1, logV1, type ServiceClient } from '@commitlog/api';
 import { requestsV1 } from '@commitlog/api/peer';
-import type { ForwardedCall } from '@commitlog/cluster/internal';
+import type { ForwardedCall } from '@commitlog/cluster';
 import type { CompactionView } from '@commitlog/record';
 import type { CompactionRun, CompactionStatus, ReadFrom } from '@commitlog/replicated-log';
 import { bufferOf } from '@commitlog/runtime';

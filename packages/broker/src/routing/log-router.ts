@@ -1,6 +1,6 @@
 import { ApiError, defaultLog } from '@commitlog/api';
 import type { CatalogEntry, CatalogLog, CatalogReplica } from '@commitlog/catalog';
-import { memberOf } from '@commitlog/catalog/internal';
+import { isSealed, mayLackSeal, memberOf } from '@commitlog/catalog/internal';
 import type { Forwarding } from '@commitlog/cluster';
 import { isReplaced, PendingAnswers } from '@commitlog/cluster/internal';
 import { membersOf, nodeOf } from '@commitlog/raft';
@@ -8,7 +8,6 @@ import type { ServedLog } from '@commitlog/replicated-log';
 import type { Clock, Wakeup } from '@commitlog/runtime';
 import type { Caller } from '../calls/call.js';
 import { withCatalog } from '../calls/catalog-errors.js';
-import { isSealed, mayLackSeal } from '../replicas/seal.js';
 import { isMissing, isNoAnswer, ledBy, unstored } from './errors.js';
 import { LogPeer } from './log-peer.js';
 import { missingLog } from './missing-log.js';

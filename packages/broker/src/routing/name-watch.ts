@@ -1,12 +1,10 @@
 import { ApiError } from '@commitlog/api';
 import type { Catalog, CatalogLog } from '@commitlog/catalog';
-import { isForksOnly } from '@commitlog/catalog/internal';
+import { isForksOnly, isSealed, type LogChanges, mayLackSeal } from '@commitlog/catalog/internal';
 import type { ServedLog } from '@commitlog/replicated-log';
 import { type Clock, type Timer, untilAborted } from '@commitlog/runtime';
 import { withCatalog } from '../calls/catalog-errors.js';
 import type { ReadWatch } from '../calls/read-scope.js';
-import type { LogChanges } from '../replicas/log-changes.js';
-import { isSealed, mayLackSeal } from '../replicas/seal.js';
 
 export interface NameWatchComponents {
   /** `undefined` until every node knows more than one log. */

@@ -1,8 +1,8 @@
 import type { Catalog, CatalogLog } from '@commitlog/catalog';
+import type { LogChanges } from '@commitlog/catalog/internal';
 import type { Follower } from '@commitlog/cluster/internal';
 import type { ServedLog } from '@commitlog/replicated-log';
 import type { Call } from '../calls/call.js';
-import type { LogChanges } from '../replicas/log-changes.js';
 import type { LogPeer } from './log-peer.js';
 
 /** All logs of the cluster, besides `default`. */

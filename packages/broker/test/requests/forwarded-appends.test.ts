@@ -1,5 +1,5 @@
 import { ApiError, toStatus } from '@commitlog/api';
-import type { ForwardedCall } from '@commitlog/cluster/internal';
+import type { ForwardedCall } from '@commitlog/cluster';
 import { expect, it } from 'vitest';
 import { ForwardedAppends } from '../../src/requests/forwarded-appends.js';
 

@@ -3,12 +3,12 @@ import { EventEmitter, on } from 'node:events';
 import { ApiError, type logV1, toStatus } from '@commitlog/api';
 import { featuresOf } from '@commitlog/api/peer';
 import type { CatalogLog } from '@commitlog/catalog';
+import { LogChanges } from '@commitlog/catalog/internal';
+import { LogNodes } from '@commitlog/catalog/test/replicas/log-nodes.js';
 import { nodeOf } from '@commitlog/raft';
 import { encodeBatch } from '@commitlog/record';
 import { afterEach, describe, expect, it } from 'vitest';
 import type { AppendOptions, Broker, Session } from '../../src/index.js';
-import { LogChanges } from '../../src/replicas/log-changes.js';
-import { LogNodes } from '../replicas/log-nodes.js';
 import { brokerWith, caller } from '../test-broker.js';
 
 let nodes: LogNodes;

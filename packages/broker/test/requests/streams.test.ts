@@ -1,7 +1,7 @@
+import { LogChanges } from '@commitlog/catalog/internal';
+import { LogNodes } from '@commitlog/catalog/test/replicas/log-nodes.js';
 import { KvError } from '@commitlog/kv';
 import { afterEach, expect, it } from 'vitest';
-import { LogChanges } from '../../src/replicas/log-changes.js';
-import { LogNodes } from '../replicas/log-nodes.js';
 import { brokerWith, caller } from '../test-broker.js';
 
 let nodes: LogNodes;

@@ -1,12 +1,11 @@
 import type { CallContext } from '@commitlog/api';
-import { notFound } from '@commitlog/catalog/internal';
+import { LogChanges, notFound } from '@commitlog/catalog/internal';
 import { MemoryCatalog } from '@commitlog/catalog/test/records/memory-catalog.js';
 import type { ServedLog } from '@commitlog/replicated-log';
 import { Wakeup } from '@commitlog/runtime';
 import { SimulatedClock } from '@commitlog/simulation';
 import { expect, it } from 'vitest';
 import { ReadScope } from '../../src/calls/read-scope.js';
-import { LogChanges } from '../../src/replicas/log-changes.js';
 import { LogLocations } from '../../src/routing/log-locations.js';
 import { LogRouter } from '../../src/routing/log-router.js';
 

@@ -1,6 +1,6 @@
-import { LogRecovery } from '@commitlog/broker/internal';
-import { inspecting } from '@commitlog/broker/test/recovery/inspected-nodes.js';
-import { LogNodes } from '@commitlog/broker/test/replicas/log-nodes.js';
+import { LogRecovery } from '@commitlog/catalog/internal';
+import { inspecting } from '@commitlog/catalog/test/recovery/inspected-nodes.js';
+import { LogNodes } from '@commitlog/catalog/test/replicas/log-nodes.js';
 import { expect, it, onTestFinished } from 'vitest';
 import { cursorsAhead, rewindCursors } from '../../src/restore/cursor-rewind.js';
 import { Office } from '../../src/rounds/office.js';

@@ -1,0 +1,41 @@
+import type { SystemStore } from '@commitlog/cluster';
+import { pagesOf } from '@commitlog/cluster/internal';
+import type { LogPosition } from '@commitlog/log';
+import type { SurvivingEnds } from '@commitlog/replicated-log';
+import type { Clock } from '@commitlog/runtime';
+import { decodeLog, prefixes } from '../records/catalog-records.js';
+import type { CatalogLog } from '../records/catalog-types.js';
+
+/** The logs that a recovery concerns. */
+export interface GroupLogs {
+  /** Those whose records are in the Raft group. */
+  readonly logs: readonly CatalogLog[];
+  /** Those that read their first records from one of them. */
+  readonly forks: readonly CatalogLog[];
+}
+
+/**
+ * Searches the current catalog for the logs of a Raft group.
+ *
+ * @param owner a carrier, or a log with a group of its own
+ */
+export async function logsInGroup(
+  owner: CatalogLog,
+  components: { readonly store: SystemStore; readonly clock: Clock },
+): Promise<GroupLogs> {
+  const [logs, forks]: [CatalogLog[], CatalogLog[]] = [[], []];
+  for await (const { entries } of pagesOf({ prefix: prefixes.logs }, components)) {
+    for (const log of entries.map(decodeLog)) {
+      if (log.isCarrier || log.state === 'purged') continue;
+      if ((log.carrier ?? log.id) === owner.id) logs.push(log);
+      if (log.stream?.fork !== undefined && log.state !== 'deleted') forks.push(log);
+    }
+  }
+  const ids = new Set(logs.map(({ id }) => id));
+  return { logs, forks: forks.filter(({ stream }) => ids.has(stream!.fork!.source)) };
+}
+
+/** The ends of the logs in a Raft group, by their ids. A log that is missing here is empty. */
+export function endsById(owner: CatalogLog, { own, carried }: SurvivingEnds): ReadonlyMap<string, LogPosition> {
+  return owner.isCarrier ? carried : new Map([[owner.id, own]]);
+}

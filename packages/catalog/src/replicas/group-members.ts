@@ -1,0 +1,41 @@
+import { type Configuration, isJoint, type MemberId, type MemberSet } from '@commitlog/raft';
+import { memberOf } from '../records/catalog-records.js';
+import type { CatalogReplica } from '../records/catalog-types.js';
+
+/** What the leader of a log's group knows. */
+export interface GroupView {
+  readonly configuration: Configuration;
+  readonly replicas: readonly CatalogReplica[];
+  /** Members that have the whole log and answer, the leader included. */
+  readonly caughtUp: ReadonlySet<MemberId>;
+}
+
+/**
+ * Returns the members that the group should have next, if they differ from the present ones. The
+ * catalog says which replicas are wanted. They first learn the log. Then they vote in place of
+ * those that leave, or all together if the group grows. So a replica votes only once it has the
+ * log, the number of voters stays odd, and a replica that leaves votes until there is another one.
+ */
+export function nextMembers({ configuration, replicas, caughtUp }: GroupView): MemberSet | undefined {
+  const wanted = replicas.filter(({ state }) => state === 'wanted').map(memberOf);
+  if (isJoint(configuration) || wanted.length === 0) return undefined;
+  const { voters, learners } = configuration;
+  const staying = voters.filter((voter) => wanted.includes(voter));
+  const leaving = voters.filter((voter) => !wanted.includes(voter));
+  const joining = wanted.filter((member) => !voters.includes(member));
+  const ready = joining.filter((member) => learners.includes(member) && caughtUp.has(member));
+  const replaced = Math.min(ready.length, leaving.length);
+  const voting =
+    ready.length === joining.length
+      ? [...staying, ...ready]
+      : [...staying, ...ready.slice(0, replaced), ...leaving.slice(replaced)];
+  // Without a majority that answers, the new configuration could not commit anything.
+  const next = voting.filter((member) => caughtUp.has(member)).length * 2 > voting.length ? voting : voters;
+  const learning = joining.filter((member) => !next.includes(member));
+  const isSame = hasSameMembers(next, voters) && hasSameMembers(learning, learners);
+  return isSame ? undefined : { voters: next, learners: learning };
+}
+
+function hasSameMembers(one: readonly MemberId[], other: readonly MemberId[]): boolean {
+  return one.length === other.length && one.every((member) => other.includes(member));
+}

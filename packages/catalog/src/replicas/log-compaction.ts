@@ -1,0 +1,49 @@
+import type { Features } from '@commitlog/api/peer';
+import type { CompactionComponents, ReplicatedLogComponents } from '@commitlog/replicated-log';
+import type { Logger } from '@commitlog/runtime';
+import type { CatalogEntry, CatalogLog } from '../records/catalog-types.js';
+import { compactionOf, hasCompaction } from './replica-settings.js';
+
+/** What the compacted logs of a node share. */
+interface NodeCompaction extends Pick<CompactionComponents, 'pace' | 'space' | 'freeBytesOn'> {
+  readonly features: Features;
+  readonly onRun: (outcome: 'done' | 'failed') => void;
+}
+
+export interface LogCompactionComponents {
+  /** Without it, this node starts no runs. */
+  readonly nodeCompaction?: NodeCompaction;
+  /** A log as the leader of the catalog has it. */
+  readonly currentEntry: (id: string) => Promise<CatalogEntry | undefined>;
+  readonly logger: Logger;
+}
+
+/**
+ * Tells the replica of a compacted log whether it may start a run, and with which ages.
+ *
+ * @param described returns the log as this node's copy of the catalog has it
+ */
+export function logCompaction(
+  described: () => CatalogLog,
+  { nodeCompaction, currentEntry, logger }: LogCompactionComponents,
+): Pick<ReplicatedLogComponents, 'compaction'> {
+  if (nodeCompaction === undefined || described().settings.compaction === undefined) return {};
+  const { features, onRun, ...shared } = nodeCompaction;
+  return {
+    compaction: {
+      ...shared,
+      // An older node could not read the entries of a run.
+      policy: () => (features.has('compaction') ? compactionOf(described()) : undefined),
+      hasSteps: () => features.has('compactionSteps'),
+      // This node's copy may have ages that were raised long ago.
+      isCurrent: async (policy) => {
+        const current = await currentEntry(described().id);
+        return current !== undefined && hasCompaction(current.log, policy);
+      },
+      onRun: (outcome, error) => {
+        onRun(outcome);
+        if (outcome === 'failed') logger.warn({ error, log: described().name }, 'a run of compaction has failed');
+      },
+    },
+  };
+}

@@ -1,0 +1,359 @@
+import type { Features } from '@commitlog/api/peer';
+import type { SystemGroup, SystemStore } from '@commitlog/cluster';
+import { abortedAfter, CompleteMark, decodeClusterState, type Group, JoinedStore } from '@commitlog/cluster/internal';
+import { type MemberId, membersOf, nodeOf, storageOf } from '@commitlog/raft';
+import type { ReplicatedLog } from '@commitlog/replicated-log';
+import type { Clock, Logger, Timer } from '@commitlog/runtime';
+import { SystemCatalog } from '../catalog.js';
+import { TaskSweeper } from '../partitioned/task-sweeper.js';
+import { type DrainProgress, drainProgress } from '../placement/drain-progress.js';
+import { healthOf, type LogRisk, type LogsHealth, onlyCopiesOn, riskOf } from '../placement/logs-health.js';
+import { NodeRecords } from '../placement/node-records.js';
+import { NodeStates } from '../placement/node-states.js';
+import type { Nodes } from '../placement/placement.js';
+import { Placer } from '../placer.js';
+import { keys } from '../records/catalog-records.js';
+import type { Catalog, CatalogEntry, LogSettings } from '../records/catalog-types.js';
+import type { PendingSeal } from '../records/pending-seals.js';
+import { AwaitedGroups } from './awaited-groups.js';
+import { CatchUp } from './catch-up.js';
+import type { HostedLogInit } from './hosted-log.js';
+import { LogChanges } from './log-changes.js';
+import { LogLoads } from './log-loads.js';
+import { Replicas, type ReplicasComponents } from './replicas.js';
+import { SealDelivery, type SendSeal } from './seal-delivery.js';
+import { Sealer } from './sealer.js';
+import { type StreamCatalog, streamCatalogOf } from './stream-catalog.js';
+
+export interface NodeLogsInit extends HostedLogInit {
+  /** How long a node must have been down before its replicas are replaced, in ms. */
+  readonly graceMs: number;
+  /** The rack or data center of this node. Default: none. Nodes without a zone share one. */
+  readonly zone?: string | undefined;
+  /** Retention of `default`, which the settings of the nodes decide. */
+  readonly defaultRetention: LogSettings['retention'];
+}
+
+export interface NodeLogsComponents
+  extends Omit<ReplicasComponents, 'nodes' | 'store' | 'catalog' | 'changes' | 'defaultLog'> {
+  /** The log `default`, which every node stores. */
+  readonly log: ReplicatedLog;
+  readonly system: Pick<SystemGroup, 'store' | 'opened' | 'isLeader' | 'isFullFollower' | 'uses'>;
+  /** Tells when logs are created and deleted, and whether they have expired. Default: `clock`. */
+  readonly catalogClock?: Clock;
+  /** The latest time that it may be now. Default: that of `catalogClock`. */
+  readonly latestMs?: () => number;
+  /** Whether gossip sees a node alive. */
+  readonly isUp: (node: string) => boolean;
+  /** Whether a node has announced a full disk. */
+  readonly isFull: (node: string) => boolean;
+  /** Called every second, to tell all nodes whether this node's disk is full. */
+  readonly announceDisk: (isFull: boolean) => void;
+  readonly features: Features;
+  readonly sendSeal: SendSeal;
+}
+
+/** How often the leader of the catalog checks whether replicas have to be replaced. */
+const placeEveryMs = 1000;
+const balanceAfterMs = 60_000;
+const checkEveryMs = 1000;
+/** Number of checks without a leader of `default` before this node hands over, and then again. */
+const leaderless = { first: 10, every: 60 };
+/** How long the status waits for the leader of the catalog. */
+const confirmMs = 2000;
+const dayMs = 86_400_000;
+
+/** The logs of the cluster: the catalog, and the replicas on this node. */
+export class NodeLogs {
+  readonly catalog: Catalog & Pick<SystemCatalog, 'openPartitions'>;
+  /** @deprecated Use `catalog`. */
+  readonly streams: StreamCatalog;
+  readonly replicas: Replicas;
+  readonly changes: LogChanges;
+  /** Takes the seals that other nodes send. */
+  readonly seals: SealDelivery;
+  readonly sealer: Sealer;
+  /** What the catalog knows about the nodes. */
+  readonly nodeRecords: NodeRecords;
+  /** Whether this node has caught up in all groups, including `default` and `system`. */
+  readonly catchUp: CatchUp;
+  readonly #nodes: () => Nodes;
+  readonly #placer: Placer;
+  readonly #sweeper: TaskSweeper;
+  readonly #loads: LogLoads;
+  readonly #logger: Logger;
+  readonly #clock: Clock;
+  readonly #isRemoved: () => boolean;
+  readonly #hasLeader: () => boolean;
+  readonly #hasCatalog: () => boolean;
+  readonly #announceDisk: () => void;
+  /** The ids of the replicas of `default` that vote. */
+  readonly #voting: () => readonly string[];
+  readonly #node: string;
+  readonly #zone: string | undefined;
+  readonly #store: SystemStore;
+  readonly #system: NodeLogsComponents['system'];
+  #isCatchingUp = true;
+  #isRefreshing = false;
+  #checksWithoutLeader = 0;
+  #timer: Timer | undefined;
+  readonly #closed = new AbortController();
+
+  constructor({ graceMs, defaultRetention, zone, ...init }: NodeLogsInit, components: NodeLogsComponents) {
+    const { log, system, isUp, isFull, clock, random, logger } = components;
+    // Applications create many logs at once.
+    const store = new JoinedStore(system.store, { clock });
+    const removed = (): ReadonlySet<string> => decodeClusterState(log.metadata)?.removed ?? new Set();
+    this.#store = store;
+    this.#logger = logger;
+    this.#clock = clock;
+    this.#node = init.node;
+    this.#zone = zone;
+    this.#isRemoved = () => removed().has(init.node);
+    this.#hasLeader = () => log.member.leader !== null;
+    this.#system = system;
+    this.#hasCatalog = () => system.opened !== undefined;
+    this.#announceDisk = () => components.announceDisk(log.member.status.isStorageRefusing);
+    this.#voting = () => log.member.status.configuration.configuration.voters.map(storageOf);
+    const states = new NodeStates(
+      { graceMs },
+      {
+        ...{ isUp, isFull, clock, random },
+        // A copy of `default` in progress passes through removals that were undone long ago.
+        removed: () => {
+          if (membersIn(log).includes(log.member.self) || system.opened === undefined) return removed();
+          const present = membersIn(system.opened).map(nodeOf);
+          return new Set([...removed()].filter((node) => !present.includes(node)));
+        },
+        draining: () => this.nodeRecords.draining,
+        // A node that still copies a long `default` knows only the first members of that group.
+        members: () => [log, system.opened ?? log].flatMap(membersIn).map(nodeOf),
+      },
+    );
+    const nodes = () => states.current();
+    this.#nodes = nodes;
+    const zones = () => this.nodeRecords.zones;
+    const defaultEntry = () => entryOfDefault(log, defaultRetention);
+    const { features, sendSeal } = components;
+    const isSharing = (): boolean => (init.smallBytesMax ?? 0) > 0 && features.has('sharedGroups');
+    const { catalogClock = clock, latestMs, isClockTrusted } = components;
+    const isSealing = (): boolean => features.has('seals');
+    this.seals = new SealDelivery({ sendSeal, groupOf: (id) => this.replicas.groupOf(id) });
+    this.sealer = new Sealer({
+      ...{ self: init.node, store, delivery: this.seals, sendSeal, clock, logger },
+      nodes: () => nodes().keys(),
+      isLeader: () => system.isLeader,
+    });
+    const completeSeal = (seal: PendingSeal) => this.sealer.complete(seal);
+    const catalog = new SystemCatalog({
+      ...{ store, random, nodes, zones, defaultEntry, isSharing, isSealing, completeSeal },
+      ...{ clock: catalogClock, latestMs, isClockTrusted },
+      isPartitioning: () => features.has('partitionedLogs'),
+      hasTopics: () => features.has('kafka'),
+    });
+    this.catalog = catalog;
+    // oxlint-disable-next-line typescript/no-deprecated -- released programs read it
+    this.streams = streamCatalogOf(init.node, catalog);
+    this.#sweeper = new TaskSweeper({
+      partitioned: catalog.partitioned,
+      isLeader: () => system.isLeader,
+      clock,
+      logger,
+    });
+    this.nodeRecords = new NodeRecords({ store });
+    this.changes = new LogChanges({ clock });
+    const mark = new CompleteMark(init.dir.slice(0, init.dir.lastIndexOf('/')), components);
+    this.replicas = new Replicas(init, {
+      ...{ ...components, store, catalog, nodes, changes: this.changes },
+      defaultLog: { id: defaultId, log },
+      beforeLoss: () => mark.clear(),
+    });
+    this.catchUp = new CatchUp({
+      ...{ log, mark, clock, logger },
+      awaited: new AwaitedGroups(init.node, {
+        store,
+        nodes,
+        clock,
+        replicas: this.replicas,
+        isComplete: () => mark.isSet(),
+        directories: () => components.files.list(init.dir),
+      }),
+      confirmCatalog: (signal) => this.#confirmCatalog(signal),
+      hasCatalog: () => features.has('system'),
+      system: () => system.opened,
+      isGone: (node) => nodes().get(node) === 'gone',
+    });
+    this.#loads = new LogLoads({ store, clock, logger, replicas: () => this.replicas.groups() });
+    this.#placer = new Placer(
+      { everyMs: placeEveryMs, keepDeletedMs: dayMs, balanceAfterMs },
+      {
+        ...{ store, catalog, nodes, zones, clock: catalogClock, latestMs, isClockTrusted, random, logger },
+        uses: system.uses,
+        isFull: () => system.opened?.member.status.isStorageRefusing === true,
+        isSealing,
+        goneAmong: (absent) => states.goneAmong(absent),
+        isLeader: () => system.isLeader,
+        isUpgraded: () => features.has('joiningReplicas'),
+      },
+    );
+  }
+
+  /** Whether this node's copy of the catalog may lack changes from before its start. */
+  get isCatchingUp(): boolean {
+    return this.#isCatchingUp;
+  }
+
+  /** Whether that copy gets no changes, because the disk is full. */
+  get isFullFollower(): boolean {
+    return this.#system.isFullFollower;
+  }
+
+  /** Whether this node knows a leader of the catalog. */
+  get hasCatalogLeader(): boolean {
+    return Boolean(this.#system.opened?.member.leader);
+  }
+
+  start(): void {
+    this.replicas.start();
+    this.#placer.start();
+    this.#loads.start();
+    this.catchUp.start();
+    this.sealer.start();
+    this.#sweeper.start();
+    this.#checkRegularly();
+  }
+
+  /** How many logs are at risk. `isOutdated`: no leader has confirmed this copy of the catalog. */
+  async health(): Promise<LogsHealth & { readonly isOutdated: boolean }> {
+    const confirm = (): Promise<boolean> =>
+      this.#confirmCatalog(abortedAfter(this.#clock, confirmMs)).then(
+        () => true,
+        () => false,
+      );
+    const isCurrent = this.hasCatalogLeader && !this.isFullFollower && (await confirm());
+    return { isOutdated: !isCurrent, ...(await healthOf(this.catalog.entries(), this.#nodes())) };
+  }
+
+  /** Number of logs with too few voters; `undefined` unless this node leads the catalog. */
+  get underReplicated(): number | undefined {
+    return this.#placer.underReplicated;
+  }
+
+  /** The risk of one log, as this node sees it. */
+  riskOf({ log, replicas }: CatalogEntry): LogRisk | undefined {
+    // Every node stores `default`, but only some vote.
+    const voting = log.id === defaultId ? replicas.filter(({ id }) => this.#voting().includes(id)) : replicas;
+    return riskOf({ log, replicas: voting }, this.#nodes());
+  }
+
+  /** The names of the logs whose records only one node has, as this node sees it. */
+  onlyCopiesOn(node: string): Promise<readonly string[]> {
+    return onlyCopiesOn(node, this.catalog.entries());
+  }
+
+  /** Whether a node has replicas, as this node sees it. False without a copy of the catalog. */
+  async hasReplicas(node: string): Promise<boolean> {
+    if (!this.#hasCatalog()) return false;
+    for await (const { replicas } of this.catalog.entries()) {
+      if (replicas.some((replica) => replica.node === node)) return true;
+    }
+    return false;
+  }
+
+  /** How far a drained node is, as this node sees it. */
+  drainProgress(node: string): Promise<DrainProgress> {
+    return drainProgress(node, this.catalog.entries(), this.#nodes());
+  }
+
+  /**
+   * Transfers the leadership of all logs to other nodes, and starts no further changes. Where that
+   * fails, the other nodes elect a leader.
+   */
+  async handOver(signal?: AbortSignal): Promise<void> {
+    this.#placer.stop();
+    await this.#handOver(signal);
+  }
+
+  /** Resolves when everything is synced. Close the system group at the same time. */
+  async close(): Promise<void> {
+    this.#closed.abort(new Error('this node stops'));
+    this.#timer?.cancel();
+    this.#placer.stop();
+    this.#loads.stop();
+    this.catchUp.stop();
+    this.sealer.stop();
+    this.#sweeper.stop();
+    await this.replicas.close();
+  }
+
+  /** Updates what this node knows about the others, and checks whether it was removed itself. */
+  #checkRegularly(): void {
+    this.#timer = this.#clock.after(checkEveryMs, () => {
+      this.#announceDisk();
+      this.#refresh();
+      // The leader of a log carries out that a replica leaves. A removed node that leads one
+      // cannot, because it does not see the catalog any more. So it hands over the leadership.
+      void (this.#mustHandOver() ? this.#handOver() : Promise.resolve()).then(() => {
+        if (!this.#closed.signal.aborted) this.#checkRegularly();
+      });
+    });
+  }
+
+  /** After a linearizable read, this node's copy of the catalog is current. */
+  async #confirmCatalog(signal: AbortSignal): Promise<void> {
+    await this.#store.get(keys.log(defaultId), { signal });
+  }
+
+  /** Catches up once, learns what the catalog knows about the nodes, and adds this one's zone. */
+  #refresh(): void {
+    if (this.#isRefreshing) return;
+    this.#isRefreshing = true;
+    const refresh = async (): Promise<void> => {
+      await this.nodeRecords.refresh();
+      if (this.#isCatchingUp) await this.#confirmCatalog(this.#closed.signal);
+      this.#isCatchingUp = false;
+      if (this.nodeRecords.zones.get(this.#node) === this.#zone) return;
+      await this.nodeRecords.setZone(this.#node, this.#zone, this.#closed.signal);
+    };
+    void refresh()
+      // This node has no copy of the catalog yet, or the catalog has no leader.
+      .catch((error: unknown) => this.#logger.debug({ error }, 'could not refresh the records of the nodes'))
+      .finally(() => {
+        this.#isRefreshing = false;
+      });
+  }
+
+  /**
+   * A slow node may have missed its own removal. It only notices that `default` has no leader any
+   * more. That is also true for all nodes when `default` has lost its quorum, so this happens
+   * rarely.
+   */
+  #mustHandOver(): boolean {
+    if (this.#isRemoved()) return true;
+    this.#checksWithoutLeader = this.#hasLeader() ? 0 : this.#checksWithoutLeader + 1;
+    return this.#checksWithoutLeader % leaderless.every === leaderless.first;
+  }
+
+  async #handOver(signal?: AbortSignal): Promise<void> {
+    await this.replicas.handOver(signal).catch((error: unknown) => {
+      this.#logger.info({ error }, 'could not transfer the leadership of all logs');
+    });
+  }
+}
+
+const defaultId = 'default';
+
+function membersIn({ member }: Group): readonly MemberId[] {
+  return [...membersOf(member.status.configuration.configuration)];
+}
+
+function entryOfDefault({ member, metadata }: ReplicatedLog, retention: LogSettings['retention']): CatalogEntry {
+  const members = membersIn({ member });
+  return {
+    log: {
+      ...{ id: defaultId, name: defaultId, group: member.id, state: 'active', createdMs: 0 },
+      settings: { replicas: decodeClusterState(metadata)?.targetVoters ?? 1, retention },
+    },
+    replicas: members.map((each) => ({ log: defaultId, id: storageOf(each), node: nodeOf(each), state: 'wanted' })),
+  };
+}

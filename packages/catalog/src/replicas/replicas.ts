@@ -1,0 +1,374 @@
+import { setMaxListeners } from 'node:events';
+import type { SystemStore } from '@commitlog/cluster';
+import { abortedAfter, handOver, handOverMsMax, leadsOthers } from '@commitlog/cluster/internal';
+import { KvError } from '@commitlog/kv';
+import { AppendTurns, type ReplicatedLog, Reserve, type ServedLog } from '@commitlog/replicated-log';
+import { sleep, TaskLimit, untilAborted, Wakeup } from '@commitlog/runtime';
+import {
+  entryOf,
+  isForksOnly,
+  isPlaced,
+  keys,
+  logsPerTurn,
+  ownCopy,
+  prefixes,
+  readEntry,
+} from '../records/catalog-records.js';
+import type { Catalog, CatalogEntry, CatalogLog } from '../records/catalog-types.js';
+import { ReplicaRegister } from '../records/replica-register.js';
+import { CarriedIndex } from './carried-index.js';
+import { HostedLog, type HostedLogComponents, type HostedLogInit } from './hosted-log.js';
+import type { LogChanges } from './log-changes.js';
+
+export interface ReplicasComponents
+  extends Pick<
+    HostedLogComponents,
+    | 'host'
+    | 'nodes'
+    | 'files'
+    | 'clock'
+    | 'random'
+    | 'logger'
+    | 'metrics'
+    | 'onProblem'
+    | 'onLeader'
+    | 'quarantine'
+    | 'rewindCursors'
+    | 'scrubPace'
+    | 'nodeCompaction'
+    | 'isClockTrusted'
+    | 'store'
+  > {
+  readonly catalog: Pick<Catalog, 'watch' | 'entries'>;
+  /** Awaited before the catalog learns that a replica of this node is lost. */
+  readonly beforeLoss?: () => Promise<void>;
+  /** Told about each change of a log in the catalog. */
+  readonly changes: Pick<LogChanges, 'ring'>;
+  /** The log `default`, which every node has, and which this class neither opens nor closes. */
+  readonly defaultLog: { readonly id: string; readonly log: ReplicatedLog };
+}
+
+/** A node with thousands of replicas opens them in turn, so that the first ones serve early. */
+const openingMax = 8;
+/**
+ * New replicas have no data to read. They wait for the disk and for the catalog, where those that
+ * are created at the same time share transactions. With more at a time, all would finish late on a
+ * busy node, and clients would see no progress. The catalog's syncs would wait behind theirs, too.
+ */
+const creatingMax = 16;
+/**
+ * Enough for the elections, trims and starts of thousands of logs on a full disk. Each replica with
+ * work asks for the free space once a second.
+ */
+const sharedReserve = { name: 'RESERVE-OTHERS', bytes: 2 * 1024 * 1024, answerMs: 250 };
+const confirmingMax = 64;
+const confirmAgainMs = 100;
+const watchAgainMs = 1000;
+const pruneEveryMs = 3_600_000;
+const closeForgottenEveryMs = 60_000;
+/** If a new replica takes longer to open, the readers on this node read from the others. */
+const readersWaitMs = 500;
+
+/**
+ * Opens the replicas that the catalog has assigned to this node, and deletes those that have left.
+ */
+export class Replicas {
+  readonly #init: HostedLogInit;
+  readonly #with: ReplicasComponents;
+  readonly #ofLogs: HostedLogComponents;
+  readonly #logs: Map<string, HostedLog> = new Map();
+  readonly #carried = new CarriedIndex();
+  readonly #closed = new AbortController();
+  #following: Promise<void> | undefined;
+  #pruning: Promise<unknown> | undefined;
+
+  constructor(init: HostedLogInit, components: ReplicasComponents) {
+    this.#init = init;
+    // Each call of the store listens, and many logs may open at the same time.
+    setMaxListeners(0, this.#closed.signal);
+    this.#with = { ...components, store: until(this.#closed.signal, components.store) };
+    this.#ofLogs = {
+      ...components,
+      // In the directory of `default`, which every node has on the disk of its replicas.
+      reserve: new Reserve(`${init.dir}/${components.defaultLog.id}`, components.files, sharedReserve),
+      turns: new AppendTurns(components),
+      store: this.#with.store,
+      register: new ReplicaRegister(this.#with),
+      carried: this.#carried,
+      carrierOf: (id) => this.groupOf(id),
+      moves: {
+        hasMoved: async (id) => (await this.#read(id, true))?.log.carrier === undefined,
+        successorOf: (id) => this.#successorOf(id),
+      },
+      currentEntry: (id) => this.#read(id, true),
+      limit: new TaskLimit(openingMax),
+      newLimit: new TaskLimit(creatingMax),
+    };
+  }
+
+  start(): void {
+    this.#following ??= this.#follow();
+    this.#pruning ??= Promise.all([
+      this.#repeat(pruneEveryMs, () => this.#pruneCarried()),
+      this.#repeat(closeForgottenEveryMs, () => this.#closeForgotten()),
+    ]);
+  }
+
+  /** This node's member in the own Raft group of a log or carrier, if it is open. */
+  groupOf(id: string): ReplicatedLog | undefined {
+    return this.#logs.get(id)?.log;
+  }
+
+  /** The replica on this node if it is open already. */
+  openReplicaOf({ id, carrier }: Pick<CatalogLog, 'id' | 'carrier'>): ServedLog | undefined {
+    const { defaultLog } = this.#with;
+    if (id === defaultLog.id) return defaultLog.log;
+    const own = this.#serving(id);
+    if (own !== undefined) return own.log;
+    const carrierId = carrier ?? this.#carried.get(id)?.carrier;
+    const carried = carrierId === undefined ? undefined : this.#logs.get(carrierId)?.log?.carried(id);
+    return carried?.hasMoved ? undefined : carried;
+  }
+
+  /**
+   * The replica on this node if it leads the log. `undefined` if the log was deleted or renamed, as
+   * far as this node knows.
+   */
+  leaderOf({ id, name }: CatalogLog): ServedLog | undefined {
+    const led = this.ledLog(id);
+    return led?.name === name ? led.log : undefined;
+  }
+
+  /** The log with this id if this node leads it, unless it was deleted. */
+  ledLog(id: string): { readonly name: string; readonly log: ServedLog } | undefined {
+    const described = this.#serving(id)?.described ?? this.#carried.get(id);
+    if (described?.state !== 'active' || isForksOnly(described)) return undefined;
+    const log = this.openReplicaOf(described);
+    return log?.member.isLeader === true ? { name: described.name, log } : undefined;
+  }
+
+  /** The replicas that are open on this node, except those of deleted logs. */
+  *open(): Generator<readonly [CatalogLog, ServedLog], void, undefined> {
+    for (const [described, log] of this.groups()) {
+      if (!described.isCarrier) yield [described, log];
+      else {
+        const active = this.#carried.activeOf(described.id);
+        for (const each of active) if (this.#serving(each.id) === undefined) yield [each, log.carried(each.id)];
+      }
+    }
+  }
+
+  /** The same for logs that have a Raft group of their own, and for carriers. */
+  *groups(): Generator<readonly [CatalogLog, ReplicatedLog], void, undefined> {
+    for (const { described, log } of this.#logs.values()) {
+      if (log !== undefined && described.state === 'active' && described.carrier === undefined) yield [described, log];
+    }
+  }
+
+  /**
+   * The replica on this node, open; `undefined` if this node has none.
+   *
+   * @throws the reason why it cannot be opened now. This node tries again by itself
+   */
+  async replicaOf(log: CatalogLog): Promise<ServedLog | undefined> {
+    const open = this.openReplicaOf(log);
+    if (open !== undefined || !isPlaced(log) || this.#closed.signal.aborted) return open;
+    const id = log.carrier ?? log.id;
+    if (id !== log.id && this.#logs.get(id)?.log !== undefined) return await this.#successorOf(log.id);
+    this.#logs.get(id)?.requireRetryDue();
+    // The log may have become active a moment ago, on another node. It may also have moved.
+    const own = await this.#read(id, false);
+    const isOld = own?.log.founders === undefined || own.log.carrier !== undefined;
+    const entry = isOld ? await this.#read(id, true) : own;
+    if (entry === undefined) return undefined;
+    await this.#settle(entry);
+    return this.openReplicaOf(log);
+  }
+
+  /** Number of replicas that this node should run, but that fail repeatedly. */
+  get unavailable(): number {
+    return [...this.#logs.values()].filter(({ isUnavailable }) => isUnavailable).length;
+  }
+
+  /** Whether this node leads a log, besides `default`, that another node could take over. */
+  get leadsOthers(): boolean {
+    return [...this.#logs.values()].some(({ log }) => log !== undefined && leadsOthers(log));
+  }
+
+  /**
+   * Transfers the leadership of all logs, so that they need no election when this node stops.
+   *
+   * @throws an error if that fails for some of them
+   */
+  async handOver(signal: AbortSignal = abortedAfter(this.#with.clock, handOverMsMax)): Promise<void> {
+    const { clock } = this.#with;
+    const shared = [...this.#logs.values()].flatMap(({ log }) => (log !== undefined && leadsOthers(log) ? [log] : []));
+    setMaxListeners(0, signal);
+    const wakeup = new Wakeup({ clock });
+    const transfers = await Promise.allSettled(shared.map((group) => handOver({ group, wakeup, clock, signal })));
+    for (const transfer of transfers) if (transfer.status === 'rejected') throw transfer.reason;
+  }
+
+  /**
+   * Waits until the voting replicas on this node have all records that were committed before the
+   * call.
+   *
+   * @deprecated Use `node.hasCaughtUp`, or a linearizable read of one log.
+   * @throws the signal's reason, for example because a log has no quorum
+   */
+  async confirm(signal: AbortSignal): Promise<void> {
+    const { store, catalog, clock } = this.#with;
+    setMaxListeners(0, signal);
+    // After a linearizable read, this node's copy of the catalog is current.
+    await store.range({ prefix: prefixes.logs, limit: 1, signal });
+    const logs: CatalogLog[] = [];
+    for await (const { log, carrier, replicas } of catalog.entries()) {
+      const own = replicas.filter(({ node }) => node === this.#init.node);
+      if (carrier === undefined && own.some(({ state, isJoining }) => state === 'wanted' && !isJoining)) logs.push(log);
+    }
+    const wakeup = new Wakeup({ clock });
+    const confirm = async (log: CatalogLog): Promise<void> => {
+      for (;;) {
+        signal.throwIfAborted();
+        this.#closed.signal.throwIfAborted();
+        try {
+          return await untilAborted(
+            this.replicaOf(log).then((replica) => replica?.confirm()),
+            signal,
+          );
+        } catch {
+          // The replica cannot be opened yet, or the log has no leader.
+          await wakeup.next(confirmAgainMs, signal);
+        }
+      }
+    };
+    const limit = new TaskLimit(confirmingMax);
+    await Promise.all(logs.map((log) => limit.run(() => confirm(log))));
+  }
+
+  async close(): Promise<void> {
+    this.#closed.abort(new Error('this node stops'));
+    await Promise.all([this.#following, this.#pruning]);
+    await Promise.all([...this.#logs.values()].map((log) => log.close()));
+  }
+
+  async #follow(): Promise<void> {
+    const { catalog, changes, logger, clock } = this.#with;
+    const { signal } = this.#closed;
+    const wakeup = new Wakeup({ clock });
+    while (!signal.aborted) {
+      try {
+        for await (const entry of catalog.watch({ signal })) {
+          const ring = (): void => changes.ring(entry.log.id);
+          this.#noteCarried(entry.log);
+          // Most logs have no replicas of their own.
+          if (!this.#isOurs(entry)) {
+            ring();
+            continue;
+          }
+          // The next logs do not wait until this one is open. Its readers do, but not for long.
+          const late = clock.after(readersWaitMs, ring);
+          void this.#settle(entry)
+            .catch(() => {})
+            .finally(() => {
+              late.cancel();
+              ring();
+            });
+        }
+      } catch (error) {
+        if (signal.aborted) return;
+        // The system group does not exist yet, or this node is not a member yet.
+        const isExpected = error instanceof KvError && error.code === 'unavailable';
+        logger[isExpected ? 'debug' : 'warn']({ error }, 'cannot follow the catalog of logs: trying again');
+      }
+      await wakeup.next(watchAgainMs, signal);
+    }
+  }
+
+  async #repeat(everyMs: number, work: () => Promise<void>): Promise<void> {
+    const { signal } = this.#closed;
+    const wakeup = new Wakeup(this.#with);
+    while (!signal.aborted) {
+      await wakeup.next(everyMs, signal);
+      // After an error, the next round tries again.
+      if (!signal.aborted) await work().catch(() => {});
+    }
+  }
+
+  /** A watch does not report a log that has disappeared from the catalog. */
+  #pruneCarried(): Promise<void> {
+    // The carrier's previous leader may have failed before it released the log.
+    const check = ({ id, carrier }: CatalogLog): void => this.#logs.get(carrier!)?.checkCarried(id);
+    return this.#carried.prune(this.#with.store, this.#with.clock, check);
+  }
+
+  /** A log with a replica on this node disappears if it is purged while the node is removed. */
+  async #closeForgotten(): Promise<void> {
+    const { store, clock } = this.#with;
+    for (const [at, { described: log }] of [...this.#logs.values()].entries()) {
+      if (at % logsPerTurn === logsPerTurn - 1) await sleep(0, clock);
+      const key = keys.log(log.id);
+      // This node's copy may be older than the log, so the leader confirms that it is gone.
+      const found = (await store.get(key, ownCopy)) ?? (await store.get(key));
+      if (found === undefined) await this.#settle({ log, replicas: [] });
+    }
+  }
+
+  /** The log's own replica on this node. It serves nothing while the log has a carrier. */
+  #serving(id: string): HostedLog | undefined {
+    const hosted = this.#logs.get(id);
+    return hosted?.described.carrier === undefined ? hosted : undefined;
+  }
+
+  /** The replica to which a log has moved from its carrier. */
+  async #successorOf(id: string): Promise<ServedLog | undefined> {
+    if (this.#serving(id)?.log === undefined) {
+      this.#serving(id)?.requireRetryDue();
+      const entry = await this.#read(id, true);
+      if (entry !== undefined) await this.#settle(entry);
+    }
+    return this.#serving(id)?.log;
+  }
+
+  #noteCarried(log: CatalogLog): void {
+    // A watch may report the creation of a log after its present state.
+    if (log.state === 'created') return;
+    const carrier = this.#logs.get(this.#carried.note(log) ?? '');
+    if (log.carrier === undefined) carrier?.log?.carried(log.id).leave();
+    carrier?.checkCarried(log.id);
+  }
+
+  /** Whether this node has a replica of the log, or gets one. */
+  #isOurs({ log, replicas }: CatalogEntry): boolean {
+    // A log without founders has no replicas. The entry is old if this node has one already.
+    if (log.founders === undefined) return false;
+    return this.#logs.has(log.id) || replicas.some(({ node }) => node === this.#init.node);
+  }
+
+  async #settle(entry: CatalogEntry): Promise<void> {
+    if (this.#closed.signal.aborted || !this.#isOurs(entry)) return;
+    const { id } = entry.log;
+    let hosted = this.#logs.get(id);
+    if (hosted === undefined) {
+      hosted = new HostedLog(entry, this.#init, this.#ofLogs);
+      this.#logs.set(id, hosted);
+    }
+    await hosted.settle(entry);
+    if (hosted.isGone && this.#logs.get(id) === hosted) this.#logs.delete(id);
+  }
+
+  async #read(id: string, isCurrent: boolean): Promise<CatalogEntry | undefined> {
+    const stored = await readEntry(this.#with.store, id, { isCurrent });
+    return stored && entryOf(stored);
+  }
+}
+
+/** A store whose calls end when a signal is aborted, so that a node without a leader can stop. */
+function until(signal: AbortSignal, store: SystemStore): SystemStore {
+  return {
+    get: (key, options) => store.get(key, { signal, ...options }),
+    range: (options) => store.range({ signal, ...options }),
+    watch: (options) => store.watch({ signal, ...options }),
+    transact: (transaction, options) => store.transact(transaction, { signal, ...options }),
+  };
+}

@@ -1,0 +1,58 @@
+import { featuresOf, peerProtocol } from '@commitlog/api/peer';
+import { LastUses } from '@commitlog/cluster';
+import { encodeClusterState } from '@commitlog/cluster/internal';
+import { SimulatedDisk } from '@commitlog/simulation';
+import { expect, it, onTestFinished } from 'vitest';
+import { NodeLogs, type NodeLogsComponents, type NodeLogsInit } from '../../src/replicas/node-logs.js';
+import { TestSystem } from '../logs/test-system.js';
+
+function memberOf(voters: readonly string[]) {
+  const configuration = { voters, outgoing: [], learners: [] };
+  return { self: 'a@new', leader: 'b@1', status: { configuration: { configuration } } };
+}
+
+/**
+ * Node a leads the catalog. In its copy of `default`, node c is removed.
+ *
+ * @param voters those of that copy
+ */
+function logsOf({ store, clock, random }: TestSystem, voters: readonly string[]): NodeLogs {
+  const metadata = encodeClusterState({ clusterId: 'x', targetVoters: 3, removed: new Set('c'), protocol: 1 });
+  const opened = { member: memberOf(['a@old', 'b@1', 'c@1']) };
+  const logs = new NodeLogs(
+    { node: 'a', disk: 'old', dir: '/data/logs', graceMs: 60_000 } as NodeLogsInit,
+    {
+      ...{ clock, random, files: new SimulatedDisk().files, features: featuresOf(() => peerProtocol.max) },
+      ...{ isUp: () => true, isFull: () => false, announceDisk() {} },
+      log: { metadata, member: memberOf(voters), confirm: () => new Promise(() => {}) },
+      system: { store, opened, isLeader: true, uses: new LastUses({ clock }) },
+      logger: { debug() {}, info() {}, warn() {}, error() {} },
+    } as unknown as NodeLogsComponents,
+  );
+  // Only the catalog matters here.
+  logs.replicas.start = () => {};
+  onTestFinished(() => logs.close());
+  return logs;
+}
+
+it.each([
+  ['ignores an undone removal while it copies `default`', 'a@old', 3],
+  ['respects a removal at once when it has copied `default`', 'a@new', 1],
+])('%s', async (_, member, founders) => {
+  const system = await TestSystem.open('founders');
+  const { catalog } = logsOf(system, [member, 'b@1']);
+  const { id } = await system.result(catalog.create('orders', { replicas: 3 }));
+  expect((await system.result(catalog.activate(id))).replicas).toHaveLength(founders);
+});
+
+it('does not count empty replicas as voters while it copies `default`', async () => {
+  const system = await TestSystem.open('joining');
+  system.nodes = new Map([['b', 'up']]);
+  const { id } = await system.result(system.catalog.create('orders', { replicas: 3 }));
+  await system.result(system.catalog.activate(id));
+  const logs = logsOf(system, ['a@old', 'b@1']);
+  logs.start();
+  await system.pass(3000);
+  expect((await system.result(system.catalog.find('orders')))!.replicas).toHaveLength(3);
+  expect(await system.result(logs.health())).toMatchObject({ underReplicated: 1 });
+});
