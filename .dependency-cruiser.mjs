@@ -84,7 +84,8 @@ const mayUseNode = [
   '^packages/simulation/src/main\\.ts$',
   '^(packages|apps)/[^/]+/sim/main\\.ts$',
   '^(packages|apps)/[^/]+/sim/[^/]+/main\\.ts$',
-  '^(packages|apps)/[^/]+/(test|bench|examples|hostile|faults|compatibility)/',
+  '^(packages|apps)/[^/]+/(test|bench|examples|hostile)/',
+  '^(harness|deploy/test)/',
 ];
 
 const anyOf = (/** @type {string[]} */ names) => `^(packages|apps)/(${names.join('|')})/`;
@@ -121,6 +122,12 @@ export const forbidden = [
     comment: 'a package that is not in the table of .dependency-cruiser.mjs has no layer: give it a row',
     from: { path: workspace, pathNot: anyOf(Object.keys(layers)) },
     to: {},
+  },
+  {
+    name: 'harness-is-on-top',
+    comment: 'the harness runs the packages, and none of them imports it: move this file to harness/',
+    from: { path: workspace },
+    to: { path: '^harness/' },
   },
   {
     name: 'simulation-is-for-tests',
@@ -169,7 +176,7 @@ export const forbidden = [
   {
     name: 'declared',
     comment: 'not in the package.json of the package that imports it',
-    from: { path: workspace },
+    from: { path: [workspace, '^harness/'] },
     to: { dependencyTypes: ['npm-no-pkg', 'npm-unknown'] },
   },
   {

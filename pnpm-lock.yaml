@@ -167,21 +167,12 @@ importers:
       '@durable-streams/client':
         specifier: 0.2.7
         version: 0.2.7
-      '@durable-streams/server-conformance-tests':
-        specifier: 0.3.6
-        version: 0.3.6(@opentelemetry/api@1.9.1)(@types/node@20.19.25)(@vitest/coverage-v8@4.1.12)(vite@8.3.8(@types/node@20.19.25)(esbuild@0.28.2)(jiti@2.7.0)(tsx@4.23.15)(yaml@2.9.1))
       '@grpc/grpc-js':
         specifier: 1.14.7
         version: 1.14.7
       '@grpc/proto-loader':
         specifier: 0.8.1
         version: 0.8.1
-      '@nats-io/jetstream':
-        specifier: 3.3.1
-        version: 3.3.1
-      '@nats-io/transport-node':
-        specifier: 3.3.1
-        version: 3.3.1
       '@opentelemetry/api':
         specifier: 1.9.1
         version: 1.9.1
@@ -205,7 +196,7 @@ importers:
         version: 4.23.15
       vitest:
         specifier: 'catalog:'
-        version: 4.1.12(@opentelemetry/api@1.9.1)(@types/node@20.19.25)(@vitest/coverage-v8@4.1.12)(vite@8.3.8(@types/node@20.19.25)(esbuild@0.28.2)(jiti@2.7.0)(tsx@4.23.15)(yaml@2.9.1))
+        version: 4.1.12(@opentelemetry/api@1.9.1)(@types/node@20.19.25)(@vitest/coverage-v8@4.1.12)(vite@8.3.8(@types/node@20.19.25)(esbuild@0.27.7)(jiti@2.7.0)(tsx@4.23.15)(yaml@2.9.1))
     optionalDependencies:
       '@node-rs/crc32':
         specifier: 1.10.8
@@ -317,6 +308,72 @@ importers:
       yaml:
         specifier: 2.9.1
         version: 2.9.1
+
+  harness:
+    devDependencies:
+      '@commitlog/agent':
+        specifier: workspace:^
+        version: link:../apps/agent
+      '@commitlog/api':
+        specifier: workspace:^
+        version: link:../packages/api
+      '@commitlog/auth':
+        specifier: workspace:^
+        version: link:../packages/auth
+      '@commitlog/cli':
+        specifier: workspace:^
+        version: link:../apps/cli
+      '@commitlog/client':
+        specifier: workspace:^
+        version: link:../apps/client
+      '@commitlog/log':
+        specifier: workspace:^
+        version: link:../packages/log
+      '@commitlog/record':
+        specifier: workspace:^
+        version: link:../packages/record
+      '@commitlog/runtime':
+        specifier: workspace:^
+        version: link:../packages/runtime
+      '@commitlog/timeline':
+        specifier: workspace:^
+        version: link:../packages/timeline
+      '@durable-streams/client':
+        specifier: 0.2.7
+        version: 0.2.7
+      '@durable-streams/server-conformance-tests':
+        specifier: 0.3.6
+        version: 0.3.6(@opentelemetry/api@1.9.1)(@types/node@20.19.25)(@vitest/coverage-v8@4.1.12)(vite@8.3.8(@types/node@20.19.25)(esbuild@0.28.2)(jiti@2.7.0)(tsx@4.23.15)(yaml@2.9.1))
+      '@grpc/grpc-js':
+        specifier: 1.14.7
+        version: 1.14.7
+      '@grpc/proto-loader':
+        specifier: 0.8.1
+        version: 0.8.1
+      '@nats-io/jetstream':
+        specifier: 3.3.1
+        version: 3.3.1
+      '@nats-io/transport-node':
+        specifier: 3.3.1
+        version: 3.3.1
+      '@platformatic/kafka':
+        specifier: 1.35.0
+        version: 1.35.0
+      fast-check:
+        specifier: 'catalog:'
+        version: 4.10.2
+      kafkajs:
+        specifier: 2.2.4
+        version: 2.2.4
+      tsx:
+        specifier: 'catalog:'
+        version: 4.23.15
+      vitest:
+        specifier: 'catalog:'
+        version: 4.1.12(@opentelemetry/api@1.9.1)(@types/node@20.19.25)(@vitest/coverage-v8@4.1.12)(vite@8.3.8(@types/node@20.19.25)(esbuild@0.28.2)(jiti@2.7.0)(tsx@4.23.15)(yaml@2.9.1))
+      zod:
+        specifier: 4.6.7
+        version: 4.6.7
 
   packages/api:
     dependencies:
@@ -658,7 +715,7 @@ importers:
         version: 4.23.15
       vitest:
         specifier: 'catalog:'
-        version: 4.1.12(@opentelemetry/api@1.9.1)(@types/node@20.19.25)(@vitest/coverage-v8@4.1.12)(vite@8.3.8(@types/node@20.19.25)(esbuild@0.27.7)(jiti@2.7.0)(tsx@4.23.15)(yaml@2.9.1))
+        version: 4.1.12(@opentelemetry/api@1.9.1)(@types/node@20.19.25)(@vitest/coverage-v8@4.1.12)(vite@8.3.8(@types/node@20.19.25)(esbuild@0.28.2)(jiti@2.7.0)(tsx@4.23.15)(yaml@2.9.1))
 
   packages/kv:
     dependencies:
@@ -5172,7 +5229,7 @@ snapshots:
       obug: 2.2.1
       std-env: 4.3.0
       tinyrainbow: 3.2.0
-      vitest: 4.1.12(@opentelemetry/api@1.9.1)(@types/node@20.19.25)(@vitest/coverage-v8@4.1.12)(vite@8.3.8(@types/node@20.19.25)(esbuild@0.28.2)(jiti@2.7.0)(tsx@4.23.15)(yaml@2.9.1))
+      vitest: 4.1.12(@opentelemetry/api@1.9.1)(@types/node@20.19.25)(@vitest/coverage-v8@4.1.12)(vite@8.3.8(@types/node@20.19.25)(esbuild@0.27.7)(jiti@2.7.0)(tsx@4.23.15)(yaml@2.9.1))
 
   '@vitest/expect@4.1.12':
     dependencies:

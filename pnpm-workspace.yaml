@@ -1,6 +1,7 @@
 packages:
   - packages/*
   - apps/*
+  - harness
   - deploy
   - scripts
 # Otherwise a pnpm of another version tries to download itself, and fails where there is no network.

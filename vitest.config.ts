@@ -6,7 +6,7 @@ import { defineConfig } from 'vitest/config';
  */
 export default defineConfig({
   test: {
-    projects: ['packages/*', 'apps/*', 'scripts'],
+    projects: ['packages/*', 'apps/*', 'harness', 'scripts'],
     coverage: { provider: 'v8', include: ['{packages,apps}/*/src/**/*.ts'] },
   },
 });

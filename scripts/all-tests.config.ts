@@ -9,7 +9,7 @@ import { defineConfig, mergeConfig, type TestUserConfig, type ViteUserConfig } f
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import shared from '../vitest.shared.js';
 import { TestResults } from './test-results.js';
-import { isWaiting, testFiles } from './test-tiers.mjs';
+import { isWaiting, testFiles, usesProgram } from './test-tiers.mjs';
 import { root } from './workspace.mjs';
 
 /** A file that replaces modules, or measures or watches its process, needs a process of its own. */
@@ -19,7 +19,7 @@ const files = testFiles(process.env.TEST_TIER);
 const waiting = files.filter(isWaiting);
 const others = files.filter((path) => !isWaiting(path));
 const isolated = others.filter(
-  (path) => !path.startsWith('apps/') && needsProcess.test(readFileSync(join(root, path), 'utf8')),
+  (path) => !usesProgram(path) && needsProcess.test(readFileSync(join(root, path), 'utf8')),
 );
 const computing = others.filter((path) => !isolated.includes(path));
 
@@ -33,7 +33,8 @@ function project(name: string, include: string[], test: TestUserConfig): ViteUse
 /** Begins with the files that wait for servers, so that none runs alone at the end. */
 class ServersFirst extends BaseSequencer {
   override async sort(specifications: TestSpecification[]): Promise<TestSpecification[]> {
-    const slow = /\/apps\/(client\/test\/.*integration|agent\/test\/[^/]+$|\w+\/test\/(processes|commands|node)\/)/;
+    const slow =
+      /\/harness\/test\/|\/apps\/(client\/test\/.*integration|agent\/test\/[^/]+$|\w+\/test\/(processes|commands|node)\/)/;
     const rankOf = ({ moduleId }: TestSpecification): number => (slow.test(moduleId) ? 0 : 1);
     return (await super.sort(specifications)).sort((one, other) => rankOf(one) - rankOf(other));
   }

@@ -290,22 +290,22 @@ export const steps = [
   },
   {
     name: 'faults',
-    of: 'agent',
+    of: 'harness',
     what: 'three processes under load whose leader, network or disk fails',
-    command: `${installIproute} node --conditions=@commitlog/source --import tsx apps/agent/faults/main.ts ${faults.join(' ')} --cycles 1 --records 1000 --json`,
+    command: `${installIproute} node --conditions=@commitlog/source --import tsx harness/faults/main.ts ${faults.join(' ')} --cycles 1 --records 1000 --json`,
     judged: everyScenarioPassed,
   },
   {
     name: 'streams',
-    of: 'agent',
+    of: 'harness',
     what: 'the conformance tests of the HTTP protocol, against three agents',
-    command: `${suiteOf('@commitlog/agent')} test:http --json`,
+    command: `${pnpm} test:http --json`,
     judged: ({ passed, failed }) => passed > 0 && failed === 0,
   },
   {
     name: 'upgrade',
     what: 'clusters of released commits are upgraded to this source tree, under load',
-    command: `node --conditions=@commitlog/source --import tsx apps/agent/faults/upgrade/main.ts ${upgradedFrom.join(' ')} --json`,
+    command: `node --conditions=@commitlog/source --import tsx harness/upgrade/main.ts ${upgradedFrom.join(' ')} --json`,
     judged: everyUpgradePassed,
   },
   {

@@ -21,8 +21,11 @@ export function tierOf(path) {
   return path.endsWith('.integration.test.ts') ? 'integration' : 'quick';
 }
 
+/** Whether a file may start nodes, or the program that users install. */
+export const usesProgram = (/** @type {string} */ path) => /^(apps|harness)\//.test(path);
+
 /** Whether a file mostly waits, for elections and other processes. All others mostly compute. */
-export const isWaiting = (/** @type {string} */ path) => path.startsWith('apps/') && tierOf(path) === 'integration';
+export const isWaiting = (/** @type {string} */ path) => usesProgram(path) && tierOf(path) === 'integration';
 
 const folders = testedFolders();
 

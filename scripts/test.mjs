@@ -18,7 +18,7 @@ import { parseArgs } from 'node:util';
 import { integerFlag } from './flags.mjs';
 import { testSeed } from './seed.mjs';
 import { temporaryDirectory } from './temporary.mjs';
-import { isWaiting, testFiles } from './test-tiers.mjs';
+import { isWaiting, testFiles, usesProgram } from './test-tiers.mjs';
 import { root, testedFolders } from './workspace.mjs';
 
 /** @typedef {{ name: string, status: string, assertionResults: { status: string }[] }} TestFile */
@@ -71,8 +71,7 @@ function countsOf(/** @type {TestFile[]} */ files) {
 }
 
 const wanted = testFiles(tier).filter((file) => paths.length === 0 || paths.some((path) => file.includes(path)));
-// Tests of the apps run the program that users install.
-if (wanted.some((file) => file.startsWith('apps/'))) {
+if (wanted.some(usesProgram)) {
   execFileSync(process.execPath, [join(root, 'scripts/prepare.mjs'), '--no-types'], { stdio: 'inherit' });
 }
 const runs = await Promise.all([

@@ -5,8 +5,11 @@ import { fileURLToPath } from 'node:url';
 /** The folder that everything is in. */
 export const root = fileURLToPath(new URL('..', import.meta.url));
 
+/** Folders with a package in each subfolder, from the root. */
+const parents = ['packages', 'apps'];
+
 /** Where the packages are, from the root. */
-export const packageFolders = ['packages', 'apps'];
+export const packageFolders = [...parents, 'harness'];
 
 /**
  * @typedef {object} Package
@@ -23,10 +26,8 @@ export const packageFolders = ['packages', 'apps'];
  * @returns {Package[]} every package of the workspace, in the order of their folders
  */
 export function workspacePackages(tree = root) {
-  const folders = packageFolders.flatMap((parent) =>
-    readdirSync(join(tree, parent)).map((child) => `${parent}/${child}`),
-  );
-  return folders.flatMap((folder) => {
+  const folders = parents.flatMap((parent) => readdirSync(join(tree, parent)).map((child) => `${parent}/${child}`));
+  return [...folders, 'harness'].flatMap((folder) => {
     const path = join(tree, folder, 'package.json');
     if (!existsSync(path)) return [];
     const { private: isPrivate = false, ...manifest } = JSON.parse(readFileSync(path, 'utf8'));

@@ -10,7 +10,7 @@ import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { Network, type Place } from '../../apps/agent/faults/network.js';
+import { Network, type Place } from '../../harness/cluster/network.js';
 import { Container, type Volume } from './container.js';
 import type { Image } from './image.js';
 import { repository } from './isolated.js';

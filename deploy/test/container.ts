@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { mkdir, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import type { Place } from '../../apps/agent/faults/network.js';
+import type { Place } from '../../harness/cluster/network.js';
 import type { Image } from './image.js';
 
 /** Mounts what a container engine mounts, and runs the command. The image is read-only. */

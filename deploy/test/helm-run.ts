@@ -8,7 +8,7 @@ import { mkdirSync, mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { Network } from '../../apps/agent/faults/network.js';
+import { Network } from '../../harness/cluster/network.js';
 import type { Image } from './image.js';
 import { repository } from './isolated.js';
 import { Kubelet } from './kubelet.js';

@@ -6,7 +6,7 @@ import { chownSync, mkdtempSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Network } from '../../apps/agent/faults/network.js';
+import { Network } from '../../harness/cluster/network.js';
 import { Container } from './container.js';
 import type { Image } from './image.js';
 

@@ -1,7 +1,7 @@
 import { chownSync, mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Network, Place } from '../../apps/agent/faults/network.js';
+import type { Network, Place } from '../../harness/cluster/network.js';
 import { Container, type Volume } from './container.js';
 import type { Image } from './image.js';
 import { expectKafka, type KafkaCheck, publishPort } from './kafka-client.js';

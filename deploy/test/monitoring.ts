@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { freePorts } from '@commitlog/runtime/node';
 import { parse } from 'yaml';
-import { ProcessCluster } from '../../apps/agent/faults/cluster.js';
+import { ProcessCluster } from '../../harness/cluster/process-cluster.js';
 import { temporaryDirectory } from '../../scripts/temporary.mjs';
 import { repository } from './isolated.js';
 import { blockOf } from './operations.js';

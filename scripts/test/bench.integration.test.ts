@@ -27,7 +27,7 @@ it('builds first, passes the flags on, and exits with the status of the benchmar
   onTestFinished(() => tree.remove());
   for (const path of ['scripts/bench.mjs', 'scripts/benchmarks.mjs']) cpSync(join(root, path), join(tree.folder, path));
   tree.write('package.json', JSON.stringify({ scripts: { prepare: 'echo built' } }));
-  tree.write('apps/agent/bench/main.ts', 'console.log(process.argv.slice(2).join()); process.exitCode = 7;');
+  tree.write('harness/bench/cluster.ts', 'console.log(process.argv.slice(2).join()); process.exitCode = 7;');
   const { exitCode, output } = tree.run('node', 'scripts/bench.mjs', 'cluster', '--dir', 'a b');
   expect(output).toContain('built\n--dir,a b\n');
   expect(exitCode).toBe(7);

@@ -41,6 +41,13 @@ const violations: readonly Violation[] = [
     named: 'imports-go-down (log): packages/log/src/upward-lazily.ts → packages/raft/src/index.ts',
   },
   {
+    what: "a test's import of the harness",
+    path: 'apps/cli/test/launcher.ts',
+    source: `import '../../../harness/launcher.js';`,
+    and: { 'harness/launcher.ts': 'export {};' },
+    named: 'harness-is-on-top: apps/cli/test/launcher.ts → harness/launcher.ts',
+  },
+  {
     what: 'an import of a sibling',
     path: 'packages/raft/src/sibling.ts',
     source: `export { name } from '@commitlog/log';`,

@@ -15,6 +15,6 @@ it.each(pages)('%s links to existing files and headings', (page) => {
 
 // The installed package has no sources, so pages name them without a link.
 it.each(pages)('%s names existing sources', (page) => {
-  const paths = proseOf(join(root, page)).match(/(?<=`)(apps|packages|scripts)\/[\w./-]+(?=`)/g) ?? [];
+  const paths = proseOf(join(root, page)).match(/(?<=`)(apps|harness|packages|scripts)\/[\w./-]+(?=`)/g) ?? [];
   expect(paths.filter((path) => !existsSync(join(root, path)))).toEqual([]);
 });

@@ -78,6 +78,7 @@ export function plantTree(): PlantedTree {
   }
   write('packages/runtime/src/node/index.ts', `export { readFileSync } from 'node:fs';\n`);
   write('packages/log/src/user.ts', `export { name } from '@commitlog/record';\n`);
+  mkdirSync(join(folder, 'harness'));
   return {
     folder,
     write,

@@ -19,7 +19,7 @@ const looksLikeTest = (path: string, source: string) =>
 it('every test file is in a tier', () => {
   const tests = sourcesIn('').filter((path) => looksLikeTest(path, readFileSync(join(root, path), 'utf8')));
   // `test:http` runs these.
-  const ofTiers = tests.filter((path) => !/^apps\/agent\/faults\/http\/[^/]+\.suite\.ts$/.test(path));
+  const ofTiers = tests.filter((path) => !/^harness\/http\/[^/]+\.suite\.ts$/.test(path));
   expect(ofTiers.sort()).toEqual([...testFiles('quick'), ...testFiles('integration')].sort());
 });
 

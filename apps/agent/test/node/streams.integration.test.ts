@@ -1,8 +1,8 @@
 import { ApiChannel, ChannelCredentials, fromStatus, logsV1, logV1 } from '@commitlog/api';
 import { batches, encodeBatch, records } from '@commitlog/record';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { BrowserPage, whyNoBrowser } from '../../faults/http/browser-page.js';
 import { createTestCluster, type TestCluster } from '../../src/node/test-cluster.js';
+import { BrowserPage, whyNoBrowser } from './browser-page.js';
 
 const patience = { timeout: 120_000, interval: 50 };
 const json = { 'content-type': 'application/json' };

@@ -1,0 +1,180 @@
+/**
+ * Measures consumer groups against three agents as processes, on one machine, with mutual TLS.
+ *
+ * pnpm bench groups [--records N] [--rounds N] [--kills N] [--json]
+ *
+ * With --json the last line is an object:
+ *
+ * - `recordsPerSecond`: eight logs, four members in this process, a handler that counts batches.
+ * - `ratioToRead`: the same, divided by the speed of reading the eight logs without a group.
+ * - `handoverMs`: from the death of a member's process until others process records of its logs.
+ * - `rebalancePauseMs`: how much longer than before the other logs waited for a record meanwhile;
+ *   the median of all logs and kills.
+ * - `longestGapMs`: the longest time between two records of any log that stayed with its member:
+ *   without a change (`usual`), during a `kill`, and while a new process starts to `join`.
+ * - `joinMs`: until 1,000 members in 50 processes that join together each have a log.
+ * - `savesPerSecond`: cursors that the cluster saves if the processes do not wait between calls.
+ * - `saveCorePercent`: the load of all servers together by these members, in percent of one core.
+ *   Each saves a cursor every second, and reads nothing. The load without members is subtracted.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { parseArgs } from 'node:util';
+import { ClientTls, pemFiles } from '@commitlog/api';
+import { type Commitlog, connect } from '@commitlog/client';
+import { integerFlag } from '../../../scripts/flags.mjs';
+import { BenchCluster } from '../client/cluster.js';
+import { Handovers } from './handover.js';
+import { Saves } from './saves.js';
+
+const value = Buffer.alloc(256, 'x');
+const logs = Array.from({ length: 8 }, (_, at) => `work/${at}`);
+const members = 4;
+/** Time for one measurement of saves, in ms. */
+const savesMs = 10_000;
+
+const flags = readFlags();
+const say = (text: string): void => {
+  if (!flags.json) console.log(text);
+  else if (process.stderr.isTTY) process.stderr.write(`${text}\n`);
+};
+
+const cluster = await BenchCluster.start();
+let failed = false;
+try {
+  // Wait until all nodes are voters.
+  await sleep(3000);
+  const client = await connect({ servers: cluster.servers, tls: cluster.tls, deadlineMs: 60_000 });
+  for (const log of logs) await client.logs.create(log);
+  say(`writing ${flags.records} records to each of ${logs.length} logs`);
+  for (const log of logs) await fill(client.log(log), flags.records);
+
+  const [plain, consumed] = [[], []] as [number[], number[]];
+  for (let round = 0; round < flags.rounds; round += 1) {
+    plain.push(await readAll(client));
+    consumed.push(await consumeAll(client, `round-${round}`));
+    say(`round ${round + 1}: reading ${plain.at(-1)} records/s, as a group ${consumed.at(-1)}`);
+  }
+  const saves = await measureSaves();
+  say(`1,000 members join in ${saves.joinMs} ms, and take ${saves.saveCorePercent} % of a core`);
+  const init = { servers: cluster.servers, tls: cluster.tls, group: 'handover', logs };
+  const handover = flags.kills === 0 ? undefined : await new Handovers(init, client).measure(flags.kills);
+  await client.close();
+  const result = {
+    recordsPerSecond: median(consumed),
+    ratioToRead: Math.round((median(consumed) / median(plain)) * 100) / 100,
+    ...handover,
+    ...saves,
+  };
+  console.log(flags.json ? JSON.stringify(result) : result);
+} catch (error) {
+  failed = true;
+  console.error(error);
+} finally {
+  await cluster.stop();
+}
+process.exit(failed ? 1 : 0);
+
+async function fill(log: Commitlog, count: number): Promise<void> {
+  const producer = log.producer();
+  for (let at = 0; at < count; at += 1) {
+    if (at % 256 === 0) await producer.ready;
+    void producer.append(value);
+  }
+  await producer.close();
+}
+
+/** Reads all logs at the same time, without a group. */
+async function readAll(client: Commitlog): Promise<number> {
+  const beganMs = performance.now();
+  let found = 0;
+  const read = async (log: string): Promise<void> => {
+    for await (const { records } of client.log(log).read({ limit: flags.records }).batches()) found += records.length;
+  };
+  await Promise.all(logs.map(read));
+  return rateOf(found, beganMs);
+}
+
+/** Reads all logs as a new group, from the moment when each member has its share. */
+async function consumeAll(client: Commitlog, group: string): Promise<number> {
+  let found = 0;
+  let onFound = (): void => {};
+  const all = new Promise<void>((resolve) => {
+    onFound = resolve;
+  });
+  // Only a small part is read ahead before the clock starts.
+  const consumers = Array.from({ length: members }, () => client.consumer({ group, logs, prefetchBytes: 2 ** 20 }));
+  for (const consumer of consumers) {
+    consumer.pause();
+    void consumer.runBatches(({ records }) => {
+      found += records.length;
+      if (found >= flags.records * logs.length) onFound();
+    });
+  }
+  while (!consumers.every((consumer) => consumer.logs.length === logs.length / members)) await sleep(50);
+  const beganMs = performance.now();
+  for (const consumer of consumers) consumer.resume();
+  await all;
+  const rate = rateOf(found, beganMs);
+  await Promise.all(consumers.map((consumer) => consumer.close()));
+  return rate;
+}
+
+async function measureSaves() {
+  const tls = await ClientTls.open(pemFiles(cluster.tls), { reloadMs: 0 });
+  const init = { servers: cluster.servers, logs, processes: 50, members: 1000 };
+  const saves = await Saves.connect(init, tls);
+  try {
+    const beganMs = performance.now();
+    await saves.join(init);
+    const joinMs = Math.round(performance.now() - beganMs);
+    // First, so that the servers have compiled their code, as after a few minutes of normal use.
+    const savesPerSecond = await saves.fastest(savesMs);
+    await sleep(7000);
+    const busy = await loadOf(() => sleep(savesMs));
+    await saves.close();
+    // Until the leases have ended.
+    await sleep(5000);
+    const idle = await loadOf(() => sleep(savesMs));
+    return { joinMs, saveCorePercent: Math.round((busy - idle) * 1000) / 10, savesPerSecond };
+  } finally {
+    await saves.close();
+    tls.close();
+  }
+}
+
+/** How many cores all servers together use meanwhile. */
+async function loadOf(work: () => Promise<void>): Promise<number> {
+  const [cpuMs, beganMs] = [await cluster.cpuMs(), performance.now()];
+  await work();
+  return ((await cluster.cpuMs()) - cpuMs) / (performance.now() - beganMs);
+}
+
+function rateOf(found: number, beganMs: number): number {
+  const expected = flags.records * logs.length;
+  if (found !== expected) throw new Error(`read ${found} records, expected ${expected}`);
+  return Math.round((found * 1000) / (performance.now() - beganMs));
+}
+
+function median(values: readonly number[]): number {
+  return values.toSorted((one, other) => one - other)[Math.floor(values.length / 2)]!;
+}
+
+function readFlags() {
+  try {
+    const text = { type: 'string' } as const;
+    const { values } = parseArgs({
+      options: { records: text, rounds: text, kills: text, json: { type: 'boolean', default: false } },
+    });
+    return {
+      records: integerFlag('--records', values.records, 1000, 1e8) ?? 100_000,
+      rounds: integerFlag('--rounds', values.rounds, 1, 100) ?? 3,
+      kills: integerFlag('--kills', values.kills, 0, 1000) ?? 6,
+      json: values.json,
+    };
+  } catch (error) {
+    console.error(
+      `${(error as Error).message}\nusage: pnpm bench groups [--records N] [--rounds N] [--kills N] [--json]`,
+    );
+    process.exit(2);
+  }
+}

@@ -1,0 +1,39 @@
+import type { ProcessCluster } from '../../cluster/process-cluster.js';
+import { connectSdk, installedSdk } from '../../cluster/sdk.js';
+import { measureOf, type PeerClient, value } from './measure.js';
+import type { System } from './system.js';
+
+const batchRecords = 1000;
+
+export const commitlog: System = {
+  title: 'Commitlog',
+  settings: 'defaults, in the cluster that `pnpm bench cluster` uses; `appendBatch` of 1,000 records for batches',
+  sync: 'synced on a quorum before the acknowledgement',
+  prepare: async () => undefined,
+  async start(cluster) {
+    await cluster.start(...cluster.nodes);
+    await cluster.leader(3);
+    return measureOf(await connectCommitlog(cluster));
+  },
+};
+
+/** The SDK, connected to a running cluster. */
+export async function connectCommitlog(cluster: ProcessCluster): Promise<PeerClient & { close(): Promise<void> }> {
+  const log = await connectSdk(installedSdk, cluster);
+  const producer = log.producer();
+  return {
+    append: () => log.append(value),
+    batches: {
+      records: batchRecords,
+      inFlight: 16,
+      append: () => producer.appendBatch(Array.from({ length: batchRecords }, () => ({ value }))),
+    },
+    async read(limit) {
+      let found = 0;
+      for await (const _ of log.read({ from: 'start', limit })) found += 1;
+      if (found !== limit) throw new Error(`expected to read ${limit} records, got ${found}`);
+    },
+    clear: async () => log.logs.trim('default', { before: (await log.append(value)).offset }),
+    close: () => log.close(),
+  };
+}

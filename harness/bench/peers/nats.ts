@@ -1,0 +1,155 @@
+import { writeFile } from 'node:fs/promises';
+import { AckPolicy, DeliverPolicy, type JetStreamManager, jetstream, jetstreamManager } from '@nats-io/jetstream';
+import { connect, createInbox, type NatsConnection, nanos } from '@nats-io/transport-node';
+import type { NodeProcess, ProcessCluster } from '../../cluster/process-cluster.js';
+import { measureOf, value } from './measure.js';
+import { build, type GoProgram, pathOf } from './programs.js';
+import { whenServing } from './serving.js';
+import type { System } from './system.js';
+
+const program: GoProgram = { name: 'nats-server', module: 'github.com/nats-io/nats-server/v2', version: '2.15.3' };
+const stream = 'bench';
+const timeoutMs = 30_000;
+const batchRecords = 1000;
+
+/** NATS with `sync_interval: always`. */
+export const natsSync: System = natsWith(
+  'synced, with `sync_interval: always`',
+  { sync_interval: 'always' },
+  'synced on a quorum before the acknowledgement',
+);
+
+export const nats: System = natsWith(
+  'with its default `sync_interval`',
+  {},
+  'in the memory of a quorum at the acknowledgement, and synced within two minutes',
+);
+
+function natsWith(variant: string, jetStream: object, sync: string): System {
+  return {
+    title: `NATS ${program.version}, ${variant}`,
+    settings:
+      'a JetStream stream in files, with three replicas; atomic batches of 1,000 messages, 8 in flight; a push consumer without acknowledgements, and without TLS',
+    sync,
+    async prepare(signal) {
+      await build(program, signal);
+      return undefined;
+    },
+    async start(cluster) {
+      await Promise.all(cluster.nodes.map((node) => start(cluster, node, jetStream)));
+      const connection = await connectToLeader(cluster);
+      const client = jetstream(connection, { timeout: timeoutMs });
+      // The server writes small messages as TLS records of 512 bytes, which makes reading several
+      // times as expensive. So NATS may read without TLS.
+      const reader = await connect({ servers: connection.getServer(), tls: null, timeout: timeoutMs });
+      const manager = await client.jetstreamManager();
+      return measureOf({
+        append: () => publish(connection),
+        batches: {
+          records: batchRecords,
+          inFlight: 8,
+          async append() {
+            const batch = await client.startBatch(stream, value);
+            for (let at = 2; at < batchRecords; at += 1) batch.add(stream, value);
+            await batch.commit(stream, value);
+          },
+        },
+        read: (records) => read(reader, manager, records),
+        clear: () => manager.streams.purge(stream),
+      });
+    },
+  };
+}
+
+/** The request of JetStream's `publish`, without that method's work for each message. */
+async function publish(connection: NatsConnection): Promise<void> {
+  const answer = await connection.request(stream, value, { timeout: timeoutMs });
+  if ('error' in answer.json<object>()) throw new Error(`expected an acknowledgement, got ${answer.string()}`);
+}
+
+/**
+ * A plain subscription with a callback takes less than half the processor time of the client's
+ * ordered consumer. It reads the last records, because the server would send ahead of any others.
+ */
+async function read(connection: NatsConnection, manager: JetStreamManager, records: number): Promise<void> {
+  const { state } = await manager.streams.info(stream);
+  const { name, inbox } = await addConsumer(manager, connection.info!.server_name, state.last_seq - records + 1);
+  let found = 0;
+  const subscription = connection.subscribe(inbox, {
+    callback(error, message) {
+      if (error !== null) subscription.unsubscribe();
+      // Flow control and heartbeats have no data.
+      else if (message.data.length === 0) message.respond();
+      else if (++found === records) subscription.unsubscribe();
+    },
+  });
+  await subscription.closed;
+  if (found !== records) throw new Error(`expected to read ${records} records, got ${found}`);
+  await manager.consumers.delete(stream, name);
+}
+
+/** NATS places a consumer on a random node. Tries until no message has to be forwarded. */
+async function addConsumer(
+  manager: JetStreamManager,
+  node: string,
+  firstSequence: number,
+): Promise<{ readonly name: string; readonly inbox: string }> {
+  for (;;) {
+    const inbox = createInbox();
+    const { name, cluster } = await manager.consumers.add(stream, {
+      deliver_subject: inbox,
+      deliver_policy: DeliverPolicy.StartSequence,
+      opt_start_seq: firstSequence,
+      ack_policy: AckPolicy.None,
+      flow_control: true,
+      idle_heartbeat: nanos(timeoutMs),
+      mem_storage: true,
+      num_replicas: 1,
+    });
+    if (cluster?.leader === node) return { name, inbox };
+    await manager.consumers.delete(stream, name);
+  }
+}
+
+/** Its configuration file accepts JSON. */
+async function start(cluster: ProcessCluster, node: NodeProcess, jetStream: object): Promise<void> {
+  const { ca, cert, key } = cluster.tlsFiles(node.name);
+  const tls = { ca_file: ca, cert_file: cert, key_file: key, verify: true, timeout: timeoutMs / 1000 };
+  const clusterAddress = ({ host, adminPort }: NodeProcess): string => `${host}:${adminPort}`;
+  const configuration = {
+    server_name: node.name,
+    listen: cluster.addressOf(node),
+    tls,
+    allow_non_tls: true,
+    cluster: {
+      name: 'bench',
+      listen: clusterAddress(node),
+      tls,
+      routes: cluster.nodes.map((other) => `nats://${clusterAddress(other)}`),
+    },
+    jetstream: { store_dir: cluster.dataDir(node.name), ...jetStream },
+  };
+  const path = `${cluster.dir}/${node.name}.conf`;
+  await writeFile(path, JSON.stringify(configuration));
+  await cluster.run(node, [pathOf(program), '--config', path]);
+}
+
+/** Creates the stream. Another node would have to forward all messages to the stream's leader. */
+async function connectToLeader(cluster: ProcessCluster): Promise<NatsConnection> {
+  const { ca, cert, key } = cluster.tlsFiles('writer');
+  const connectTo = (node: NodeProcess): Promise<NatsConnection> =>
+    connect({
+      servers: cluster.addressOf(node),
+      tls: { caFile: ca, certFile: cert, keyFile: key },
+      timeout: timeoutMs,
+      noAsyncTraces: true,
+    });
+  const first = await whenServing(cluster, () => connectTo(cluster.nodes[0]!));
+  const leader = await whenServing(cluster, async () => {
+    const manager = await jetstreamManager(first);
+    const info = await manager.streams.add({ name: stream, subjects: [stream], num_replicas: 3, allow_atomic: true });
+    return cluster.node(info.cluster!.leader!);
+  });
+  await first.close();
+  return await connectTo(leader);
+}

@@ -1,0 +1,122 @@
+/**
+ * Disturbs clusters of real processes under load, and checks that no acknowledged record is lost or
+ * duplicated.
+ *
+ *     pnpm cluster:faults [--cycles N] [--records N] [--seconds N] [--json] [--keep] [NAME…]
+ *
+ * Scenarios that need something missing on this machine are skipped, such as root on Linux for
+ * those that mount file systems.
+ *
+ * With --json, the last line of standard output is `{ "scenarios": [{ "name", "cycles",
+ * "acknowledged", "lost", "duplicated", "passed", "recoveryMs": { "p50", "p99", "max" } }…],
+ * "skipped": [{ "name", "why" }…] }`. `compaction` also has `"revived"`. The exit status is 0 if at
+ * least one scenario ran and all that ran have passed. The history of a failed scenario is kept for
+ * `pnpm cluster:judge`.
+ *
+ * `overload` lasts for --seconds, by default 120. Instead of `"cycles"` and `"recoveryMs"` it has
+ * `"reordered"`, `"refused"`, `"elections"` and `"peakRssMb"`. If it runs alone, its numbers are
+ * also at the top level.
+ */
+import { mkdtemp } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { parseArgs } from 'node:util';
+import { integerFlag } from '../../scripts/flags.mjs';
+import { stopOnInterrupt } from '../cluster/interrupt.js';
+import { isIsolated, rerunIsolated, whyNotIsolated } from '../cluster/isolation.js';
+import { LoopDisk } from './disk.js';
+import { installKafkaClients } from './kafka/kafka-load.js';
+import { installOverloadClients } from './overload/overload.js';
+import { interrupt, type Outcome, runScenario } from './run.js';
+import { scenarios } from './scenarios/index.js';
+import { needsOf, type Setup } from './stage.js';
+
+const { options, names } = readArguments();
+const unknown = names.filter((name) => !scenarios.some((scenario) => scenario.name === name));
+if (unknown.length > 0) {
+  console.error(`expected names of ${scenarios.map(({ name }) => name).join(', ')}, got ${unknown.join(', ')}`);
+  process.exit(2);
+}
+const wanted = scenarios.filter(({ name }) => names.length === 0 || names.includes(name));
+const whyNoNetwork = isIsolated ? undefined : await whyNotIsolated();
+if (!isIsolated && whyNoNetwork === undefined) {
+  // The isolated run reaches no registry. Without the clients, only their scenario fails.
+  for (const scenario of wanted.filter(({ hasKafka }) => hasKafka)) {
+    await ('isOverload' in scenario ? installOverloadClients() : installKafkaClients()).catch(console.error);
+  }
+  process.exit(await rerunIsolated());
+}
+
+stopOnInterrupt(interrupt);
+const missing = {
+  network: whyNoNetwork,
+  disks: wanted.flatMap(needsOf).includes('disks')
+    ? await LoopDisk.missing(await mkdtemp(join(tmpdir(), 'commitlog-disk-')))
+    : undefined,
+};
+const outcomes: Outcome[] = [];
+const skipped: { readonly name: string; readonly why: string }[] = [];
+for (const scenario of wanted) {
+  const [why] = needsOf(scenario).flatMap((need) => missing[need] ?? []);
+  if (why !== undefined) {
+    skipped.push({ name: scenario.name, why });
+    console.log(`skipped ${scenario.name}: ${why}`);
+    continue;
+  }
+  const outcome = await runScenario(scenario, options).catch((error: unknown) => failed(scenario, error));
+  outcomes.push(outcome);
+  console.log(summaryOf(outcome));
+}
+if (options.json) console.log(JSON.stringify({ ...overloadNumbersOf(outcomes), scenarios: outcomes, skipped }));
+process.exit(outcomes.length > 0 && outcomes.every(({ passed }) => passed) ? 0 : 1);
+
+/** The outcome of a scenario that ended with an error, before its records were counted. */
+function failed({ name }: Setup, error: unknown): Outcome {
+  console.log(`${name}:`, error);
+  const recoveryMs = { p50: 0, p99: 0, max: 0 };
+  return { name, cycles: 0, acknowledged: 0, lost: 0, duplicated: 0, passed: false, recoveryMs };
+}
+
+function overloadNumbersOf([outcome, ...others]: readonly Outcome[]): object {
+  if (outcome === undefined || others.length > 0 || !('elections' in outcome)) return {};
+  const { acknowledged, lost, duplicated, reordered, refused, elections, peakRssMb } = outcome;
+  return { acknowledged, lost, duplicated, reordered, refused, elections, peakRssMb };
+}
+
+function summaryOf(outcome: Outcome): string {
+  const { name, acknowledged, lost, duplicated, passed } = outcome;
+  const verdict = `${passed ? 'passed' : 'FAILED'} ${name}`;
+  const records = `${acknowledged} acknowledged, ${lost} lost, ${duplicated} duplicated`;
+  if ('elections' in outcome) {
+    const { reordered, refused, elections, peakRssMb } = outcome;
+    return `${verdict}: ${records}, ${reordered} reordered, ${refused} refused, ${elections} elections; a node used up to ${peakRssMb} MB`;
+  }
+  const { cycles, revived, recoveryMs } = outcome;
+  const { p50, p99, max } = recoveryMs;
+  const ofKeys = revived === undefined ? '' : `, ${revived} revived`;
+  return `${verdict}: ${cycles} cycles, ${records}${ofKeys}; recovery took ${p50} ms (p50), ${p99} ms (p99), ${max} ms (max)`;
+}
+
+function readArguments() {
+  try {
+    const { values, positionals } = parseArgs({
+      allowPositionals: true,
+      options: {
+        cycles: { type: 'string' },
+        records: { type: 'string' },
+        seconds: { type: 'string' },
+        json: { type: 'boolean', default: false },
+        keep: { type: 'boolean', default: false },
+      },
+    });
+    const cycles = integerFlag('--cycles', values.cycles, 1, 1000);
+    const recordsMin = integerFlag('--records', values.records, 1, 1e9) ?? 10_000;
+    const overloadMs = 1000 * (integerFlag('--seconds', values.seconds, 1, 3600) ?? 120);
+    return { options: { cycles, recordsMin, overloadMs, json: values.json, keep: values.keep }, names: positionals };
+  } catch (error) {
+    console.error(
+      `${(error as Error).message}\nusage: pnpm cluster:faults [--cycles N] [--records N] [--seconds N] [--json] [--keep] [NAME…]`,
+    );
+    process.exit(2);
+  }
+}

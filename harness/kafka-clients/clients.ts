@@ -1,0 +1,45 @@
+import { toolPath } from '../../deploy/test/tools.js';
+import { type Client, checkClient } from './client.js';
+import { goProgram, javaProgram, pathOf, pythonProgram } from './installers.js';
+import type { Installer } from './trial.js';
+
+const codecs = ['none', 'gzip', 'snappy', 'lz4', 'zstd'];
+
+function client(install: (signal: AbortSignal) => Promise<string[]>, traits: Omit<Client, 'command'>): Installer {
+  return async (signal) => {
+    const command = await install(signal);
+    return { version: [...command, 'version'], check: (trial) => checkClient({ command, ...traits }, trial) };
+  };
+}
+
+/** The libraries for Node.js are development dependencies. */
+async function nodeProgram(name: string): Promise<string[]> {
+  return [process.execPath, '--import', import.meta.resolve('tsx'), pathOf(`programs/${name}-main.ts`)];
+}
+
+export const clients: Readonly<Record<string, Installer>> = {
+  kcat: client(
+    async () => {
+      await toolPath('kcat');
+      return ['bash', pathOf('programs/kcat.sh')];
+    },
+    { codecs, takesAnySetting: true },
+  ),
+  java: client((signal) => javaProgram(pathOf('programs/Client.java'), signal), {
+    codecs,
+    dialect: 'java',
+    cooperative: { 'partition.assignment.strategy': 'org.apache.kafka.clients.consumer.CooperativeStickyAssignor' },
+    takesAnySetting: true,
+  }),
+  confluentPython: client((signal) => pythonProgram(pathOf('programs/confluent_client.py'), signal), {
+    codecs,
+    cooperative: { 'partition.assignment.strategy': 'cooperative-sticky' },
+    takesAnySetting: true,
+  }),
+  kafkaPython: client((signal) => pythonProgram(pathOf('programs/kafka_python_client.py'), signal), { codecs }),
+  kafkajs: client(() => nodeProgram('kafkajs'), { codecs: ['none', 'gzip'] }),
+  // Its zstd needs a newer Node.js than 20.
+  platformatic: client(() => nodeProgram('platformatic'), { codecs: ['none', 'gzip', 'snappy', 'lz4'] }),
+  franzGo: client(async (signal) => [...(await goProgram(signal)), 'franz-go'], { codecs, cooperative: {} }),
+  sarama: client(async (signal) => [...(await goProgram(signal)), 'sarama'], { codecs }),
+};

@@ -1,0 +1,49 @@
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { adminV1 } from '@commitlog/api';
+import { expect, it, onTestFinished } from 'vitest';
+import { ProcessCluster } from '../../cluster/process-cluster.js';
+import { connectSdk, type SdkLog, sdkOfThisTree } from '../../cluster/sdk.js';
+import { until } from '../../cluster/until.js';
+
+async function valuesOf(log: SdkLog): Promise<string[]> {
+  const values: string[] = [];
+  for await (const { value } of log.read({ from: 'start' })) values.push(Buffer.from(value).toString());
+  return values;
+}
+
+it('a single node names its damaged snapshot, and serves all logs once that is removed', async () => {
+  const dir = await mkdtemp(join(tmpdir(), 'commitlog-snapshot-'));
+  const cluster = await ProcessCluster.create(dir, ['n1']);
+  onTestFinished(async () => {
+    await cluster.stop();
+    await rm(dir, { recursive: true, force: true });
+  });
+  const node = cluster.node('n1');
+  const logged = (): Promise<string> => readFile(cluster.logPath(node), 'utf8');
+  await cluster.start(node);
+  const before = await connectSdk(sdkOfThisTree, cluster, { deadlineMs: 30_000 });
+  await before.logs.create('orders', {});
+  await before.log('orders').append(Buffer.from('order'));
+  for (const value of ['tea', 'milk']) await before.append(Buffer.from(value));
+  await before.close();
+  await cluster.client(node, adminV1.AdminServiceDefinition).trimLog({ log: '', beforeOffset: 1n });
+  const path = join(cluster.dataDir('n1'), 'logs/default/SNAPSHOT');
+  await until('the snapshot is saved', async () => (await readFile(path)).length > 0);
+  await cluster.signal(node, 'SIGTERM');
+
+  await writeFile(path, 'damaged');
+  await expect(cluster.start(node)).rejects.toThrow('does not serve');
+  expect(await logged()).toContain(`this node cannot run: ${path} is damaged`);
+  expect(await logged()).toContain('docs/recover.md');
+
+  await rm(path);
+  await cluster.start(node);
+  const after = await connectSdk(sdkOfThisTree, cluster, { deadlineMs: 30_000 });
+  onTestFinished(() => after.close());
+  for (const log of [after, after.log('orders')]) await log.append(Buffer.from('next'));
+  expect(await valuesOf(after)).toEqual(['milk', 'next']);
+  expect(await valuesOf(after.log('orders'))).toEqual(['order', 'next']);
+  await expect.poll(logged, { timeout: 10_000 }).toContain('This replica has forgotten the producers');
+});

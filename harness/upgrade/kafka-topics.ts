@@ -1,0 +1,163 @@
+import { deepStrictEqual } from 'node:assert';
+import { readFile } from 'node:fs/promises';
+import { freePorts } from '@commitlog/runtime/node';
+import kafkajs, { type Admin, type Kafka } from 'kafkajs';
+import type { NodeProcess, ProcessCluster } from '../cluster/process-cluster.js';
+import { until } from '../cluster/until.js';
+
+const groupId = 'audit';
+/** The setting of each topic. */
+const settingOf = {
+  events: { name: 'retention.ms', value: '86400000' },
+  states: { name: 'cleanup.policy', value: 'compact' },
+};
+const topics = Object.keys(settingOf);
+const partitions = [0, 1];
+/** Number of records that the old release writes to each partition. */
+const firstCount = 2;
+
+/** The addresses at which the nodes of one cluster listen for Kafka's clients. */
+export class KafkaListeners {
+  readonly #addresses: ReadonlyMap<string, string>;
+
+  private constructor(addresses: ReadonlyMap<string, string>) {
+    this.#addresses = addresses;
+  }
+
+  static async choose(nodes: readonly string[]): Promise<KafkaListeners> {
+    const ports = await freePorts(nodes.length);
+    return new KafkaListeners(new Map(nodes.map((node, at) => [node, `127.0.0.1:${ports[at]}`])));
+  }
+
+  readonly flagsOf = ({ name }: NodeProcess): readonly string[] => ['--kafka-listen', this.#addresses.get(name)!];
+
+  async client(cluster: ProcessCluster): Promise<Kafka> {
+    const files = cluster.tlsFiles('writer');
+    return new kafkajs.Kafka({
+      ...{ brokers: [...this.#addresses.values()], logLevel: kafkajs.logLevel.NOTHING, connectionTimeout: 30_000 },
+      ssl: { ca: await readFile(files.ca), cert: await readFile(files.cert), key: await readFile(files.key) },
+      retry: { initialRetryTime: 50, maxRetryTime: 1000, retries: 30 },
+    });
+  }
+}
+
+/**
+ * Kafka's topics and a group, through an upgrade. Between the steps, the group's committed offsets
+ * are one record before the end of each partition.
+ */
+export class KafkaTopics {
+  readonly #kafka: Kafka;
+  /** Number of records in each partition. */
+  #count: number;
+
+  private constructor(kafka: Kafka, count: number) {
+    this.#kafka = kafka;
+    this.#count = count;
+  }
+
+  /** Call this while all nodes run the release. */
+  static async start(kafka: Kafka): Promise<KafkaTopics> {
+    const wanted = Object.entries(settingOf).map(([topic, setting]) => ({
+      ...{ topic, numPartitions: partitions.length, replicationFactor: 3 },
+      configEntries: [setting],
+    }));
+    await connected(kafka.admin(), (admin) => admin.createTopics({ topics: wanted }));
+    const started = new KafkaTopics(kafka, 0);
+    await started.#produce();
+    while (started.#count < firstCount) await started.#advance();
+    return started;
+  }
+
+  /** @param kafka a client of a cluster from a backup that was made right after `start` */
+  static async requireRestored(kafka: Kafka): Promise<void> {
+    await new KafkaTopics(kafka, firstCount).finish();
+  }
+
+  /** Checks the topics and the committed offsets. The group then continues at these. */
+  async work(): Promise<void> {
+    await connected(this.#kafka.admin(), async (admin) => {
+      for (const [topic, { name, value }] of Object.entries(settingOf)) {
+        const resources = [{ type: kafkajs.ConfigResourceTypes.TOPIC, name: topic, configNames: [name] }];
+        const described = await admin.describeConfigs({ resources, includeSynonyms: false });
+        deepStrictEqual(described.resources[0]?.configEntries[0]?.configValue, value);
+      }
+      deepStrictEqual(await committedOffsets(admin), eachPartition(this.#count - 1));
+    });
+    await this.#advance();
+  }
+
+  /** Checks everything, including all records, and removes the topics. */
+  async finish(): Promise<void> {
+    await this.work();
+    await this.#consume('all records', 0);
+    await connected(this.#kafka.admin(), (admin) => admin.deleteTopics({ topics }));
+  }
+
+  async #advance(): Promise<void> {
+    await this.#consume(groupId, this.#count - 1);
+    await this.#produce();
+  }
+
+  async #produce(): Promise<void> {
+    const [key, value] = [`${this.#count}`, `record-${this.#count}`];
+    const producer = this.#kafka.producer({
+      idempotent: true,
+      createPartitioner: kafkajs.Partitioners.DefaultPartitioner,
+    });
+    await connected(producer, async () => {
+      // One partition per call. After a change of leader, kafkajs does not repeat the part of a
+      // call whose new leader has already answered another part.
+      for (const topic of topics) {
+        for (const partition of partitions) {
+          const [stored] = await producer.send({ topic, messages: [{ partition, key, value }] });
+          deepStrictEqual(stored?.baseOffset, `${this.#count}`);
+        }
+      }
+    });
+    this.#count += 1;
+  }
+
+  /** A new member must get exactly the records from an offset on, and commits them. */
+  async #consume(group: string, from: number): Promise<void> {
+    const offsets = Array.from({ length: this.#count - from }, (_, at) => from + at);
+    const expected = offsets.flatMap((offset) => eachPartition(`${offset} record-${offset}`));
+    const found: string[] = [];
+    await connected(this.#kafka.consumer({ groupId: group, maxWaitTimeInMs: 100 }), async (consumer) => {
+      await consumer.subscribe({ topics, fromBeginning: true });
+      await consumer.run({
+        eachMessage: async ({ topic, partition, message: { offset, value } }) =>
+          void found.push(`${topic}/${partition} ${offset} ${value}`),
+      });
+      await connected(this.#kafka.admin(), (admin) =>
+        until(`the group "${group}" has committed all records`, async () => {
+          return `${await committedOffsets(admin, group)}` === `${eachPartition(this.#count)}`;
+        }),
+      );
+    });
+    deepStrictEqual(found.sort(), expected.sort());
+  }
+}
+
+/** Lines such as `events/0 <text>`, sorted. */
+function eachPartition(text: string | number): string[] {
+  return topics.flatMap((topic) => partitions.map((partition) => `${topic}/${partition} ${text}`));
+}
+
+async function committedOffsets(admin: Admin, group = groupId): Promise<string[]> {
+  const fetched = await admin.fetchOffsets({ groupId: group, topics });
+  return fetched
+    .flatMap(({ topic, partitions: found }) => found.map(({ partition, offset }) => `${topic}/${partition} ${offset}`))
+    .sort();
+}
+
+async function connected<Client extends Pick<Admin, 'connect' | 'disconnect'>>(
+  client: Client,
+  use: (client: Client) => Promise<unknown>,
+): Promise<void> {
+  await client.connect();
+  try {
+    await use(client);
+  } finally {
+    await client.disconnect();
+  }
+}

@@ -1,0 +1,195 @@
+import { readFile } from 'node:fs/promises';
+import { ApiError, adminV1, logV1 } from '@commitlog/api';
+import { peerProtocol, protocolNumbers } from '@commitlog/api/peer';
+import { recordBytesMaxLargest } from '@commitlog/record';
+import { type NodeProcess, ProcessCluster } from '../cluster/process-cluster.js';
+import { until } from '../cluster/until.js';
+import { type Judgement, judge } from '../faults/judge.js';
+import { Load } from '../faults/load.js';
+import { isCaughtUp } from '../faults/stage.js';
+import { KafkaListeners } from './kafka-topics.js';
+import { KeyedData } from './keyed-data.js';
+import { MixedGroup } from './mixed-group.js';
+import { NamedLogs } from './named-logs.js';
+import { PartitionedLog } from './partitioned-log.js';
+import { currentRelease, programOf, protocolOf, runnableRelease } from './release.js';
+import { SdkClient } from './sdk-client.js';
+import { requireProducersKnown, requireSound, requireWhole, type WrittenData, writeData } from './written-data.js';
+
+export interface UpgradeResult extends Judgement {
+  /** The released commit that the cluster was upgraded from. */
+  readonly from: string;
+  /** The longest time without an acknowledgement while nodes were replaced. */
+  readonly longestPauseMs: number;
+  /** What happens to a node that goes back to the old release. */
+  readonly wayBack: { readonly duringUpgrade: string; readonly afterUpgrade: string };
+}
+
+/**
+ * Has a released commit found a cluster and write data, and upgrades that cluster one node at a
+ * time, under load.
+ *
+ * @param dir an empty directory
+ * @throws Error when something is not as it should be, apart from what the judgement tells
+ */
+export async function upgradeFrom(commit: string, dir: string, say: (step: string) => void): Promise<UpgradeResult> {
+  say(`making ${commit} runnable`);
+  const release = await runnableRelease(commit);
+  const names = ['n1', 'n2', 'n3'];
+  const hasKeyedData = (await protocolOf(release)) >= protocolNumbers.compaction;
+  const kafka = hasKeyedData ? await KafkaListeners.choose(names) : undefined;
+  const settings = { flags: ['--segment-max-bytes', '1 MiB'], ...(kafka && { flagsOf: kafka.flagsOf }) };
+  const cluster = await ProcessCluster.create(dir, names, settings);
+  try {
+    for (const node of cluster.nodes) node.program = programOf(release);
+    await cluster.start(...cluster.nodes);
+    say(`${commit} writes data`);
+    const written = await writeData(cluster);
+    return { from: commit, ...(await underLoad(cluster, { release, kafka }, written, say)) };
+  } finally {
+    await cluster.stop();
+  }
+}
+
+async function underLoad(
+  cluster: ProcessCluster,
+  { release, kafka }: { readonly release: string; readonly kafka: KafkaListeners | undefined },
+  written: WrittenData,
+  say: (step: string) => void,
+): Promise<Omit<UpgradeResult, 'from'>> {
+  const named = (await statusOf(cluster)).store && new NamedLogs(cluster, release);
+  await named?.write();
+  const keyed = kafka && (await KeyedData.write(cluster, release, kafka));
+  const group = named && (await MixedGroup.start(cluster, release));
+  const partitioned = named && (await PartitionedLog.start(cluster, release));
+  const load = await Load.start(cluster, { writers: 4, recordsPerBatch: 10 });
+  const clients = [
+    await SdkClient.start('the old SDK', release, cluster, load.history),
+    await SdkClient.start('the new SDK', currentRelease, cluster, load.history),
+  ];
+  // Otherwise the old release reads everything that this one stores.
+  const isNumberRaised = ((await statusOf(cluster)).protocol ?? 0) < peerProtocol.max;
+  const beganMs = performance.now();
+  const leader = await cluster.leader(3);
+  // The leader last: until then, an old leader serves new followers.
+  const [first, ...others] = [...cluster.nodes.filter((node) => node !== leader), leader];
+  say(`${first!.name} runs this release, and goes back`);
+  await replace(cluster, first!, currentRelease, written);
+  await named?.useMixed();
+  await group?.work();
+  await partitioned?.work();
+  await keyed?.work();
+  await replace(cluster, first!, release, written);
+  for (const node of [first!, ...others]) {
+    say(`${node.name} runs this release`);
+    await replace(cluster, node, currentRelease, written);
+    await load.acknowledge(100);
+  }
+  const longestPauseMs = Math.round(load.longestPauseMs(beganMs));
+  say('the cluster uses the new protocol number');
+  await requireProducersKnown(cluster, written);
+  await until(
+    'the highest protocol number is in use',
+    async () => (await statusOf(cluster)).protocol === peerProtocol.max,
+  );
+  await until('every node votes in the key-value store', async () => (await statusOf(cluster)).store?.voters === 3);
+  await group?.finish();
+  await partitioned?.finish();
+  await keyed?.finish();
+  // Of the old SDK's readers, none can read what comes now.
+  for (const client of clients) await client.stop();
+  let afterUpgrade = 'the old release serves again';
+  if (isNumberRaised) {
+    const { recordBytesMax = 0 } = await statusOf(cluster);
+    if (recordBytesMax < recordBytesMaxLargest) await raiseRecordLimit(cluster, load);
+    afterUpgrade = await refusalOf(cluster, others[0]!, release);
+  } else {
+    await replace(cluster, first!, release, written);
+    await replace(cluster, first!, currentRelease, written);
+  }
+  await load.acknowledge(100);
+  await load.stop();
+  await load.collect();
+  const judgement = judge(load.history);
+  await named?.requireWhole();
+  await keyed?.requireRestored();
+  say('the log has no work, and sleeps');
+  await requireSleep(cluster);
+  const errors = clients.flatMap((client) => client.errors);
+  return {
+    ...judgement,
+    passed: judgement.passed && errors.length === 0,
+    problems: [...judgement.problems, ...errors],
+    longestPauseMs,
+    wayBack: { duringUpgrade: 'the old release serves again', afterUpgrade },
+  };
+}
+
+/** Stops a node, and starts it again with another release. */
+async function replace(
+  cluster: ProcessCluster,
+  node: NodeProcess,
+  release: string,
+  written: WrittenData,
+): Promise<void> {
+  await cluster.signal(node, 'SIGTERM');
+  await requireSound(cluster, node);
+  node.program = programOf(release);
+  await cluster.start(node);
+  // The connection from before the restart waits a moment before it tries again.
+  const client = cluster.client(node, logV1.LogDefinition);
+  await until(`${node.name} answers`, () => client.getServers({}).then(() => true));
+  await until(`${node.name} has the log`, () => isCaughtUp(cluster, node.name));
+  await requireWhole(cluster, node, written);
+}
+
+/** Larger records are refused before the limit is raised, and taken after it. */
+async function raiseRecordLimit(cluster: ProcessCluster, { history }: Load): Promise<void> {
+  const client = 'large records';
+  const value = `${client} 0`;
+  const produce = async (): Promise<bigint> => {
+    const record = { value: Buffer.from(value.padEnd(recordBytesMaxLargest, '.')), offset: 0n, term: 0n, type: 0 };
+    const log = cluster.client(await cluster.leader(), logV1.LogDefinition);
+    return (await log.produce({ log: '', record }, { timeoutMs: 60_000 })).offset;
+  };
+  const refused = await produce().catch((error: unknown) => error);
+  if (!(refused instanceof ApiError && refused.code === 'MESSAGE_TOO_LARGE')) {
+    throw new Error('a record over 1 MiB was not refused before the limit was raised', { cause: refused });
+  }
+  const admin = cluster.client(await cluster.leader(), adminV1.AdminServiceDefinition);
+  await admin.setRecordLimit({ recordBytesMax: recordBytesMaxLargest });
+  const startMs = performance.now();
+  const offset = Number(await produce());
+  const endMs = performance.now();
+  history.push({ kind: 'append', client, value, startMs, endMs, outcome: 'acknowledged', offset });
+}
+
+/** A log without work sleeps on all nodes, and takes an append at once. */
+async function requireSleep(cluster: ProcessCluster): Promise<void> {
+  await until('the log sleeps', async () => {
+    const gauges = await Promise.all(cluster.running.map((node) => cluster.gauges(node)));
+    return gauges.every(({ commitlog_raft_sleeping_groups: sleeping = 0 }) => sleeping > 0);
+  });
+  const log = cluster.client(await cluster.leader(), logV1.LogDefinition);
+  const record = { value: Buffer.from('awake'), offset: 0n, term: 0n, type: 0 };
+  await log.produce({ log: '', record }, { timeoutMs: 10_000 });
+}
+
+/** What the old release says when it is started on the data of an upgraded cluster. */
+async function refusalOf(cluster: ProcessCluster, node: NodeProcess, release: string): Promise<string> {
+  await cluster.signal(node, 'SIGTERM');
+  node.program = programOf(release);
+  await cluster.spawn(node);
+  await until(`the old release refuses to start on ${node.name}`, async () => node.process === undefined);
+  const lines = (await readFile(cluster.logPath(node), 'utf8')).split('\n');
+  const refusal = lines.findLast((line) => line.includes('IDENTITY'));
+  if (refusal === undefined) throw new Error(`${node.name} ended without saying why: ${lines.slice(-5).join('\n')}`);
+  node.program = programOf(currentRelease);
+  await cluster.start(node);
+  await until(`${node.name} is back`, () => isCaughtUp(cluster, node.name));
+  return refusal;
+}
+
+async function statusOf(cluster: ProcessCluster): Promise<adminV1.DecodedGetClusterStatusResponse> {
+  return await cluster.client(await cluster.leader(), adminV1.AdminServiceDefinition).getClusterStatus({});
+}
