@@ -17,7 +17,7 @@ import { expect, it } from 'vitest';
 import { fromKafkaBatch, toKafkaBatches, useCrc32c } from '../src/index.js';
 import { fieldAt } from '../src/records/layout.js';
 import { refusalOf } from './refusal.js';
-import { hex, javaBatch, javaVectors, resealed } from './vectors/vectors.js';
+import { hex, javaBatch, javaVectors, withChecksum } from './vectors/vectors.js';
 
 const time = 1_767_225_600_000;
 const empty = Buffer.alloc(0);
@@ -42,7 +42,7 @@ function stamped(batch: Buffer, baseOffset: number): Buffer {
 function changed(at: number, bytes: string): Buffer {
   const batch = javaBatch('none');
   batch.write(bytes, at, 'hex');
-  return resealed(batch);
+  return withChecksum(batch);
 }
 
 it.each(javaVectors('batch'))('converts a batch of Java with the compression %s', (codec, repeats, bytes) => {
@@ -124,7 +124,7 @@ it.each([
   ['a time that would be rounded', changed(fieldAt.baseTime, '01'), 'INVALID_TIMESTAMP'],
   ['a producer id that would be rounded', changed(fieldAt.producerId, '01'), 'a producer id'],
   ['a negative sequence', changed(fieldAt.baseSequence, 'ff'), 'a sequence'],
-  ['bytes after the records', resealed(Buffer.concat([javaBatch('none'), hex('00')])), 'nothing after'],
+  ['bytes after the records', withChecksum(Buffer.concat([javaBatch('none'), hex('00')])), 'nothing after'],
 ])('refuses %s', (_, batch, message) => {
   expect(refusalOf(() => fromKafkaBatch(batch))).toMatch(message);
 });

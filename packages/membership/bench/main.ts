@@ -1,7 +1,7 @@
 /**
  * How long it takes until members know of each other what they should, on this machine, in
- * processes of their own: five sealed members on the LAN profile; then 3 and 30, ours and, where it
- * is installed, swim-js with the settings of its README, one member overloaded.
+ * processes of their own: five encrypted members on the LAN profile; then 3 and 30, ours and, where
+ * it is installed, swim-js with the settings of its README, one member overloaded.
  *
  *     npm install --prefix packages/membership/compare/swim      # once, for the comparison
  *     pnpm bench membership [--rounds N] [--json]

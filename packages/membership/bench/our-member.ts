@@ -4,7 +4,7 @@ import { nowMs, type Sighting } from './protocol.js';
 
 const key = new Uint8Array(32).fill(7);
 
-/** A sealed member with the LAN profile. */
+/** An encrypted member with the LAN profile. */
 export async function startOurs(port: number, join: number | undefined, tell: (sighting: Sighting) => void) {
   const member = new Membership(
     { name: `m${port}`, cluster: 'bench', bind: { host: '127.0.0.1', port }, profile: 'lan' },

@@ -17,7 +17,7 @@ export interface SimClusterInit {
   readonly nodes: number;
   readonly settings: Partial<Omit<CoreSettings, 'name' | 'address' | 'incarnation'>>;
   readonly network: LinkQuality;
-  readonly isSealed: boolean;
+  readonly isEncrypted: boolean;
 }
 
 /** Switches in one rack: no packet loss. */
@@ -67,7 +67,7 @@ export class SimCluster {
       deliver: (_from, to, datagram) => this.#deliver(to, datagram),
     });
     this.invariants = new Invariants(this);
-    for (let at = 0; at < init.nodes; at++) this.nodes.push(this.#newNode(`n${at + 1}`, init.isSealed));
+    for (let at = 0; at < init.nodes; at++) this.nodes.push(this.#newNode(`n${at + 1}`, init.isEncrypted));
   }
 
   get nowMs(): number {
@@ -185,14 +185,14 @@ export class SimCluster {
     return delayMs + Math.max(0, node.heldUntilMs - this.nowMs);
   }
 
-  #newNode(name: string, isSealed: boolean): SimNode {
+  #newNode(name: string, isEncrypted: boolean): SimNode {
     const address = this.#nextAddress();
     const { membersMax } = this.settings;
     const node = new SimNode(name, address, this.settings, {
       events: this.events,
       random: this.random.fork(name),
       envelope: (random) =>
-        isSealed
+        isEncrypted
           ? new SealedEnvelope(
               { cluster: 'sim', peersMax: 2 * membersMax },
               { keyring: this.#keyring, random, clock: { monotonicMs: () => this.nowMs } },

@@ -34,7 +34,7 @@ export function falsePositives({ seed, isLifeguardOn, slowMs = 120_000 }: SlowIn
     nodes,
     settings: { ...profiles.lan, membersMax: 256, tombstonesMax: 256, isLifeguardOn },
     network: calmNetwork,
-    isSealed: false,
+    isEncrypted: false,
   });
   cluster.startTogether();
   cluster.runFor(warmUpMs);

@@ -35,8 +35,8 @@ export interface SimNodeComponents {
   readonly onStep: (node: SimNode) => void;
 }
 
-/** Position of the fields that identify a sealed packet (see docs/internals/membership.md). */
-const sealedForm = 2;
+/** Position of the fields that identify an encrypted packet (see docs/internals/membership.md). */
+const encryptedForm = 2;
 const saltAndNumber = { from: 5, to: 27 };
 
 /** Capacity of a socket whose process does not read. Further packets are lost. */
@@ -263,9 +263,9 @@ export class SimNode {
     else if (this.#inbox.length < inboxMax) this.#inbox.push(() => void (this.isUp && arrive()));
   }
 
-  /** A sealed packet is accepted once, even if it was recorded and sent again. */
+  /** An encrypted packet is accepted once, even if it was recorded and sent again. */
   #checkReplay(packet: Uint8Array): void {
-    if (packet[0] !== sealedForm) return;
+    if (packet[0] !== encryptedForm) return;
     const key = Buffer.from(packet.subarray(saltAndNumber.from, saltAndNumber.to)).toString('latin1');
     if (this.#letIn.has(key)) throw new Violation('a replay is not let in', `${this.name} took a packet twice`);
     this.#letIn.add(key);

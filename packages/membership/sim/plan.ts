@@ -47,7 +47,7 @@ export function drawPlan(seed: string): Plan {
       nodes,
       settings: { ...profiles[profile], membersMax: 256, tombstonesMax: 256 },
       network: drawNetwork(random),
-      isSealed: nodes <= 24 && random.chance(0.5),
+      isEncrypted: nodes <= 24 && random.chance(0.5),
     },
     faultsMs: (nodes > 100 ? 14_000 : between(25_000, 50_000)) * pace,
     faults,

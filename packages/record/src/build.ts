@@ -1,10 +1,10 @@
 import { Buffer } from 'node:buffer';
 import { BatchError } from './errors.js';
+import { finishBatch, type ProducerFields, requireProducerFields } from './finish.js';
 import { batchTypes, type ControlBatchType, headerBytes } from './header.js';
 import { requireInteger, writeInt64 } from './integers.js';
 import { type BatchLimits, batchBytesMaxOf } from './limits.js';
 import { type RecordInput, recordLength, timeDelta, writeRecord } from './record.js';
-import { type ProducerFields, requireProducerFields, sealBatch } from './seal.js';
 import { varintBytes } from './varint.js';
 import { baseTimeBytes } from './walk.js';
 
@@ -37,7 +37,7 @@ export function encodeBatch(records: readonly RecordInput[], options: EncodeOpti
   const batch = Buffer.allocUnsafe(bytes);
   writeInt64(batch, headerBytes, baseTime);
   writeRecords(batch, headerBytes + baseTimeBytes, records, baseTime);
-  sealBatch(batch, batchTypes.data, records.length, options);
+  finishBatch(batch, batchTypes.data, records.length, options);
   return batch;
 }
 
@@ -79,7 +79,7 @@ export function encodeControlBatch(type: ControlBatchType, body: Uint8Array, lim
   requireFit(bytes, batchBytesMaxOf(limits));
   const batch = Buffer.allocUnsafe(bytes);
   batch.set(body, headerBytes);
-  sealBatch(batch, type, 0, {});
+  finishBatch(batch, type, 0, {});
   return batch;
 }
 

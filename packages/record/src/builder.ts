@@ -1,10 +1,10 @@
 import { Buffer } from 'node:buffer';
 import { batchLength, noRecords, requireFit, writeRecords } from './build.js';
+import { finishBatch, type ProducerFields, requireProducerFields } from './finish.js';
 import { batchTypes, headerBytes } from './header.js';
 import { requireInteger, writeInt64 } from './integers.js';
 import { type BatchLimits, batchBytesMaxOf } from './limits.js';
 import { type RecordInput, recordLength, timeDelta, writeRecord } from './record.js';
-import { type ProducerFields, requireProducerFields, sealBatch } from './seal.js';
 import { varintBytes } from './varint.js';
 import { baseTimeBytes } from './walk.js';
 
@@ -117,7 +117,7 @@ export class BatchBuilder {
     const batch = memory ?? Buffer.allocUnsafe(this.bytes);
     requireInteger('memory.length', batch.length, this.bytes, this.bytes);
     this.scratch.copy(batch, headerBytes, headerBytes, this.bytes);
-    sealBatch(batch, batchTypes.data, this.records, producer);
+    finishBatch(batch, batchTypes.data, this.records, producer);
     this.clear();
     return batch;
   }

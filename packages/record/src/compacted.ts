@@ -1,5 +1,6 @@
 import { Buffer } from 'node:buffer';
 import { encodeBatch } from './build.js';
+import { finishBatch } from './finish.js';
 import { sourceHeader } from './group-headers.js';
 import {
   appendTimeOf,
@@ -16,7 +17,6 @@ import {
 import { RecordView } from './read.js';
 import { nullHeader } from './record.js';
 import { hasRequest } from './request.js';
-import { sealBatch } from './seal.js';
 import { stampBatch } from './stamp.js';
 import { baseTimeBytes, RecordWalk } from './walk.js';
 
@@ -110,7 +110,7 @@ export function stretchOf(plain: Buffer, first: RecordPlace, end: RecordPlace): 
   // The mark of an HTTP request hides a header of the first record.
   const keepsRequest = first.offset === baseOffsetOf(plain) && hasRequest(plain);
   const producer = keepsRequest ? { producerEpoch: producerEpochOf(plain) } : {};
-  sealBatch(stretch, batchTypes.data, end.offset - first.offset, producer);
+  finishBatch(stretch, batchTypes.data, end.offset - first.offset, producer);
   return stampedLike(plain, stretch, first.offset);
 }
 

@@ -6,10 +6,14 @@
  */
 export { type RecordPlace, stretchOf, stubOf } from './compacted.js';
 export { plainOf } from './compression.js';
+export {
+  finishBatch,
+  /** @deprecated Use `finishBatch`. */
+  finishBatch as sealBatch,
+} from './finish.js';
 export { decompressBlockAt, lz4RatioMax } from './lz4.js';
 export { RecordView } from './read.js';
 export { nullHeader } from './record.js';
 export { requestHeader } from './request.js';
-export { sealBatch } from './seal.js';
 export { VarintReader, varintBytes, writeVarint } from './varint.js';
 export { baseTimeBytes, none, RecordWalk, requireUtf8 } from './walk.js';

@@ -22,6 +22,7 @@ export { checkBatch, checkHeader } from './check.js';
 export { type CompactionView, isStub, isTombstone, mayHaveMissedDeletion } from './compacted.js';
 export { compressBatch, decompressBatch, plainLengthOf } from './compression.js';
 export { BatchError, type BatchErrorCode, type BatchErrorValues } from './errors.js';
+export type { ProducerFields } from './finish.js';
 export {
   currentSourceOf,
   deadLetterHeaders,
@@ -79,6 +80,5 @@ export {
 } from './read.js';
 export { nullHeader, type RecordHeader, type RecordInput } from './record.js';
 export { encodeRequestBatch, hasRequest } from './request.js';
-export type { ProducerFields } from './seal.js';
 export { type Stamp, type StampOptions, setBaseSequence, stampBatch } from './stamp.js';
 export { baseTimeOf } from './walk.js';

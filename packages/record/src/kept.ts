@@ -1,11 +1,11 @@
 import { Buffer } from 'node:buffer';
 import { isStub } from './compacted.js';
 import { BatchError } from './errors.js';
+import { finishBatch } from './finish.js';
 import { appendTimeOf, batchTypes, countOf, headerBytes, lengthOf, nextOffsetOf, typeOf } from './header.js';
 import { readInt64, readUint32, readUint64, requireInteger, writeInt64, writeUint32 } from './integers.js';
 import { batchBytesMaxLargest } from './limits.js';
 import { compressBlock, decompressBlock, lz4RatioMax } from './lz4.js';
-import { sealBatch } from './seal.js';
 
 /*
  * A kept entry is a control batch with the records that a compaction by key keeps. Its body has the
@@ -135,7 +135,7 @@ export class KeptWriter {
     writeInt64(entry, fieldAt.nextOffset, nextOffsetOf(plain, this.#lastAt));
     writeInt64(entry, fieldAt.appendTime, appendTimeOf(plain, this.#lastAt));
     writeUint32(entry, fieldAt.plainBytes, blockBytes === undefined ? 0 : plain.length);
-    sealBatch(entry, batchTypes.kept, 0, {});
+    finishBatch(entry, batchTypes.kept, 0, {});
     this.#ordinal += 1;
     this.#bytes = 0;
     this.#records = 0;

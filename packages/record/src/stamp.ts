@@ -33,7 +33,7 @@ export interface StampOptions {
  *
  * @param batch a batch's bytes, from its start; changed only if nothing is thrown
  * @throws BatchError `number` for a stamp out of range; `truncated` or `header-checksum` if the
- *   bytes are not a sealed batch
+ *   bytes are not a finished batch
  */
 export function stampBatch(batch: Buffer, stamp: Stamp, { isChecked = false }: StampOptions = {}): void {
   const { index, term, baseOffset, appendTime } = stamp;

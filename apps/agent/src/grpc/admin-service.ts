@@ -275,7 +275,7 @@ export class AdminService implements CompleteHandlers<Definition> {
   ): Promise<adminV1.ListGossipKeysResponse> {
     const { keys, unreachable } = await this.#with.gossipKeys.list(signal);
     return {
-      keys: keys.map(({ id, nodes, sealing }) => ({ id, nodeIds: [...nodes], sealingNodeIds: [...sealing] })),
+      keys: keys.map(({ id, nodes, encrypting }) => ({ id, nodeIds: [...nodes], sealingNodeIds: [...encrypting] })),
       unreachableNodeIds: [...unreachable],
     };
   }

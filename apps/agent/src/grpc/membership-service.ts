@@ -48,8 +48,8 @@ export function membershipService({
     gossip,
     keyring: async (request, { principal }) => {
       checkHandshake(request.handshake, { self, principal });
-      const { ids, sealing } = await gossipKeys.here(changeOf(request));
-      return { keyIds: [...ids], sealingKeyId: sealing };
+      const { ids, encrypting } = await gossipKeys.here(changeOf(request));
+      return { keyIds: [...ids], sealingKeyId: encrypting };
     },
     leave: async ({ handshake }, { principal, signal }) => {
       checkHandshake(handshake, { self, principal });

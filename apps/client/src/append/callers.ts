@@ -14,7 +14,7 @@ export class Callers {
   constructor(onAborted: () => void) {
     this.#signals = new Signals((signal, entries) => {
       for (const entry of entries) {
-        this.reject(entry, aborted(signal, { outcome: entry.batch?.isSealed ? 'unknown' : 'not-applied' }));
+        this.reject(entry, aborted(signal, { outcome: entry.batch?.isFinished ? 'unknown' : 'not-applied' }));
       }
       onAborted();
     });

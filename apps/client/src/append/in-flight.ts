@@ -61,7 +61,7 @@ export class InFlight {
 
   /** Gives a batch the next sequence, and sends it. */
   send(batch: PendingBatch, { producerId, producerEpoch }: ProducerIdentity): void {
-    this.#unsent.seal(batch, { producerId, producerEpoch, baseSequence: this.#nextSequence });
+    this.#unsent.finish(batch, { producerId, producerEpoch, baseSequence: this.#nextSequence });
     this.#nextSequence = (this.#nextSequence + batch.count) % 2 ** 32;
     this.#batches.push(batch);
     this.#write(batch);

@@ -63,8 +63,8 @@ const buildersMax = 1024;
 const builderBytesMax = 16 * batchBytesMaxDefault;
 /** Size of the buffers of `builders`. */
 let builderBytes = 0;
-/** Memory for sealed batches: as much as one producer has in flight. */
-const sealedBuffers = new BufferPool(8 * batchBytesMaxDefault);
+/** Memory for finished batches: as much as one producer has in flight. */
+const finishedBuffers = new BufferPool(8 * batchBytesMaxDefault);
 
 /**
  * Records are collected up to 1 MiB: larger batches are no faster, and all batches in flight are in
@@ -85,14 +85,14 @@ function keepBuilder(builder: BatchBuilder): void {
 }
 
 /**
- * Appends that are sent in one batch. Records are encoded when they are added. Once sealed, the
+ * Appends that are sent in one batch. Records are encoded when they are added. Once finished, the
  * batch has the same bytes each time it is sent.
  */
 export class PendingBatch {
   readonly entries: PendingAppend[] = [];
   /** Required offset of the first record, for a conditional append. */
   readonly expectedOffset: number | undefined;
-  /** Sequence of the first record, once sealed. */
+  /** Sequence of the first record, once finished. */
   baseSequence = 0;
   /** A copy was sent without a response, so the batch may be in the log or arrive there later. */
   isMaybe = false;
@@ -115,7 +115,7 @@ export class PendingBatch {
   }
 
   /** Whether the batch has a sequence. Copies of it may be on the way. */
-  get isSealed(): boolean {
+  get isFinished(): boolean {
     return this.#bytes !== undefined;
   }
 
@@ -147,23 +147,27 @@ export class PendingBatch {
   /**
    * Encodes the batch, without records whose caller has given up. At least one caller must be left.
    */
-  seal(producer: { readonly producerId: number; readonly producerEpoch: number; readonly baseSequence: number }): void {
+  finish(producer: {
+    readonly producerId: number;
+    readonly producerEpoch: number;
+    readonly baseSequence: number;
+  }): void {
     if (this.entries.some(({ isOver }) => isOver)) this.#withoutThoseOver(this.#builder!.build());
     this.baseSequence = producer.baseSequence;
-    this.#bytes = this.#builder!.build(producer, sealedBuffers.allocate(this.byteLength));
+    this.#bytes = this.#builder!.build(producer, finishedBuffers.allocate(this.byteLength));
     this.#release();
   }
 
-  /** The bytes of a sealed batch. They do not change before {@link recycle}. */
+  /** The bytes of a finished batch. They do not change before {@link recycle}. */
   get bytes(): Buffer {
     return this.#bytes!;
   }
 
   /**
-   * Makes a sealed batch editable again, to seal it later under another sequence. No copy of it may
-   * be in the log or arrive there later.
+   * Makes a finished batch editable again, to finish it later under another sequence. No copy of it
+   * may be in the log or arrive there later.
    */
-  unseal(): void {
+  reopen(): void {
     const bytes = this.#bytes!;
     this.#bytes = undefined;
     this.isMaybe = false;
@@ -181,7 +185,7 @@ export class PendingBatch {
   /** Lets others overwrite the bytes of an acknowledged batch. Do not use it afterwards. */
   recycle(): void {
     // An earlier copy could still wait in the queue of another stream.
-    if (this.sendCount === 1) sealedBuffers.release(this.bytes);
+    if (this.sendCount === 1) finishedBuffers.release(this.bytes);
     this.#bytes = undefined;
   }
 

@@ -13,7 +13,7 @@ const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
  * A JSON log refuses a whole batch for one invalid value, and a compacted log for one record
  * without a key. Finds the appends with such records.
  *
- * @param batch a sealed batch
+ * @param batch a finished batch
  * @returns an error for each of them; an empty map if the batch was refused for another reason
  */
 export function invalidAppendsOf(batch: PendingBatch): Map<PendingAppend, ApiError> {

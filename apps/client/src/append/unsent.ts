@@ -76,20 +76,20 @@ export class Unsent {
   }
 
   /** Encodes a batch for sending. */
-  seal(batch: PendingBatch, producer: Parameters<PendingBatch['seal']>[0]): void {
+  finish(batch: PendingBatch, producer: Parameters<PendingBatch['finish']>[0]): void {
     this.#bytes -= batch.byteLength;
-    batch.seal(producer);
+    batch.finish(producer);
     this.#bytes += batch.byteLength;
   }
 
-  /** Puts sealed batches back before all others, to send them under another sequence. */
-  putBack(sealed: readonly PendingBatch[]): void {
-    for (const batch of sealed) {
+  /** Puts finished batches back before all others, to send them under another sequence. */
+  putBack(finished: readonly PendingBatch[]): void {
+    for (const batch of finished) {
       this.#bytes -= batch.byteLength;
-      batch.unseal();
+      batch.reopen();
       this.#bytes += batch.byteLength;
     }
-    this.#batches.unshift(...sealed);
+    this.#batches.unshift(...finished);
     this.removeEmpty();
   }
 

@@ -36,7 +36,7 @@ interface Answers {
 export interface KeyHolders {
   readonly id: string;
   readonly nodes: readonly string[];
-  readonly sealing: readonly string[];
+  readonly encrypting: readonly string[];
 }
 
 /** Timeout for the answer of a node. */
@@ -101,9 +101,9 @@ export class GossipKeys {
   }
 
   async remove(id: string, signal: AbortSignal): Promise<readonly string[]> {
-    const { nodes, sealing } = await this.#holders(id, signal);
+    const { nodes, encrypting } = await this.#holders(id, signal);
     if (nodes.length === 0) throw keyNotFound(id);
-    if (sealing.length > 0) throw keyInUse(id, `${named(sealing)} still encrypts with it: use another key first`);
+    if (encrypting.length > 0) throw keyInUse(id, `${named(encrypting)} still encrypts with it: use another key first`);
     return (await this.#askAll({ kind: 'remove', id }, signal)).unreachable;
   }
 
@@ -154,7 +154,7 @@ export class GossipKeys {
       const request = { handshake: { ...self, toNodeId: node }, change: change && changeOnTheWire(change) };
       const client = channel.client(membershipV1.MembershipServiceDefinition);
       const { keyIds, sealingKeyId } = await client.keyring(request, { timeoutMs: askMs, signal });
-      return { ids: keyIds, sealing: sealingKeyId };
+      return { ids: keyIds, encrypting: sealingKeyId };
     } finally {
       channel.close();
       peer.close();
@@ -179,7 +179,7 @@ function holdersOf(id: string, keys: Answers['keys']): KeyHolders {
   return {
     id,
     nodes: nodes.filter((node) => keys.get(node)!.ids.includes(id)),
-    sealing: nodes.filter((node) => keys.get(node)!.sealing === id),
+    encrypting: nodes.filter((node) => keys.get(node)!.encrypting === id),
   };
 }
 

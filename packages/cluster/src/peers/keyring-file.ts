@@ -15,7 +15,7 @@ const pollMs = 1000;
 export interface NodeKeys {
   readonly ids: readonly string[];
   /** Id of the key that encrypts. */
-  readonly sealing: string;
+  readonly encrypting: string;
 }
 
 /** A change of a node's keys. */
@@ -63,8 +63,8 @@ export class KeyringFile {
   }
 
   get keys(): NodeKeys {
-    const [sealing] = this.#keys;
-    return { ids: [...new Set(this.#keys.map(keyIdOf))], sealing: keyIdOf(sealing!) };
+    const [encrypting] = this.#keys;
+    return { ids: [...new Set(this.#keys.map(keyIdOf))], encrypting: keyIdOf(encrypting!) };
   }
 
   /**

@@ -110,7 +110,7 @@ describe('a gossip keyring changed by RPCs', () => {
           expect([secretOf(each), each.keyring.size, each.keys]).toEqual([
             primary,
             ids.length,
-            { ids, sealing: keyIdOf(keyOf(primary)) },
+            { ids, encrypting: keyIdOf(keyOf(primary)) },
           ]);
         }
       }
@@ -171,7 +171,7 @@ describe('a gossip keyring changed by RPCs', () => {
   it.each([
     ['a key that is too short', { kind: 'install', key: new Uint8Array(31) }, 'INVALID_REQUEST'],
     ['the use of an unknown key', { kind: 'use', id: idOfTwo }, 'GOSSIP_KEY_NOT_FOUND'],
-    ['the removal of the key to seal with', { kind: 'remove', id: idOfOne }, 'GOSSIP_KEY_IN_USE'],
+    ['the removal of the key to encrypt with', { kind: 'remove', id: idOfOne }, 'GOSSIP_KEY_IN_USE'],
   ] as const)('refuses %s, and changes nothing', async (_, change, code) => {
     const { disk, file } = await opened(one);
     await expect(file.change(change)).rejects.toMatchObject({ code });
@@ -212,7 +212,7 @@ describe('a gossip keyring changed by RPCs', () => {
     ] as const) {
       await expect(file.change(change)).rejects.toMatchObject({ code: 'FAILED_PRECONDITION', message });
     }
-    expect(file.keys).toEqual({ ids: [idOfOne, idOfTwo], sealing: idOfOne });
+    expect(file.keys).toEqual({ ids: [idOfOne, idOfTwo], encrypting: idOfOne });
   });
 
   it('keeps a change after a power cut', async () => {

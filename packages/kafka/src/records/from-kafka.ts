@@ -9,10 +9,10 @@ import {
 } from '@commitlog/record';
 import {
   baseTimeBytes,
+  finishBatch,
   none,
   nullHeader,
   requireUtf8,
-  sealBatch,
   VarintReader,
   varintBytes,
   writeVarint,
@@ -68,7 +68,7 @@ export function fromKafkaBatch(kafka: Buffer | null, options: FromKafkaOptions =
   if (bytes > batchBytesMax) throw tooLarge(batchBytesMax);
   const batch = convertRecords(plain, count, nulls);
   batch.writeBigInt64LE(BigInt(baseTime), headerBytes);
-  sealBatch(batch, batchTypes.data, count, producer);
+  finishBatch(batch, batchTypes.data, count, producer);
   return codec !== codecs.none && allowsLz4 ? compressBatch(batch) : batch;
 }
 

@@ -13,7 +13,7 @@ import {
   toKafkaBatches,
 } from '../../src/index.js';
 import { refusalOf } from '../refusal.js';
-import { compressedTexts, framed, hex, javaBatch, javaVectors, resealed } from '../vectors/vectors.js';
+import { compressedTexts, framed, hex, javaBatch, javaVectors, withChecksum } from '../vectors/vectors.js';
 
 const requests = javaVectors('message').map((words) => hex(words[2]));
 const subscriptions = javaVectors('consumer').map((words) => hex(words[1]));
@@ -103,7 +103,7 @@ async function connection(random: SeededRandom): Promise<boolean> {
 
 /** A converted batch is valid for a leader, and a Fetch returns its records. */
 function batch(random: SeededRandom): boolean {
-  const kafka = resealed(mutated(random.pick(batches), random));
+  const kafka = withChecksum(mutated(random.pick(batches), random));
   const convert = (bytes: Buffer): Buffer => fromKafkaBatch(bytes, { batchBytesMax: bytesMax, allowsLz4: false });
   if (refusalOf(() => convert(kafka)) !== 'accepted') return false;
   const ours = convert(kafka);

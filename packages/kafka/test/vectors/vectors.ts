@@ -26,7 +26,7 @@ export const compressedTexts = linesOf('compressed.txt').map((line) => {
 });
 
 /** Corrects the length and the checksum of a changed Kafka batch. */
-export function resealed(batch: Buffer): Buffer {
+export function withChecksum(batch: Buffer): Buffer {
   if (batch.length < fieldAt.records) return batch;
   batch.writeInt32BE(batch.length - fieldAt.leaderEpoch, fieldAt.length);
   batch.writeUInt32BE(crc32c(batch.subarray(fieldAt.attributes)), fieldAt.crc);

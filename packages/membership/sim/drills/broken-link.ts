@@ -13,7 +13,7 @@ export function brokenLink(seed: string): void {
     nodes: 5,
     settings: profiles.lan,
     network: calmNetwork,
-    isSealed: false,
+    isEncrypted: false,
   });
   startAcquainted(cluster);
   cluster.watchers.push((node, { kind, member }) => {

@@ -14,7 +14,7 @@ export function firewalled(seed: string): void {
     nodes: 5,
     settings: profiles.lan,
     network: calmNetwork,
-    isSealed: false,
+    isEncrypted: false,
   });
   startAcquainted(cluster);
   cluster.watchers.push((node, { kind, member }) => {

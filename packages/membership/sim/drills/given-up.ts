@@ -15,7 +15,7 @@ export function givenUp(seed: string): void {
     nodes: 6,
     settings: { ...profiles.lan, reconnectIntervalMs: 3_600_000 },
     network: calmNetwork,
-    isSealed: false,
+    isEncrypted: false,
   });
   startAcquainted(cluster);
   const names = cluster.nodes.map(({ name }) => name);

@@ -17,7 +17,7 @@ export function stalledOfThree(seed: string): void {
     nodes: 3,
     settings: profiles.lan,
     network,
-    isSealed: random.chance(0.2),
+    isEncrypted: random.chance(0.2),
   });
   cluster.watchers.push((node, { kind, member }) => {
     if (kind === 'failed') throw new Violation('a stall of 3 s is forgiven', `${node.name} gave up ${member.name}`);

@@ -18,7 +18,7 @@ export function unheardJoin(seed: string): void {
     nodes: 3,
     settings: { ...profiles.local, pushPullIntervalMs: 3_600_000 },
     network: calmNetwork,
-    isSealed: false,
+    isEncrypted: false,
   });
   const [first, second, newcomer] = cluster.nodes as [SimNode, SimNode, SimNode];
   first.start();

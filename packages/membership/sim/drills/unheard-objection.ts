@@ -18,7 +18,7 @@ export function unheardObjection(seed: string): void {
     nodes: 9,
     settings: { ...profiles.lan, pushPullIntervalMs: 3_600_000 },
     network: calmNetwork,
-    isSealed: false,
+    isEncrypted: false,
   });
   cluster.startTogether();
   cluster.runFor(5_000);

@@ -23,12 +23,12 @@ export interface Envelope {
 export interface EnvelopeCounters {
   /** Too short, of an unknown form or version, or from another cluster. */
   foreign: number;
-  /** Sealed with an unknown key, or modified. */
+  /** Encrypted with an unknown key, or modified. */
   unauthenticated: number;
   /** Received before. */
   replayed: number;
   /**
-   * Sealed by a member that has not yet proved that it is alive now. It was sent a challenge,
+   * Encrypted by a member that has not yet proved that it is alive now. It was sent a challenge,
    * except for those that count as `unasked`.
    */
   unproven: number;
@@ -44,4 +44,4 @@ export function zeroEnvelopeCounters(): EnvelopeCounters {
 }
 
 /** The first byte of each packet. */
-export const forms = { plain: 1, sealed: 2, challenge: 3 } as const;
+export const forms = { plain: 1, encrypted: 2, challenge: 3 } as const;

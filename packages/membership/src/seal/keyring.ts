@@ -15,9 +15,9 @@ export interface Key {
 }
 
 /**
- * The keys of a cluster. Incoming packets may be sealed with any of them; outgoing packets are
- * sealed with the primary one. To rotate keys while running, `install` the new key on all members,
- * then `use` it on all, then `remove` the old one on all.
+ * The keys of a cluster. Incoming packets may be encrypted with any of them; outgoing packets are
+ * encrypted with the primary one. To rotate keys while running, `install` the new key on all
+ * members, then `use` it on all, then `remove` the old one on all.
  */
 export class Keyring {
   readonly #keys: Map<number, Key> = new Map();
@@ -44,7 +44,7 @@ export class Keyring {
     return this.#keys.get(id);
   }
 
-  /** Accepts packets that are sealed with this key. Installing a key again has no effect. */
+  /** Accepts packets that are encrypted with this key. Installing a key again has no effect. */
   install(secret: Uint8Array): Key {
     const id = idOf(secret);
     if (secret.length !== keyBytes) {
@@ -61,7 +61,7 @@ export class Keyring {
     return key;
   }
 
-  /** Makes this the primary key, with which packets are sealed. */
+  /** Makes this the primary key, with which packets are encrypted. */
   use(secret: Uint8Array): void {
     const key = this.#keys.get(idOf(secret));
     if (key === undefined) throw refused('is not in the keyring: install it first, on every member');
@@ -69,7 +69,8 @@ export class Keyring {
   }
 
   /**
-   * Stops accepting packets that are sealed with this key. Removing an unknown key has no effect.
+   * Stops accepting packets that are encrypted with this key. Removing an unknown key has no
+   * effect.
    */
   remove(secret: Uint8Array): void {
     const id = idOf(secret);

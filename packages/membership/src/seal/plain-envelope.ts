@@ -6,7 +6,7 @@ import { type Envelope, type EnvelopeCounters, forms, type Opened, zeroEnvelopeC
 
 const markBytes = 8;
 
-/** Distinguishes the unsealed packets of different clusters. */
+/** Distinguishes the unencrypted packets of different clusters. */
 export function clusterMark(cluster: string): Uint8Array {
   return createHash('sha256').update(cluster).digest().subarray(0, markBytes);
 }

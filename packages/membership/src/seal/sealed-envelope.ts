@@ -2,7 +2,7 @@ import { Buffer } from 'node:buffer';
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import { type Address, bufferOf, type Clock, type Random } from '@commitlog/runtime';
 import { addressText, packetBytesMax } from '../core/index.js';
-import { nonceMax, open, seal, tagBytes } from './aead.js';
+import { decrypt, encrypt, nonceMax, tagBytes } from './aead.js';
 import { type Envelope, type EnvelopeCounters, forms, type Opened, zeroEnvelopeCounters } from './envelope.js';
 import { deriveKey } from './key-derivation.js';
 import type { Keyring } from './keyring.js';
@@ -12,7 +12,7 @@ import { ReplayWindow } from './replay-window.js';
 /*
  * The header, unencrypted but authenticated:
  *
- *   0  u8     form: 2 sealed, 3 challenge
+ *   0  u8     form: 2 encrypted, 3 challenge
  *   1  u32    the key's id
  *   5  16 B   the sender's random salt, new for each start
  *  21  u48    the packet's number; each sender counts from 0
@@ -62,9 +62,9 @@ export interface SealedEnvelopeInit {
 /**
  * AES-256-GCM with a key that is derived for each start of the process. A packet is accepted once,
  * and only if its sender knows the token that this process gave it. So a packet that was recorded
- * earlier, also before this process started, is refused. A sealed packet without the token is
- * answered with a challenge that contains it and is no longer than the packet. Unsealed packets are
- * not answered.
+ * earlier, also before this process started, is refused. An encrypted packet without the token is
+ * answered with a challenge that contains it and is no longer than the packet. Unencrypted packets
+ * are not answered.
  */
 export class SealedEnvelope implements Envelope {
   readonly counters: EnvelopeCounters = zeroEnvelopeCounters();
@@ -101,13 +101,13 @@ export class SealedEnvelope implements Envelope {
     const receiver = this.#receiver(addressText(to));
     const number = this.#nextNumber();
     receiver.sent = [...receiver.sent.slice(1 - sentKept), { number, payload }];
-    return this.#sealed(forms.sealed, number, receiver.token, payload);
+    return this.#encrypt(forms.encrypted, number, receiver.token, payload);
   }
 
   open(_from: Address, packet: Uint8Array): Opened {
     const form = packet[0];
     const canBeOurs = packet.length >= headerBytes + tagBytes && packet.length <= packetBytesMax;
-    if (!canBeOurs || (form !== forms.sealed && form !== forms.challenge)) {
+    if (!canBeOurs || (form !== forms.encrypted && form !== forms.challenge)) {
       this.counters.foreign += 1;
       return { kind: 'refused' };
     }
@@ -122,7 +122,7 @@ export class SealedEnvelope implements Envelope {
     const key = this.#keyOf(bytes, sender);
     const number = bytes.readUIntBE(numberAt, 6);
     const clear = this.#clear(bytes);
-    const payload = key === undefined ? undefined : open(key, number, clear, bytes.subarray(headerBytes));
+    const payload = key === undefined ? undefined : decrypt(key, number, clear, bytes.subarray(headerBytes));
     if (payload === undefined) {
       this.counters.unauthenticated += 1;
       return { kind: 'refused' };
@@ -170,7 +170,7 @@ export class SealedEnvelope implements Envelope {
     const echo = Buffer.alloc(6);
     echo.writeUIntBE(number, 0, 6);
     const asker = about.subarray(saltAt, numberAt);
-    return { kind: 'reply', packet: this.#sealed(forms.challenge, this.#nextNumber(), token, echo, asker) };
+    return { kind: 'reply', packet: this.#encrypt(forms.challenge, this.#nextNumber(), token, echo, asker) };
   }
 
   /**
@@ -188,10 +188,13 @@ export class SealedEnvelope implements Envelope {
     }
     receiver.token = Uint8Array.from(bytes.subarray(tokenAt, headerBytes));
     receiver.sent = receiver.sent.filter((each) => each !== asked);
-    return { kind: 'reply', packet: this.#sealed(forms.sealed, this.#nextNumber(), receiver.token, asked.payload) };
+    return {
+      kind: 'reply',
+      packet: this.#encrypt(forms.encrypted, this.#nextNumber(), receiver.token, asked.payload),
+    };
   }
 
-  #sealed(form: number, number: number, token: Uint8Array, payload: Uint8Array, asker?: Uint8Array): Uint8Array {
+  #encrypt(form: number, number: number, token: Uint8Array, payload: Uint8Array, asker?: Uint8Array): Uint8Array {
     const { primary } = this.#keyring;
     const header = Buffer.allocUnsafe(headerBytes);
     header.writeUInt8(form, 0);
@@ -205,7 +208,7 @@ export class SealedEnvelope implements Envelope {
       this.#ownKeys.set(primary.id, key);
     }
     const clear = asker === undefined ? header : Buffer.concat([header, asker]);
-    return Buffer.concat([header, seal(key, number, clear, payload)]);
+    return Buffer.concat([header, encrypt(key, number, clear, payload)]);
   }
 
   /** The authenticated clear text. In a challenge it includes the receiver. */

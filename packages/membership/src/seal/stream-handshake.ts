@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
 import type { Random } from '@commitlog/runtime';
-import { open, seal, tagBytes } from './aead.js';
+import { decrypt, encrypt, tagBytes } from './aead.js';
 import { deriveKey } from './key-derivation.js';
 import type { Keyring } from './keyring.js';
 import { clusterMark } from './plain-envelope.js';
@@ -11,9 +11,9 @@ import { clusterMark } from './plain-envelope.js';
  */
 export interface StreamSession {
   sealQuestion(question: Uint8Array): Uint8Array;
-  openQuestion(sealed: Uint8Array): Uint8Array | undefined;
+  openQuestion(encrypted: Uint8Array): Uint8Array | undefined;
   sealAnswer(answer: Uint8Array): Uint8Array;
-  openAnswer(sealed: Uint8Array): Uint8Array | undefined;
+  openAnswer(encrypted: Uint8Array): Uint8Array | undefined;
 }
 
 /**
@@ -43,10 +43,10 @@ export function sealedHandshake(
     const question = deriveKey(secret, salts, info('question'));
     const answer = deriveKey(secret, salts, info('answer'));
     return {
-      sealQuestion: (bytes) => seal(question, 0, nothing, bytes),
-      openQuestion: (bytes) => open(question, 0, nothing, bytes),
-      sealAnswer: (bytes) => seal(answer, 0, nothing, bytes),
-      openAnswer: (bytes) => open(answer, 0, nothing, bytes),
+      sealQuestion: (bytes) => encrypt(question, 0, nothing, bytes),
+      openQuestion: (bytes) => decrypt(question, 0, nothing, bytes),
+      sealAnswer: (bytes) => encrypt(answer, 0, nothing, bytes),
+      openAnswer: (bytes) => decrypt(answer, 0, nothing, bytes),
     };
   };
   return {
@@ -56,14 +56,14 @@ export function sealedHandshake(
       const header = Buffer.alloc(4 + saltBytes);
       header.writeUInt32BE(id, 0);
       header.set(salt, 4);
-      const hello = Buffer.concat([header, seal(deriveKey(secret, salt, info('hello')), 0, header, nothing)]);
+      const hello = Buffer.concat([header, encrypt(deriveKey(secret, salt, info('hello')), 0, header, nothing)]);
       return {
         hello,
         greeted(helloBack) {
           const theirs = helloBack.subarray(0, saltBytes);
           const salts = Buffer.concat([salt, theirs]);
           const key = deriveKey(secret, salts, info('hello back'));
-          const isOurs = open(key, 0, theirs, helloBack.subarray(saltBytes)) !== undefined;
+          const isOurs = decrypt(key, 0, theirs, helloBack.subarray(saltBytes)) !== undefined;
           return isOurs && helloBack.length === saltBytes + tagBytes ? session(secret, salts) : undefined;
         },
       };
@@ -75,11 +75,14 @@ export function sealedHandshake(
       const theirs = header.subarray(4);
       if (key === undefined) return undefined;
       const helloKey = deriveKey(key.secret, theirs, info('hello'));
-      if (open(helloKey, 0, header, hello.subarray(4 + saltBytes)) === undefined) return undefined;
+      if (decrypt(helloKey, 0, header, hello.subarray(4 + saltBytes)) === undefined) return undefined;
       const salt = random.bytes(saltBytes);
       const salts = Buffer.concat([theirs, salt]);
       const backKey = deriveKey(key.secret, salts, info('hello back'));
-      return { helloBack: Buffer.concat([salt, seal(backKey, 0, salt, nothing)]), session: session(key.secret, salts) };
+      return {
+        helloBack: Buffer.concat([salt, encrypt(backKey, 0, salt, nothing)]),
+        session: session(key.secret, salts),
+      };
     },
   };
 }

@@ -43,10 +43,10 @@ export async function bind(
 }
 
 /**
- * @throws MembershipError if others could not reach the advertised address, or if an unsealed
+ * @throws MembershipError if others could not reach the advertised address, or if an unencrypted
  * member would be reachable from other machines
  */
-export function checkBinding(local: Address, advertised: Address | undefined, isSealed: boolean): void {
+export function checkBinding(local: Address, advertised: Address | undefined, isEncrypted: boolean): void {
   checkAddress('bind', local);
   if (advertised !== undefined) checkAddress('advertise', advertised);
   if (advertised === undefined && isWildcard(local.host)) {
@@ -60,7 +60,7 @@ export function checkBinding(local: Address, advertised: Address | undefined, is
   if (told.host.includes(':') !== local.host.includes(':')) {
     throw settings(`bind ${addressText(local)} and advertise ${addressText(told)} must both be IPv4 or both be IPv6`);
   }
-  if (isSealed || (isLoopback(local.host) && isLoopback(told.host))) return;
+  if (isEncrypted || (isLoopback(local.host) && isLoopback(told.host))) return;
   throw new MembershipError(
     'ERR_MEMBERSHIP_UNSEALED',
     `without a keyring packets are not encrypted or authenticated, so bind and advertise must be loopback addresses, got ${addressText(local)} and ${addressText(told)}: pass a keyring`,

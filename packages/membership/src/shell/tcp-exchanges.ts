@@ -13,7 +13,7 @@ const helloBytesMax = 64;
  */
 const strangersPerHostMax = 32;
 /** Overhead of encryption. */
-const sealBytes = 16;
+const tagBytes = 16;
 
 export interface TcpExchangesInit {
   /** Maximum size of a question, and of an answer, in bytes. */
@@ -102,7 +102,7 @@ export class TcpExchanges implements Exchanges {
       const session = greeted(await frames.read(helloBytesMax));
       if (session === undefined) throw foreign(to);
       await frames.write(session.sealQuestion(question));
-      const answer = session.openAnswer(await frames.read(this.#init.bytesMax + sealBytes));
+      const answer = session.openAnswer(await frames.read(this.#init.bytesMax + tagBytes));
       if (answer === undefined) throw foreign(to);
       return answer;
     } finally {
@@ -122,7 +122,7 @@ export class TcpExchanges implements Exchanges {
       timer.cancel();
       timer = this.#clock.after(this.#init.answerWithinMs, () => stream.destroy());
       await frames.write(welcome.helloBack);
-      const question = welcome.session.openQuestion(await frames.read(this.#init.bytesMax + sealBytes));
+      const question = welcome.session.openQuestion(await frames.read(this.#init.bytesMax + tagBytes));
       const said = question === undefined ? undefined : answer(question);
       if (said === undefined) throw foreign(stream.remote);
       await frames.write(welcome.session.sealAnswer(said));

@@ -1,7 +1,7 @@
 /**
- * Feeds members with packets and exchanges, as they should be and mutated, sealed and not, and
+ * Feeds members with packets and exchanges, as they should be and mutated, encrypted and not, and
  * checks that nothing throws, nothing grows past its bound, no reply is longer than what it
- * answers, and what is not sealed with the key is neither let in nor answered.
+ * answers, and what is not encrypted with the key is neither let in nor answered.
  *
  *     pnpm --filter @commitlog/membership test:fuzz [--cases N] [--seed N] [--json]
  *
@@ -59,7 +59,7 @@ function fuzzTarget(seed: string, cases: number): void {
       { cluster: 'fuzz', peersMax: 8 },
       { keyring: new Keyring(secret), random: random.fork(name), clock: new SimulatedClock() },
     );
-  const sealed = envelope(key, 'target');
+  const encrypted = envelope(key, 'target');
   let friend = envelope(key, 'friend');
   const stranger = envelope(random.bytes(32), 'stranger');
   const handshake = sealedHandshake('fuzz', { keyring: new Keyring(key), random: random.fork('handshake') });
@@ -80,16 +80,16 @@ function fuzzTarget(seed: string, cases: number): void {
         if (random.chance(0.02)) friend = envelope(key, `friend ${at}`);
         const packet = friend.seal(home, payload);
         const isHurt = random.chance(0.3);
-        const verdict = target.receive(from, isHurt ? mutated(packet, random) : packet, sealed);
+        const verdict = target.receive(from, isHurt ? mutated(packet, random) : packet, encrypted);
         count(verdict);
-        if (verdict === 'answered') proveItself(target, { friend, sealed, packet, from, home });
+        if (verdict === 'answered') proveItself(target, { friend, encrypted, packet, from, home });
         break;
       }
       case 3: {
         const strange = random.chance(0.5) ? stranger.seal(home, payload) : payload;
-        const verdict = target.receive(from, strange, sealed);
+        const verdict = target.receive(from, strange, encrypted);
         count(verdict);
-        assert.equal(verdict, 'refused', 'a packet that was not sealed with the key got an answer');
+        assert.equal(verdict, 'refused', 'a packet that was not encrypted with the key got an answer');
         break;
       }
       case 4: {
@@ -117,17 +117,17 @@ function proveItself(
   target: Target,
   it: {
     readonly friend: SealedEnvelope;
-    readonly sealed: SealedEnvelope;
+    readonly encrypted: SealedEnvelope;
     readonly packet: Uint8Array;
     readonly from: { readonly host: string; readonly port: number };
     readonly home: { readonly host: string; readonly port: number };
   },
 ): void {
-  const challenge = it.sealed.open(it.from, it.packet);
+  const challenge = it.encrypted.open(it.from, it.packet);
   if (challenge.kind !== 'reply') return;
   const again = it.friend.open(it.home, challenge.packet);
   assert.equal(again.kind, 'reply', 'a challenge was not answered');
-  if (again.kind === 'reply') count(target.receive(it.from, again.packet, it.sealed));
+  if (again.kind === 'reply') count(target.receive(it.from, again.packet, it.encrypted));
 }
 
 function count(verdict: 'let in' | 'answered' | 'refused'): void {

@@ -17,7 +17,7 @@ export interface Wanted {
   readonly components?: Partial<MembershipComponents>;
 }
 
-/** A member on this machine, stopped at the end of the test. It is sealed by default. */
+/** A member on this machine, stopped at the end of the test. It is encrypted by default. */
 export function member(name: string, { init, components }: Wanted = {}): Membership {
   const made = new Membership(
     { name, cluster: 'test', bind: loopback, profile: 'local', ...init },

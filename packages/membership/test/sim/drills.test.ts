@@ -8,7 +8,7 @@ test('a drill begins only when all members know each other', () => {
   let late = 0;
   for (let seed = 0; seed < 20; seed++) {
     const settings = { ...profiles.lan, retransmitMult: 1 };
-    const cluster = new SimCluster({ seed: `${seed}`, nodes: 12, settings, network: calmNetwork, isSealed: false });
+    const cluster = new SimCluster({ seed: `${seed}`, nodes: 12, settings, network: calmNetwork, isEncrypted: false });
     startAcquainted(cluster);
     expect(haveConverged(cluster)).toBe(true);
     if (cluster.nowMs > 5_000) late += 1;

@@ -28,7 +28,7 @@ export function requireProducerFields(producer: ProducerFields): void {
  *
  * @param batch exactly one batch; changed in place
  */
-export function sealBatch(batch: Buffer, type: BatchType, count: number, producer: ProducerFields): void {
+export function finishBatch(batch: Buffer, type: BatchType, count: number, producer: ProducerFields): void {
   batch.fill(0, 0, headerBytes);
   writeUint32(batch, fieldAt.length, batch.length);
   writeUint32(batch, fieldAt.count, count);
