@@ -10,12 +10,13 @@ const settlingMax = 16;
 /**
  * Files of a directory that is being created. If that fails, the directory is created again from
  * the beginning. So no file needs to be on the disk before the end: all are kept in memory, where a
- * new log replaces and reads them many times, and `settle` writes and syncs each of them once. It
- * also makes the directories, and takes their locks. From then on, each call goes to the disk.
+ * new log replaces and reads them many times, and `settle` writes and syncs each of them once. From
+ * then on, each call goes to the disk.
  */
 export class NewFiles implements Files {
   readonly #files: Files;
   readonly #durable: string;
+  readonly #defersDirectories: boolean;
   /** By absolute path, which has one spelling: on Windows, callers mix `/` and `\`. */
   readonly #made: Map<string, NewFile> = new Map();
   readonly #directories: Set<string> = new Set();
@@ -23,8 +24,13 @@ export class NewFiles implements Files {
   readonly #locks: Map<string, { onDisk?: Promise<Lock> }> = new Map();
   #isSettled = false;
 
-  /** @param durable a directory above the new one, whose name is durable */
-  constructor(files: Files, durable: string) {
+  /**
+   * @param durable a directory above the new one, whose name is durable
+   * @param options with `defersDirectories`, directories too are made and locked only in `settle`,
+   * which saves disk operations. Use it only if another lock keeps other processes out until then
+   */
+  constructor(files: Files, durable: string, options: { readonly defersDirectories?: boolean } = {}) {
+    this.#defersDirectories = options.defersDirectories ?? false;
     this.#files = files;
     this.#durable = durable;
   }
@@ -83,8 +89,8 @@ export class NewFiles implements Files {
   }
 
   async makeDirectory(directory: string): Promise<void> {
-    if (this.#isSettled) await this.#files.makeDirectory(directory, this.#durable);
-    else this.#directories.add(this.absolute(directory));
+    if (this.#isDeferring) this.#directories.add(this.absolute(directory));
+    else await this.#files.makeDirectory(directory, this.#durable);
   }
 
   async rename(from: string, to: string): Promise<void> {
@@ -102,13 +108,11 @@ export class NewFiles implements Files {
   }
 
   async freeBytes(directory: string): Promise<number> {
-    // The directory is not on the disk yet, and `durable` may be the new one itself.
-    const above = this.#directories.has(this.absolute(this.#durable)) ? dirname(this.#durable) : this.#durable;
-    return (await this.#files.freeBytes?.(this.#isSettled ? directory : above)) ?? Number.POSITIVE_INFINITY;
+    return (await this.#files.freeBytes?.(this.#isDeferring ? this.#durable : directory)) ?? Number.POSITIVE_INFINITY;
   }
 
   async lock(directory: string): Promise<Lock> {
-    if (this.#isSettled) return await this.#files.lock(directory);
+    if (!this.#isDeferring) return await this.#files.lock(directory);
     const path = this.absolute(directory);
     if (this.#locks.has(path)) throw new LockedError(path, 'this process');
     const lock: { onDisk?: Promise<Lock> } = {};
@@ -120,6 +124,10 @@ export class NewFiles implements Files {
         await (await lock.onDisk?.catch(() => undefined))?.release();
       },
     };
+  }
+
+  get #isDeferring(): boolean {
+    return this.#defersDirectories && !this.#isSettled;
   }
 
   #take(path: string): NewFile {

@@ -68,9 +68,18 @@ test('opens only a few files at a time when it settles a log with many segments'
   expect(openMax).toBeLessThanOrEqual(16);
 });
 
-test('makes and locks the directory only when it is settled', async () => {
+test('makes and locks the directory at once by default', async () => {
   const disk = new SimulatedDisk();
   const files = new NewFiles(disk.files, '/');
+  await files.makeDirectory('/new');
+  expect(await disk.files.list('/')).toEqual(['new']);
+  await files.lock('/new');
+  await expect(new NewFiles(disk.files, '/').lock('/new')).rejects.toThrow(LockedError);
+});
+
+test('makes and locks a deferred directory only when it is settled', async () => {
+  const disk = new SimulatedDisk();
+  const files = new NewFiles(disk.files, '/', { defersDirectories: true });
   await files.makeDirectory('/new/log');
   await (await files.lock('/new/log')).release();
   const lock = await files.lock('/new/log');

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { type Files, hasErrorCode, type Lock, NewFiles } from '@commitlog/runtime';
+import { type Files, type Lock, NewFiles } from '@commitlog/runtime';
 import { makeDirectory, unwritable } from '../small-file.js';
 import { directoriesIn, directoryOf } from './backup-contents.js';
 
@@ -87,13 +87,7 @@ export class Drafts {
 
   async #remove(draft: string): Promise<void> {
     const files = this.#files;
-    const names = await files.list(draft).catch((error: unknown) => {
-      // A draft that was never settled has no directory.
-      if (hasErrorCode(error, 'ENOENT')) return undefined;
-      throw error;
-    });
-    if (names === undefined) return;
-    for (const file of names) await files.remove(join(draft, file));
+    for (const file of await files.list(draft)) await files.remove(join(draft, file));
     await files.removeDirectory?.(draft);
   }
 

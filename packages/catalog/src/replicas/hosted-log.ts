@@ -277,7 +277,7 @@ export class HostedLog {
     if (isNew) await this.#deleteLeftovers(replica);
     // The node's data directory: its name was synced when it was opened.
     const durable = dir.slice(0, dir.lastIndexOf('/'));
-    const newFiles = isNew ? new NewFiles(this.#with.files, durable) : undefined;
+    const newFiles = isNew ? new NewFiles(this.#with.files, durable, { defersDirectories: true }) : undefined;
     const files = isCopied
       ? await this.#arrival.copy(log, { ...settings, dir: this.#directoryOf(replica), storageId: replica.id }, newFiles)
       : newFiles;
