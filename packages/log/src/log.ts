@@ -258,4 +258,6 @@ export interface CompleteLog extends Log {
   sizeOf(after: number, through: number): Promise<number>;
   seal(): Promise<void>;
   rest(): Promise<void>;
+  /** Replaces a segment with a copy without its trimmed batches. @throws LogError as `mend` does */
+  shorten(segmentId: number): Promise<void>;
 }

@@ -234,6 +234,11 @@ export class SegmentedLog implements CompleteLog {
     await this.#parts.writer.cut(() => this.#parts.segments.reset(copy, state));
   }
 
+  shorten(segmentId: number): Promise<void> {
+    // A repair makes the same copy. Without batches to fetch, it fails at the first damaged one.
+    return this.mend(segmentId, async function* () {});
+  }
+
   async mend(segmentId: number, fetch: FetchBatches): Promise<void> {
     this.#requireWritable();
     if (typeof fetch !== 'function') {

@@ -32,17 +32,19 @@ export { CompactionSpace, type CompactionSpaceComponents, type DiskSpace } from 
 export { type MoveSettings, moveLog } from './copies/moved-log.js';
 export { RestoredCarrier, type RestoredRecords, type RestoreSettings, restoreLog } from './copies/restored-log.js';
 export {
-  isStoredClosed,
   readStoredCarried,
   type StoredCarriedLog,
   StoredCarrier,
   type StoredCarrierSettings,
+  storedCarriedLogs,
+} from './copies/stored-carrier.js';
+export {
+  isStoredClosed,
   type StoredCopy,
   type StoredEnd,
   type StoredExtent,
   type StoredHistory,
   savedHistory,
-  storedCarriedLogs,
   storedCopy,
   storedExtent,
 } from './copies/stored-log.js';
@@ -60,15 +62,11 @@ export type {
   DataSlice,
 } from './read/data-slices.js';
 export type { ReadFrom, ReadOptions } from './read/reader.js';
-export {
-  type CarriedSize,
-  ReplicatedLog,
-  type ReplicatedLogComponents,
-  type ReplicatedLogSettings,
-} from './replicated-log.js';
+export { ReplicatedLog } from './replicated-log.js';
 export type { RetentionSettings } from './retention/retention.js';
 export type { LogDescription } from './serving/administration.js';
 export type { CarriedLog, LogMoves } from './serving/carried-log.js';
+export type { CarriedSize } from './serving/carrier.js';
 export type {
   AppendOptions,
   Member,
@@ -77,6 +75,7 @@ export type {
   RequestResult,
   ServedLog,
 } from './serving/served-log.js';
+export type { ReplicatedLogComponents, ReplicatedLogSettings } from './settings.js';
 export { type DerivedState, decodeState, encodeState, stateFrom } from './state/derived-state.js';
 export type { LogState } from './state/log-state.js';
 export { storedConfiguration } from './storage/configurations.js';

@@ -1,136 +1,26 @@
 import { type RetentionPolicy, Watermark } from '@commitlog/log';
-import {
-  type Entry,
-  type GroupInit,
-  type MemberId,
-  memberId,
-  type Problem,
-  type RaftGroup,
-  type RaftHost,
-  type Role,
-  type Term,
-  type TraceSink,
-} from '@commitlog/raft';
+import { type Entry, type MemberId, memberId, type RaftGroup, type RaftHost } from '@commitlog/raft';
 import { batchBytesMaxDefault } from '@commitlog/record';
-import type { Random } from '@commitlog/runtime';
-import type { AppendTurns } from './append/append-turns.js';
 import { Appender } from './append/appender.js';
 import type { AppendedLog } from './append/leadership.js';
 import { LogAppender } from './append/log-appender.js';
-import {
-  type CompactionComponents,
-  type CompactionSettings,
-  Compactor,
-  checkedCompaction,
-} from './compaction/compactor.js';
+import { Compactor, checkedCompaction } from './compaction/compactor.js';
 import { type SurvivingEnds, survivingEnds } from './copies/survivor.js';
-import { carriedOverheadBytes, requireCarriedId } from './entries/carried-batch.js';
+import { carriedOverheadBytes } from './entries/carried-batch.js';
 import { closed, failed, ReplicatedLogError } from './errors.js';
 import { randomOpenedId } from './producers/producer-table.js';
 import { Reader } from './read/reader.js';
 import { CarrierCleaner } from './retention/carrier-cleaner.js';
-import { Retention, type RetentionSettings } from './retention/retention.js';
+import { Retention } from './retention/retention.js';
 import { TrimmedSpace } from './retention/trimmed-space.js';
 import { Administration } from './serving/administration.js';
-import { CarriedLog, type CarriedLogComponents, type LogMoves } from './serving/carried-log.js';
-import { retainCarried } from './serving/carried-retention.js';
+import type { CarriedLog } from './serving/carried-log.js';
+import { type CarriedSize, Carrier } from './serving/carrier.js';
 import { ServedLog } from './serving/served-log.js';
+import type { ReplicatedLogComponents, ReplicatedLogSettings } from './settings.js';
 import { logMachine } from './storage/log-machine.js';
-import { LogStorage, type LogStorageComponents, type LogStorageSettings } from './storage/log-storage.js';
-import { Scrub, ScrubPace, type ScrubProblem, type ScrubProgress, type ScrubSettings } from './storage/scrub.js';
-
-/**
- * Settings of a member of a replicated log. They should be the same on each member, except `dir`,
- * `node`, `storageId`, `retention`, `compaction`, `scrub` and `pendingBytesMax`.
- */
-export interface ReplicatedLogSettings extends Omit<LogStorageSettings, 'isSnapshotDerivable'> {
-  /** The Raft group's id, which identifies the log on a host. */
-  readonly id: string;
-  /** The node's id. The member's id is this id, `@`, and the storage id. */
-  readonly node: string;
-  /** The records to keep. Default: all. */
-  readonly retention?: RetentionSettings;
-  /**
-   * The records to keep of a log that shares this log's Raft group, by its id. Default: all. A log
-   * also keeps all if its policy is invalid, or if this function throws.
-   */
-  readonly carriedRetention?: (id: string) => RetentionPolicy;
-  /** Only with `isCompacted`. */
-  readonly compaction?: CompactionSettings;
-  /** Search for damage that no reader has found. Default: no search. */
-  readonly scrub?: ScrubSettings;
-  /**
-   * Maximum size in bytes of the appends that wait or are in flight on a leader. More are refused.
-   * Must be below Raft's `uncommittedBytesMax`. Default: 32 MiB.
-   */
-  readonly pendingBytesMax?: number;
-  /**
-   * Returns the largest batch that may be appended under the log's present metadata, so that its
-   * users can agree on a limit. At most `batchBytesMax`, which every member can store and which is
-   * the default.
-   */
-  readonly appendBytesMax?: (metadata: string) => number;
-  /**
-   * The id of a new producer: the index of its registration, or a random number. Use `random` if
-   * another log may take the place of this one, such as a new log with the same name. Otherwise
-   * that log would take a producer of this one for one of its own. Default: `index`.
-   */
-  readonly producerIds?: 'index' | 'random';
-  /** Raft's own settings. */
-  readonly raft?: Omit<Partial<GroupInit>, 'self' | 'trailing' | 'snapshotEvery'>;
-}
-
-export interface ReplicatedLogComponents extends LogStorageComponents {
-  /** Carries the group's messages and drives its timers. */
-  readonly host: RaftHost;
-  readonly random: Random;
-  /** Pass the same one to all logs of a node that has hundreds. */
-  readonly turns?: AppendTurns;
-  /** Pass the same one to all logs on a disk, so that together they keep the rate of `scrub`. */
-  readonly scrubPace?: ScrubPace;
-  /** Needed if logs that share this log's Raft group move to groups of their own. */
-  readonly moves?: LogMoves;
-  /**
-   * Asked before retention removes records. If it rejects or returns false, they stay until the
-   * next check. Needed if a member may have an outdated policy, for example after its start.
-   *
-   * @param carriedId the log that the policy is for, if it shares this log's Raft group
-   */
-  readonly isRetentionCurrent?: (policy: RetentionPolicy, carriedId?: string) => Promise<boolean>;
-  /** Needed with `isCompacted`. */
-  readonly compaction?: CompactionComponents;
-  /** While this returns false, nothing is removed for its age. Default: always true. */
-  readonly isClockTrusted?: () => boolean;
-  /** Called when a log that shares this log's Raft group has changed. It must not throw. */
-  readonly onCarried?: (id: string) => void;
-  /** Called when the role, term or leader changed. */
-  readonly onRole?: (role: Role, term: Term, leader: MemberId | null, cause: string) => void;
-  /**
-   * Called when this member has stopped permanently, because of its disk or a protocol violation.
-   * The process should exit.
-   */
-  readonly onFailed?: (error: unknown) => void;
-  /** Called for a problem that stops nothing. It should be logged and counted. */
-  readonly onProblem?: (problem: Problem | ScrubProblem) => void;
-  /**
-   * Awaited when the member's directory is complete, and before it takes part in the group. If it
-   * rejects, the member never takes part, and `open` fails with the same error.
-   */
-  readonly beforeJoining?: () => Promise<void>;
-  /**
-   * Receives every event of Raft from the first one on. `member.watch` starts later, and can be
-   * stopped.
-   */
-  readonly trace?: TraceSink;
-}
-
-/** A log that shares the Raft group of another one, in numbers. */
-export interface CarriedSize {
-  readonly endOffset: number;
-  readonly bytes: number;
-  /** Number of ranges of the group's log that contain its batches. Each costs memory. */
-  readonly parts: number;
-}
+import { LogStorage } from './storage/log-storage.js';
+import { Scrub, ScrubPace, type ScrubProgress } from './storage/scrub.js';
 
 const pendingBytesMaxDefault = 32 * 1024 * 1024;
 /**
@@ -155,11 +45,7 @@ export class ReplicatedLog extends ServedLog {
   readonly #compactor: Compactor | undefined;
   readonly #scrub: Scrub;
   readonly #committed: Watermark;
-  /** The carried logs that are in use. */
-  readonly #carried: Map<string, CarriedLog> = new Map();
-  readonly #ofCarried: Omit<CarriedLogComponents, 'carried' | 'entryOf' | 'entryFor'>;
-  readonly #onCarried: (id: string) => void;
-  #ended: ReplicatedLogError | undefined;
+  readonly #carrier: Carrier;
   #closing: Promise<void> | undefined;
 
   private constructor(
@@ -169,8 +55,8 @@ export class ReplicatedLog extends ServedLog {
     components: ReplicatedLogComponents,
   ) {
     const { host, files, clock, random, turns, scrubPace, moves, isClockTrusted = () => true } = components;
-    const { isRetentionCurrent = async () => true, onCarried = () => {}, onProblem = () => {} } = components;
-    const { log, state, format } = storage;
+    const { isRetentionCurrent = async () => true, onCarried, onProblem = () => {} } = components;
+    const { log, state, format, carried } = storage;
     const { pendingBytesMax = pendingBytesMaxDefault, retention = {}, scrub = { bytesPerSecond: 0 } } = settings;
     const { batchBytesMax = batchBytesMaxDefault, appendBytesMax = () => batchBytesMax } = settings;
     const reportDamage = (): boolean => {
@@ -211,15 +97,13 @@ export class ReplicatedLog extends ServedLog {
     this.#own = own;
     this.#appender = ofAll;
     this.#reader = reader;
-    this.#ofCarried = {
-      ...{ group, groupLog: log, applied: committed, appender: ofAll, reportDamage, moves },
+    this.#carrier = new Carrier({
+      ...{ group, groupLog: log, applied: committed, appender: ofAll, carried, format, reportDamage, moves, onCarried },
       bytesMax: wrappedBytesMax,
-    };
-    this.#onCarried = onCarried;
+    });
     const trim = appender.trim.bind(appender);
     const pace = scrubPace ?? new ScrubPace();
     this.#scrub = new Scrub(scrub, { log, state, group, clock, pace, reportDamage, onProblem });
-    const { carried } = storage;
     this.#cleaner = new CarrierCleaner({ log, state, carried, group, format, clock, trim, reportDamage });
     this.#space = new TrimmedSpace(settings, { log, state, group, files, pace, clock, onProblem, reportDamage });
     this.#retention = new Retention(retention, {
@@ -231,11 +115,8 @@ export class ReplicatedLog extends ServedLog {
       beforeCheck: async () => {
         this.#space.check();
         if (!group.isLeader) return;
-        await retainCarried({
-          ...{ group, nowMs, carried, isCurrent: isRetentionCurrent },
-          logOf: (id) => this.carried(id),
-          policyOf: (id) => settings.carriedRetention?.(id) ?? {},
-        });
+        const policyOf = (id: string): RetentionPolicy => settings.carriedRetention?.(id) ?? {};
+        await this.#carrier.retain({ nowMs, policyOf, isCurrent: isRetentionCurrent });
         // Copying can take minutes, and must not delay the next check.
         this.#cleaner.start();
       },
@@ -324,31 +205,15 @@ export class ReplicatedLog extends ServedLog {
    * @throws TypeError for another id, or if this log is compacted
    */
   carried(id: string): CarriedLog {
-    let log = this.#carried.get(id);
-    if (log === undefined) {
-      requireCarriedId(id);
-      if (this.#compactor !== undefined) throw new TypeError('no other log can share the group of a compacted log');
-      const { carried, format } = this.#storage;
-      log = new CarriedLog({
-        ...{ ...this.#ofCarried, carried: carried.of(id) },
-        entryOf: (batch) => format.carry({ kind: 'append', log: id, batch }),
-        entryFor: (kind) => format.carry({ kind, log: id }),
-      });
-      if (this.#ended !== undefined) log.end(this.#ended);
-      this.#carried.set(id, log);
-    }
-    return log;
+    if (this.#compactor !== undefined) throw new TypeError('no other log can share the group of a compacted log');
+    return this.#carrier.log(id);
   }
 
   /**
    * The size of a log that shares this log's Raft group; `undefined` if nothing was appended to it.
    */
   carriedSize(id: string): CarriedSize | undefined {
-    const { carried } = this.#storage;
-    if (!carried.has(id) || carried.of(id).isNew) return undefined;
-    const { state, parts } = carried.of(id);
-    const bytes = parts.reduce((sum, part) => sum + part.bytes, 0);
-    return { endOffset: state.applied.nextOffset, bytes, parts: parts.length };
+    return this.#carrier.sizeOf(id);
   }
 
   /**
@@ -428,7 +293,7 @@ export class ReplicatedLog extends ServedLog {
     this.#reader.onApplied(entries);
     this.#appender.onApplied(this.#own);
     this.#committed.set(this.#storage.state.applied.index);
-    for (const id of this.#storage.carried.takeChanged()) this.#changed(id);
+    this.#carrier.onApplied();
     this.#space.drop();
     this.#compactor?.onApplied(entries);
   }
@@ -440,27 +305,14 @@ export class ReplicatedLog extends ServedLog {
     this.#storage.rest().catch(() => {});
   }
 
-  /** Batches of a carried log were applied, or it was removed. */
-  #changed(id: string): void {
-    const log = this.#carried.get(id);
-    log?.onApplied();
-    this.#onCarried(id);
-    const { carried } = this.#storage;
-    // The entries after a removal may have created another log with this id.
-    if (carried.has(id) && (log === undefined || log.serves(carried.of(id)))) return;
-    log?.end(closed());
-    this.#carried.delete(id);
-  }
-
   #end(error: ReplicatedLogError): void {
     this.#retention.stop();
     this.#compactor?.stop();
     this.#space.stop();
     void this.#scrub.stop();
-    this.#ended ??= error;
     this.#appender.end(error);
     this.#reader.end(error);
-    for (const log of this.#carried.values()) log.end(error);
+    this.#carrier.end(error);
   }
 
   async #close(): Promise<void> {

@@ -9,7 +9,7 @@ function planted(name: string, trap: string, ...edits: readonly Edit[]): Mutant 
   return { name: `compaction-${name}`, trap, isRare: true, patches };
 }
 
-const [history, reader] = ['state/history.ts', 'read/reader.ts'];
+const [history, reader] = ['state/history-changes.ts', 'read/reader.ts'];
 const [run, survivors] = ['compaction/run.ts', 'compaction/survivors.ts'];
 
 const ofState: readonly Mutant[] = [
@@ -179,7 +179,7 @@ const ofSpace: readonly Mutant[] = [
     '',
   ]),
   planted('partial-segment-stays', 'replaced values stay in the segment that has the boundary', [
-    'retention/trimmed-space.ts',
+    'retention/first-segment.ts',
     'return state.history !== undefined &&',
     'return false &&',
   ]),

@@ -1,6 +1,6 @@
 import type { Log, LogPosition } from '@commitlog/log';
 import type { Index } from '@commitlog/raft';
-import { servedParts } from '../state/history.js';
+import { fieldsOf, servedParts } from '../state/history.js';
 import type { LogState } from '../state/log-state.js';
 
 /*
@@ -24,7 +24,9 @@ export function piecesOf({ history, start }: LogState, log: Pick<Log, 'segments'
   const inner = log.segments.filter(({ base }) => base.index > start.index && base.index < boundary.index);
   const ends = [...inner.map(({ base }) => base), boundary];
   return [
-    ...(history === undefined ? [] : servedParts(history)).map(([index]): Piece => ({ kind: 'kept', index })),
+    ...(history === undefined ? [] : servedParts(history).map(fieldsOf)).map(
+      ({ index }): Piece => ({ kind: 'kept', index }),
+    ),
     ...ends.map((end, at): Piece => ({ kind: 'data', index: end.index, after: ends[at - 1] ?? start, end })),
   ];
 }

@@ -5,7 +5,7 @@ import { KeptWriter } from '@commitlog/record';
 import { type Clock, type Random, type Timer, untilAborted } from '@commitlog/runtime';
 import { encodeSwitch, type SwitchFields } from '../entries/switch-batch.js';
 import { outcomeError, ReplicatedLogError } from '../errors.js';
-import type { History } from '../state/history.js';
+import { fieldsOf, type History } from '../state/history.js';
 import type { LogState } from '../state/log-state.js';
 import { KeyTable, shardCount } from './key-table.js';
 import { markedBefore, neededMarks } from './marks.js';
@@ -276,7 +276,7 @@ export class Run {
     const isLast = boundary.index === this.#boundary.index;
     const step = {
       after: state.history?.generation ?? 0,
-      otherParts: state.history?.parts.filter(([index]) => index > boundary.index).length ?? 0,
+      otherParts: state.history?.parts.filter((part) => fieldsOf(part).index > boundary.index).length ?? 0,
       ...(!isLast && { unfinishedSince: state.compactedIndex }),
     };
     const entry = encodeSwitch({

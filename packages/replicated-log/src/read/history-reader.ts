@@ -12,7 +12,7 @@ import {
 } from '@commitlog/record';
 import type { ReadableLog } from '../carried/carried-batches.js';
 import { ReplicatedLogError } from '../errors.js';
-import type { History, Part } from '../state/history.js';
+import { fieldsOf, type History, type Part, type PartFields } from '../state/history.js';
 import type { LogState } from '../state/log-state.js';
 import { type DataSlice, dataSlices, type Unwanted } from './data-slices.js';
 
@@ -54,11 +54,11 @@ export class HistoryReader {
     const { beforeOffset, beforeTime } = unwanted;
     if (beforeOffset >= end) return { slices: [], nextOffset: end };
     this.#requireWhole(history);
-    const at = firstPartWhere(history, ([, nextOffset, time]) => nextOffset > beforeOffset && time >= beforeTime);
+    const at = firstPartWhere(history, (part) => part.nextOffset > beforeOffset && part.appendTime >= beforeTime);
     const part = history.parts[at];
     if (part === undefined) return { slices: [], nextOffset: end };
     const bytes = await this.#read(history, part);
-    return bytes && { slices: dataSlices(bytes, unwanted, maxBytes), nextOffset: part[1] };
+    return bytes && { slices: dataSlices(bytes, unwanted, maxBytes), nextOffset: fieldsOf(part).nextOffset };
   }
 
   /** The offset from which on a history has `count` records, or its first one if it has fewer. */
@@ -66,7 +66,7 @@ export class HistoryReader {
     this.#requireWhole(history);
     let missing = count;
     for (const part of history.parts.toReversed()) {
-      const [, nextOffset, , records] = part;
+      const { nextOffset, records } = fieldsOf(part);
       if (nextOffset <= history.firstOffset) break;
       if (records >= missing) {
         const found = await this.batchesOf(history, part);
@@ -80,7 +80,7 @@ export class HistoryReader {
   /** The base offset of the batch with a record; the offset itself if the record was removed. */
   async batchStartOf(history: History, offset: number): Promise<number | undefined> {
     this.#requireWhole(history);
-    const part = history.parts[firstPartWhere(history, ([, nextOffset]) => nextOffset > offset)];
+    const part = history.parts[firstPartWhere(history, ({ nextOffset }) => nextOffset > offset)];
     if (part === undefined) return offset;
     const found = await this.batchesOf(history, part);
     return found && Math.min(offset, baseOffsetOf(found.find((batch) => nextOffsetOf(batch) > offset)!));
@@ -92,7 +92,8 @@ export class HistoryReader {
     return bytes && [...batches(bytes, { isChecked: true, batchBytesMax: batchBytesMaxLargest })];
   }
 
-  async #read(history: History, [index]: Part): Promise<Buffer | undefined> {
+  async #read(history: History, part: Part): Promise<Buffer | undefined> {
+    const { index } = fieldsOf(part);
     const { log, state } = this.#with;
     try {
       const { bytes } = await log.read({ from: { index }, maxBytes: 1, throughIndex: index });
@@ -121,16 +122,16 @@ export function viewOf({ history, start, firstOffset }: LogState): CompactionVie
 
 /** An offset before which a history has only older records than a time. */
 export function offsetBeforeTime(history: History, time: number): number {
-  const lastOlder = history.parts[firstPartWhere(history, ([, , appendTime]) => appendTime >= time) - 1];
-  return Math.max(history.firstOffset, lastOlder?.[1] ?? 0);
+  const lastOlder = history.parts[firstPartWhere(history, ({ appendTime }) => appendTime >= time) - 1];
+  return Math.max(history.firstOffset, lastOlder === undefined ? 0 : fieldsOf(lastOlder).nextOffset);
 }
 
 /** The position of the first part from which on a condition holds; the end if there is none. */
-function firstPartWhere({ parts }: History, holds: (part: Part) => boolean): number {
+function firstPartWhere({ parts }: History, holds: (part: PartFields) => boolean): number {
   let [low, high] = [0, parts.length];
   while (low < high) {
     const middle = (low + high) >>> 1;
-    if (holds(parts[middle]!)) high = middle;
+    if (holds(fieldsOf(parts[middle]!))) high = middle;
     else low = middle + 1;
   }
   return low;

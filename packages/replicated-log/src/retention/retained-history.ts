@@ -2,7 +2,7 @@ import { type CompleteLog, LogError, type LogPosition, type RetentionPolicy } fr
 import { appendTimeOf, nextOffsetOf } from '@commitlog/record';
 import { NewBytes } from '../compaction/new-bytes.js';
 import { HistoryReader, offsetBeforeTime } from '../read/history-reader.js';
-import { bytesOf, type History, servedParts, withinHistory } from '../state/history.js';
+import { bytesOf, fieldsOf, type History, servedParts, withinHistory } from '../state/history.js';
 import type { LogState } from '../state/log-state.js';
 
 export interface RetainedHistoryComponents {
@@ -45,7 +45,7 @@ export class RetainedHistory {
   async #afterOlder(history: History, time: number): Promise<number> {
     if (this.#oldest?.history === history && this.#oldest.appendTime >= time) return 0;
     const offset = offsetBeforeTime(history, time);
-    const part = history.parts.find(([, nextOffset]) => nextOffset > offset);
+    const part = history.parts.find((each) => fieldsOf(each).nextOffset > offset);
     if (part === undefined) return offset;
     try {
       const served = (await this.#reader.batchesOf(history, part))?.filter((batch) => nextOffsetOf(batch) > offset);
@@ -70,9 +70,9 @@ export class RetainedHistory {
 function afterExcess(history: History, bytesMax: number, isNewest: boolean): number {
   const parts = servedParts(history);
   let [offset, bytes] = [0, bytesOf(parts)];
-  for (const [, nextOffset, , , partBytes] of isNewest ? parts.slice(0, -1) : parts) {
+  for (const part of (isNewest ? parts.slice(0, -1) : parts).map(fieldsOf)) {
     if (bytes <= bytesMax) break;
-    [offset, bytes] = [nextOffset, bytes - partBytes];
+    [offset, bytes] = [part.nextOffset, bytes - part.bytes];
   }
   return offset;
 }

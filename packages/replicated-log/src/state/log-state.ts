@@ -12,16 +12,8 @@ import { decodeProducers, encodeProducers } from '../producers/producer-codec.js
 import { ProducerTable } from '../producers/producer-table.js';
 import { RequestTable } from '../producers/request-table.js';
 import { type DerivedState, decodeState, encodeState } from './derived-state.js';
-import {
-  afterKept,
-  afterSwitch,
-  afterTrim,
-  type Copies,
-  type History,
-  hasCompaction,
-  historyBytesMax,
-  type Switched,
-} from './history.js';
+import { type Copies, type History, hasCompaction, historyBytesMax, type Switched } from './history.js';
+import { afterKept, afterSwitch, afterTrim } from './history-changes.js';
 
 /** Maximum encoded size of the positions of a state, and of the names of its fields. */
 const fixedBytesMax = 512;

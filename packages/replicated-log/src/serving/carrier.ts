@@ -1,0 +1,127 @@
+import type { RetentionPolicy } from '@commitlog/log';
+import type { CarriedLogs } from '../carried/carried-logs.js';
+import type { BatchFormat } from '../entries/batch-format.js';
+import { requireCarriedId } from '../entries/carried-batch.js';
+import { closed, type ReplicatedLogError } from '../errors.js';
+import { CarriedLog, type CarriedLogComponents } from './carried-log.js';
+
+export interface CarrierComponents extends Omit<CarriedLogComponents, 'carried' | 'entryOf' | 'entryFor'> {
+  readonly carried: CarriedLogs;
+  readonly format: BatchFormat;
+  readonly onCarried: ((id: string) => void) | undefined;
+}
+
+export interface CarriedRetention {
+  /** The time from which ages are counted. */
+  readonly nowMs: () => number;
+  readonly policyOf: (id: string) => RetentionPolicy;
+  /** Whether a policy still holds. Asked before it removes records. */
+  readonly isCurrent: (policy: RetentionPolicy, id: string) => Promise<boolean>;
+}
+
+/** A log that shares the Raft group of another one, in numbers. */
+export interface CarriedSize {
+  readonly endOffset: number;
+  readonly bytes: number;
+  /** Number of ranges of the group's log that contain its batches. Each costs memory. */
+  readonly parts: number;
+}
+
+/** Trims at the same time share a sync, so that a check of thousands of logs takes seconds. */
+const parallelMax = 64;
+
+/** Serves the logs that share the Raft group of a member. */
+export class Carrier {
+  readonly #with: CarrierComponents;
+  /** The logs that are in use. */
+  readonly #logs: Map<string, CarriedLog> = new Map();
+  #ended: ReplicatedLogError | undefined;
+
+  constructor(components: CarrierComponents) {
+    this.#with = components;
+  }
+
+  /** @throws TypeError for an invalid id */
+  log(id: string): CarriedLog {
+    let log = this.#logs.get(id);
+    if (log === undefined) {
+      requireCarriedId(id);
+      const { carried, format, onCarried: _, ...shared } = this.#with;
+      log = new CarriedLog({
+        ...shared,
+        carried: carried.of(id),
+        entryOf: (batch) => format.carry({ kind: 'append', log: id, batch }),
+        entryFor: (kind) => format.carry({ kind, log: id }),
+      });
+      if (this.#ended !== undefined) log.end(this.#ended);
+      this.#logs.set(id, log);
+    }
+    return log;
+  }
+
+  sizeOf(id: string): CarriedSize | undefined {
+    const { carried } = this.#with;
+    if (!carried.has(id) || carried.of(id).isNew) return undefined;
+    const { state, parts } = carried.of(id);
+    const bytes = parts.reduce((sum, part) => sum + part.bytes, 0);
+    return { endOffset: state.applied.nextOffset, bytes, parts: parts.length };
+  }
+
+  /** Tells the logs whose batches were applied, and ends those that were removed. */
+  onApplied(): void {
+    const { carried, onCarried } = this.#with;
+    for (const id of carried.takeChanged()) {
+      const log = this.#logs.get(id);
+      log?.onApplied();
+      onCarried?.(id);
+      // The entries after a removal may have created another log with this id.
+      if (carried.has(id) && (log === undefined || log.serves(carried.of(id)))) continue;
+      log?.end(closed());
+      this.#logs.delete(id);
+    }
+  }
+
+  /**
+   * Applies the policy of each log. Ends early if this member does not lead, or if `isCurrent`
+   * rejects, because each further question may wait for the same timeout.
+   */
+  async retain({ nowMs, policyOf, isCurrent }: CarriedRetention): Promise<void> {
+    const { group, carried } = this.#with;
+    let isAnswered = true;
+    let first: Promise<boolean> | undefined;
+    const ask = async (policy: RetentionPolicy, id: string): Promise<boolean> => {
+      // The first question shows whether there are answers at all.
+      if (first !== undefined) await first;
+      if (!isAnswered) return false;
+      const answer = isCurrent(policy, id).catch(() => {
+        isAnswered = false;
+        return false;
+      });
+      first ??= answer;
+      return await answer;
+    };
+    const retain = async (id: string): Promise<void> => {
+      const policy = policyOf(id);
+      if (policy.ageMsMax === undefined && policy.bytesMax === undefined) return;
+      await this.log(id).retain(policy, nowMs(), () => ask(policy, id));
+    };
+    const ids = Array.from(carried, ([id]) => id);
+    const waiting = ids.values();
+    const work = async (): Promise<void> => {
+      for (const id of waiting) {
+        if (!group.isLeader || !isAnswered) return;
+        // The log may have been removed meanwhile. Asking for it would create it again.
+        if (!carried.has(id)) continue;
+        // A damaged batch or an invalid policy must not hold up the other logs. The next check
+        // tries again.
+        await retain(id).catch(() => {});
+      }
+    };
+    await Promise.all(Array.from({ length: Math.min(parallelMax, ids.length) }, work));
+  }
+
+  end(error: ReplicatedLogError): void {
+    this.#ended ??= error;
+    for (const log of this.#logs.values()) log.end(error);
+  }
+}

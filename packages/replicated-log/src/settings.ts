@@ -1,0 +1,94 @@
+import type { RetentionPolicy } from '@commitlog/log';
+import type { GroupInit, MemberId, Problem, RaftHost, Role, Term, TraceSink } from '@commitlog/raft';
+import type { Random } from '@commitlog/runtime';
+import type { AppendTurns } from './append/append-turns.js';
+import type { CompactionComponents, CompactionSettings } from './compaction/compactor.js';
+import type { RetentionSettings } from './retention/retention.js';
+import type { LogMoves } from './serving/carried-log.js';
+import type { LogStorageComponents, LogStorageSettings } from './storage/log-storage.js';
+import type { ScrubPace, ScrubProblem, ScrubSettings } from './storage/scrub.js';
+
+/**
+ * Settings of a member of a replicated log. They should be the same on each member, except `dir`,
+ * `node`, `storageId`, `retention`, `compaction`, `scrub` and `pendingBytesMax`.
+ */
+export interface ReplicatedLogSettings extends Omit<LogStorageSettings, 'isSnapshotDerivable'> {
+  /** The Raft group's id, which identifies the log on a host. */
+  readonly id: string;
+  /** The node's id. The member's id is this id, `@`, and the storage id. */
+  readonly node: string;
+  /** The records to keep. Default: all. */
+  readonly retention?: RetentionSettings;
+  /**
+   * The records to keep of a log that shares this log's Raft group, by its id. Default: all. A log
+   * also keeps all if its policy is invalid, or if this function throws.
+   */
+  readonly carriedRetention?: (id: string) => RetentionPolicy;
+  /** Only with `isCompacted`. */
+  readonly compaction?: CompactionSettings;
+  /** Search for damage that no reader has found. Default: no search. */
+  readonly scrub?: ScrubSettings;
+  /**
+   * Maximum size in bytes of the appends that wait or are in flight on a leader. More are refused.
+   * Must be below Raft's `uncommittedBytesMax`. Default: 32 MiB.
+   */
+  readonly pendingBytesMax?: number;
+  /**
+   * Returns the largest batch that may be appended under the log's present metadata, so that its
+   * users can agree on a limit. At most `batchBytesMax`, which every member can store and which is
+   * the default.
+   */
+  readonly appendBytesMax?: (metadata: string) => number;
+  /**
+   * The id of a new producer: the index of its registration, or a random number. Use `random` if
+   * another log may take the place of this one, such as a new log with the same name. Otherwise
+   * that log would take a producer of this one for one of its own. Default: `index`.
+   */
+  readonly producerIds?: 'index' | 'random';
+  /** Raft's own settings. */
+  readonly raft?: Omit<Partial<GroupInit>, 'self' | 'trailing' | 'snapshotEvery'>;
+}
+
+export interface ReplicatedLogComponents extends LogStorageComponents {
+  /** Carries the group's messages and drives its timers. */
+  readonly host: RaftHost;
+  readonly random: Random;
+  /** Pass the same one to all logs of a node that has hundreds. */
+  readonly turns?: AppendTurns;
+  /** Pass the same one to all logs on a disk, so that together they keep the rate of `scrub`. */
+  readonly scrubPace?: ScrubPace;
+  /** Needed if logs that share this log's Raft group move to groups of their own. */
+  readonly moves?: LogMoves;
+  /**
+   * Asked before retention removes records. If it rejects or returns false, they stay until the
+   * next check. Needed if a member may have an outdated policy, for example after its start.
+   *
+   * @param carriedId the log that the policy is for, if it shares this log's Raft group
+   */
+  readonly isRetentionCurrent?: (policy: RetentionPolicy, carriedId?: string) => Promise<boolean>;
+  /** Needed with `isCompacted`. */
+  readonly compaction?: CompactionComponents;
+  /** While this returns false, nothing is removed for its age. Default: always true. */
+  readonly isClockTrusted?: () => boolean;
+  /** Called when a log that shares this log's Raft group has changed. It must not throw. */
+  readonly onCarried?: (id: string) => void;
+  /** Called when the role, term or leader changed. */
+  readonly onRole?: (role: Role, term: Term, leader: MemberId | null, cause: string) => void;
+  /**
+   * Called when this member has stopped permanently, because of its disk or a protocol violation.
+   * The process should exit.
+   */
+  readonly onFailed?: (error: unknown) => void;
+  /** Called for a problem that stops nothing. It should be logged and counted. */
+  readonly onProblem?: (problem: Problem | ScrubProblem) => void;
+  /**
+   * Awaited when the member's directory is complete, and before it takes part in the group. If it
+   * rejects, the member never takes part, and `open` fails with the same error.
+   */
+  readonly beforeJoining?: () => Promise<void>;
+  /**
+   * Receives every event of Raft from the first one on. `member.watch` starts later, and can be
+   * stopped.
+   */
+  readonly trace?: TraceSink;
+}
