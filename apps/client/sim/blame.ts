@@ -3,22 +3,19 @@ import type { Sometimes } from '@commitlog/simulation';
 import type { World } from '@commitlog/simulation/cluster';
 import type { Plan } from './plan.js';
 
-export interface BlameComponents {
-  readonly world: World<Plan>;
-  readonly sometimes: Sometimes;
-}
-
 /** Checks what the group holds against a record: failures, deaths, and the dead letter. */
 export class Blame {
-  readonly #with: BlameComponents;
+  readonly #world: World<Plan>;
+  readonly #sometimes: Sometimes;
   readonly #cursors: Map<string, StoredCursor> = new Map();
   /** Failed attempts of each record, by `<log id>#<offset>`. */
   readonly #failures: Map<string, number> = new Map();
   /** Owners that were lost while the store had an attempt of the record. */
   readonly #deaths: Map<string, number> = new Map();
 
-  constructor(components: BlameComponents) {
-    this.#with = components;
+  constructor(world: World<Plan>, sometimes: Sometimes) {
+    this.#world = world;
+    this.#sometimes = sometimes;
   }
 
   /** @param hasLease whether the former owner still counts on the log, so that it was not lost */
@@ -26,7 +23,7 @@ export class Blame {
     const before = this.#cursors.get(logId)?.crashes;
     this.#cursors.set(logId, now);
     if ((now.crashes?.losses ?? 0) <= (before?.losses ?? 0)) return;
-    if (hasLease) this.#with.world.violated('a clean close is no loss', `${logId} in epoch ${now.epoch}`);
+    if (hasLease) this.#world.violated('a clean close is no loss', `${logId} in epoch ${now.epoch}`);
     else if (before?.attempt?.offset !== undefined) count(this.#deaths, `${logId}#${before.attempt.offset}`);
   }
 
@@ -37,12 +34,12 @@ export class Blame {
    * @param others number of other handlers that run in its process
    */
   started(record: string, members: readonly string[], others: number): void {
-    const { world, sometimes } = this.#with;
     for (const [logId, { owner, crashes }] of this.#cursors) {
       if (crashes?.attempt?.offset === undefined || !members.includes(owner)) continue;
       const suspect = `${logId}#${crashes.attempt.offset}`;
-      if (suspect === record && others === 0) sometimes.reached('a record ran alone');
-      else world.violated('a stored attempt runs alone', `${record} and ${others} more run in that of ${suspect}`);
+      if (suspect === record && others === 0) this.#sometimes.reached('a record ran alone');
+      else
+        this.#world.violated('a stored attempt runs alone', `${record} and ${others} more run in that of ${suspect}`);
     }
   }
 
@@ -53,13 +50,12 @@ export class Blame {
 
   /** A record has become a dead letter. */
   buried(record: string): void {
-    const { world, sometimes } = this.#with;
     const [failures = 0, deaths = 0] = [this.#failures.get(record), this.#deaths.get(record)];
-    if (failures >= world.plan.maxAttempts) return;
-    if (deaths >= Math.max(2, world.plan.maxAttempts)) sometimes.reached('deaths made a dead letter');
+    if (failures >= this.#world.plan.maxAttempts) return;
+    if (deaths >= Math.max(2, this.#world.plan.maxAttempts)) this.#sometimes.reached('deaths made a dead letter');
     else {
       const what = `${record} is one after ${failures} failures and ${deaths} deaths`;
-      world.violated('a clean close or a single kill never makes a dead letter', what);
+      this.#world.violated('a clean close or a single kill never makes a dead letter', what);
     }
   }
 }

@@ -47,7 +47,7 @@ export class History {
 
   constructor(components: HistoryComponents) {
     this.#with = components;
-    this.blame = new Blame(components);
+    this.blame = new Blame(components.world, components.sometimes);
     this.letters = new LetterHistory(components);
   }
 

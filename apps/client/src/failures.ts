@@ -99,7 +99,7 @@ export function unencodable(error: unknown, records: readonly RecordInput[]): Co
   }
   const at = records.length > 1 ? records.findIndex(isInvalid) : -1;
   const message = `${at < 0 ? '' : `records[${at}]: `}${error instanceof Error ? error.message : String(error)}`;
-  return new CommitlogError('INVALID_ARGUMENT', message, { outcome: 'not-applied', cause: error });
+  return invalidCall(message, error);
 }
 
 function isInvalid(record: RecordInput): boolean {
@@ -144,6 +144,15 @@ export function tooLate(deadlineMs: number, outcome: AppendOutcome, trouble: unk
     retryable: outcome === 'not-applied',
     cause: trouble,
   });
+}
+
+export function invalid(message: string, cause?: unknown): CommitlogError {
+  return new CommitlogError('INVALID_ARGUMENT', message, { cause });
+}
+
+/** As {@link invalid}, and also says that the call has appended nothing. */
+export function invalidCall(message: string, cause?: unknown): CommitlogError {
+  return new CommitlogError('INVALID_ARGUMENT', message, { outcome: 'not-applied', cause });
 }
 
 export function aborted(signal: AbortSignal | undefined, values: CommitlogErrorValues = {}): CommitlogError {

@@ -27,11 +27,21 @@ export interface Timer {
 }
 
 /**
- * Resolves after at least `delayMs` on this clock. The wait cannot be cancelled. A delay of 0 lets
- * timers and other events run.
+ * Resolves after at least `delayMs` on this clock, or as soon as the signal is aborted. A delay of
+ * 0 lets timers and other events run.
  *
  * @param delayMs 0 to 2^31−1 milliseconds; a longer delay rejects with a `RangeError`
  */
-export function sleep(delayMs: number, clock: Pick<Clock, 'after'>): Promise<void> {
-  return new Promise((resolve) => void clock.after(delayMs, resolve));
+export function sleep(delayMs: number, clock: Pick<Clock, 'after'>, signal?: AbortSignal): Promise<void> {
+  if (signal === undefined) return new Promise((resolve) => void clock.after(delayMs, resolve));
+  return new Promise((resolve) => {
+    const done = (): void => {
+      timer.cancel();
+      signal.removeEventListener('abort', done);
+      resolve();
+    };
+    const timer = clock.after(delayMs, done);
+    signal.addEventListener('abort', done, { once: true });
+    if (signal.aborted) done();
+  });
 }

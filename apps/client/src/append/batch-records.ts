@@ -1,6 +1,6 @@
 import { inspect } from 'node:util';
 import type { RecordInput } from '@commitlog/record';
-import { CommitlogError } from '../errors.js';
+import { invalidCall } from '../failures.js';
 import type { Codec } from '../public/codec.js';
 import { encodeRecord, LogRecord, type NewRecord, type Tombstone } from '../public/record.js';
 
@@ -23,7 +23,7 @@ export function recordsOf<T>(
   nowMs: number,
 ): RecordInput[] {
   if (!Array.isArray(records) || records.length === 0) {
-    throw invalid(`records: expected an array with at least one { value }, got ${shown(records)}`);
+    throw invalidCall(`records: expected an array with at least one { value }, got ${shown(records)}`);
   }
   const encoded: RecordInput[] = [];
   try {
@@ -32,7 +32,7 @@ export function recordsOf<T>(
       encoded.push(encodeRecord(codec, record, nowMs));
     }
   } catch (cause) {
-    throw invalid(`records[${encoded.length}]: ${(cause as Error).message}`, cause);
+    throw invalidCall(`records[${encoded.length}]: ${(cause as Error).message}`, cause);
   }
   return encoded;
 }
@@ -44,20 +44,16 @@ function requireRecord(record: NewRecord<unknown> | Tombstone): void {
     record === null ||
     !('value' in record || ('tombstone' in record && record.tombstone))
   ) {
-    throw invalid(`expected { value, key?, headers? }, got ${shown(record)}`);
+    throw invalidCall(`expected { value, key?, headers? }, got ${shown(record)}`);
   }
   // A record that was read also has its position.
   if (record instanceof LogRecord) return;
   for (const name in record) {
     if (fields.has(name)) continue;
-    throw invalid(`expected only the fields ${[...fields].join(', ')}, got "${name}": put your data into value`);
+    throw invalidCall(`expected only the fields ${[...fields].join(', ')}, got "${name}": put your data into value`);
   }
 }
 
 function shown(value: unknown): string {
   return inspect(value, { depth: 0, maxArrayLength: 5, maxStringLength: 40, breakLength: Number.POSITIVE_INFINITY });
-}
-
-function invalid(message: string, cause?: unknown): CommitlogError {
-  return new CommitlogError('INVALID_ARGUMENT', message, { outcome: 'not-applied', cause });
 }

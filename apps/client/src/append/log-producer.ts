@@ -1,6 +1,6 @@
 import type { Clock } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
-import { closed, rejected } from '../failures.js';
+import { closed, invalidCall, rejected } from '../failures.js';
 import type { Codec } from '../public/codec.js';
 import { optionsCheck } from '../public/options.js';
 import type { Producer } from '../public/producer.js';
@@ -178,7 +178,7 @@ export class LogProducer<T> implements Producer<T> {
 function requireUnconditional(options: AppendOptions | undefined): void {
   if (options?.expectedOffset === undefined) return;
   const message = 'expectedOffset: a producer has no conditional appends, so use `log.append`';
-  throw new CommitlogError('INVALID_ARGUMENT', message, { outcome: 'not-applied' });
+  throw invalidCall(message);
 }
 
 /** Programs without types may pass the options of `log.appendBatch`. */
@@ -187,7 +187,7 @@ function requireNoOptions(options: unknown): void {
   const isPlain = typeof options === 'object' && options?.constructor === Object;
   if (isPlain && Object.values(options).every((value) => value === undefined)) return;
   const message = 'appendBatch of a producer has no options: for expectedOffset or signal, use `log.appendBatch`';
-  throw new CommitlogError('INVALID_ARGUMENT', message, { outcome: 'not-applied' });
+  throw invalidCall(message);
 }
 
 function ignore(): void {}

@@ -16,7 +16,7 @@ export interface CallTimeout {
   readonly timeoutMs: number;
 }
 
-export interface AnyServerOptions {
+export interface AnyServerOptions<C = Condition> {
   /** Whether a call that may have taken effect can be repeated. */
   readonly isRepeatable?: boolean;
   /**
@@ -28,9 +28,10 @@ export interface AnyServerOptions {
   readonly feature: string;
   /**
    * Called before the first attempt, and again after a conflict. With a condition, an attempt that
-   * a paused node runs much later is refused, and cannot undo what the caller has done since.
+   * a paused node runs much later is refused, and cannot undo what the caller has done since. The
+   * call gets the result, which may also have other findings of the read.
    */
-  readonly readCondition?: (how: CallTimeout) => Promise<Condition>;
+  readonly readCondition?: (how: CallTimeout) => Promise<C>;
 }
 
 /**
@@ -38,17 +39,17 @@ export interface AnyServerOptions {
  *
  * @throws CommitlogError `UNSUPPORTED` if the servers do not know the method
  */
-export async function askAnyServer<T>(
+export async function askAnyServer<T, C extends object = Condition>(
   session: Session,
-  call: (how: CallTimeout, condition: Condition) => Promise<T>,
-  { isRepeatable = true, isShortRead = false, feature, readCondition }: AnyServerOptions,
+  call: (how: CallTimeout, condition: C) => Promise<T>,
+  { isRepeatable = true, isShortRead = false, feature, readCondition }: AnyServerOptions<C>,
 ): Promise<T> {
   const { clock, random } = session.components;
   const endMs = clock.monotonicMs() + session.init.deadlineMs;
   const backoff = new Backoff(random);
   let attemptEndMs = isShortRead ? clock.monotonicMs() + session.init.deadlineMs / 3 : endMs;
   const timeLeft = (): CallTimeout => ({ timeoutMs: Math.max(attemptEndMs - clock.monotonicMs(), 1) });
-  let condition: Condition | undefined = readCondition === undefined ? {} : undefined;
+  let condition = readCondition === undefined ? ({} as C) : undefined;
   const attempt = async (): Promise<T> => {
     condition ??= await readCondition!(timeLeft());
     return await call(timeLeft(), condition);

@@ -12,7 +12,7 @@ import { CommitlogError } from '../errors.js';
 import { describeThrown, isFinal, unencodable } from '../failures.js';
 import type { HandlerContext } from '../public/handler.js';
 import { Backoff } from '../waiting/backoff.js';
-import type { WorkerControl } from './worker-control.js';
+import type { LogWorker } from './log-worker.js';
 import type { GroupWorld } from './world.js';
 
 /** A record that could not be processed. */
@@ -78,7 +78,7 @@ export class Attempts {
    * @returns its result; `stopped` if no handler may start any more; otherwise the last failure
    */
   async again<R>(
-    worker: WorkerControl,
+    worker: LogWorker,
     first: { readonly offset: number; readonly error: unknown; readonly signal: AbortSignal },
     call: (context: HandlerContext) => R | Promise<R>,
   ): Promise<{ readonly value: R } | FailedRecord | 'stopped'> {
@@ -112,7 +112,7 @@ export class Attempts {
   }
 
   /** Asks for the letters of former owners, until it has them or the log ends. Never rejects. */
-  async findLetters(worker: WorkerControl): Promise<void> {
+  async findLetters(worker: LogWorker): Promise<void> {
     const { group, memberId } = this.#init;
     const { log, logId, epoch } = worker.assigned;
     const { world, onError } = this.#with;
@@ -137,7 +137,7 @@ export class Attempts {
    *
    * @returns false if the record is still to be processed, because the consumer or its log ends
    */
-  async giveUp(worker: WorkerControl, view: RecordView, last: FailedRecord): Promise<boolean> {
+  async giveUp(worker: LogWorker, view: RecordView, last: FailedRecord): Promise<boolean> {
     if (worker.letters.has(view)) return true;
     const failed = { ...last, offset: worker.originOf(view.offset) };
     const { deadLetterLog } = this.#init;
@@ -179,7 +179,7 @@ export class Attempts {
     return false;
   }
 
-  async #append(worker: WorkerControl, offset: number, letter: RecordInput): Promise<void> {
+  async #append(worker: LogWorker, offset: number, letter: RecordInput): Promise<void> {
     const { group, memberId } = this.#init;
     const { logId, epoch } = worker.assigned;
     let batch: Buffer;

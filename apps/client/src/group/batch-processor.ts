@@ -6,7 +6,7 @@ import { decode, wantedOf } from '../read/log-reading.js';
 import type { StoredBatch } from '../read/stream.js';
 import type { Attempts } from './attempts.js';
 import type { LogWorker } from './log-worker.js';
-import type { Processor } from './worker-control.js';
+import type { Processor } from './processor.js';
 
 export interface BatchProcessorInit<T> {
   readonly codec: Codec<T>;

@@ -5,7 +5,8 @@ import { wantedOf } from '../read/log-reading.js';
 import type { StoredBatch } from '../read/stream.js';
 import type { Attempts } from './attempts.js';
 import type { HandlerGate } from './handler-gate.js';
-import type { Processor, WorkerControl } from './worker-control.js';
+import type { LogWorker, Recovery } from './log-worker.js';
+import type { Processor } from './processor.js';
 import type { GroupWorld } from './world.js';
 
 export interface CrashRecoveryComponents {
@@ -43,8 +44,8 @@ const turnMsMax = 20;
  * alone in the process, after the cluster has stored its attempt. Only a death in such an attempt
  * counts against the record.
  */
-export class CrashRecovery {
-  readonly #worker: WorkerControl;
+export class CrashRecovery implements Recovery {
+  readonly #worker: LogWorker;
   readonly #with: CrashRecoveryComponents;
   readonly #losses: number;
   /** Known with the first record. `endOffset` is the end of the log at that time. */
@@ -61,7 +62,7 @@ export class CrashRecovery {
   #savedSequence = 0;
   #isOver = false;
 
-  constructor(worker: WorkerControl, components: CrashRecoveryComponents) {
+  constructor(worker: LogWorker, components: CrashRecoveryComponents) {
     this.#worker = worker;
     this.#with = components;
     this.#losses = worker.assigned.losses ?? 0;

@@ -2,7 +2,7 @@ import { Buffer } from 'node:buffer';
 import type { groupsV1 } from '@commitlog/api/client';
 import type { CompactionView } from '@commitlog/record';
 import { CommitlogError } from '../errors.js';
-import { aborted, closed } from '../failures.js';
+import { aborted, closed, invalid } from '../failures.js';
 import type { Reading } from '../public/reading.js';
 import type { LogRecord, RecordBatch } from '../public/record.js';
 import { Changes } from '../waiting/changes.js';
@@ -132,7 +132,7 @@ export class CursorReading<T> implements Reading<T> {
     rangeOf: (item: I) => InputRange,
   ): AsyncIterator<I, undefined> {
     if (this.#isTaken) {
-      throw new CommitlogError('INVALID_ARGUMENT', 'a read can be iterated only once: start another one');
+      throw invalid('a read can be iterated only once: start another one');
     }
     this.#isTaken = true;
     const items = this.#items(itemsOf, rangeOf);

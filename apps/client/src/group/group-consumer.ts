@@ -5,7 +5,7 @@ import type { RecordView } from '@commitlog/record';
 import { TaskLimit } from '@commitlog/runtime';
 import { type ConsumerObserver, unobserved } from '../connection/consumer-observer.js';
 import { CommitlogError } from '../errors.js';
-import { closed, describeThrown } from '../failures.js';
+import { closed, describeThrown, invalid } from '../failures.js';
 import type { ConsumedLog, Consumer, ConsumerCallbacks, TransformTarget } from '../public/consumer.js';
 import type { HandlerContext, TransformOutput } from '../public/handler.js';
 import type { LogRecord, RecordBatch } from '../public/record.js';
@@ -14,10 +14,12 @@ import type { StoredBatch } from '../read/stream.js';
 import { Changes } from '../waiting/changes.js';
 import { Attempts } from './attempts.js';
 import { BatchProcessor } from './batch-processor.js';
+import { CrashRecovery } from './crash-recovery.js';
 import { type ConsumedRecord, RecordIteration } from './iteration.js';
 import { LogWorker } from './log-worker.js';
 import { Member } from './member.js';
 import { Pauses } from './pauses.js';
+import type { Processor } from './processor.js';
 import { ReadBudget } from './read-ahead.js';
 import type { ReadTurns } from './read-turns.js';
 import { RecordProcessor } from './record-processor.js';
@@ -34,7 +36,6 @@ import { StepWriter } from './step-writer.js';
 import type { GroupSyncs } from './syncs.js';
 import { TransformProcessor } from './transform-processor.js';
 import { reportUnawaited } from './unawaited.js';
-import type { Processor } from './worker-control.js';
 import type { GroupWorld, OutputLogs } from './world.js';
 
 /** What the consumers of one client share. */
@@ -306,7 +307,8 @@ export class GroupConsumer<T> implements Consumer<T> {
     const worker = new LogWorker(assigned, this.#pauses.has(log), {
       ...{ world, processorOf, member: this.#member! },
       reading: { turns, budget: this.#budget, onError: (error) => this.#tell('error', error) },
-      ...{ attempts, limits: this.#settings, syncSoon: () => syncs.soon() },
+      limits: this.#settings,
+      recoveryOf: (of, gate) => new CrashRecovery(of, { world, gate, attempts, syncSoon: () => syncs.soon() }),
       onError: (error) => this.#tell('error', error),
       replay,
       onSkipped: (count) => {
@@ -320,6 +322,7 @@ export class GroupConsumer<T> implements Consumer<T> {
       },
       onDefect: (cause) => this.#fail(new CommitlogError('INTERNAL', `the consumer has failed: ${cause}`, { cause })),
     });
+    if (!worker.letters.isKnown) void attempts.findLetters(worker);
     const sourceId = assigned.replay?.sourceId ?? logId;
     for (const other of replay === undefined ? this.#replayWorkers : this.#workers) {
       if ((other.assigned.replay?.sourceId ?? other.assigned.logId) === sourceId) worker.takeTurnsWith(other);
@@ -400,8 +403,4 @@ function absenceIn(
 function seekDropped(log: string, offset: number): CommitlogError {
   const message = `the seek to offset ${offset} of "${log}" had no effect: the consumer gave up the log before it got there`;
   return new CommitlogError('OFFSET_OUT_OF_RANGE', message, { offset });
-}
-
-function invalid(message: string): CommitlogError {
-  return new CommitlogError('INVALID_ARGUMENT', message);
 }

@@ -10,6 +10,7 @@ import { sleep } from '@commitlog/runtime';
 import { type AnyServerOptions, askAnyServer, type CallTimeout, type Condition } from '../connection/any-server.js';
 import type { Session } from '../connection/session.js';
 import { CommitlogError } from '../errors.js';
+import { invalid } from '../failures.js';
 import { describePartitioned } from '../logs/partitions-client.js';
 import type {
   GroupDetails,
@@ -200,7 +201,7 @@ function replayMissing(): CommitlogError {
 function named(group: string): string {
   if (typeof group === 'string' && isAnyGroupName(group)) return group;
   const problem = typeof group === 'string' ? anyGroupNameProblem(group) : `expected a name, got ${inspect(group)}`;
-  throw new CommitlogError('INVALID_ARGUMENT', `group: ${problem}`);
+  throw invalid(`group: ${problem}`);
 }
 
 function summaryOf({ group, members, logs, createTimeMs }: groupsV1.GroupSummary): GroupSummary {

@@ -11,7 +11,7 @@ import { Changes } from '../waiting/changes.js';
 import type { Attempts } from './attempts.js';
 import type { HandlerCall } from './handler-calls.js';
 import { type LogWorker, sliceMs } from './log-worker.js';
-import type { Processor } from './worker-control.js';
+import type { Processor } from './processor.js';
 
 /** The log of a record, while a consumer has it. */
 export interface RecordOwner {

@@ -2,18 +2,29 @@ import type { groupsV1 } from '@commitlog/api/client';
 import { sleep, type Timer } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
 import type { HandlerContext } from '../public/handler.js';
+import type { StoredBatch } from '../read/stream.js';
 import { Changes } from '../waiting/changes.js';
-import { CrashRecovery, type CrashRecoveryComponents } from './crash-recovery.js';
 import { type HandlerCall, HandlerCalls, type HandlerLimits } from './handler-calls.js';
 import { gateOf, type HandlerGate } from './handler-gate.js';
 import { LettersAhead } from './letters-ahead.js';
 import { abandonMs, type LogWork } from './member.js';
+import type { Processor } from './processor.js';
 import { type Gap, ReadAhead, type ReadAheadComponents } from './read-ahead.js';
 import type { ReplayReading } from './replay-reading.js';
-import type { Processor, WorkerControl } from './worker-control.js';
 import type { GroupWorld } from './world.js';
 
-export interface LogWorkerComponents extends Pick<CrashRecoveryComponents, 'attempts' | 'syncSoon'> {
+/** The search for a record that ends processes. `CrashRecovery` describes each method. */
+export interface Recovery {
+  process(batch: StoredBatch, processor: Processor): Promise<void>;
+  deathsAt(offset: number): number;
+  isolate(): Promise<void>;
+  withdraw(): void;
+  release(): void;
+  report(): groupsV1.Recovery;
+  saved(): void;
+}
+
+export interface LogWorkerComponents {
   readonly limits: HandlerLimits;
   readonly world: Pick<GroupWorld, 'clock' | 'random' | 'read'>;
   readonly reading: Pick<ReadAheadComponents, 'turns' | 'budget' | 'onError'>;
@@ -22,6 +33,7 @@ export interface LogWorkerComponents extends Pick<CrashRecoveryComponents, 'atte
   /** Until when handlers may start. */
   readonly member: { readonly leaseEndMs: number };
   readonly processorOf: (worker: LogWorker) => Processor;
+  readonly recoveryOf: (worker: LogWorker, gate: HandlerGate) => Recovery;
   readonly onSkipped: (count: number) => void;
   /** A handler runs very long, or was abandoned. */
   readonly onError: (error: CommitlogError) => void;
@@ -38,7 +50,7 @@ export interface LogWorkerComponents extends Pick<CrashRecoveryComponents, 'atte
 export const sliceMs = 50;
 
 /** Processes a log from its cursor on, while a member has it. */
-export class LogWorker implements LogWork, WorkerControl {
+export class LogWorker implements LogWork {
   readonly assigned: groupsV1.AssignedLog;
   readonly letters: LettersAhead;
   readonly #with: LogWorkerComponents;
@@ -49,7 +61,7 @@ export class LogWorker implements LogWork, WorkerControl {
   readonly #calls: HandlerCalls;
   readonly #processor: Processor;
   /** Only if owners of the log were lost. */
-  readonly #recovery: CrashRecovery | undefined;
+  readonly #recovery: Recovery | undefined;
   readonly #abandoned = new Changes();
   /** The workers that have the same log or its replay. */
   readonly #partners = new Set<LogWorker>();
@@ -104,7 +116,7 @@ export class LogWorker implements LogWork, WorkerControl {
     });
     const gate = gateOf(world.clock);
     this.#gate = gate;
-    this.#recovery = assigned.losses ? new CrashRecovery(this, { ...components, gate }) : undefined;
+    this.#recovery = assigned.losses ? components.recoveryOf(this, gate) : undefined;
     this.#calls = new HandlerCalls(assigned.log, components.limits, {
       ...{ clock: world.clock, onError: components.onError },
       onEnded: ({ hasTimedOut }) => {
@@ -117,7 +129,6 @@ export class LogWorker implements LogWork, WorkerControl {
     gate.add(this);
     const processor = processorOf(this);
     this.#processor = processor;
-    if (!this.letters.isKnown) void components.attempts.findLetters(this);
     const abandoned = this.#abandoned.next().then(() => this.#leaveBehind(processor));
     this.#running = Promise.race([this.#run(processor), abandoned])
       .catch(components.onDefect)

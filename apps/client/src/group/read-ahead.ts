@@ -1,8 +1,8 @@
+import { sleep } from '@commitlog/runtime';
 import type { CommitlogError } from '../errors.js';
 import type { StoredBatch } from '../read/stream.js';
 import { Backoff } from '../waiting/backoff.js';
 import { Changes } from '../waiting/changes.js';
-import { pause } from '../waiting/pause.js';
 import type { ReadTurn, ReadTurns } from './read-turns.js';
 import type { BatchSource, GroupWorld } from './world.js';
 
@@ -175,6 +175,6 @@ export class ReadAhead {
       for (let count = 0; count < 2 && !this.#isOver; count += 1) await this.#confirmations.next();
       return;
     }
-    await pause(this.#backoff.nextMs(), world.clock, signal);
+    await sleep(this.#backoff.nextMs(), world.clock, signal);
   }
 }

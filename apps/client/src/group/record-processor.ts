@@ -5,7 +5,7 @@ import type { StoredBatch } from '../read/stream.js';
 import { Changes } from '../waiting/changes.js';
 import type { Attempts } from './attempts.js';
 import type { LogWorker } from './log-worker.js';
-import type { Processor } from './worker-control.js';
+import type { Processor } from './processor.js';
 
 export interface RecordProcessorInit<R> {
   /** Maximum number of handlers that run at the same time. */

@@ -1,9 +1,9 @@
 import { inspect } from 'node:util';
 import { type groupsV1, isLogName, isNativeGroupName, logNameProblem } from '@commitlog/api/client';
-import { CommitlogError } from '../errors.js';
+import { invalid } from '../failures.js';
 import { type Codec, requireCodec } from '../public/codec.js';
 import type { ConsumeFrom, ConsumerCallbacks, ConsumerSettings, TransformTarget } from '../public/consumer.js';
-import { optionsCheck } from '../public/options.js';
+import { optionsCheck, requireWithin } from '../public/options.js';
 import { requireSettings } from '../public/settings.js';
 
 /** The settings of a consumer, checked and complete. */
@@ -162,13 +162,4 @@ export function wireFrom(from: ConsumeFrom, setting = 'from'): groupsV1.GroupMem
   throw invalid(
     `${setting}: expected 'start', 'end', { time } or { offset }, each a whole number, got ${inspect(from)}`,
   );
-}
-
-function requireWithin(name: string, value: number, min: number, max: number): void {
-  if (Number.isInteger(value) && value >= min && value <= max) return;
-  throw invalid(`${name}: expected a whole number from ${min} to ${max}, got ${inspect(value)}`);
-}
-
-function invalid(message: string): CommitlogError {
-  return new CommitlogError('INVALID_ARGUMENT', message);
 }

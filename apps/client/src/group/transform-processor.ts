@@ -11,8 +11,8 @@ import type { StoredBatch } from '../read/stream.js';
 import { Changes } from '../waiting/changes.js';
 import type { Attempts } from './attempts.js';
 import type { LogWorker } from './log-worker.js';
+import type { Processor } from './processor.js';
 import type { Result, Step, StepWriter } from './step-writer.js';
-import type { Processor } from './worker-control.js';
 
 export interface TransformProcessorInit<T, U> {
   readonly codec: Codec<T>;

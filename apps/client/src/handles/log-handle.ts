@@ -6,7 +6,7 @@ import { LogProducer } from '../append/log-producer.js';
 import type { Cluster } from '../cluster/directory.js';
 import type { Session } from '../connection/session.js';
 import { CommitlogError } from '../errors.js';
-import { closed, rejected } from '../failures.js';
+import { closed, invalidCall, rejected } from '../failures.js';
 import { consumersOf } from '../group/consumers.js';
 import { GroupsClient } from '../group/groups-client.js';
 import { requireGroupName, wireFrom } from '../group/settings.js';
@@ -102,11 +102,11 @@ export class LogHandle<T> implements Commitlog<T> {
     try {
       // An offset or a second list of records would be ignored.
       if (typeof options !== 'object' || Array.isArray(options)) {
-        throw invalid(`options: expected { expectedOffset?, signal? }, got ${inspect(options, { depth: 0 })}`);
+        throw invalidCall(`options: expected { expectedOffset?, signal? }, got ${inspect(options, { depth: 0 })}`);
       }
       requireAppendOptions(options);
       if (hasRecordOptions(options)) {
-        throw invalid('key, headers and producerTimeMs belong to each record: write [{ value, key }]');
+        throw invalidCall('key, headers and producerTimeMs belong to each record: write [{ value, key }]');
       }
       const { components, appends } = this.#session;
       const encoded = recordsOf(records, this.#encoder, components.clock.wallMs());
@@ -158,7 +158,7 @@ export class LogHandle<T> implements Commitlog<T> {
   #readWithCursor(cursor: string, { from = 'start', ...options }: ReadOptions): Reading<T> {
     requireGroupName('cursor', cursor);
     requireFrom(from);
-    if (typeof from === 'object' && 'last' in from) throw invalid('from: { last } cannot be used with a cursor');
+    if (typeof from === 'object' && 'last' in from) throw invalidCall('from: { last } cannot be used with a cursor');
     // Check the options now, as a read without a cursor does.
     void this.#read({ ...options, from }).close();
     const { init } = this.#session;
@@ -178,7 +178,7 @@ export class LogHandle<T> implements Commitlog<T> {
     if (limit !== Number.POSITIVE_INFINITY) requireOffset('limit', limit);
     if (atLeast !== undefined) requireOffset('atLeast.offset', atLeast.offset);
     if (consistency !== undefined && consistency !== 'committed' && consistency !== 'linearizable') {
-      throw invalid(`consistency: expected 'committed' or 'linearizable', got ${JSON.stringify(consistency)}`);
+      throw invalidCall(`consistency: expected 'committed' or 'linearizable', got ${JSON.stringify(consistency)}`);
     }
     const session = this.#session;
     if (session.isClosed) throw closed('the log');
@@ -246,7 +246,7 @@ export class LogHandle<T> implements Commitlog<T> {
   }
 
   log(name: string): Commitlog<T> {
-    if (typeof name !== 'string' || !isLogName(name)) throw invalid(logNameProblem(String(name)));
+    if (typeof name !== 'string' || !isLogName(name)) throw invalidCall(logNameProblem(String(name)));
     return new LogHandle(this.#session.of(name), this.#codec);
   }
 
@@ -257,7 +257,7 @@ export class LogHandle<T> implements Commitlog<T> {
   ): Promise<PartitionedLog<T>> {
     this.#session.components.unknownOptions?.check('partitioned', settings);
     if (partitions === undefined && Object.values(settings ?? {}).some((value) => value !== undefined)) {
-      throw invalid('partitions: expected a number, because settings are for creating the log');
+      throw invalidCall('partitions: expected a number, because settings are for creating the log');
     }
     const client = new PartitionsClient(this.#session);
     const { hash, logs, partitioned } = await (partitions === undefined
@@ -338,7 +338,7 @@ function hasRecordOptions({ key, headers, producerTimeMs }: AppendOptions): bool
 /** @throws CommitlogError `INVALID_ARGUMENT` */
 function requireOffset(name: string, value: unknown): void {
   if (isCount(value)) return;
-  throw invalid(`${name}: expected a whole number from 0 to 2^53 − 1, got ${String(value)}`);
+  throw invalidCall(`${name}: expected a whole number from 0 to 2^53 − 1, got ${String(value)}`);
 }
 
 function isCount(value: unknown): boolean {
@@ -349,26 +349,22 @@ function requireFrom(from: ReadFrom): void {
   if (from === 'start' || from === 'end') return;
   if (typeof from === 'object' && from !== null) {
     if ('lineage' in from && from.lineage !== undefined && typeof from.lineage !== 'string') {
-      throw invalid(`from.lineage: expected that of an earlier read, got ${inspect(from.lineage)}`);
+      throw invalidCall(`from.lineage: expected that of an earlier read, got ${inspect(from.lineage)}`);
     }
     const count = 'offset' in from ? from.offset : 'last' in from ? from.last : undefined;
     if (isCount(count) || ('time' in from && Number.isSafeInteger(from.time))) return;
   }
-  throw invalid(
+  throw invalidCall(
     `from: expected 'start', 'end', { offset }, { time } or { last }, each a whole number, got ${JSON.stringify(from)}`,
   );
 }
 
 /** The log accepts names of at most 256 bytes without NUL. */
 function requireName(name: string): void {
-  if (typeof name !== 'string') throw invalid(`name: expected text, got ${inspect(name)}`);
+  if (typeof name !== 'string') throw invalidCall(`name: expected text, got ${inspect(name)}`);
   const bytes = Buffer.byteLength(name);
   if (bytes >= 1 && bytes <= 256 && !name.includes('\0')) return;
-  throw invalid(
+  throw invalidCall(
     `the name of a producer must have 1 to 256 bytes without NUL, got ${bytes}: ${JSON.stringify(name.slice(0, 40))}`,
   );
-}
-
-function invalid(message: string): CommitlogError {
-  return new CommitlogError('INVALID_ARGUMENT', message, { outcome: 'not-applied' });
 }

@@ -4,7 +4,7 @@ import type { KeyedWrite } from '../append/key-order.js';
 import type { Directory } from '../cluster/directory.js';
 import type { Session } from '../connection/session.js';
 import { CommitlogError } from '../errors.js';
-import { rejected } from '../failures.js';
+import { invalidCall, rejected } from '../failures.js';
 import type {
   Commitlog,
   DeletedStrays,
@@ -139,7 +139,7 @@ export class Partitions<T> implements PartitionedLog<T> {
 
   #numberOf(key: Uint8Array | string): number {
     if (typeof key !== 'string' && !(key instanceof Uint8Array)) {
-      throw invalid(`key: expected text or bytes, which select the partition, got ${String(key)}`);
+      throw invalidCall(`key: expected text or bytes, which select the partition, got ${String(key)}`);
     }
     const partition = partitionOf(key, this.#partitioning);
     // The results of `partitioned` share their producers, which check only the latest one.
@@ -155,17 +155,13 @@ export class Partitions<T> implements PartitionedLog<T> {
     const { from, atLeast, logId } = options as ReadOptions;
     const count = this.partitions.length;
     if ('offset' in Object(from) || atLeast !== undefined || logId !== undefined) {
-      throw invalid(
+      throw invalidCall(
         `from.offset, atLeast and logId belong to one log, but "${this.name}" has the partitions ${this.name}/0 to ${this.name}/${count - 1}: use \`offsets\` or \`consistency\`, or read one of \`partitions\``,
       );
     }
     const { offsets = [] } = options;
     const isValid = (offset?: number): boolean => offset === undefined || (Number.isSafeInteger(offset) && offset >= 0);
     if (Array.isArray(offsets) && offsets.length <= count && offsets.every(isValid)) return;
-    throw invalid(`offsets: expected a list of up to ${count} offsets, by partition, got ${inspect(offsets)}`);
+    throw invalidCall(`offsets: expected a list of up to ${count} offsets, by partition, got ${inspect(offsets)}`);
   }
-}
-
-function invalid(message: string): CommitlogError {
-  return new CommitlogError('INVALID_ARGUMENT', message, { outcome: 'not-applied' });
 }

@@ -1,15 +1,14 @@
 import { inspect } from 'node:util';
-import { partitionName } from '@commitlog/api/client';
-import { untilAborted } from '@commitlog/runtime';
+import { sleep, untilAborted } from '@commitlog/runtime';
 import { askAnyServer } from '../connection/any-server.js';
 import type { Session } from '../connection/session.js';
 import { CommitlogError } from '../errors.js';
-import { aborted } from '../failures.js';
+import { aborted, invalid } from '../failures.js';
 import type { CompactedLog, CompactOptions, LogDescription, LogDetails } from '../public/logs.js';
 import { requireSignal } from '../public/options.js';
 import { Backoff } from '../waiting/backoff.js';
-import { pause } from '../waiting/pause.js';
-import { compactionStatusOf, invalid } from './log-messages.js';
+import { compactionStatusOf } from './log-messages.js';
+import { partitionMissing } from './partitions-client.js';
 
 interface CompactionComponents {
   readonly session: Session;
@@ -56,8 +55,7 @@ function logsOf(log: LogDetails): readonly LogDescription[] {
   }
   if (missing === undefined) return logs;
   // It can be undeleted with the values that the caller wants to erase.
-  const message = `"${name}" lacks its partition ${partitionName(name, missing)}: undelete it, or create it again`;
-  throw new CommitlogError('LOG_NOT_FOUND', message, { partition: missing });
+  throw partitionMissing(name, missing);
 }
 
 /** Each request names the end that the first one has found, so a new leader continues the work. */
@@ -85,6 +83,6 @@ async function compactLog(
       throw new CommitlogError('COMPACTION_FAILED', `cannot compact "${log}": ${status.problem}`, { retryable: true });
     }
     since = response.since;
-    await pause(backoff.nextMs(), clock, signal);
+    await sleep(backoff.nextMs(), clock, signal);
   }
 }

@@ -1,8 +1,10 @@
 /** Converts the settings and descriptions of logs to and from the messages of the API. */
+
 import { inspect } from 'node:util';
 import { isLogName, logNameProblem, logsV1, type PartitionHash } from '@commitlog/api/client';
 import { settingsIgnored } from '../earlier-releases.js';
 import { CommitlogError } from '../errors.js';
+import { invalid } from '../failures.js';
 import type {
   CompactionRun,
   CompactionStatus,
@@ -202,8 +204,4 @@ function topicSettingsOf({
     ...(tombstoneMs !== undefined && { tombstoneMs: Number(tombstoneMs) }),
   };
   return { ...(compaction && { compaction: times }), ...(kafka && { kafka: kafka.values }) };
-}
-
-export function invalid(message: string): CommitlogError {
-  return new CommitlogError('INVALID_ARGUMENT', message);
 }

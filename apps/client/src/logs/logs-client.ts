@@ -1,9 +1,10 @@
 import { inspect } from 'node:util';
-import type { logsV1, ServiceClient } from '@commitlog/api/client';
+import type { logsV1 } from '@commitlog/api/client';
 import { type AnyServerOptions, askAnyServer, type CallTimeout, type Condition } from '../connection/any-server.js';
 import type { Session } from '../connection/session.js';
-import { isOfEarlierRelease, settingsIgnored } from '../earlier-releases.js';
+import { settingsIgnored } from '../earlier-releases.js';
 import { CommitlogError } from '../errors.js';
+import { invalid } from '../failures.js';
 import type {
   AdoptOptions,
   CompactedLog,
@@ -21,12 +22,12 @@ import { optionsCheck, requireOptions } from '../public/options.js';
 import { requireSettings } from '../public/settings.js';
 import type { Token, TokenSettings } from '../public/tokens.js';
 import { compactLogs } from './compaction-runs.js';
+import { type LogKind, type LogsService, partitionedLogs, plainLogs } from './log-kinds.js';
 import {
   compactionStatusOf,
   described,
   describedPartitioned,
   forceOf,
-  invalid,
   msOf,
   named,
   requireCompaction,
@@ -35,11 +36,11 @@ import {
 } from './log-messages.js';
 import { describePartitioned, isMissingOrDenied, PartitionsClient } from './partitions-client.js';
 
-type Client = ServiceClient<typeof logsV1.LogsDefinition>;
-type Call<T> = (client: Client, how: CallTimeout, condition: Condition) => Promise<T>;
+type Call<T, C = Condition> = (client: LogsService, how: CallTimeout, condition: C) => Promise<T>;
 
 /** A log or a partitioned log, and the revision of the catalog at which it was read. */
 interface Found {
+  readonly kind: LogKind;
   readonly log: LogDetails;
   readonly revision: bigint | undefined;
 }
@@ -91,8 +92,8 @@ export class LogsClient implements Logs {
     const { prefix = '', deleted = false, forkSources, partitioned = false } = options;
     for (let after = '', isFirst = true; isFirst || after !== ''; isFirst = false) {
       const request = { prefix, deleted, after, limit: 0, forkSources };
-      const page = partitioned ? partitionedPage : logsPage;
-      const { logs, next } = await this.#call((client, how) => page(client, request, how), { isShortRead: true });
+      const kind = partitioned ? partitionedLogs : plainLogs;
+      const { logs, next } = await this.#call((client, how) => kind.list(client, request, how), { isShortRead: true });
       yield* logs;
       after = next;
     }
@@ -110,23 +111,18 @@ export class LogsClient implements Logs {
       return { log: named(name), ...wireSettings(wanted) };
     };
     const describe = this.#describer(name);
-    let request = requestOf(typeof settings === 'function' ? {} : settings);
-    let isPartitioned = false;
-    const readCondition = async (how: CallTimeout): Promise<Condition> => {
-      const { log, revision } = await describe(how);
-      isPartitioned = log.partitions !== undefined;
+    // Refuse wrong arguments before the first call.
+    requestOf(typeof settings === 'function' ? {} : settings);
+    const readCondition = async (how: CallTimeout): Promise<{ kind: LogKind; request: logsV1.ChangeLogRequest }> => {
+      const { kind, log, revision } = await describe(how);
       const wanted = typeof settings === 'function' ? returnedSettings(settings(log)) : settings;
-      request = requestOf(wanted);
+      const request = { ...requestOf(wanted), unchangedSince: revision };
       if (wanted.compact === false && log.compaction !== undefined) {
         throw invalid(`compact: "${name}" is compacted, which cannot be turned off. A long minAge keeps its records`);
       }
-      return { unchangedSince: revision };
+      return { kind, request };
     };
-    const change: Call<LogDescription> = async (client, how, condition) =>
-      isPartitioned
-        ? describedPartitioned((await client.changePartitionedLog({ name, ...request, ...condition }, how)).partitioned)
-        : described((await client.changeLog({ ...request, ...condition }, how)).log);
-    return await this.#call(change, { readCondition });
+    return await this.#call((client, how, { kind, request }) => kind.change(client, request, how), { readCondition });
   }
 
   async trim(name: string, options: { readonly before: number }): Promise<number> {
@@ -157,25 +153,11 @@ export class LogsClient implements Logs {
   }
 
   async delete(name: string): Promise<DeletedLog> {
-    const request = { log: named(name) };
-    const describe = this.#describer(name);
-    let isPartitioned = false;
-    let forked: Pick<LogDescription, 'forks'> = {};
-    const readCondition = async (how: CallTimeout): Promise<Condition> => {
-      const { log, revision } = await describe(how);
-      isPartitioned = log.partitions !== undefined;
-      forked = log.forks ? { forks: log.forks } : {};
-      return { unchangedSince: revision };
-    };
-    const remove: Call<DeletedLog> = async (client, how, condition) => {
-      if (isPartitioned) {
-        const { partitioned, isPending } = await client.deletePartitionedLog({ name, ...condition }, how);
-        return { ...describedPartitioned(partitioned), ...(isPending && { isPending }) };
-      }
-      const { log, isPending } = await client.deleteLog({ ...request, ...condition }, how);
-      return { ...described(log), ...(isPending && { isPending }) };
-    };
-    return { ...(await this.#call(remove, { isRepeatable: false, readCondition })), ...forked };
+    const remove: Call<DeletedLog, Found> = async (client, how, { kind, log: { forks }, revision }) => ({
+      ...(await kind.delete(client, { log: name, unchangedSince: revision }, how)),
+      ...(forks && { forks }),
+    });
+    return await this.#call(remove, { isRepeatable: false, readCondition: this.#describer(named(name)) });
   }
 
   async undelete(name: string, options: NameOptions & { readonly as?: string } = {}): Promise<LogDescription> {
@@ -183,16 +165,8 @@ export class LogsClient implements Logs {
     this.#session.components.unknownOptions?.check('logs.undelete', options);
     const { as } = options;
     const request = { log: named(name), newName: as === undefined ? '' : named(as), force: forceOf(options) };
-    let isPartitioned = false;
-    const readCondition = async (how: CallTimeout): Promise<Condition> => {
-      isPartitioned = await this.#isLastDeletedPartitioned(name, how);
-      return {};
-    };
-    const undelete: Call<LogDescription> = async (client, how) =>
-      isPartitioned
-        ? describedPartitioned((await client.undeletePartitionedLog({ name, ...request }, how)).partitioned)
-        : described((await client.undeleteLog(request, how)).log);
-    return await this.#call(undelete, { isRepeatable: false, readCondition });
+    const undelete: Call<LogDescription, LogKind> = (client, how, kind) => kind.undelete(client, request, how);
+    return await this.#call(undelete, { isRepeatable: false, readCondition: (how) => this.#lastDeleted(name, how) });
   }
 
   async purge(name: string, options: { readonly id?: string } = {}): Promise<readonly string[]> {
@@ -212,11 +186,8 @@ export class LogsClient implements Logs {
       ...partitionedIds,
     ];
     for (const logId of id === undefined ? await allIds() : [id]) {
-      const purge: Call<unknown> = (client, how) =>
-        partitionedIds.includes(logId)
-          ? client.purgePartitionedLog({ name, id: logId }, how)
-          : client.purgeLog({ log, logId }, how);
-      if (await this.#purge(purge)) purged.push(logId);
+      const kind = partitionedIds.includes(logId) ? partitionedLogs : plainLogs;
+      if (await this.#purge(kind, { log, logId })) purged.push(logId);
     }
     return purged;
   }
@@ -238,25 +209,21 @@ export class LogsClient implements Logs {
   }
 
   /** Both a log and a partitioned log may have had the name. */
-  async #isLastDeletedPartitioned(name: string, how: CallTimeout): Promise<boolean> {
-    const lastMsOf = async (page: typeof logsPage, kind = {}): Promise<number> => {
-      const { logs } = await page(
-        this.#session.logs,
-        { prefix: name, deleted: true, after: '', limit: 0, ...kind },
-        how,
-      );
+  async #lastDeleted(name: string, how: CallTimeout): Promise<LogKind> {
+    const lastMsOf = async (kind: LogKind, filter = {}): Promise<number> => {
+      const request = { prefix: name, deleted: true, after: '', limit: 0, ...filter };
+      const { logs } = await kind.list(this.#session.logs, request, how);
       return Math.max(0, ...logs.filter((log) => log.name === name).map(({ deleteTimeMs = 0 }) => deleteTimeMs));
     };
-    const partitionedMs = await lastMsOf(partitionedPage);
-    return (
-      partitionedMs > 0 &&
-      partitionedMs >= Math.max(await lastMsOf(logsPage, withForkSources), await lastMsOf(logsPage))
-    );
+    const partitionedMs = await lastMsOf(partitionedLogs);
+    if (partitionedMs === 0) return plainLogs;
+    const plainMs = Math.max(await lastMsOf(plainLogs, withForkSources), await lastMsOf(plainLogs));
+    return partitionedMs >= plainMs ? partitionedLogs : plainLogs;
   }
 
-  async #deletedIds(name: string, kind: ListOptions = {}): Promise<readonly string[]> {
+  async #deletedIds(name: string, filter: ListOptions = {}): Promise<readonly string[]> {
     const ids: string[] = [];
-    for await (const log of this.list({ prefix: name, deleted: true, ...kind })) {
+    for await (const log of this.list({ prefix: name, deleted: true, ...filter })) {
       // Logs with exactly this name come first.
       if (log.name !== name) break;
       if (log.state === 'deleted') ids.push(log.id);
@@ -265,11 +232,11 @@ export class LogsClient implements Logs {
   }
 
   /** @returns false if the log was gone before */
-  async #purge(purge: Call<unknown>): Promise<boolean> {
+  async #purge(kind: LogKind, request: logsV1.PurgeLogRequest): Promise<boolean> {
     let attempts = 0;
-    const attempt: Call<unknown> = (...values) => {
+    const attempt: Call<unknown> = (client, how) => {
       attempts += 1;
-      return purge(...values);
+      return kind.purge(client, request, how);
     };
     try {
       await this.#call(attempt, { feature: 'purge logs' });
@@ -287,15 +254,13 @@ export class LogsClient implements Logs {
       const { log, replicas, revision, compactionStatus } = await this.#session.logs.describeLog({ log: name }, how);
       const servers = replicas.filter(({ isLeaving }) => !isLeaving).map(({ nodeId }) => nodeId);
       const status = compactionStatus && { compactionStatus: compactionStatusOf(compactionStatus) };
-      return { log: { ...described(log), servers, ...status }, revision };
+      return { kind: plainLogs, log: { ...described(log), servers, ...status }, revision };
     } catch (error) {
       const found = isMissingOrDenied(error) && (await describePartitioned(this.#session, name, how));
       if (!found) throw error;
       const { partitioned, logs, missing, revision } = found;
-      return {
-        log: { ...describedPartitioned(partitioned), servers: [], logs: logs.map(described), missing },
-        revision,
-      };
+      const log = { ...describedPartitioned(partitioned), servers: [], logs: logs.map(described), missing };
+      return { kind: partitionedLogs, log, revision };
     }
   }
 
@@ -311,32 +276,11 @@ export class LogsClient implements Logs {
     };
   }
 
-  #call<T>(call: Call<T>, options: Partial<AnyServerOptions> = {}): Promise<T> {
+  #call<T, C extends object = Condition>(call: Call<T, C>, options: Partial<AnyServerOptions<C>> = {}): Promise<T> {
     const session = this.#session;
     return askAnyServer(session, (how, condition) => call(session.logs, how, condition), {
       feature: 'manage logs',
       ...options,
     });
-  }
-}
-
-interface Page {
-  readonly logs: readonly LogDescription[];
-  readonly next: string;
-}
-
-async function logsPage(client: Client, request: logsV1.ListLogsRequest, how: CallTimeout): Promise<Page> {
-  const { logs, next } = await client.listLogs(request, how);
-  return { logs: logs.map(described), next };
-}
-
-async function partitionedPage(client: Client, request: logsV1.ListLogsRequest, how: CallTimeout): Promise<Page> {
-  try {
-    const { partitioned, next } = await client.listPartitionedLogs(request, how);
-    return { logs: partitioned.map(describedPartitioned), next };
-  } catch (error) {
-    // A cluster stores partitioned logs only after all of its nodes were upgraded.
-    if (isOfEarlierRelease(error)) return { logs: [], next: '' };
-    throw error;
   }
 }

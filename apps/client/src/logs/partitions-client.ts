@@ -11,10 +11,11 @@ import { askAnyServer, type CallTimeout } from '../connection/any-server.js';
 import type { Session } from '../connection/session.js';
 import { isOfEarlierRelease } from '../earlier-releases.js';
 import { CommitlogError } from '../errors.js';
+import { invalid } from '../failures.js';
 import type { AdoptOptions, NewLogSettings, PartitionedLogSettings } from '../public/logs.js';
 import { optionsCheck } from '../public/options.js';
 import { requireSettings } from '../public/settings.js';
-import { forceOf, invalid, named, requireCompaction, wireSettings } from './log-messages.js';
+import { forceOf, named, requireCompaction, wireSettings } from './log-messages.js';
 
 /** A partitioned log that has all of its partitions. */
 export interface OpenPartitions {
@@ -109,9 +110,13 @@ export function isMissingOrDenied(error: unknown): error is ApiError {
 function whole(name: string, response: logsV1.DescribePartitionedLogResponse): OpenPartitions {
   const [first, ...others] = response.missing;
   if (first === undefined) return opened(response);
-  const more = others.length === 0 ? '' : ` and ${others.length} more`;
+  throw partitionMissing(name, first, others.length);
+}
+
+export function partitionMissing(name: string, first: number, others = 0): CommitlogError {
+  const more = others === 0 ? '' : ` and ${others} more`;
   const message = `"${name}" lacks its partition ${partitionName(name, first)}${more}: undelete it, or create it again`;
-  throw new CommitlogError('LOG_NOT_FOUND', message, { partition: first });
+  return new CommitlogError('LOG_NOT_FOUND', message, { partition: first });
 }
 
 function opened({ partitioned, logs }: Omit<OpenPartitions, 'hash'>): OpenPartitions {

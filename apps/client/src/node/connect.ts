@@ -10,10 +10,11 @@ import {
 import { nodeClock, nodeRandom } from '@commitlog/runtime/node';
 import { Session } from '../connection/session.js';
 import { CommitlogError } from '../errors.js';
+import { invalid } from '../failures.js';
 import { LogHandle } from '../handles/log-handle.js';
 import { bytes, type Codec, requireCodec } from '../public/codec.js';
 import type { Commitlog } from '../public/commitlog.js';
-import { optionsCheck } from '../public/options.js';
+import { optionsCheck, requireWithin } from '../public/options.js';
 import { type ConnectSettings, requireSettings, serversOf, type TlsSettings } from '../public/settings.js';
 import { UnknownOptions } from '../public/unknown-options.js';
 import { callerClock } from './clock.js';
@@ -125,13 +126,4 @@ function materialOf({ ca, cert, key }: TlsSettings): () => Promise<TlsMaterial> 
   if (isPem.every((is) => is)) return async () => all;
   if (isPem.some((is) => is)) throw new TypeError('ca, cert and key must be three paths or three PEM texts');
   return pemFiles(all as Record<keyof typeof all, string>);
-}
-
-function requireWithin(name: string, value: number, min: number, max: number): void {
-  if (Number.isInteger(value) && value >= min && value <= max) return;
-  throw invalid(`${name}: expected a whole number from ${min} to ${max}, got ${value}`);
-}
-
-function invalid(message: string, cause?: unknown): CommitlogError {
-  return new CommitlogError('INVALID_ARGUMENT', message, { cause });
 }

@@ -1,7 +1,6 @@
 import { Buffer } from 'node:buffer';
 import { inspect } from 'node:util';
-import { CommitlogError } from '../errors.js';
-import { describeThrown } from '../failures.js';
+import { describeThrown, invalid, invalidCall } from '../failures.js';
 
 /**
  * Converts values to bytes and back. Both methods may throw any error for values that they do not
@@ -69,7 +68,7 @@ const textCodec: Codec<string> = {
 export function requireCodec(codec: Partial<Codec<unknown>> | undefined, ...methods: (keyof Codec<unknown>)[]): void {
   if (methods.some((method) => typeof codec?.[method] === 'function')) return;
   const message = `codec: expected json(), text(), bytes() or a codec of your own, got ${inspect(codec)}`;
-  throw new CommitlogError('INVALID_ARGUMENT', message);
+  throw invalid(message);
 }
 
 /** @throws CommitlogError `INVALID_ARGUMENT` with the message of the codec */
@@ -77,10 +76,7 @@ export function encodeValue<T>(codec: Codec<T>, value: T): Uint8Array {
   try {
     return codec.encode(value);
   } catch (cause) {
-    throw new CommitlogError('INVALID_ARGUMENT', `cannot encode the value: ${wordsOf(cause)}`, {
-      cause,
-      outcome: 'not-applied',
-    });
+    throw invalidCall(`cannot encode the value: ${wordsOf(cause)}`, cause);
   }
 }
 

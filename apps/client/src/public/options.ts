@@ -1,5 +1,5 @@
 import { inspect } from 'node:util';
-import { CommitlogError } from '../errors.js';
+import { invalid, invalidCall } from '../failures.js';
 
 /**
  * Creates the check for the options of a call. The check refuses `null`, and a key that differs
@@ -12,14 +12,14 @@ export function optionsCheck<Options>(...names: (keyof Options & string)[]): (op
   const known = new Set<string>(names);
   const byPlainName = new Map(names.map((name) => [plainName(name), name]));
   return (options) => {
-    if (options === null) throw invalid('options: expected an object or undefined, got null');
+    if (options === null) throw invalidCall('options: expected an object or undefined, got null');
     if (typeof options !== 'object') return;
     for (const key in options) {
       if (known.has(key) || options[key] === undefined) continue;
       const meant = byPlainName.get(plainName(key));
       // Parsers of command lines return both `dry-run` and `dryRun`. The option takes effect then.
       if (meant === undefined || options[meant] !== undefined) continue;
-      throw invalid(`unknown option "${key}": did you mean "${meant}"?`);
+      throw invalidCall(`unknown option "${key}": did you mean "${meant}"?`);
     }
   };
 }
@@ -30,13 +30,15 @@ export const requireOptions: (options: object | undefined) => void = optionsChec
 /** @throws CommitlogError `INVALID_ARGUMENT` */
 export function requireSignal(signal: unknown): void {
   if (signal === undefined || signal instanceof AbortSignal) return;
-  throw invalid(`signal: expected an AbortSignal, got ${inspect(signal, { depth: 0 })}`);
+  throw invalidCall(`signal: expected an AbortSignal, got ${inspect(signal, { depth: 0 })}`);
+}
+
+/** @throws CommitlogError `INVALID_ARGUMENT` */
+export function requireWithin(name: string, value: number, min: number, max: number): void {
+  if (Number.isInteger(value) && value >= min && value <= max) return;
+  throw invalid(`${name}: expected a whole number from ${min} to ${max}, got ${inspect(value)}`);
 }
 
 function plainName(key: string): string {
   return key.replace(/[-_]/g, '').toLowerCase();
-}
-
-function invalid(message: string): CommitlogError {
-  return new CommitlogError('INVALID_ARGUMENT', message, { outcome: 'not-applied' });
 }

@@ -8,7 +8,7 @@ import {
   type RecordInput,
   type RecordView,
 } from '@commitlog/record';
-import { CommitlogError } from '../errors.js';
+import { invalidCall } from '../failures.js';
 import { type Codec, encodeValue } from './codec.js';
 
 /**
@@ -162,7 +162,7 @@ export function tombstoneOf(options: RecordOptions, nowMs: number): RecordInput 
   const { key, headers = [], producerTimeMs = nowMs } = options;
   if (typeof key !== 'string' && !(key instanceof Uint8Array)) {
     const message = `key: expected the key to delete, as text or bytes, got ${inspect(key, { depth: 0 })}`;
-    throw new CommitlogError('INVALID_ARGUMENT', message, { outcome: 'not-applied' });
+    throw invalidCall(message);
   }
   const others = headersOf(headers).filter((header) => header.key !== nullHeader);
   return { value: noBytes, key: bytesOf(key), headers: [...others, { key: nullHeader }], time: producerTimeMs };
@@ -175,7 +175,7 @@ export function encodeRecord<T>(codec: Codec<T>, record: NewRecord<T> | Tombston
   if (tombstone === true && (value === undefined || value === null)) return tombstoneOf(record, nowMs);
   const found = tombstone === true ? 'a value, too' : `tombstone: ${inspect(tombstone, { depth: 0 })}`;
   const message = `expected { key, tombstone: true } to delete a key, got ${found}`;
-  throw new CommitlogError('INVALID_ARGUMENT', message, { outcome: 'not-applied' });
+  throw invalidCall(message);
 }
 
 /** The same record in memory that the program cannot change. */
@@ -199,7 +199,7 @@ export function headersOf(input: HeadersInput): RecordHeader[] {
     return Object.entries(input).map(([key, value]) => ({ key, value: bytesOf(value) }));
   } catch (cause) {
     const message = 'headers: expected { name: value }, or a list of { key, value }';
-    throw new CommitlogError('INVALID_ARGUMENT', message, { outcome: 'not-applied', cause });
+    throw invalidCall(message, cause);
   }
 }
 

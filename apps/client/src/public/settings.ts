@@ -1,6 +1,6 @@
 import type { Buffer } from 'node:buffer';
 import { inspect } from 'node:util';
-import { CommitlogError } from '../errors.js';
+import { invalid } from '../failures.js';
 import type { Codec } from './codec.js';
 
 /** How appended records are compressed. */
@@ -68,7 +68,7 @@ export interface TlsSettings {
  */
 export function requireSettings(settings: unknown, example: string): void {
   if (typeof settings === 'object' && settings !== null) return;
-  throw new CommitlogError('INVALID_ARGUMENT', `expected settings such as ${example}, got ${inspect(settings)}`);
+  throw invalid(`expected settings such as ${example}, got ${inspect(settings)}`);
 }
 
 /** @throws CommitlogError `INVALID_ARGUMENT` */
@@ -79,7 +79,7 @@ export function serversOf(servers: ConnectSettings['servers']): readonly string[
   const wrong = listed.find((server) => !isAddress(server));
   if (listed.length > 0 && wrong === undefined) return [...new Set(listed)];
   const got = wrong === undefined ? 'none' : JSON.stringify(wrong);
-  throw new CommitlogError('INVALID_ARGUMENT', `servers: expected \`host:port\`, one at least, got ${got}`);
+  throw invalid(`servers: expected \`host:port\`, one at least, got ${got}`);
 }
 
 /** A name, an IPv4 address or an IPv6 address in brackets, followed by a port. */

@@ -1,6 +1,6 @@
 import { type CompactionView, isCompressed, type RecordView, records } from '@commitlog/record';
 import { CommitlogError } from '../errors.js';
-import { aborted, closed, describeThrown } from '../failures.js';
+import { aborted, closed, describeThrown, invalid } from '../failures.js';
 import type { Codec } from '../public/codec.js';
 import type { Reading } from '../public/reading.js';
 import { LogRecord, type RecordBatch } from '../public/record.js';
@@ -139,10 +139,7 @@ export class LogReading<T> implements Reading<T> {
   /** The batches. Can be taken once. */
   #take(): AsyncGenerator<StoredBatch, void, undefined> {
     if (this.#isTaken) {
-      throw new CommitlogError(
-        'INVALID_ARGUMENT',
-        'a read can be iterated only once: to continue, start another from its `nextOffset`',
-      );
+      throw invalid('a read can be iterated only once: to continue, start another from its `nextOffset`');
     }
     this.#isTaken = true;
     return this.#batches();

@@ -1,5 +1,5 @@
 import { CommitlogError } from '../errors.js';
-import { aborted } from '../failures.js';
+import { aborted, invalid } from '../failures.js';
 import type { InPartition, PartitionedReading, Reading } from '../public/reading.js';
 import type { LogRecord, RecordBatch } from '../public/record.js';
 import { Changes } from '../waiting/changes.js';
@@ -38,10 +38,7 @@ export class PartitionsReading<T> implements PartitionedReading<T> {
 
   batches(): AsyncIterable<RecordBatch<T> & InPartition> {
     if (this.#init.limit !== undefined) {
-      throw new CommitlogError(
-        'INVALID_ARGUMENT',
-        'limit: expected none for the batches of a partitioned log. Leave the loop instead',
-      );
+      throw invalid('limit: expected none for the batches of a partitioned log. Leave the loop instead');
     }
     return { [Symbol.asyncIterator]: () => this.#iterate((reading) => reading.batches()) };
   }
@@ -59,8 +56,7 @@ export class PartitionsReading<T> implements PartitionedReading<T> {
   #iterate<I extends object>(
     itemsOf: (reading: Reading<T>) => AsyncIterable<I>,
   ): AsyncIterator<I & InPartition, undefined> {
-    if (this.#isTaken)
-      throw new CommitlogError('INVALID_ARGUMENT', 'a read can be iterated only once: start another one');
+    if (this.#isTaken) throw invalid('a read can be iterated only once: start another one');
     this.#isTaken = true;
     const items = this.#merged(this.#init.readings.map((reading) => itemsOf(reading)[Symbol.asyncIterator]()));
     return {

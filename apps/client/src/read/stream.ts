@@ -9,7 +9,7 @@ import {
   nextOffsetOf,
   termOf,
 } from '@commitlog/record';
-import { bufferOf, type Clock, type Random } from '@commitlog/runtime';
+import { bufferOf, type Clock, type Random, sleep } from '@commitlog/runtime';
 import type { Directory } from '../cluster/directory.js';
 import { CommitlogError } from '../errors.js';
 import { isPassing, toCommitlogError } from '../failures.js';
@@ -17,7 +17,6 @@ import type { ReadFrom } from '../public/reading.js';
 import type { BatchPlace } from '../public/record.js';
 import type { LogCalls } from '../shared/shared-calls.js';
 import { Backoff } from '../waiting/backoff.js';
-import { pause } from '../waiting/pause.js';
 import { LeaderPreference, type LeaderPreferenceComponents } from './leader-preference.js';
 
 export interface BatchStreamInit {
@@ -340,7 +339,7 @@ export class BatchStream {
     const delayMs = Math.min(this.#backoff.nextMs(), leftMs);
     observer?.resuming?.(failure, nextOffset, delayMs);
     void directory.refresh();
-    await pause(delayMs, clock, this.#init.signal);
+    await sleep(delayMs, clock, this.#init.signal);
   }
 }
 

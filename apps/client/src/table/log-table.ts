@@ -1,16 +1,15 @@
 import { Buffer } from 'node:buffer';
 import { inspect } from 'node:util';
 import type { RecordInput } from '@commitlog/record';
-import type { Clock, Random } from '@commitlog/runtime';
+import { type Clock, type Random, sleep } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
-import { aborted, closed, describeThrown } from '../failures.js';
+import { aborted, closed, describeThrown, invalidCall } from '../failures.js';
 import type { Codec } from '../public/codec.js';
 import { requireOptions, requireSignal } from '../public/options.js';
 import { recordOf, tombstoneOf } from '../public/record.js';
 import type { Table, TableChange } from '../public/table.js';
 import { Backoff } from '../waiting/backoff.js';
 import { Changes } from '../waiting/changes.js';
-import { pause } from '../waiting/pause.js';
 import { ChangeFeed, type RowChange } from './change-feed.js';
 import { bytesOfKey, bytesOfRow, type Row } from './rows.js';
 import type { TableLogs } from './table-logs.js';
@@ -110,7 +109,7 @@ export class LogTable<T> implements Table<T> {
     return this.#write(key, (bytes, nowMs) => {
       const record = recordOf(codec, value, { key: bytes }, nowMs);
       if (!(record.value instanceof Uint8Array)) {
-        throw invalid(`value: expected bytes, or a codec such as json(), got ${inspect(value, { depth: 0 })}`);
+        throw invalidCall(`value: expected bytes, or a codec such as json(), got ${inspect(value, { depth: 0 })}`);
       }
       // The record would end this table, and all others with the same limit.
       const addedBytes = bytesOfRow(key, record) - bytesOfRow(key, this.#rows.get(key));
@@ -187,7 +186,7 @@ export class LogTable<T> implements Table<T> {
     if (this.#shown === undefined) return this.#finish(error);
     this.#lost = error;
     this.#newest!.stop();
-    await pause(this.#backoff.nextMs(), this.#with.clock, this.#stop.signal);
+    await sleep(this.#backoff.nextMs(), this.#with.clock, this.#stop.signal);
     if (this.#end === undefined) await this.#open();
   }
 
@@ -218,7 +217,7 @@ export class LogTable<T> implements Table<T> {
         throw new CommitlogError(this.#end.code, this.#end.message, { outcome: 'not-applied' });
       const bytes = bytesOfKey(requireKey(key));
       if (bytes === undefined)
-        throw invalid(`key: ${shownKey(key)} has an unpaired surrogate, which UTF-8 cannot represent`);
+        throw invalidCall(`key: ${shownKey(key)} has an unpaired surrogate, which UTF-8 cannot represent`);
       const { clock } = this.#with;
       const source = this.#newest!;
       const home = source.logs.partitionOf(bytes);
@@ -280,13 +279,9 @@ export class LogTable<T> implements Table<T> {
 /** A number would never be found. */
 function requireKey(key: string): string {
   if (typeof key === 'string') return key;
-  throw invalid(`key: expected text, got ${inspect(key, { depth: 0 })}`);
+  throw invalidCall(`key: expected text, got ${inspect(key, { depth: 0 })}`);
 }
 
 function shownKey(key: string): string {
   return inspect(key, { maxStringLength: 100, breakLength: Number.POSITIVE_INFINITY });
-}
-
-function invalid(message: string): CommitlogError {
-  return new CommitlogError('INVALID_ARGUMENT', message, { outcome: 'not-applied' });
 }

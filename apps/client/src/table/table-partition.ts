@@ -1,10 +1,9 @@
 import { type CompactionView, isTombstone, mayHaveMissedDeletion } from '@commitlog/record';
-import type { Clock, Random } from '@commitlog/runtime';
+import { type Clock, type Random, sleep } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
 import { wantedOf } from '../read/log-reading.js';
 import type { StoredBatch } from '../read/stream.js';
 import { Backoff } from '../waiting/backoff.js';
-import { pause } from '../waiting/pause.js';
 import { bytesOfRow, keyOf, type Row } from './rows.js';
 import type { TableBatches, TableLog, TableRead } from './table-logs.js';
 
@@ -108,7 +107,7 @@ export class TablePartition {
         if (this.problem.code === 'OFFSET_OUT_OF_RANGE') this.#loadAgain();
         else onError(this.problem);
       }
-      await pause(backoff.nextMs(), clock, signal);
+      await sleep(backoff.nextMs(), clock, signal);
     }
   }
 

@@ -1,7 +1,5 @@
 import type { groupsV1 } from '@commitlog/api/client';
-import type { HandlerContext } from '../public/handler.js';
 import type { StoredBatch } from '../read/stream.js';
-import type { LettersAhead } from './letters-ahead.js';
 
 /** Gives the records of one log to handlers. */
 export interface Processor {
@@ -24,28 +22,4 @@ export interface Processor {
   settled(): Promise<void>;
   /** A slow handler that holds up the log, although an earlier worker may have started it. */
   heldUpBy?(): groupsV1.SlowHandler | undefined;
-}
-
-/** What retries and crash recovery need of a `LogWorker`, which describes each member. */
-export interface WorkerControl {
-  readonly assigned: groupsV1.AssignedLog;
-  readonly letters: LettersAhead;
-  readonly cursor: number;
-  readonly heldBack: { readonly cursor: number } | undefined;
-  readonly lag: number | undefined;
-  readonly busySinceMs: number | undefined;
-  readonly signal: AbortSignal;
-  readonly isPaused: boolean;
-  readonly isOpen: boolean;
-  readonly isEnding: boolean;
-  readonly isStopping: boolean;
-  call<R>(offset: number, attempt: number, handler: (context: HandlerContext) => R | PromiseLike<R>): R | Promise<R>;
-  originOf(offset: number): number;
-  isolate(): Promise<void>;
-  hasInterrupted(signal: AbortSignal): boolean;
-  opened(): Promise<boolean>;
-  changed(): Promise<void>;
-  touch(): void;
-  pause(delayMs: number): Promise<void>;
-  processed(offset: number): void;
 }

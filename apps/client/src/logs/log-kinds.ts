@@ -1,0 +1,56 @@
+import type { logsV1, ServiceClient } from '@commitlog/api/client';
+import type { CallTimeout } from '../connection/any-server.js';
+import { isOfEarlierRelease } from '../earlier-releases.js';
+import type { DeletedLog, LogDescription } from '../public/logs.js';
+import { described, describedPartitioned } from './log-messages.js';
+
+export type LogsService = ServiceClient<typeof logsV1.LogsDefinition>;
+type Method<Request, Result> = (service: LogsService, request: Request, how: CallTimeout) => Promise<Result>;
+
+/**
+ * The calls that manage one kind of log, each as one attempt. Released servers have separate
+ * methods for partitioned logs, and refuse their names in those for plain logs.
+ */
+export interface LogKind {
+  readonly list: Method<logsV1.ListLogsRequest, { readonly logs: readonly LogDescription[]; readonly next: string }>;
+  readonly change: Method<logsV1.ChangeLogRequest, LogDescription>;
+  readonly delete: Method<logsV1.DeleteLogRequest, DeletedLog>;
+  readonly undelete: Method<logsV1.UndeleteLogRequest, LogDescription>;
+  readonly purge: Method<logsV1.PurgeLogRequest, unknown>;
+}
+
+export const plainLogs: LogKind = {
+  async list(service, request, how) {
+    const { logs, next } = await service.listLogs(request, how);
+    return { logs: logs.map(described), next };
+  },
+  change: async (service, request, how) => described((await service.changeLog(request, how)).log),
+  async delete(service, request, how) {
+    const { log, isPending } = await service.deleteLog(request, how);
+    return { ...described(log), ...(isPending && { isPending }) };
+  },
+  undelete: async (service, request, how) => described((await service.undeleteLog(request, how)).log),
+  purge: (service, request, how) => service.purgeLog(request, how),
+};
+
+export const partitionedLogs: LogKind = {
+  async list(service, request, how) {
+    try {
+      const { partitioned, next } = await service.listPartitionedLogs(request, how);
+      return { logs: partitioned.map(describedPartitioned), next };
+    } catch (error) {
+      // A cluster stores partitioned logs only after all of its nodes were upgraded.
+      if (isOfEarlierRelease(error)) return { logs: [], next: '' };
+      throw error;
+    }
+  },
+  change: async (service, { log: name, ...request }, how) =>
+    describedPartitioned((await service.changePartitionedLog({ name, ...request }, how)).partitioned),
+  async delete(service, { log: name, ...request }, how) {
+    const { partitioned, isPending } = await service.deletePartitionedLog({ name, ...request }, how);
+    return { ...describedPartitioned(partitioned), ...(isPending && { isPending }) };
+  },
+  undelete: async (service, { log: name, ...request }, how) =>
+    describedPartitioned((await service.undeletePartitionedLog({ name, ...request }, how)).partitioned),
+  purge: (service, { log: name, logId: id }, how) => service.purgePartitionedLog({ name, id }, how),
+};
