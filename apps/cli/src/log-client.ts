@@ -5,7 +5,7 @@ import { type Connection, type ConnectionOptions, connectionOf, withConnection }
 import { CommandError } from './errors.js';
 import type { Invocation } from './invocation.js';
 import { nonEmpty } from './kinds.js';
-import { findPartitioned, mayBePartitioned } from './partitioned-logs.js';
+import { findPartitioned, mayBePartitioned } from './log-lists.js';
 import { awaitChange, requireGoing, unlessAborted } from './pause.js';
 
 export interface LogClientOptions extends ConnectionOptions {
@@ -18,45 +18,39 @@ export function withLogFlags(command: Command): Command {
   return withConnection(command.option('--log <name>', 'name of the log', nonEmpty, 'default'));
 }
 
-/** Runs an operation with a client of the log that flags and environment name. */
-export function withLog(
-  options: LogClientOptions,
-  invocation: Invocation,
-  run: (log: Commitlog, signal: AbortSignal) => Promise<void>,
-): Promise<void> {
-  const { log, compression = 'none' } = options;
-  return withConnectedLog({ connection: connectionOf(options, invocation), log, compression }, invocation, run);
-}
+/** Opens a client, which is closed when the operation ends. */
+export type Connect = (settings: Pick<ConnectSettings, 'log' | 'lazy' | 'compression'>) => Promise<Commitlog>;
 
 /** What the name in `--log` stands for. */
-export type Target = Commitlog | PartitionedLog<Uint8Array>;
-
-export function isPartitioned(target: Target): target is PartitionedLog<Uint8Array> {
-  return 'partitions' in target;
+export interface Target {
+  readonly name: string;
+  /** A plain log, or the partitions in order. */
+  readonly logs: readonly Commitlog[];
+  /** Absent for a plain log. */
+  readonly partitioned?: PartitionedLog<Uint8Array>;
 }
 
-/**
- * Runs an operation with a log or a partitioned log. It tries the log first, because that works
- * while the catalog has no leader.
- */
-export async function withTarget(
+/** Runs an operation with a log or a partitioned log. */
+export function withTarget(
   options: LogClientOptions,
   invocation: Invocation,
   run: (target: Target, signal: AbortSignal) => Promise<void>,
-  connection: Connection = connectionOf(options, invocation),
 ): Promise<void> {
-  const { log, compression = 'none' } = options;
-  let isConnected = false;
+  return withConnect(connectionOf(options, invocation), invocation, async (connect, signal) =>
+    run(await openTarget(options, connect, signal), signal),
+  );
+}
+
+/** Tries a plain log first, because that works while the catalog has no leader. */
+export async function openTarget(options: LogClientOptions, connect: Connect, signal: AbortSignal): Promise<Target> {
+  const { log: name, compression = 'none' } = options;
   try {
-    await withConnectedLog({ connection, log, compression }, invocation, (client, signal) => {
-      isConnected = true;
-      return run(client, signal);
-    });
+    return { name, logs: [await connect({ log: name, compression })] };
   } catch (error) {
-    if (isConnected || !mayBePartitioned(error)) throw error;
-    await withConnectedLog({ connection, compression, lazy: true }, invocation, async (client, signal) =>
-      run(await untilAborted(openPartitioned(client, log, error), signal), signal),
-    );
+    if (!mayBePartitioned(error)) throw error;
+    const client = await connect({ compression, lazy: true });
+    const partitioned = await untilAborted(openPartitioned(client, name, error), signal);
+    return { name, logs: partitioned.partitions, partitioned };
   }
 }
 
@@ -100,42 +94,40 @@ export function withClient(
   invocation: Invocation,
   run: (client: Commitlog, signal: AbortSignal) => Promise<void>,
 ): Promise<void> {
-  const client = { connection: connectionOf(options, invocation), log: 'default', lazy: true };
-  return withConnectedLog(client, invocation, run);
+  return withConnect(connectionOf(options, invocation), invocation, async (connect, signal) =>
+    run(await connect({ lazy: true }), signal),
+  );
 }
 
 /**
- * Runs an operation with a client of a log, and closes the client.
+ * Runs an operation that opens its own clients, and closes them.
  *
  * @throws CommandError `interrupted` if a signal ended the operation; CommitlogError
  */
-export async function withConnectedLog(
-  {
-    connection,
-    ...settings
-  }: { readonly connection: Connection } & Pick<ConnectSettings, 'log' | 'lazy' | 'compression'>,
+export async function withConnect(
+  { servers, tls, deadlineMs, isPatient }: Connection,
   { world }: Invocation,
-  run: (log: Commitlog, signal: AbortSignal) => Promise<void>,
+  run: (connect: Connect, signal: AbortSignal) => Promise<void>,
 ): Promise<void> {
-  const { servers, tls, deadlineMs, isPatient } = connection;
   const signal = world.interruption();
   // Loaded on demand: most commands never need it.
-  const { connect } = await import('@commitlog/client');
-  try {
+  const sdk = await import('@commitlog/client');
+  const clients: Commitlog[] = [];
+  const connect: Connect = async (settings) => {
     // The SDK's default is the same time.
     const deadline = isPatient ? {} : { deadlineMs };
-    const connecting = connect({ servers, ...deadline, ...settings, ...(tls ? { tls } : { insecure: true }) });
-    const log = await unlessAborted(connecting, signal);
-    if (log === undefined) {
+    const connecting = sdk.connect({ servers, ...deadline, ...settings, ...(tls ? { tls } : { insecure: true }) });
+    const client = await unlessAborted(connecting, signal);
+    if (client === undefined) {
       // A connection attempt cannot be cancelled.
       connecting.then((late) => late.close()).catch(() => {});
       throw signal.reason;
     }
-    try {
-      await run(log, signal);
-    } finally {
-      await log.close();
-    }
+    clients.push(client);
+    return client;
+  };
+  try {
+    await run(connect, signal).finally(() => Promise.all(clients.map((client) => client.close())));
   } catch (error) {
     // The operation's own message may say more.
     if (!(error instanceof CommandError && error.code === 'interrupted')) requireGoing(signal);

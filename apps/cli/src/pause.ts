@@ -1,4 +1,4 @@
-import { type Clock, untilAborted } from '@commitlog/runtime';
+import { type Clock, sleep, untilAborted } from '@commitlog/runtime';
 import { CommandError } from './errors.js';
 
 /**
@@ -7,16 +7,7 @@ import { CommandError } from './errors.js';
  * @throws CommandError `interrupted` as soon as the signal is aborted
  */
 export async function pause(ms: number, clock: Clock, signal: AbortSignal): Promise<void> {
-  await new Promise<void>((resolve) => {
-    const end = (): void => {
-      timer.cancel();
-      signal.removeEventListener('abort', end);
-      resolve();
-    };
-    const timer = clock.after(ms, end);
-    signal.addEventListener('abort', end);
-    if (signal.aborted) end();
-  });
+  await sleep(ms, clock, signal);
   requireGoing(signal);
 }
 
@@ -52,20 +43,10 @@ export async function whenAborted(signal: AbortSignal): Promise<void> {
   });
 }
 
-/**
- * The result, or `undefined` as soon as the signal is aborted. `Promise.race` with a promise for
- * the signal would keep every result in memory until the signal is aborted.
- */
-export async function unlessAborted<T>(result: Promise<T>, signal: AbortSignal): Promise<T | undefined> {
-  let stop: (() => void) | undefined;
-  try {
-    return await new Promise<T | undefined>((resolve, reject) => {
-      stop = () => resolve(undefined);
-      signal.addEventListener('abort', stop);
-      if (signal.aborted) stop();
-      result.then(resolve, reject);
-    });
-  } finally {
-    signal.removeEventListener('abort', stop!);
-  }
+/** The result, or `undefined` as soon as the signal is aborted. */
+export function unlessAborted<T>(result: Promise<T>, signal: AbortSignal): Promise<T | undefined> {
+  return untilAborted(result, signal).catch((error: unknown) => {
+    if (signal.aborted && error === signal.reason) return undefined;
+    throw error;
+  });
 }

@@ -43,6 +43,9 @@ export interface RecordPlace {
   readonly offset: number;
 }
 
+/** How long a compacted log keeps a tombstone at least, unless its settings have another time. */
+export const tombstoneMsDefault = 86_400_000;
+
 const recordsAt = headerBytes + baseTimeBytes;
 /** The varint for the key length of a record without a key. */
 const noKey = 1;

@@ -19,7 +19,7 @@ export { type EncodeOptions, encodeBatch, encodeControlBatch } from './build.js'
 export { BatchBuilder, type BuilderLimits } from './builder.js';
 export { addedCountOf, carriedAppend, carriedRestoration } from './carried.js';
 export { checkBatch, checkHeader } from './check.js';
-export { type CompactionView, isStub, isTombstone, mayHaveMissedDeletion } from './compacted.js';
+export { type CompactionView, isStub, isTombstone, mayHaveMissedDeletion, tombstoneMsDefault } from './compacted.js';
 export { compressBatch, decompressBatch, plainLengthOf } from './compression.js';
 export { BatchError, type BatchErrorCode, type BatchErrorValues } from './errors.js';
 export type { ProducerFields } from './finish.js';

@@ -1,5 +1,5 @@
 import type { Commitlog, CommitlogError, RecordBatch } from '@commitlog/client';
-import { type CompleteLog, type LogError, openLog, slicesAndDamage } from '@commitlog/log';
+import { type LogError, slicesAndDamage } from '@commitlog/log';
 import {
   batchBytesMaxLargest,
   batches,
@@ -11,13 +11,11 @@ import {
 } from '@commitlog/record';
 import { CommandError } from '../errors.js';
 import type { World } from '../world.js';
+import { BackupWriter } from './backup-writer.js';
 import type { Draft } from './drafts.js';
 
 type Components = Pick<World, 'files' | 'clock'>;
 
-const logSettings = { batchBytesMax: batchBytesMaxLargest };
-/** Maximum size of one write, in bytes. */
-export const groupBytesMax: number = 4 * 1024 * 1024;
 /** The storage id of a backup that has no id of its source. */
 const unknownSource = '0'.repeat(32);
 
@@ -83,44 +81,31 @@ const forkSource = true;
 export class BackupLog {
   readonly #dir: string;
   readonly #with: Components;
-  #log: CompleteLog;
-  /** Present until the log has its directory. */
-  #draft: Draft | undefined;
-  #isSettled = false;
-  #group: Buffer[] = [];
-  #groupBytes = 0;
+  #writer: BackupWriter;
 
-  private constructor(dir: string, log: CompleteLog, draft: Draft | undefined, components: Components) {
+  private constructor(dir: string, writer: BackupWriter, components: Components) {
     this.#dir = dir;
-    this.#log = log;
-    this.#draft = draft;
+    this.#writer = writer;
     this.#with = components;
   }
 
-  /**
-   * @param draft where a new log is created. Default: in its directory
-   * @throws LogError if the directory contains anything else, or is damaged
-   */
+  /** See {@link BackupWriter.open}. */
   static async open(dir: string, world: Components, draft?: Draft): Promise<BackupLog> {
-    const log = await openLog(
-      { ...logSettings, dir: draft?.dir ?? dir },
-      { ...world, files: draft?.files ?? world.files },
-    );
-    return new BackupLog(dir, log, draft, world);
+    return new BackupLog(dir, await BackupWriter.open(dir, world, draft), world);
   }
 
   get isEmpty(): boolean {
-    return this.#log.tail.index === this.#log.start.index;
+    return this.#writer.log.tail.index === this.#writer.log.start.index;
   }
 
   /** Offset of the first record. */
   get firstOffset(): number {
-    return this.#log.start.nextOffset;
+    return this.#writer.log.start.nextOffset;
   }
 
   /** Offset after the last record. */
   get nextOffset(): number {
-    return this.#log.tail.nextOffset;
+    return this.#writer.log.tail.nextOffset;
   }
 
   /**
@@ -132,9 +117,9 @@ export class BackupLog {
   async update(log: Commitlog, options: UpdateOptions): Promise<Update> {
     const { logId, sourceId, consistency, untilOffset = Number.POSITIVE_INFINITY, signal, onBatch } = options;
     await this.#requireContinuedBy(log, logId, sourceId);
-    const { hardState } = this.#log;
+    const { hardState } = this.#writer.log;
     if (sourceId !== undefined && sourceId !== hardState.storageId)
-      await this.#log.saveHardState({ ...hardState, storageId: sourceId });
+      await this.#writer.log.saveHardState({ ...hardState, storageId: sourceId });
     const repair = await this.#repair(log, options);
     const before = this.isEmpty ? undefined : this.nextOffset;
     const from = before === undefined ? 'start' : { offset: before };
@@ -147,10 +132,10 @@ export class BackupLog {
       }
     } catch (error) {
       // A log without a quorum returns its records before the error.
-      if (this.#group.length > 0) await this.#sync();
+      if (this.#writer.hasUnwritten) await this.#writer.sync();
       throw error;
     }
-    await this.#sync();
+    await this.#writer.sync();
     signal.throwIfAborted();
     const added = await this.#verifiedFrom(before ?? this.firstOffset);
     const isClosed = reading.logClosed && reading.caughtUp;
@@ -161,7 +146,7 @@ export class BackupLog {
 
   /** Replaces damaged batches, as far as the cluster still has their records. */
   async #repair(log: Commitlog, { logId, repairs, signal }: UpdateOptions): Promise<Repair> {
-    const own = this.#log;
+    const own = this.#writer.log;
     const all = { first: own.start.index + 1, last: own.tail.index };
     // A log remembers the damage that a read finds.
     if (repairs) for await (const _ of slicesAndDamage(own, all)) signal.throwIfAborted();
@@ -193,7 +178,7 @@ export class BackupLog {
   /** Stores where the log continues, if the backup has no records that show it. */
   async saveEnd(nextOffset: number, term: number): Promise<void> {
     if (this.isEmpty && nextOffset !== this.nextOffset)
-      await this.#log.reset({ index: 1, term, nextOffset, appendTime: 0 });
+      await this.#writer.log.reset({ index: 1, term, nextOffset, appendTime: 0 });
   }
 
   /**
@@ -203,10 +188,10 @@ export class BackupLog {
   async #requireContinuedBy(log: Commitlog, logId: string | undefined, sourceId: string | undefined): Promise<void> {
     if (this.isEmpty) return await this.#requireEndReachedBy(log, logId);
     const offset = this.nextOffset - 1;
-    const { term, appendTime } = this.#log.tail;
+    const { term, appendTime } = this.#writer.log.tail;
     const found = await log.get(offset, { logId, forkSource }).catch((error: unknown) => this.#withoutLast(error));
     if (found === undefined) {
-      if (sourceId === undefined || [unknownSource, sourceId].includes(this.#log.hardState.storageId)) return;
+      if (sourceId === undefined || [unknownSource, sourceId].includes(this.#writer.log.hardState.storageId)) return;
       throw this.#brokenOff('other-records', 'the log that starts there is not the one that was copied');
     }
     if (found.term === term && found.timeMs === appendTime) return;
@@ -241,31 +226,16 @@ export class BackupLog {
   /** Adds the next records of the log. */
   async #add(read: RecordBatch<Uint8Array>): Promise<void> {
     const { firstOffset, term, timeMs } = read;
-    const isFirst = this.isEmpty && this.#group.length === 0;
+    const isFirst = this.isEmpty && !this.#writer.hasUnwritten;
     // The term of `saveEnd` may be higher than that of the first record.
-    if (isFirst && (firstOffset !== this.nextOffset || term < this.#log.tail.term)) {
-      await this.#log.reset({ index: 1, term, nextOffset: firstOffset, appendTime: Math.max(timeMs, 0) });
+    if (isFirst && (firstOffset !== this.nextOffset || term < this.#writer.log.tail.term)) {
+      await this.#writer.log.reset({ index: 1, term, nextOffset: firstOffset, appendTime: Math.max(timeMs, 0) });
     }
-    const batch = storedBatch(read, this.#log.tail.index + this.#group.length + 1);
-    this.#group.push(batch);
-    this.#groupBytes += batch.length;
-    if (this.#groupBytes < groupBytesMax) return;
-    await this.#sync();
-    if (this.#draft === undefined) return;
+    await this.#writer.add(storedBatch(read, this.#writer.nextIndex));
+    if (this.#writer.hasUnwritten || !this.#writer.isDraft) return;
     // So that the next run continues a long copy after a crash.
     await this.close();
-    this.#log = await openLog({ ...logSettings, dir: this.#dir }, this.#with);
-  }
-
-  /** Writes and syncs everything that was added. */
-  async #sync(): Promise<void> {
-    const group = this.#group;
-    [this.#group, this.#groupBytes] = [[], 0];
-    if (group.length > 0) await this.#log.appendStamped(group);
-    if (this.#draft === undefined) return;
-    await this.#log.rest();
-    await this.#draft.settle();
-    this.#isSettled = true;
+    this.#writer = await BackupWriter.open(this.#dir, this.#with);
   }
 
   /**
@@ -275,7 +245,7 @@ export class BackupLog {
     if (offset >= this.nextOffset) return 0;
     let count = 0;
     let expected = offset;
-    for await (const { bytes } of this.#log.slices({ from: { offset } })) {
+    for await (const { bytes } of this.#writer.log.slices({ from: { offset } })) {
       for (const batch of batches(bytes, { batchBytesMax: batchBytesMaxLargest })) {
         count += countOf(batch);
         expected = nextOffsetOf(batch);
@@ -285,11 +255,8 @@ export class BackupLog {
     throw new CommandError('wrong-file', `${this.#dir} ends at offset ${expected}, expected ${this.nextOffset}`);
   }
 
-  async close(): Promise<void> {
-    const draft = this.#draft;
-    this.#draft = undefined;
-    await this.#log.close();
-    if (this.#isSettled) await draft?.publish();
+  close(): Promise<void> {
+    return this.#writer.close({ isUsable: true });
   }
 }
 

@@ -3,7 +3,7 @@ import { ApiError } from '@commitlog/api';
 import type { Commitlog, CommitlogError, LogDescription } from '@commitlog/client';
 import { untilAborted } from '@commitlog/runtime';
 import { CommandError, type ExpectedError } from '../errors.js';
-import { listPartitioned, partitionNames } from '../partitioned-logs.js';
+import { listLogs, partitionNames } from '../log-lists.js';
 import type { World } from '../world.js';
 import { requireDistinct } from './backup-check.js';
 import {
@@ -91,7 +91,7 @@ export async function updateBackup(
     );
   }
   const partitioned = hasPartitions
-    ? (await answerTo(listPartitioned(client.logs))).filter(({ name }) => isWanted(name))
+    ? (await answerTo(listLogs(client.logs, { partitioned: true }))).filter(({ name }) => isWanted(name))
     : undefined;
   const entries = earlierEntries(listed, before.logs);
   const clusterId = await askClusterId();

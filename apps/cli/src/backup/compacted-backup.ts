@@ -1,6 +1,6 @@
 import { ApiError } from '@commitlog/api';
 import type { Commitlog, CommitlogError, Reading, RecordBatch } from '@commitlog/client';
-import { type CompleteLog, type LogPosition, openLog, slicesAndDamage } from '@commitlog/log';
+import { type LogPosition, slicesAndDamage } from '@commitlog/log';
 import {
   batchBytesMaxLargest,
   batches,
@@ -11,11 +11,15 @@ import {
 } from '@commitlog/record';
 import { CommandError } from '../errors.js';
 import type { World } from '../world.js';
-import { BrokenOff, groupBytesMax, storedBatch, type Update, type UpdateOptions } from './backup-log.js';
+import { BrokenOff, storedBatch, type Update, type UpdateOptions } from './backup-log.js';
+import { BackupWriter } from './backup-writer.js';
 import { type CopySummary, encodeHead, endOf, isCompactedBackup, summaryOf } from './compacted-copy.js';
 import type { Draft } from './drafts.js';
 
 type Options = UpdateOptions & { readonly logId: string };
+
+/** A verified copy, the read that has completed it, and the number of its new records. */
+type Copied = { readonly summary: CopySummary; readonly reading: Reading<Uint8Array>; readonly added: number };
 
 /** Number of times that a run begins a copy which compactions or trims overtake. */
 const attemptsMax = 3;
@@ -28,23 +32,18 @@ const neverCompacted: CompactionView = { generation: 0, firstOffset: 0, historyE
  */
 export class CompactedBackup {
   readonly #dir: string;
-  readonly #log: CompleteLog;
-  /** Present if the log has no directory yet. It gets one when its first copy is complete. */
-  readonly #draft: Draft | undefined;
+  readonly #writer: BackupWriter;
+  /** A new log gets its directory only when its first copy is complete. */
   #isComplete = false;
-  #group: Buffer[] = [];
-  #groupBytes = 0;
 
-  private constructor(dir: string, log: CompleteLog, draft: Draft | undefined) {
+  private constructor(dir: string, writer: BackupWriter) {
     this.#dir = dir;
-    this.#log = log;
-    this.#draft = draft;
+    this.#writer = writer;
   }
 
-  /** @throws LogError if the directory contains anything else, or is damaged */
+  /** See {@link BackupWriter.open}. */
   static async open(dir: string, world: Pick<World, 'files' | 'clock'>, draft?: Draft): Promise<CompactedBackup> {
-    const settings = { dir: draft?.dir ?? dir, batchBytesMax: batchBytesMaxLargest };
-    return new CompactedBackup(dir, await openLog(settings, { ...world, files: draft?.files ?? world.files }), draft);
+    return new CompactedBackup(dir, await BackupWriter.open(dir, world, draft));
   }
 
   /**
@@ -54,13 +53,10 @@ export class CompactedBackup {
    *   be completed; CommandError `wrong-file`
    */
   async update(log: Commitlog, options: Options): Promise<Update> {
-    const old = this.#draft === undefined ? await this.#openCopy() : undefined;
-    let reading = old && (await this.#extend(old, log, options));
-    const copied = reading === undefined ? await this.#replace(old, log, options) : undefined;
-    reading ??= copied!.reading;
-    const now = copied?.summary ?? (await this.#verified(this.#log.start));
+    const old = this.#writer.isDraft ? undefined : await this.#openCopy();
+    const extended = old && (await this.#extend(old, log, options));
+    const { reading, summary: now, added } = extended ?? (await this.#replace(old, log, options));
     this.#isComplete = true;
-    const added = copied === undefined ? now.records - old!.records : copied.added;
     return {
       ...{ added, repaired: old?.isDamaged ? now.records - added : 0, damage: [] },
       ...{ records: now.records, firstOffset: now.head!.firstOffset, nextOffset: endOf(now) },
@@ -68,17 +64,16 @@ export class CompactedBackup {
     };
   }
 
-  async close(): Promise<void> {
-    await this.#log.close();
-    await (this.#isComplete ? this.#draft?.publish() : this.#draft?.discard());
+  close(): Promise<void> {
+    return this.#writer.close({ isUsable: this.#isComplete });
   }
 
   /** Reads the complete copy, and removes what an interrupted run has left after it. */
   async #openCopy(): Promise<CopySummary> {
-    const { start, tail } = this.#log;
+    const { start, tail } = this.#writer.log;
     if (!isCompactedBackup({ start, end: tail })) throw this.#brokenOff('gap', 'is not that of a compacted log');
     const old = await this.#summaryFrom(start);
-    if (!old.isEndLost) await this.#log.truncateAfter(old.lastIndex);
+    if (!old.isEndLost) await this.#writer.log.truncateAfter(old.lastIndex);
     return old;
   }
 
@@ -88,7 +83,7 @@ export class CompactedBackup {
    *
    * @returns `undefined` if the log must be copied again
    */
-  async #extend(old: CopySummary, log: Commitlog, options: Options): Promise<Reading<Uint8Array> | undefined> {
+  async #extend(old: CopySummary, log: Commitlog, options: Options): Promise<Copied | undefined> {
     const { head, last, isDamaged } = old;
     const isSameLog = head?.logId === options.logId;
     const withoutLast = (): undefined => {
@@ -96,7 +91,7 @@ export class CompactedBackup {
     };
     if (last === undefined) return withoutLast();
     const reading = read(log, { offset: last.nextOffset - 1 }, options);
-    const writer = new KeptWriter({ run: this.#log.start.index + 1 });
+    const kept = new KeptWriter({ run: this.#writer.log.start.index + 1 });
     let isContinued = false;
     try {
       for await (const batch of reading.batches()) {
@@ -109,7 +104,7 @@ export class CompactedBackup {
         if (historyEnd > last.nextOffset) return;
         if (isDamaged || !isSameLog || generation !== head.generation || firstOffset !== head.firstOffset) return;
         if (isContinued) {
-          await this.#add(writer.add(storedBatch(batch, 0)));
+          await this.#add(kept.add(storedBatch(batch, 0)));
           options.onBatch(batch, reading.lag ?? 0);
         }
         isContinued = true;
@@ -121,25 +116,22 @@ export class CompactedBackup {
       if (start >= last.nextOffset) return withoutLast();
     } finally {
       // These records follow the copy without a gap, so they are valid after a failure too.
-      await this.#add(writer.finish());
-      await this.#sync();
+      await this.#add(kept.finish());
+      await this.#writer.sync();
     }
     options.signal.throwIfAborted();
-    if (isContinued) return reading;
-    throw this.#brokenOff('other-records', `ends at offset ${last.nextOffset}, after the log of the cluster`);
+    if (!isContinued) throw this.#endsLater(last.nextOffset);
+    const summary = await this.#verified(this.#writer.log.start);
+    return { reading, summary, added: summary.records - old.records };
   }
 
   /** Writes a new copy after the old one, verifies it, and only then removes the old one. */
-  async #replace(
-    old: CopySummary | undefined,
-    log: Commitlog,
-    options: Options,
-  ): Promise<{ readonly reading: Reading<Uint8Array>; readonly summary: CopySummary; readonly added: number }> {
+  async #replace(old: CopySummary | undefined, log: Commitlog, options: Options): Promise<Copied> {
     // A trim frees only whole segments.
-    await this.#log.seal();
+    await this.#writer.log.seal();
     const oldEnd = old === undefined ? 0 : endOf(old);
     for (let attempt = 1; attempt <= attemptsMax; attempt += 1) {
-      const start = this.#log.tail;
+      const start = this.#writer.log.tail;
       let added = 0;
       const onBatch = (batch: RecordBatch<Uint8Array>, recordsLeft: number): void => {
         if (batch.firstOffset >= oldEnd) added += batch.records.length;
@@ -154,11 +146,9 @@ export class CompactedBackup {
         const untilOffset = Math.max(options.untilOffset ?? Number.POSITIVE_INFINITY, oldEnd);
         if (!(await this.#copy(reading, { ...options, untilOffset, onBatch }))) continue;
         const summary = await this.#verified(start);
-        if (endOf(summary) < oldEnd) {
-          throw this.#brokenOff('other-records', `ends at offset ${oldEnd}, after the log of the cluster`);
-        }
+        if (endOf(summary) < oldEnd) throw this.#endsLater(oldEnd);
         isSound = true;
-        await this.#log.trimBefore(start.index + 1, start);
+        await this.#writer.log.trimBefore(start.index + 1, start);
         return { reading, summary, added };
       } catch (error) {
         if ((error as CommitlogError).code !== 'OFFSET_OUT_OF_RANGE') throw error;
@@ -172,7 +162,7 @@ export class CompactedBackup {
 
   /** @returns whether the copy has the last value of each key, and no deleted one */
   async #copy(reading: Reading<Uint8Array>, { logId, untilOffset, signal, onBatch }: Options): Promise<boolean> {
-    const writer = new KeptWriter({ run: this.#log.tail.index + 1 });
+    const kept = new KeptWriter({ run: this.#writer.log.tail.index + 1 });
     let before: CompactionView | undefined;
     let [nextOffset, historyEnd] = [0, 0];
     for await (const batch of reading.batches()) {
@@ -182,41 +172,30 @@ export class CompactedBackup {
         const firstOffset = Math.min(view.firstOffset, batch.firstOffset);
         await this.#add(encodeHead({ logId, generation: view.generation, firstOffset }));
       }
-      await this.#add(writer.add(storedBatch(batch, 0)));
+      await this.#add(kept.add(storedBatch(batch, 0)));
       onBatch(batch, reading.lag ?? 0);
       // A compaction during the read may have removed values that only later records replace.
       [before, nextOffset, historyEnd] = [view, batch.nextOffset, Math.max(historyEnd, view.historyEnd)];
       if (nextOffset >= Math.max(untilOffset!, historyEnd)) break;
     }
     signal.throwIfAborted();
-    await this.#add(writer.finish());
+    await this.#add(kept.finish());
     if (before === undefined)
       await this.#add(encodeHead({ logId, generation: 0, firstOffset: reading.nextOffset ?? 0 }));
-    await this.#sync();
+    await this.#writer.sync();
     return nextOffset >= historyEnd;
   }
 
   async #discardAfter({ index }: LogPosition): Promise<void> {
-    [this.#group, this.#groupBytes] = [[], 0];
+    this.#writer.takeUnwritten();
     // Damage or a failed disk may prevent it. Readers ignore the rest, and a later run removes it.
-    await this.#log.truncateAfter(index).catch(() => {});
+    await this.#writer.log.truncateAfter(index).catch(() => {});
   }
 
   async #add(entry: Buffer | undefined): Promise<void> {
     if (entry === undefined) return;
-    stampBatch(entry, { index: this.#log.tail.index + this.#group.length + 1, term: 1, baseOffset: 0, appendTime: 0 });
-    this.#group.push(entry);
-    this.#groupBytes += entry.length;
-    if (this.#groupBytes >= groupBytesMax) await this.#sync();
-  }
-
-  async #sync(): Promise<void> {
-    const group = this.#group;
-    [this.#group, this.#groupBytes] = [[], 0];
-    if (group.length > 0) await this.#log.appendStamped(group);
-    if (this.#draft === undefined) return;
-    await this.#log.rest();
-    await this.#draft.settle();
+    stampBatch(entry, { index: this.#writer.nextIndex, term: 1, baseOffset: 0, appendTime: 0 });
+    await this.#writer.add(entry);
   }
 
   async #verified(start: LogPosition): Promise<CopySummary> {
@@ -226,13 +205,17 @@ export class CompactedBackup {
   }
 
   #summaryFrom(start: LogPosition): Promise<CopySummary> {
-    const log = this.#log;
+    const log = this.#writer.log;
     const entries = async function* (): AsyncGenerator<Buffer> {
       for await (const found of slicesAndDamage(log, { first: start.index + 1, last: log.tail.index })) {
         if (Buffer.isBuffer(found)) yield* batches(found, { isChecked: true, batchBytesMax: batchBytesMaxLargest });
       }
     };
     return summaryOf({ start, end: log.tail, entries: entries() });
+  }
+
+  #endsLater(offset: number): BrokenOff {
+    return this.#brokenOff('other-records', `ends at offset ${offset}, after the log of the cluster`);
   }
 
   #brokenOff(reason: BrokenOff['reason'], why: string): BrokenOff {

@@ -9,7 +9,7 @@ import { whileLocked } from '../directory-lock.js';
 import { CommandError, exitStatus, statusOf } from '../errors.js';
 import type { Invocation } from '../invocation.js';
 import { nonEmpty } from '../kinds.js';
-import { isPartitioned, withClient, withTarget } from '../log-client.js';
+import { withClient, withTarget } from '../log-client.js';
 import { Progress } from '../presentation/progress.js';
 import { count, range, some } from '../presentation/quantity.js';
 import { table } from '../presentation/table.js';
@@ -69,14 +69,14 @@ Examples:
       if (!isOneLog) return await backUpCluster(dir, options, invocation);
       const hint = log === undefined ? onlyOne('default') : '';
       const chosen = { ...options, log: log ?? 'default' };
-      await withTarget(chosen, invocation, async (target, signal) => {
-        if (!isPartitioned(target)) {
+      await withTarget(chosen, invocation, async ({ logs: [first], partitioned }, signal) => {
+        if (partitioned === undefined) {
           // `default` has the same id in every cluster.
-          const { logId, isCompacted = false } = chosen.log === 'default' ? {} : await identify(target, signal);
-          if (!isCompacted) return await backUpLog(target, { ...chosen, dir, hint, logId, signal }, invocation);
+          const { logId, isCompacted = false } = chosen.log === 'default' ? {} : await identify(first!, signal);
+          if (!isCompacted) return await backUpLog(first!, { ...chosen, dir, hint, logId, signal }, invocation);
         }
         if (names.includes('MANIFEST')) {
-          const why = isPartitioned(target) ? 'has partitions' : 'is compacted';
+          const why = partitioned ? 'has partitions' : 'is compacted';
           throw new CommandError(
             'wrong-file',
             `${dir} is the backup of one log, but "${log}" ${why}: name an empty directory`,

@@ -9,7 +9,7 @@ import { CommandError, exitStatus } from '../errors.js';
 import type { Invocation } from '../invocation.js';
 import { bytes, integer } from '../kinds.js';
 import { LocalCluster } from '../local-cluster/local-cluster.js';
-import { isPartitioned, type LogClientOptions, withLogFlags, withTarget } from '../log-client.js';
+import { type LogClientOptions, openTarget, withConnect, withLogFlags } from '../log-client.js';
 import { facts } from '../presentation/facts.js';
 import { count, size, some } from '../presentation/quantity.js';
 import { table } from '../presentation/table.js';
@@ -127,17 +127,13 @@ async function measure(
 ): Promise<void> {
   const { world } = invocation;
   const durability = await durabilityOf(connection, world, directory);
-  await withTarget(
-    { log },
-    invocation,
-    async (target, signal) => {
-      const result = await bench(isPartitioned(target) ? target.partitions : [target], settings, signal, world);
-      if (result.verified === false) invocation.status = exitStatus.negative;
-      const json = { ...settings, ...result, durability, environment: world.machine };
-      invocation.print({ json, text: inWords(settings, result, durability, invocation) });
-    },
-    connection,
-  );
+  await withConnect(connection, invocation, async (connect, signal) => {
+    const { logs } = await openTarget({ log }, connect, signal);
+    const result = await bench(logs, settings, signal, world);
+    if (result.verified === false) invocation.status = exitStatus.negative;
+    const json = { ...settings, ...result, durability, environment: world.machine };
+    invocation.print({ json, text: inWords(settings, result, durability, invocation) });
+  });
 }
 
 function inWords(

@@ -8,7 +8,7 @@ import { type Connection, connectionOf } from '../connection.js';
 import { chosenContext, readContexts } from '../contexts/context-file.js';
 import { isExpected } from '../errors.js';
 import type { Invocation } from '../invocation.js';
-import { withConnectedLog } from '../log-client.js';
+import { withConnect } from '../log-client.js';
 
 /** A person waits for the shell, so a cluster that does not answer is soon given up. */
 const answerMsMax = 700;
@@ -48,9 +48,8 @@ function namesOf(invocation: Invocation): Names {
   const listed = async (list: (client: Commitlog) => AsyncIterable<{ readonly name: string }>): Promise<string[]> => {
     const names: string[] = [];
     try {
-      const client = { connection: await connected(), log: defaultLog, lazy: true };
-      await withConnectedLog(client, invocation, async (log) => {
-        for await (const { name } of list(log)) names.push(name);
+      await withConnect(await connected(), invocation, async (connect) => {
+        for await (const { name } of list(await connect({ lazy: true }))) names.push(name);
       });
     } catch (error) {
       if (!isExpected(error)) throw error;

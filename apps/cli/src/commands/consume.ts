@@ -2,21 +2,22 @@ import type { LogRecord, PartitionedReadOptions, ReadFrom } from '@commitlog/cli
 import { untilAborted } from '@commitlog/runtime';
 import { type Command, Option } from 'commander';
 import { identify } from '../backup/log-identity.js';
-import { withConnection } from '../connection.js';
+import { connectionOf, withConnection } from '../connection.js';
 import { CommandError } from '../errors.js';
 import { consumeGroup, type MemberOptions } from '../groups/consume-group.js';
 import { findLetterSource, type LettersRead, mayNameLetters, readLetters } from '../groups/partition-letters.js';
 import type { Invocation } from '../invocation.js';
 import { integer, listOf, nonEmpty } from '../kinds.js';
 import {
-  isPartitioned,
+  type Connect,
   type LogClientOptions,
+  openTarget,
   type Target,
   withClient,
+  withConnect,
   withLogFlags,
-  withTarget,
 } from '../log-client.js';
-import { mayBePartitioned, partitionNames } from '../partitioned-logs.js';
+import { mayBePartitioned, partitionNames } from '../log-lists.js';
 import { requireGoing } from '../pause.js';
 import { delimiterOption } from '../records/delimiter.js';
 import { type Place, place, readFrom } from '../records/place.js';
@@ -41,6 +42,7 @@ interface TailOptions extends ReadingOptions {
 
 type ReadingFrom = ReadingOptions & { readonly from: ReadFrom };
 type Wanted = Omit<LettersRead, 'source'>;
+type OpenSource = (wanted: Wanted) => Source;
 
 /** A read of one log or of several. */
 interface Source {
@@ -144,48 +146,46 @@ async function consumeAsMember(
   await withClient(options, invocation, (client, signal) => consumeGroup(client, settings, signal, invocation));
 }
 
-/** Prints a log, a partitioned log, or the dead letters of a partitioned log. */
-async function consume(options: ReadingFrom, invocation: Invocation): Promise<void> {
-  let isFound = false;
+function consume(options: ReadingFrom, invocation: Invocation): Promise<void> {
+  return withConnect(connectionOf(options, invocation), invocation, async (connect, signal) =>
+    print(await findSource(options, connect, invocation), options, signal, invocation),
+  );
+}
+
+/** A log, a partitioned log, or the dead letters of a partitioned log. */
+async function findSource(options: ReadingFrom, connect: Connect, { world }: Invocation): Promise<OpenSource> {
+  const signal = world.interruption();
   try {
-    await withTarget(options, invocation, async (target, signal) => {
-      // With `auto-create`, a client also connects to a log that does not exist.
-      if (mayNameLetters(options.log) && !isPartitioned(target)) await identify(target, signal);
-      isFound = true;
-      await print((wanted) => sourceOf(target, wanted, options), options, signal, invocation);
-    });
+    const target = await openTarget(options, connect, signal);
+    // With `auto-create`, a client also connects to a log that does not exist.
+    if (mayNameLetters(options.log) && target.partitioned === undefined) await identify(target.logs[0]!, signal);
+    return (wanted) => sourceOf(target, wanted, options);
   } catch (error) {
-    if (isFound || !mayNameLetters(options.log) || !mayBePartitioned(error)) throw error;
-    await withClient(options, invocation, async (client, signal) => {
-      const source = await untilAborted(findLetterSource(client, options.log), signal);
-      if (source === undefined) throw error;
-      refuseOffset(
-        options.from,
-        partitionNames(source).map((name) => `${name}.dead`),
-      );
-      const { clock } = invocation.world;
-      const open = (wanted: Wanted): Source => ({
-        read: (onBatch) => readLetters({ ...wanted, source }, { client, clock, onBatch }),
-      });
-      await print(open, options, signal, invocation);
-    });
+    if (!mayNameLetters(options.log) || !mayBePartitioned(error)) throw error;
+    const client = await connect({ lazy: true });
+    const source = await untilAborted(findLetterSource(client, options.log), signal);
+    if (source === undefined) throw error;
+    const names = partitionNames(source).map((name) => `${name}.dead`);
+    refuseOffset(options.from, names);
+    const { clock } = world;
+    return (wanted) => ({ read: (onBatch) => readLetters({ ...wanted, source }, { client, clock, onBatch }) });
   }
 }
 
-function sourceOf(target: Target, wanted: Wanted, { limit }: ReadingOptions): Source {
-  if (isPartitioned(target)) {
-    const names = target.partitions.map(({ name }) => name);
+function sourceOf({ logs, partitioned }: Target, wanted: Wanted, { limit }: ReadingOptions): Source {
+  if (partitioned !== undefined) {
+    const names = logs.map(({ name }) => name);
     refuseOffset(wanted.from, names);
     return {
       async read(onBatch) {
         if (limit === 0) return;
-        for await (const { records, partition } of target.read(wanted as PartitionedReadOptions).batches()) {
+        for await (const { records, partition } of partitioned.read(wanted as PartitionedReadOptions).batches()) {
           if (!(await onBatch(records, names[partition]))) return;
         }
       },
     };
   }
-  const reading = target.read({ ...wanted, ...(limit !== undefined && { limit }) });
+  const reading = logs[0]!.read({ ...wanted, ...(limit !== undefined && { limit }) });
   return {
     async read(onBatch) {
       for await (const { records } of reading.batches()) if (!(await onBatch(records))) return;
@@ -202,7 +202,7 @@ function refuseOffset(from: ReadFrom, logs: readonly string[]): void {
 }
 
 async function print(
-  open: (wanted: Wanted) => Source,
+  open: OpenSource,
   { from, follow = false, limit = Number.POSITIVE_INFINITY, linearizable = false, ...options }: ReadingFrom,
   interruption: AbortSignal,
   { world: { out }, format }: Invocation,

@@ -1,10 +1,11 @@
 import type { Commitlog } from '@commitlog/client';
 import { untilAborted } from '@commitlog/runtime';
 import type { Command } from 'commander';
+import { connectionOf } from '../connection.js';
 import { CommandError, exitStatus } from '../errors.js';
 import type { Invocation } from '../invocation.js';
 import { integer } from '../kinds.js';
-import { type LogClientOptions, withLog, withLogFlags } from '../log-client.js';
+import { type LogClientOptions, withConnect, withLogFlags } from '../log-client.js';
 import { importedUpTo, offsetHeader } from '../older-log/imported.js';
 import { OlderLog } from '../older-log/older-log.js';
 import { requireGoing } from '../pause.js';
@@ -49,7 +50,8 @@ async function importDirectory(dir: string, options: ImportOptions, invocation: 
   const { first, records } = await checked(source, options, progress).finally(() => progress.end());
   if (first === undefined)
     throw new CommandError('wrong-file', `${source.dir}: there are no records to import`, { path: source.dir });
-  await withLog(options, invocation, async (log, signal) => {
+  await withConnect(connectionOf(options, invocation), invocation, async (connect, signal) => {
+    const log = await connect({ log: options.log });
     const imported = await append(source, { log, signal, progress, records }, options).finally(() => progress.end());
     const { appended, found } = imported;
     const isWhole = appended + found === records;

@@ -1,4 +1,5 @@
 import type { CompactedLog, CompactOptions, LogDetails } from '@commitlog/client';
+import { tombstoneMsDefault } from '@commitlog/record';
 import type { Command } from 'commander';
 import { type ConnectionOptions, withConnection } from '../connection.js';
 import type { Invocation } from '../invocation.js';
@@ -11,7 +12,6 @@ import { age, count, some } from '../presentation/quantity.js';
 
 /** Time in which a node removes the files with replaced values, once it has applied a run. */
 const erasedWithinMs = 2 * 60_000;
-const tombstoneMsDefault = 24 * 3_600_000;
 
 export function logCompactCommand(parent: Command, invocation: Invocation): void {
   const { world, print } = invocation;

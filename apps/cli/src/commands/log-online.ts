@@ -8,7 +8,7 @@ import { CommandError } from '../errors.js';
 import type { Invocation } from '../invocation.js';
 import { integer, nonEmpty } from '../kinds.js';
 import { withRequests } from '../log-client.js';
-import { findPartitioned, mayBePartitioned, partitionNames } from '../partitioned-logs.js';
+import { findPartitioned, mayBePartitioned, partitionNames } from '../log-lists.js';
 import { awaitChange } from '../pause.js';
 import { facts } from '../presentation/facts.js';
 import { count, moment, range, size, some } from '../presentation/quantity.js';

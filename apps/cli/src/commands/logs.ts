@@ -10,18 +10,19 @@ import type {
   PartitionedLogSettings,
   PartitionHash,
 } from '@commitlog/client';
+import { tombstoneMsDefault } from '@commitlog/record';
+import { exactText, timeUnits } from '@commitlog/runtime';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { mapAtOnce } from '../backup/at-once.js';
 import { confirmName } from '../confirmation.js';
 import type { ConnectionOptions } from '../connection.js';
 import { withConnection } from '../connection.js';
-import { deletedSources } from '../deleted-logs.js';
 import { CommandError } from '../errors.js';
 import type { Invocation } from '../invocation.js';
 import { bytes, duration, durationOrZero, integer, nonEmpty } from '../kinds.js';
 import { withChange, withClient, withRequests } from '../log-client.js';
+import { deletedSources, findPartitioned, folded, listLogs } from '../log-lists.js';
 import { warnOfMissingUnit } from '../missing-unit.js';
-import { findPartitioned, folded, listPartitioned } from '../partitioned-logs.js';
 import { awaitChange } from '../pause.js';
 import type { CompactionOfLog } from '../presentation/compaction.js';
 import { described, forksText, kept, logTable, shown } from '../presentation/log-descriptions.js';
@@ -72,7 +73,7 @@ export function logsCommands(parent: Command, invocation: Invocation): void {
     replicas: '; default: 3',
     limit: ' (default: unlimited)',
     minAge: ' (default: 0)',
-    tombstoneAge: ' (default: 1d)',
+    tombstoneAge: ` (default: ${exactText(tombstoneMsDefault, timeUnits)})`,
   };
   warnOfMissingUnit(withSettings(parent.command('create'), defaults, invocation), 'ttl', invocation)
     .description('create a log; succeeds if it exists with the same settings')
@@ -121,7 +122,8 @@ Examples:
           throw new CommandError('usage', '--min-age and --tombstone-age need --compact');
         }
         if (options.compact) settings.compact ??= true;
-        if (partitions !== undefined) return await createPartitions(client, { name, partitions, settings }, invocation);
+        if (partitions !== undefined)
+          return await createPartitions(client, name, { ...settings, partitions }, invocation);
         if (hash !== undefined) throw new CommandError('usage', '--hash needs --partitions');
         const log = await client.logs.create(name, {
           ...settings,
@@ -258,11 +260,8 @@ function undeleteAdvice(log: LogDescription): string {
 
 async function createPartitions(
   client: Commitlog,
-  {
-    name,
-    partitions,
-    settings,
-  }: { readonly name: string; readonly partitions: number; readonly settings: PartitionedLogSettings },
+  name: string,
+  { partitions, ...settings }: PartitionedLogSettings & { readonly partitions: number },
   { print }: Invocation,
 ): Promise<void> {
   const logs = (await client.partitioned(name, partitions, settings)).partitions.map((log) => log.name);
@@ -327,11 +326,10 @@ function settingsOf(options: SettingsOptions, before?: LogDescription): LogSetti
 }
 
 async function list(logs: Logs, options: { prefix?: string; deleted: boolean }, { print }: Invocation): Promise<void> {
-  const found: LogDescription[] = [];
-  for await (const log of logs.list(options)) found.push(log);
+  const found = await listLogs(logs, options);
   if (options.deleted) found.push(...(await deletedSources(logs, options.prefix)));
   const notes = found.flatMap((log) => (log.forks ? `"${log.name}" is kept for its forks: ${forksText(log)}\n` : []));
-  const partitioned = await listPartitioned(logs, options);
+  const partitioned = await listLogs(logs, { ...options, partitioned: true });
   // Programs get every log, also the partitions.
   const lines = found.map(shown);
   print({

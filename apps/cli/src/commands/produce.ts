@@ -5,7 +5,7 @@ import { type Command, InvalidArgumentError, Option } from 'commander';
 import { CommandError, exitStatus } from '../errors.js';
 import { formatNamed, type Invocation } from '../invocation.js';
 import { listOf, nonEmpty } from '../kinds.js';
-import { isPartitioned, type LogClientOptions, type Target, withLogFlags, withTarget } from '../log-client.js';
+import { type LogClientOptions, type Target, withLogFlags, withTarget } from '../log-client.js';
 import { requireGoing, unlessAborted } from '../pause.js';
 import { Progress } from '../presentation/progress.js';
 import { count, some } from '../presentation/quantity.js';
@@ -103,7 +103,7 @@ Examples:
       if (input.isTerminal) world.err.write('Type one record per line. Ctrl-D ends the input.\n');
       const keylessLine = await check(input, options, invocation);
       await withTarget(options, invocation, async (target, signal) => {
-        if (isPartitioned(target) && options.key === undefined && options.keyField === undefined) {
+        if (target.partitioned && options.key === undefined && options.keyField === undefined) {
           if (options.format === 'value' || keylessLine !== undefined) throw missingKey(target, keylessLine);
         }
         await produce(target, { ...options, input }, signal, invocation);
@@ -163,7 +163,7 @@ async function produce(
   const { input, key, header: headers = [], name, tombstone = false } = options;
   const shared = { ...(key !== undefined && { key }), ...(headers.length > 0 && { headers }) };
   const progress = new Progress(world.err, world.clock);
-  const appended: InputReport = isPartitioned(target)
+  const appended: InputReport = target.partitioned
     ? new PartitionedInput(options.delimiter)
     : new AppendedInput(options.delimiter);
   const failure = new AbortController();
@@ -176,7 +176,7 @@ async function produce(
   const deletions = new InputDeletions({ tombstone, shared }, { target, signal: ended, warn });
   const acknowledged = (place: Appended, at: InputPosition): void => {
     appended.acknowledged(place, at);
-    if (format === 'ndjson') world.out.write(`${JSON.stringify(placeOf(place, isPartitioned(target) ? at : {}))}\n`);
+    if (format === 'ndjson') world.out.write(`${JSON.stringify(placeOf(place, target.partitioned ? at : {}))}\n`);
     progress.show(() => appended.summary);
   };
   const failed = (error: unknown, at: InputPosition): void => {
@@ -190,7 +190,7 @@ async function produce(
     invocation.errorDetails = details;
   };
   try {
-    if (name !== undefined && isPartitioned(target)) await unlessAborted(producers.open(target.partitions), signal);
+    if (name !== undefined && target.partitioned) await unlessAborted(producers.open(target.logs), signal);
     const records = deletions.recordsOf(recordsIn(until(input.chunks(), ended), options, () => ended.aborted));
     let record = 0;
     for await (const { value, options: own, line, isTombstone = tombstone } of records) {
@@ -265,9 +265,9 @@ async function closed(producers: InputProducers, appended: InputReport, { world 
 }
 
 function logOf(target: Target, key: RecordOptions['key'], line: number): Commitlog {
-  if (!isPartitioned(target)) return target;
+  if (target.partitioned === undefined) return target.logs[0]!;
   if (key === undefined) throw missingKey(target, line);
-  return target.partitionOf(key);
+  return target.partitioned.partitionOf(key);
 }
 
 function missingKey({ name }: Target, line: number | undefined): CommandError {

@@ -1,6 +1,6 @@
 import { defaultLog, partitionName } from '@commitlog/api';
 import type { Commitlog, CommitlogError } from '@commitlog/client';
-import { findPartitioned } from '../partitioned-logs.js';
+import { findPartitioned } from '../log-lists.js';
 
 /** Number of logs whose permission is checked at the same time. */
 const checksMax = 64;

@@ -1,6 +1,6 @@
 import type { Commitlog, LogDescription, LogRecord, ReadFrom, ReadOptions } from '@commitlog/client';
 import { type Clock, untilAborted } from '@commitlog/runtime';
-import { findPartitioned } from '../partitioned-logs.js';
+import { findPartitioned, listLogs } from '../log-lists.js';
 import { pause } from '../pause.js';
 import { matchingLogs } from './matching-logs.js';
 
@@ -84,8 +84,7 @@ export async function readLetters(
 }
 
 async function letterLogsOf({ name, id }: LogDescription, { logs }: Commitlog): Promise<readonly LogDescription[]> {
-  const listed: LogDescription[] = [];
-  for await (const log of logs.list({ prefix: `${name}/` })) listed.push(log);
+  const listed = await listLogs(logs, { prefix: `${name}/` });
   const partitions = new Set(listed.filter(({ partition }) => partition?.id === id).map((log) => log.id));
   return listed.filter(({ deadLettersOf }) => deadLettersOf !== undefined && partitions.has(deadLettersOf));
 }

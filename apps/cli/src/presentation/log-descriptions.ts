@@ -5,6 +5,8 @@ import { facts } from './facts.js';
 import { age, count, moment, size, some } from './quantity.js';
 import { table } from './table.js';
 
+type Facts = Parameters<typeof facts>[0];
+
 /** A log or a partitioned log, for programs. */
 export function shown({ createTimeMs, expireTimeMs, deleteTimeMs, ...log }: LogDescription): object {
   const { name, id, state, replicas, retention, contentType, ttlMs, partitions, hash, partition } = log;
@@ -23,18 +25,15 @@ export function shown({ createTimeMs, expireTimeMs, deleteTimeMs, ...log }: LogD
 
 /** @param parts of a compacted log: itself, or its partitions */
 export function described(log: LogDetails, parts: readonly CompactionOfLog[]): string {
-  if (log.partitions !== undefined) return describedPartitioned(log, log.partitions, parts);
-  const { name, id, state, replicas, servers, createTimeMs, contentType, ttlMs, expireTimeMs } = log;
+  const { id, partitions, createTimeMs, contentType, ttlMs, expireTimeMs } = log;
+  const ttl = ttlMs === undefined ? 'none' : `${age(ttlMs)} without appends and HTTP reads`;
   return facts([
-    ['log', log.partition === undefined ? name : `${name}, a partition of ${log.partition.name}`],
-    ['state', state === 'created' ? 'created; nothing was appended yet' : state],
-    ['replicas', `${servers.join(', ') || 'none until the first append'}; ${replicas} wanted`],
-    ['records', kept(log)],
+    ...(partitions === undefined ? replicaFacts(log) : partitionFacts(log, partitions)),
     ...topicFacts(log, parts),
     ['type', contentType],
-    ['ttl', ttlMs === undefined ? 'none' : `${age(ttlMs)} without appends and HTTP reads`],
+    ...(partitions === undefined ? [['ttl', ttl] as const] : []),
     ...(expireTimeMs === undefined ? [] : [['expires', moment(expireTimeMs)] as const]),
-    ...forksFact(log),
+    ...(log.forks === undefined ? [] : [['forks', forksText(log)] as const]),
     ['created', moment(createTimeMs)],
     ['id', id],
   ]);
@@ -44,14 +43,31 @@ export function forksText({ forks }: LogDescription): string {
   return forks === undefined ? '' : `${forks.names.join(', ')}${forks.hasMore ? ' and more' : ''}`;
 }
 
-function forksFact(log: LogDescription): readonly (readonly [string, string])[] {
-  return log.forks === undefined ? [] : [['forks', forksText(log)]];
+function replicaFacts(log: LogDetails): Facts {
+  const { name, state, replicas, servers, partition } = log;
+  return [
+    ['log', partition === undefined ? name : `${name}, a partition of ${partition.name}`],
+    ['state', state === 'created' ? 'created; nothing was appended yet' : state],
+    ['replicas', `${servers.join(', ') || 'none until the first append'}; ${replicas} wanted`],
+    ['records', kept(log)],
+  ];
 }
 
-function topicFacts(
-  { compaction, kafka = {} }: LogDescription,
-  parts: readonly CompactionOfLog[],
-): readonly (readonly [string, string])[] {
+function partitionFacts(log: LogDetails, partitions: number): Facts {
+  const { name, hash, replicas, logs = [], missing = [] } = log;
+  const different = logs.filter((each) => each.replicas !== replicas || kept(each) !== kept(log));
+  return [
+    ['log', name],
+    ['partitions', `${count(partitions)}: ${partitionName(name, 0)} to ${partitionName(name, partitions - 1)}`],
+    ...missing.map((index) => ['missing', `${partitionName(name, index)}: undelete it, or create it again`] as const),
+    ['hash', `${hash}`],
+    ['replicas', `${replicas} of each partition`],
+    ['records', kept(log)],
+    ...different.map((each) => ['except', `${each.name}: ${some(each.replicas, 'replica')}, ${kept(each)}`] as const),
+  ];
+}
+
+function topicFacts({ compaction, kafka = {} }: LogDescription, parts: readonly CompactionOfLog[]): Facts {
   const settings = Object.entries(kafka).map(([name, value]) => ['kafka', `${name}=${value}`] as const);
   if (compaction === undefined) return settings;
   const { minAgeMs, tombstoneMs } = compaction;
@@ -71,25 +87,6 @@ export function kept({ retention, compaction }: Pick<LogDescription, 'retention'
   ];
   if (compaction !== undefined) return ['the newest of each key', ...limits].join(', ');
   return limits.length === 0 ? 'all are kept' : `kept ${limits.join(', ')}`;
-}
-
-function describedPartitioned(log: LogDetails, partitions: number, parts: readonly CompactionOfLog[]): string {
-  const { name, id, hash, replicas, contentType, createTimeMs, logs = [], missing = [] } = log;
-  const different = logs.filter((each) => each.replicas !== replicas || kept(each) !== kept(log));
-  return facts([
-    ['log', name],
-    ['partitions', `${count(partitions)}: ${partitionName(name, 0)} to ${partitionName(name, partitions - 1)}`],
-    ...missing.map((index) => ['missing', `${partitionName(name, index)}: undelete it, or create it again`] as const),
-    ['hash', `${hash}`],
-    ['replicas', `${replicas} of each partition`],
-    ['records', kept(log)],
-    ...different.map((each) => ['except', `${each.name}: ${some(each.replicas, 'replica')}, ${kept(each)}`] as const),
-    ...topicFacts(log, parts),
-    ['type', contentType],
-    ...forksFact(log),
-    ['created', moment(createTimeMs)],
-    ['id', id],
-  ]);
 }
 
 /** The column of partitions appears only if a log has some. */

@@ -1,7 +1,8 @@
 import { Buffer } from 'node:buffer';
 import { setMaxListeners } from 'node:events';
 import type { KeyedAppendOptions, PartitionedLog, RecordOptions } from '@commitlog/client';
-import { isPartitioned, type Target } from '../log-client.js';
+import type { Target } from '../log-client.js';
+import { findLog } from '../log-lists.js';
 import { count } from '../presentation/quantity.js';
 import type { InputReport } from './appended-input.js';
 import type { InputRecord } from './records-in.js';
@@ -55,9 +56,9 @@ export class InputDeletions {
         // A compacted log refuses this record, which ends the input.
         if (key === undefined) break;
         if (isNull(value)) this.#nullWarning ??= this.#warnOfNull(line);
-        if (!isTombstone || !isPartitioned(target)) continue;
+        if (!isTombstone || target.partitioned === undefined) continue;
         this.#deletingLine = line;
-        strays.push(this.#deleteStray(target, { ...options, ...shared, key, signal }));
+        strays.push(this.#deleteStray(target.partitioned, { ...options, ...shared, key, signal }));
       }
       if (strays.length > 0) {
         await Promise.all(strays);
@@ -114,14 +115,8 @@ function isNull(value: Buffer): boolean {
 
 /** @returns `undefined` if that is unknown */
 async function isCompacted(target: Target): Promise<boolean | undefined> {
-  const { name, logs } = isPartitioned(target) ? target.partitions[0]! : target;
-  try {
-    // The log with exactly this name comes first.
-    for await (const first of logs.list({ prefix: name })) {
-      return first.name === name ? first.compaction !== undefined : undefined;
-    }
-  } catch {
-    // The records are in the log, also if the catalog does not answer.
-  }
-  return undefined;
+  const { name, logs } = target.logs[0]!;
+  // The records are in the log, also if the catalog does not answer.
+  const log = await findLog(logs, name).catch(() => undefined);
+  return log && log.compaction !== undefined;
 }

@@ -1,4 +1,5 @@
 import type { RetentionPolicy } from '@commitlog/log';
+import { tombstoneMsDefault } from '@commitlog/record';
 import type { CompactionPolicy, ReplicatedLogSettings } from '@commitlog/replicated-log';
 import type { CatalogLog } from '../records/catalog-types.js';
 import type { CarriedIndex } from './carried-index.js';
@@ -7,7 +8,7 @@ import type { CarriedIndex } from './carried-index.js';
 export const carrierSegmentBytesMax: number = 16 * 1024 * 1024;
 /** After a run, the rest of the first segment is copied, so that replaced values leave the disk. */
 const compactedSegmentBytesMax = 16 * 1024 * 1024;
-const defaultCompaction: CompactionPolicy = { minAgeMs: 0, tombstoneMs: 86_400_000 };
+const defaultCompaction: CompactionPolicy = { minAgeMs: 0, tombstoneMs: tombstoneMsDefault };
 
 /**
  * The settings that all replicas of a log have in common.

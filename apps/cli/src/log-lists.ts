@@ -2,17 +2,28 @@ import { partitionName } from '@commitlog/api';
 import type { ListOptions, LogDescription, Logs } from '@commitlog/client';
 import { hasErrorCode } from '@commitlog/runtime';
 
-/** The partitioned log with this name, if the client may use one of its partitions. */
-export async function findPartitioned(logs: Logs, name: string): Promise<LogDescription | undefined> {
+/** The log with this name, if the client may use it. `describe` needs the permission `admin`. */
+export async function findLog(logs: Logs, name: string, options?: ListOptions): Promise<LogDescription | undefined> {
   // The log with exactly this name comes first.
-  for await (const first of logs.list({ prefix: name, partitioned: true }))
-    return first.name === name ? first : undefined;
+  for await (const first of logs.list({ ...options, prefix: name })) return first.name === name ? first : undefined;
   return undefined;
 }
 
-export async function listPartitioned(logs: Logs, options: ListOptions = {}): Promise<readonly LogDescription[]> {
+/** The partitioned log with this name, if the client may use one of its partitions. */
+export function findPartitioned(logs: Logs, name: string): Promise<LogDescription | undefined> {
+  return findLog(logs, name, { partitioned: true });
+}
+
+export async function listLogs(logs: Logs, options: ListOptions): Promise<LogDescription[]> {
   const found: LogDescription[] = [];
-  for await (const log of logs.list({ ...options, partitioned: true })) found.push(log);
+  for await (const log of logs.list(options)) found.push(log);
+  return found;
+}
+
+/** The deleted logs that forks still read. They keep their names, and other lists lack them. */
+export async function deletedSources(logs: Logs, prefix = ''): Promise<LogDescription[]> {
+  const found: LogDescription[] = [];
+  for await (const log of logs.list({ prefix, forkSources: true })) if (log.state === 'deleted') found.push(log);
   return found;
 }
 
