@@ -1,14 +1,6 @@
 import type { CatalogEntry } from '@commitlog/catalog';
-import {
-  balancingMoves,
-  CopyLimit,
-  entryOf,
-  leaderChanges,
-  memberOf,
-  preferredLeader,
-  prefixes,
-  readEntry,
-} from '@commitlog/catalog/internal';
+import { memberOf, preferredLeader, prefixes } from '@commitlog/catalog/internal';
+import { balancingMoves, CopyLimit, entryOf, leaderChanges, readEntry } from '@commitlog/catalog/test/internals.js';
 import { storageIdIn, systemId } from '@commitlog/cluster/internal';
 import { KvError } from '@commitlog/kv';
 import { memberId, membersOf, type RaftGroup, storageOf } from '@commitlog/raft';

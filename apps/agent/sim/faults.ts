@@ -1,4 +1,4 @@
-import { deleteDirectory } from '@commitlog/catalog/internal';
+import { deleteDirectory } from '@commitlog/catalog/test/internals.js';
 import { systemId } from '@commitlog/cluster/internal';
 import { type MemberId, storageOf } from '@commitlog/raft';
 import type { InjectedFailure, Sometimes } from '@commitlog/simulation';

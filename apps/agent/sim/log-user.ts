@@ -1,6 +1,6 @@
 import { ApiError, logsV1 } from '@commitlog/api';
 import { CatalogError, type CatalogLog } from '@commitlog/catalog';
-import { readEntry } from '@commitlog/catalog/internal';
+import { readEntry } from '@commitlog/catalog/test/internals.js';
 import { KvError } from '@commitlog/kv';
 import {
   type CallerComponents,

@@ -2,10 +2,9 @@ import { adminV1, type CallContext, logsV1, logV1, manyLogsV1 } from '@commitlog
 import { inspectionV1, membershipV1, peerProtocol, requestsV1, systemV1 } from '@commitlog/api/peer';
 import { Tokens } from '@commitlog/auth/server';
 import { DataDirectory, type Identity, type NodeGroup } from '@commitlog/cluster';
-import { Alarms, insecurePeers, newId, Quarantine } from '@commitlog/cluster/internal';
+import { insecurePeers, newId, Quarantine } from '@commitlog/cluster/internal';
 import type { Service } from '@commitlog/simulation/cluster';
-import { ClusterNode } from '../src/assembly/cluster-node.js';
-import type { ClusterNodeComponents } from '../src/assembly/node-parts.js';
+import { ClusterNode, type ClusterNodeComponents } from '../src/assembly/cluster-node.js';
 import { resolveConfiguration } from '../src/configuration/configuration.js';
 import type { Configuration } from '../src/configuration/settings.js';
 import { clusterName, type Server } from './network/channels.js';
@@ -73,7 +72,6 @@ export class NodeService implements Service {
         datagrams: { bind: () => Promise.reject(new Error('simulated nodes have no sockets')) },
         tokens: new Tokens({ cluster: clusterName }, components),
         metrics: { problem: () => {}, observeAppend: () => () => {}, observeCompaction: () => {} },
-        alarms: new Alarms(),
         retention: { checkMs: init.plan.retentionCheckMs },
         pendingBytesMax: init.plan.pendingBytesMax,
       });

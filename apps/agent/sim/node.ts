@@ -1,11 +1,10 @@
 import type { ApiChannel } from '@commitlog/api';
-import type { StorageIds } from '@commitlog/cluster/internal';
+import type { Network, StorageIds } from '@commitlog/cluster/test/internals.js';
 import { type CommitHint, type CommitHints, memberId } from '@commitlog/raft';
 import { isNoSpace } from '@commitlog/replicated-log';
 import type { Logger } from '@commitlog/runtime';
 import type { Sometimes } from '@commitlog/simulation';
 import { type ProcessComponents, SimulatedMember, type World } from '@commitlog/simulation/cluster';
-import type { Network } from '../src/assembly/network.js';
 import type { Channels } from './network/channels.js';
 import { type Gossip, NodeGossip } from './network/gossip.js';
 import { transportOver } from './network/transport.js';

@@ -24,22 +24,23 @@ export function connectionLimitsOf(descriptorsMax: number): ConnectionLimits {
   return { connectionsMax: Math.min(clientsMax, left - nodeConnectionsMax), nodeConnectionsMax };
 }
 
+export type DescriptorShares = Readonly<
+  Record<'httpConnectionsMax' | 'kafkaConnectionsMax' | 'grpcDescriptorsMax', number>
+>;
+
 /**
- * Limits the connections of HTTP clients to half of the descriptors after the reserve. The gateway
- * accepts a tenth more, to refuse them with a response.
+ * After the reserve, HTTP gets half of the descriptors, Kafka half of the rest, and gRPC the
+ * others.
  */
-export function httpConnectionsMaxOf(descriptorsMax: number): number {
-  return Math.min(httpClientsMax, Math.max(Math.floor((descriptorsMax - reserved) / 2.2), 8));
-}
-
-/** The descriptors that remain for everything else when there are HTTP clients. */
-export function withoutHttp(descriptorsMax: number): number {
-  return descriptorsMax - Math.ceil(httpConnectionsMaxOf(descriptorsMax) * 1.1);
-}
-
-/** Limits the connections of Kafka's clients to half of the descriptors after the reserve. */
-export function kafkaConnectionsMaxOf(descriptorsMax: number): number {
-  return Math.min(clientsMax, Math.max(Math.floor((descriptorsMax - reserved) / 2), 8));
+export function descriptorSharesOf(
+  descriptorsMax: number,
+  { hasHttp, hasKafka }: { readonly hasHttp: boolean; readonly hasKafka: boolean },
+): DescriptorShares {
+  // The gateway accepts a tenth more connections, to refuse them with a response.
+  const httpConnectionsMax = Math.min(httpClientsMax, Math.max(Math.floor((descriptorsMax - reserved) / 2.2), 8));
+  const left = hasHttp ? descriptorsMax - Math.ceil(httpConnectionsMax * 1.1) : descriptorsMax;
+  const kafkaConnectionsMax = Math.min(clientsMax, Math.max(Math.floor((left - reserved) / 2), 8));
+  return { httpConnectionsMax, kafkaConnectionsMax, grpcDescriptorsMax: hasKafka ? left - kafkaConnectionsMax : left };
 }
 
 /**

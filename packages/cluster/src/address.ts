@@ -1,9 +1,4 @@
-import {
-  canonical,
-  ipBytes,
-  isLoopback as isLoopbackHost,
-  isWildcard as isWildcardHost,
-} from '@commitlog/membership/core';
+import { canonical, ipBytes } from '@commitlog/membership/core';
 import type { Address } from '@commitlog/runtime';
 
 /**
@@ -28,16 +23,6 @@ function hostOf(bracketed: string | undefined, plain: string | undefined): strin
   // No host name ends in a number (RFC 1123, section 2.1): 10.0.0 and 10.0.0.256 are mistakes, and
   // 010.0.0.1 would be taken for 8.0.0.1.
   return /(^|\.)\d+\.?$/.test(plain) && ipBytes(plain) === undefined ? undefined : plain;
-}
-
-/** Whether only this machine can connect to it. */
-export function isLoopback({ host }: Pick<Address, 'host'>): boolean {
-  return isLoopbackHost(host);
-}
-
-/** Whether it stands for all addresses of this machine. */
-export function isWildcard({ host }: Pick<Address, 'host'>): boolean {
-  return isWildcardHost(host);
 }
 
 /** Whether it is an IP address and not a name. */

@@ -5,17 +5,11 @@
  */
 
 export { cursorsIn, type GroupCursor } from './administration/group-cursors.js';
-export { type GroupLag, groupLags } from './administration/group-lag.js';
+export type { GroupLag } from './administration/group-lag.js';
 export type { PendingLetters } from './dead-letters/dead-letters.js';
-export {
-  answerKafkaCall,
-  type KafkaCoordinator,
-  remoteKafkaCoordinator,
-  type SendKafkaCall,
-} from './kafka/kafka-calls.js';
+export { type KafkaCoordinator, remoteKafkaCoordinator, type SendKafkaCall } from './kafka/kafka-calls.js';
 export type { Committed } from './kafka/kafka-groups.js';
-export { GroupAccess } from './logs/group-access.js';
-export { RoutedPositions } from './logs/log-positions.js';
+export { NodeGroups } from './node-groups.js';
 export { cursorsAhead, rewindCursors } from './restore/cursor-rewind.js';
 export { type GroupToRestore, type Input, RestoredCursors } from './restore/restored-cursors.js';
 export { RestoredLetters } from './restore/restored-letters.js';

@@ -1,7 +1,7 @@
 import type { peerV1 } from '@commitlog/api/peer';
+import type { Network, NodeTransport } from '@commitlog/cluster/test/internals.js';
 import type { NodeHeartbeat } from '@commitlog/raft';
 import type { ProcessComponents } from '@commitlog/simulation/cluster';
-import type { Network, NodeTransport } from '../../src/assembly/network.js';
 
 type Arguments = Parameters<Network['newTransport']>;
 

@@ -3,11 +3,13 @@ import {
   adminV1,
   type CallContext,
   type CompleteHandlers,
+  defaultLog,
   type groupsV1,
   type Handlers,
   type logsV1,
   type manyLogsV1,
   type replicasV1,
+  type Security,
 } from '@commitlog/api';
 import type {
   coordinatorV1,
@@ -19,55 +21,34 @@ import type {
   requestsV1,
   systemV1,
 } from '@commitlog/api/peer';
+import type { Tokens } from '@commitlog/auth/server';
 import { Broker, type NodeLogs, withAddress } from '@commitlog/broker';
-import { toApiError } from '@commitlog/broker/internal';
-import { partitionedNameOf } from '@commitlog/catalog/internal';
-import {
-  type Forwarding,
-  type Gossip,
-  type Identity,
-  type NodeAddresses,
-  Reconciler,
-  type SystemGroup,
-} from '@commitlog/cluster';
-import {
-  GossipKeys,
-  isMissing,
-  openRepaired,
-  PeerConnections,
-  ProtocolUpgrade,
-  Removals,
-} from '@commitlog/cluster/internal';
-import { DeadLetters, GroupCoordinator } from '@commitlog/groups';
-import {
-  cursorsAhead,
-  GroupAccess,
-  type GroupLag,
-  groupLags,
-  type PendingLetters,
-  RoutedPositions,
-} from '@commitlog/groups/internal';
+import { needsUpgrade, toApiError, withCatalog } from '@commitlog/broker/internal';
+import { recoveryServices } from '@commitlog/catalog/internal';
+import type { Forwarding, Gossip, Identity, NodeAddresses, SystemGroup } from '@commitlog/cluster';
+import { type Alarm, type ClusterView, LocalNode, type NodeParts } from '@commitlog/cluster/internal';
+import type { GroupCoordinator } from '@commitlog/groups';
+import { cursorsAhead, type GroupLag, NodeGroups, type PendingLetters } from '@commitlog/groups/internal';
 import type { ReplicatedLog } from '@commitlog/replicated-log';
 import type { Configuration } from '../configuration/settings.js';
 import { type ClientServices, clientServices } from '../grpc/client-services.js';
-import { ClusterView } from '../grpc/cluster-view.js';
-import { coordinatorService } from '../grpc/coordinator-service.js';
 import type { LogHandlers } from '../grpc/log-service.js';
-import { membershipService } from '../grpc/membership-service.js';
-import { inspectionService, replicasService } from '../grpc/replicas-service.js';
 import { requestService } from '../grpc/request-service.js';
 import { ClusterStreams } from '../http/cluster-streams.js';
 import type { LogRun } from '../observability/compaction-metrics.js';
 import { DiskGauge } from '../observability/disk-gauge.js';
 import type { LogSample } from '../observability/log-activity.js';
-import { Departure } from './departure.js';
-import { batchBytesMaxUnder, foundingState, reconcilerInit } from './group-settings.js';
-import { type ClusterNodeComponents, logName, type NodeParts, openParts, otherNodesOf } from './node-parts.js';
-import { answerClaim } from './space-claims.js';
+import { batchBytesMaxUnder, foundingState, nodeSettings } from './group-settings.js';
+import { type NamedLogsComponents, namedLogsOf } from './named-logs.js';
 
-/**
- * This node's part in a cluster: its log, gossip, membership changes, and the services for them.
- */
+export interface ClusterNodeComponents extends NamedLogsComponents {
+  readonly version: string;
+  readonly tokens: Tokens;
+  /** The access control of this node. */
+  readonly security: Security;
+}
+
+/** This node's part in a cluster: its logs, its broker, and the services on top of them. */
 export class ClusterNode implements ClientServices {
   readonly view: ClusterView;
   /** The way to all logs, for every protocol. */
@@ -94,53 +75,19 @@ export class ClusterNode implements ClientServices {
   /** Only that of the system group's leader is used. */
   readonly groups: GroupCoordinator;
   readonly #parts: NodeParts;
-  readonly #with: ClusterNodeComponents;
-  readonly #removals: Removals;
-  readonly #reconciler: Reconciler;
-  readonly #departure: Departure;
-  readonly #connections: PeerConnections;
-  readonly #upgrade: ProtocolUpgrade;
-  readonly #deadLetters: DeadLetters;
+  readonly #local: LocalNode<NodeLogs>;
+  readonly #nodeGroups: NodeGroups;
 
-  private constructor(configuration: Configuration, parts: NodeParts, components: ClusterNodeComponents) {
+  private constructor(configuration: Configuration, local: LocalNode<NodeLogs>, components: ClusterNodeComponents) {
+    const { parts, logs, removals, gossipKeys, upgrade } = local;
     this.#parts = parts;
-    this.#with = components;
-    const { identity, self, features, log, system, logs, roster, wakeup, gossip, transport } = parts;
-    const { clock, random, logger, version, peers, tokens, keyring, directory, security } = components;
+    this.#local = local;
+    const { identity, features, log, system, roster, wakeup, gossip, transport } = parts;
+    const { clock, random, logger, version, tokens, security } = components;
     const { clusterId, clusterName, nodeId } = identity;
     const founding = foundingState(configuration, identity);
-    const view = new ClusterView({ log, roster, gossip: () => gossip.members() });
-    const removals = new Removals({
-      ...{ log, roster, wakeup },
-      isSilent: (node) => parts.host.isSilent(node),
-      hasReplicas: (node) => logs.hasReplicas(node),
-    });
-    const gossipKeys = new GossipKeys({
-      ...{ self, keyring, peers, logger, newChannel: components.network.newChannel },
-      nodes: () => view.nodes().filter((node) => !removals.removed.has(node)),
-      addressOf: (node) => roster.addressOf(node),
-    });
-    this.view = view;
-    this.#removals = removals;
-    this.#reconciler = new Reconciler(reconcilerInit(configuration, identity), {
-      ...{ group: log, log, roster, clock, logger, wakeup },
-      zones: () => logs.nodeRecords.zones,
-      leavesFirst: () => system.opened,
-    });
-    this.#departure = new Departure({
-      ...{ self, log, system, logs, gossip, wakeup, clock, logger, dialer: parts.dialer },
-      reconciler: this.#reconciler,
-      leaderAddress: () => view.leader?.address,
-      remove: (node, signal) => this.#remove(node, signal),
-    });
-    this.#connections = new PeerConnections({ log, transport, wakeup });
-    components.alarms.watch(() => logs.catchUp.alarms());
-    this.#upgrade = new ProtocolUpgrade({
-      ...{ log, directory, roster, wakeup, logger },
-      nodes: () => view.nodes(),
-      gossipOf: (node) => gossip.member(node),
-      prove: parts.prove,
-    });
+    this.view = local.view;
+    local.alarms.watch(() => [...logs.sealer.alarms, ...logs.catchUp.alarms()]);
     const namedLogs = () => (features.has('system') ? logs : undefined);
     const { forwarding, host } = parts;
     const broker = new Broker({
@@ -148,26 +95,17 @@ export class ClusterNode implements ClientServices {
       catalogReplica: () => system.opened!.member,
       isSilent: (node) => host.isSilent(node),
       isDown: (node) => host.isSilent(node) || (gossip.member(node) !== undefined && this.isMissing(node)),
-      isStopping: () => this.#departure.hasBegun,
+      isStopping: () => this.#local.departure.hasBegun,
       reportUse: (ids) => system.reportUse(ids),
       createsLogs: configuration['auto-create'],
     });
     this.broker = broker;
     const principal = { kind: 'node', cluster: clusterName, nodeId } as const;
-    this.groups = new GroupCoordinator(nodeId, {
-      ...{ store: system.store, security, clock, logger },
-      isUpgraded: () => features.has('latestCursors'),
-      hasKafka: () => features.has('kafka'),
-      hasCompaction: () => features.has('compaction'),
-      isLeading: () => system.opened?.member.isLeader === true,
-      memberTimeoutMs: configuration['group-member-timeout'],
-      positions: new RoutedPositions({ broker, principal, clock }),
-    });
-    this.#deadLetters = new DeadLetters({
-      ...{ coordinator: this.groups, store: system.store, catalog: logs.catalog, broker, principal, clock, random },
-      hasGroupReplays: () => features.has('groupReplays'),
-      hasSingleLetters: () => features.has('singleLetters'),
-    });
+    this.#nodeGroups = new NodeGroups(
+      { principal, memberTimeoutMs: configuration['group-member-timeout'] },
+      { log, system, logs, features, broker, security, clock, random, logger },
+    );
+    this.groups = this.#nodeGroups.coordinator;
     this.batchBytesMax = () => batchBytesMaxUnder(log.metadata, founding);
     const ofServices = {
       ...{ broker, clusterId, features, gossip, tokens, clock },
@@ -175,14 +113,14 @@ export class ClusterNode implements ClientServices {
       observeAppend: components.metrics.observeAppend,
       legacyClients: configuration['legacy-clients'],
       groups: {
-        ...{ self: nodeId, coordinator: this.groups, deadLetters: this.#deadLetters, forwarding },
+        ...{ self: nodeId, coordinator: this.groups, deadLetters: this.#nodeGroups.deadLetters, forwarding },
         system: () => system.opened,
         logs: () => (features.has('requests') ? logs : undefined),
       },
       admin: {
-        ...{ clusterId, log, nodeId, version, removals, wakeup, gossipKeys, upgrade: this.#upgrade },
+        ...{ clusterId, log, nodeId, version, removals, wakeup, gossipKeys, upgrade },
         catchUp: logs.catchUp,
-        alarms: components.alarms,
+        alarms: local.alarms,
         disk: new DiskGauge(configuration['data-dir'], components),
         statusOf: (node: string, context: CallContext) => this.statusOf(node, context),
         system: () => system.opened,
@@ -201,30 +139,39 @@ export class ClusterNode implements ClientServices {
     this.raftFrames = (frames, principal) => transport.serveFrames(frames, principal);
     this.systemService = system.service;
     this.requestService = requestService(broker, logs.seals);
-    this.coordinatorService = coordinatorService(this.groups, system);
-    const inspector = inspectionService({ store: system.store, replicas: logs.replicas, clock });
-    this.inspectionService = { ...inspector, claimSpace: (request) => answerClaim(request, parts.space) };
-    this.replicasService = replicasService({
-      ...{ self: nodeId, features, forwarding, clock, random },
-      ...{ store: system.store, catalog: logs.catalog, inspector, logger },
+    this.coordinatorService = this.#nodeGroups.service;
+    const { inspector, replicasService } = recoveryServices({
+      ...{ self: nodeId, forwarding, clock, random, logger, withCatalog },
+      ...{ store: system.store, catalog: logs.catalog, replicas: logs.replicas },
+      requireUpgraded: () => {
+        if (!features.has('logRecovery')) throw needsUpgrade('the comparison and recovery of replicas');
+      },
       cursorsAhead: (ends) => cursorsAhead(ends, { store: system.store, clock }),
-      isUp: (node) => node === nodeId || ['alive', 'suspect'].includes(gossip.member(node)?.status ?? ''),
+      isUp: (node) => node === nodeId || parts.mayAnswer(node),
     });
-    this.membershipService = membershipService({
-      self,
-      clock,
-      gossip: gossip.exchanges.gossip,
-      onQuarantined: (node) => components.quarantine.generations.noteQuarantined(node),
-      gossipKeys,
-      remove: (node, signal) => this.#remove(node, signal),
-      logger,
-    });
+    this.replicasService = replicasService;
+    this.inspectionService = {
+      ...inspector,
+      // The field is a double, which may be NaN.
+      claimSpace: async ({ node, bytes }) => ({ disk: await parts.space.answer(node, Math.max(bytes || 0, 0)) }),
+    };
+    this.membershipService = local.membershipService;
   }
 
-  /** Opens this node's log. The node takes part in the cluster after `start`. */
+  /** @internal Opens this node's log. The node takes part in the cluster after `start`. */
   static async open(configuration: Configuration, components: ClusterNodeComponents): Promise<ClusterNode> {
-    const parts = await openRepaired((identity) => openParts(configuration, identity, components), components);
-    return new ClusterNode(configuration, parts, components);
+    const dir = components.directory.logPath(defaultLog);
+    const local = await LocalNode.open((identity) => nodeSettings(configuration, identity, dir), {
+      ...components,
+      newLogs: (parts) => namedLogsOf(configuration, parts, components),
+      toCallError: (error, view) => withAddress(toApiError(error), (node) => view.addressOf(node)),
+    });
+    return new ClusterNode(configuration, local, components);
+  }
+
+  /** @internal */
+  get alarms(): readonly Alarm[] {
+    return this.#local.alarms.current;
   }
 
   get log(): ReplicatedLog {
@@ -238,7 +185,7 @@ export class ClusterNode implements ClientServices {
 
   /** The logs besides `default`. */
   get logs(): NodeLogs {
-    return this.#parts.logs;
+    return this.#local.logs;
   }
 
   /** The open replicas that are Raft groups: `default`, other logs, and carriers. */
@@ -264,34 +211,18 @@ export class ClusterNode implements ClientServices {
 
   /** How far consumer groups are behind in the logs that this node leads. */
   async groupLags(): Promise<readonly GroupLag[]> {
-    const { log, logs, system } = this.#parts;
-    if (system.opened === undefined) return [];
-    const main = log.member.isLeader ? { name: logName, log } : undefined;
-    const stored = Array.from(logs.replicas.open(), ([described]) => {
-      const { id, name, createdMs, deadLettersOf } = described;
-      const partitioned = partitionedNameOf(described);
-      return { id, name, partitioned, createdMs, deadLettersOf, isForDeadLetters: deadLettersOf !== undefined };
-    });
-    return await groupLags({
-      access: new GroupAccess(this.#with.security),
-      logs: [{ id: logName, name: logName, createdMs: 0, isForDeadLetters: false }, ...stored],
-      ...{ store: system.store, clock: this.#with.clock },
-      ledLog: (id) => (id === logName ? main : logs.replicas.ledLog(id)),
-    });
+    return await this.#nodeGroups.lags();
   }
 
   /** The dead letters of consumer groups from the logs that this node leads. */
   async pendingLetters(): Promise<readonly PendingLetters[]> {
-    const { log, logs, system } = this.#parts;
-    if (system.opened === undefined) return [];
-    const main = log.member.isLeader ? { name: logName } : undefined;
-    return await this.#deadLetters.pending((id) => (id === logName ? main : logs.replicas.ledLog(id)));
+    return await this.#nodeGroups.pendingLetters();
   }
 
   /** The logs that this node stores, for metrics. */
   *logSamples(): Generator<LogSample, void, undefined> {
-    const { log: main, logs } = this.#parts;
-    const ofMain = { id: logName, name: logName, createdMs: 0 };
+    const { log: main, logs } = this;
+    const ofMain = { id: defaultLog, name: defaultLog, createdMs: 0 };
     for (const [{ id, name, createdMs }, log] of [[ofMain, main] as const, ...logs.replicas.open()]) {
       const { isLeader, appliedIndex } = log.member;
       // After a start, the node learns from the leader what is committed. Until then, the end is 0.
@@ -302,7 +233,7 @@ export class ClusterNode implements ClientServices {
 
   /** The last runs of compaction on the logs that this node leads, for metrics. */
   *lastRuns(): Generator<LogRun, void, undefined> {
-    for (const [{ name }, { member, compactionStatus }] of this.#parts.logs.replicas.groups()) {
+    for (const [{ name }, { member, compactionStatus }] of this.logs.replicas.groups()) {
       const last = compactionStatus?.last;
       if (last !== undefined && member.isLeader) yield { ...last, log: name };
     }
@@ -343,7 +274,7 @@ export class ClusterNode implements ClientServices {
 
   /** The nodes that were removed from the cluster, as far as this one knows. */
   get removed(): ReadonlySet<string> {
-    return this.#removals.removed;
+    return this.#local.removals.removed;
   }
 
   /** Whether this node was removed. It does not learn of a removal while it is disconnected. */
@@ -353,7 +284,7 @@ export class ClusterNode implements ClientServices {
 
   /** Whether a node is down or cut off, and not merely slow. */
   isMissing(node: string): boolean {
-    return isMissing(this.gossip.member(node), this.#parts.host.isHeard(node));
+    return this.#local.isMissing(node);
   }
 
   /** Takes part in the cluster. Call this when the services are served. */
@@ -361,17 +292,7 @@ export class ClusterNode implements ClientServices {
   /** @deprecated Pass one object. */
   start(port: number, address: string): Promise<void>;
   async start(given: NodeAddresses | number, address = ''): Promise<void> {
-    const { gossip, host, system, logs } = this.#parts;
-    await gossip.start(typeof given === 'number' ? { port: given, address, externalAddress: undefined } : given);
-    this.#parts.transport.contactFirst(otherNodesOf(this.log, system));
-    this.#with.quarantine.watch();
-    host.start();
-    this.#connections.start();
-    this.#reconciler.start();
-    system.start();
-    logs.start();
-    this.#parts.clocks.start();
-    this.#upgrade.start();
+    await this.#local.start(typeof given === 'number' ? { port: given, address, externalAddress: undefined } : given);
   }
 
   /**
@@ -379,38 +300,18 @@ export class ClusterNode implements ClientServices {
    * if no node takes over in time.
    */
   async handOver(): Promise<void> {
-    await this.#departure.handOver();
+    await this.#local.departure.handOver();
   }
 
   /** Removes this node from the cluster permanently. @throws if no leader does so in time */
   async leave(): Promise<void> {
-    await this.#departure.leave();
+    await this.#local.departure.leave();
   }
 
   /** Resolves when everything is synced. */
   async close(): Promise<void> {
-    const { gossip, log, system, logs, host, transport } = this.#parts;
-    this.#reconciler.stop();
-    this.#connections.stop();
-    this.#parts.clocks.stop();
-    this.#upgrade.stop();
     this.groups.close();
     this.broker.stop();
-    this.#parts.forwarding.close();
-    await this.#parts.check.close();
-    await gossip.stop();
-    const others = await Promise.allSettled([logs.close(), system.close()]);
-    const [main] = await Promise.allSettled([log.close()]);
-    await host.stop();
-    transport.close();
-    for (const closed of [main, ...others]) if (closed.status === 'rejected') throw closed.reason;
-  }
-
-  async #remove(node: string, signal: AbortSignal): Promise<void> {
-    try {
-      await this.#removals.remove(node, signal);
-    } catch (error) {
-      throw withAddress(toApiError(error), (id) => this.view.addressOf(id));
-    }
+    await this.#local.close();
   }
 }

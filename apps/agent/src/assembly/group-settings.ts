@@ -2,7 +2,7 @@ import { protocolNumbers } from '@commitlog/api/peer';
 import type { LogSettings } from '@commitlog/catalog';
 import { prefixes, type SharedLogSettings, sealsPrefix } from '@commitlog/catalog/internal';
 import type { Identity, ReconcilerInit, SystemGroupInit } from '@commitlog/cluster';
-import { type ClusterState, decodeClusterState, storageIdIn } from '@commitlog/cluster/internal';
+import { decodeClusterState, type NodeSettings, storageIdIn } from '@commitlog/cluster/internal';
 import { groupKeys } from '@commitlog/groups/internal';
 import { memberId } from '@commitlog/raft';
 import { batchBytesMaxFor, batchBytesMaxLargest, recordBytesMaxLargest } from '@commitlog/record';
@@ -17,17 +17,28 @@ const reconcileEveryMs = 1000;
  */
 const defaultLogIdleCheckMs = 3000;
 
+/** The settings of the parts that every node has. @param dir the directory of `default` */
+export function nodeSettings(configuration: Configuration, identity: Identity, dir: string): NodeSettings {
+  return {
+    identity,
+    gossip: configuration,
+    host: { tickMs: configuration['raft.heartbeat'] / 2, electionTimeoutMs: configuration['raft.election-timeout'] },
+    log: defaultLogSettings(configuration, identity, dir),
+    system: systemSettings(configuration, identity),
+  };
+}
+
 /** The first state of a cluster that this node creates. */
 export function foundingState(
   configuration: Configuration,
   { clusterId, protocol }: Identity,
-): Omit<ClusterState, 'removed'> {
+): ReconcilerInit['founding'] {
   const state = { clusterId, targetVoters: configuration['target-voters'], protocol };
   return protocol < protocolNumbers.largeBatches ? state : { ...state, recordBytesMax: recordBytesMaxLargest };
 }
 
 /** @param metadata of `default`: empty until the founder has written the first state */
-export function batchBytesMaxUnder(metadata: string, founding: Omit<ClusterState, 'removed'>): number {
+export function batchBytesMaxUnder(metadata: string, founding: ReconcilerInit['founding']): number {
   return batchBytesMaxFor((decodeClusterState(metadata) ?? founding).recordBytesMax);
 }
 
@@ -105,7 +116,7 @@ function raftSettings(configuration: Configuration): {
   };
 }
 
-export function reconcilerInit(configuration: Configuration, identity: Identity): ReconcilerInit {
+function reconcilerInit(configuration: Configuration, identity: Identity): ReconcilerInit {
   const stableMs = configuration['voter.stable-for'];
   return {
     stableMs,
@@ -116,7 +127,7 @@ export function reconcilerInit(configuration: Configuration, identity: Identity)
 }
 
 /** Settings of the group `system`, which has the catalog and the consumer groups. */
-export function systemSettings(configuration: Configuration, identity: Identity): SystemGroupInit {
+function systemSettings(configuration: Configuration, identity: Identity): SystemGroupInit {
   return {
     identity,
     raft: raftSettings(configuration),

@@ -1,4 +1,5 @@
-import { addressText, isIp, isLoopback, isWildcard } from '@commitlog/cluster/internal';
+import { addressText, isIp } from '@commitlog/cluster/internal';
+import { isLoopback, isWildcard } from '@commitlog/membership/core';
 import { type Address, quantityText, timeUnits } from '@commitlog/runtime';
 import { kafkaAddressOf, kafkaSides } from './kafka-sides.js';
 import type { Configuration, SettingPath } from './settings.js';
@@ -27,8 +28,8 @@ function timing(values: Partial<Configuration>): Contradiction[] {
 
 function security(values: Partial<Configuration>): Contradiction[] {
   const { insecure, listen, advertise, 'node-id': nodeId, 'gossip.keyring': keyring } = values;
-  const isLocal = listen === undefined || isLoopback(listen);
-  const isToldLocal = advertise === undefined || !isIp(advertise) || isLoopback(advertise);
+  const isLocal = listen === undefined || isLoopback(listen.host);
+  const isToldLocal = advertise === undefined || !isIp(advertise) || isLoopback(advertise.host);
   const found: Contradiction[] = [];
   if (values['insecure-remote'] && !insecure) {
     found.push({ path: 'insecure-remote', expected: 'insecure, too: without it the setting has no effect' });
@@ -63,12 +64,12 @@ function security(values: Partial<Configuration>): Contradiction[] {
 
 function addresses(values: Partial<Configuration>): Contradiction[] {
   const { listen, advertise, 'admin-addr': adminAddr, insecure } = values;
-  if (listen === undefined || (insecure && !values['insecure-remote'] && !isLoopback(listen))) return [];
+  if (listen === undefined || (insecure && !values['insecure-remote'] && !isLoopback(listen.host))) return [];
   const found: Contradiction[] = [];
-  if (isWildcard(listen) && (advertise === undefined || isWildcard(advertise))) {
+  if (isWildcard(listen.host) && (advertise === undefined || isWildcard(advertise.host))) {
     const why = 'listen stands for all addresses of this machine';
     found.push({ path: 'advertise', expected: `the address or name that other nodes connect to, because ${why}` });
-  } else if (advertise !== undefined && isWildcard(advertise)) {
+  } else if (advertise !== undefined && isWildcard(advertise.host)) {
     found.push({ path: 'advertise', expected: 'an address that other nodes can connect to' });
   } else if (advertise !== undefined && !canReach(listen, advertise)) {
     found.push({ path: 'advertise', expected: `an IPv${isIpv6(listen) ? 6 : 4} address, as listen has` });
@@ -87,11 +88,11 @@ function external(values: Partial<Configuration>): Contradiction[] {
       { path: 'external.listen', expected: 'an address, such as 0.0.0.0:7657, because external.advertise is set' },
     ];
   }
-  if (insecure && !values['insecure-remote'] && !isLoopback(outside)) {
+  if (insecure && !values['insecure-remote'] && !isLoopback(outside.host)) {
     return [{ path: 'external.listen', expected: `a loopback address, such as 127.0.0.1:7657, ${unlessRemote}` }];
   }
   const found: Contradiction[] = [];
-  if (isWildcard(advertise ?? outside)) {
+  if (isWildcard((advertise ?? outside).host)) {
     const expected = 'the address or name that clients outside connect to, one for each node';
     found.push({ path: 'external.advertise', expected });
   }
@@ -116,7 +117,7 @@ function http(values: Partial<Configuration>): Contradiction[] {
     found.push({ path: 'http.tls-cert', expected: 'the certificate of http.tls-key' });
   }
   if (at === undefined) return found;
-  if (insecure && !values['insecure-remote'] && !isLoopback(at)) {
+  if (insecure && !values['insecure-remote'] && !isLoopback(at.host)) {
     found.push({ path: 'http.addr', expected: `a loopback address, such as 127.0.0.1:7656, ${unlessRemote}` });
   }
   for (const path of ['listen', 'admin-addr', 'external.listen'] as const) {
@@ -135,11 +136,11 @@ function kafka(values: Partial<Configuration>): Contradiction[] {
       const expected = `an address, such as 0.0.0.0:9092, because ${advertise} is set`;
       return values[advertise] === undefined ? [] : [{ path, expected }];
     }
-    if (values.insecure && !values['insecure-remote'] && !isLoopback(at)) {
+    if (values.insecure && !values['insecure-remote'] && !isLoopback(at.host)) {
       return [{ path, expected: `a loopback address, such as 127.0.0.1:9092, ${unlessRemote}` }];
     }
     const found: Contradiction[] = [];
-    if (isWildcard(kafkaAddressOf(side, values, at.port))) {
+    if (isWildcard(kafkaAddressOf(side, values, at.port).host)) {
       found.push({
         path: advertise,
         expected: "the address or name that Kafka's clients connect to, one for each node",
@@ -170,7 +171,7 @@ function tokens(values: Partial<Configuration>): Contradiction[] {
 /** The wildcard of IPv6 accepts IPv4, too. */
 function canReach(listen: Address, advertise: Address): boolean {
   if (!isIp(listen) || !isIp(advertise)) return true;
-  return isIpv6(listen) === isIpv6(advertise) || (isIpv6(listen) && isWildcard(listen));
+  return isIpv6(listen) === isIpv6(advertise) || (isIpv6(listen) && isWildcard(listen.host));
 }
 
 function isIpv6({ host }: Address): boolean {
@@ -180,5 +181,5 @@ function isIpv6({ host }: Address): boolean {
 function isSamePort(one: Address, other: Address): boolean {
   if (one.port === 0 || one.port !== other.port) return false;
   const host = (address: Address): string => (address.host === 'localhost' ? '127.0.0.1' : address.host);
-  return host(one) === host(other) || isWildcard(one) || isWildcard(other);
+  return host(one) === host(other) || isWildcard(one.host) || isWildcard(other.host);
 }

@@ -1,4 +1,4 @@
-import { isWildcard } from '@commitlog/cluster/internal';
+import { isWildcard } from '@commitlog/membership/core';
 import type { Address } from '@commitlog/runtime';
 import type { Configuration } from './settings.js';
 
@@ -21,6 +21,6 @@ export const kafkaSides: Readonly<Record<Side, SidePaths>> = {
 /** The address that clients are told for a listener that has this port. */
 export function kafkaAddressOf(paths: SidePaths, values: Partial<Configuration>, port: number): Address {
   const listen = values[paths.listen]!;
-  const { host } = isWildcard(listen) ? (values[paths.grpc] ?? listen) : listen;
+  const { host } = isWildcard(listen.host) ? (values[paths.grpc] ?? listen) : listen;
   return values[paths.advertise] ?? { host, port };
 }

@@ -1,4 +1,5 @@
-import { isLoopback, parseAddress } from '@commitlog/cluster/internal';
+import { parseAddress } from '@commitlog/cluster/internal';
+import { isLoopback } from '@commitlog/membership/core';
 import { type Address, byteUnits, parseQuantity, quantityText, timeUnits, type Units } from '@commitlog/runtime';
 import * as z from 'zod';
 
@@ -163,7 +164,7 @@ export const secureUrlOrPath: z.ZodType<string> = withForm(
 function isSecureUrl(written: string): boolean {
   if (!URL.canParse(written)) return false;
   const { protocol, hostname } = new URL(written);
-  return protocol === 'https:' || (protocol === 'http:' && isLoopback({ host: hostname.replace(/^\[|\]$/g, '') }));
+  return protocol === 'https:' || (protocol === 'http:' && isLoopback(hostname.replace(/^\[|\]$/g, '')));
 }
 
 function isOrigin(written: string): boolean {

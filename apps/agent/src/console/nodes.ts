@@ -1,6 +1,7 @@
 import { ApiError, adminV1, healthName, surveyCluster } from '@commitlog/api';
-import { addressText, isLoopback, isWildcard } from '@commitlog/cluster/internal';
+import { addressText } from '@commitlog/cluster/internal';
 import type { NodesAnswer, ShownNode } from '@commitlog/console';
+import { isLoopback, isWildcard } from '@commitlog/membership/core';
 import type { ConsoleRequest } from './request.js';
 
 type Status = adminV1.DecodedGetClusterStatusResponse;
@@ -58,6 +59,6 @@ export async function nodesOf(request: ConsoleRequest): Promise<NodesAnswer> {
 function timelineUrl(host: string, { address, isRemote }: ConsoleRequest['timeline']): string | undefined {
   if (!URL.canParse(`http://${host}`)) return undefined;
   const asked = new URL(`http://${host}`).hostname.replace(/^\[|\]$/g, '');
-  if (!isLoopback({ host: asked }) && (!isRemote || isLoopback(address))) return undefined;
-  return `http://${addressText(isWildcard(address) ? { ...address, host: asked } : address)}/timeline`;
+  if (!isLoopback(asked) && (!isRemote || isLoopback(address.host))) return undefined;
+  return `http://${addressText(isWildcard(address.host) ? { ...address, host: asked } : address)}/timeline`;
 }

@@ -13,6 +13,7 @@ import { needsUpgrade, toApiError, withCatalog } from '@commitlog/broker/interna
 import { type CatchUp, examplesMax } from '@commitlog/catalog/internal';
 import {
   type Alarms,
+  type ClusterView,
   decodeClusterState,
   type GossipKeys,
   type Group,
@@ -28,7 +29,6 @@ import { isJoint, nodeOf, storageOf } from '@commitlog/raft';
 import type { ServedLog } from '@commitlog/replicated-log';
 import type { Wakeup } from '@commitlog/runtime';
 import type { DiskGauge } from '../observability/disk-gauge.js';
-import type { ClusterView } from './cluster-view.js';
 import { callOf, guarded } from './listener.js';
 
 type Definition = typeof adminV1.AdminServiceDefinition;

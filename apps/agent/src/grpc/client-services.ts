@@ -2,12 +2,11 @@ import type { adminV1, CompleteHandlers, groupsV1, Handlers, logsV1, manyLogsV1 
 import type { Tokens } from '@commitlog/auth/server';
 import type { Broker } from '@commitlog/broker';
 import type { Gossip } from '@commitlog/cluster';
+import { ClusterView } from '@commitlog/cluster/internal';
 import type { Clock } from '@commitlog/runtime';
 import type { AppendObserver } from '../observability/request-metrics.js';
 import { AdminService, type AdminServiceComponents } from './admin-service.js';
-import { ClusterView } from './cluster-view.js';
-import type { GroupsServiceComponents } from './groups-service.js';
-import { GroupsService } from './groups-service.js';
+import { GroupsService, type GroupsServiceComponents } from './groups-service.js';
 import { type AddressOf, guarded, type Listener, serversOf } from './listener.js';
 import { LogHandlers } from './log-service.js';
 import { LogsService } from './logs-service.js';

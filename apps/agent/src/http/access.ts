@@ -7,8 +7,9 @@ import {
   type Tokens,
   type VerifiedToken,
 } from '@commitlog/auth/server';
-import { isIp, isLoopback } from '@commitlog/cluster/internal';
+import { isIp } from '@commitlog/cluster/internal';
 import type { Refusal, Visit, Visitor } from '@commitlog/http';
+import { isLoopback } from '@commitlog/membership/core';
 import type { Clock, Logger } from '@commitlog/runtime';
 import type { Configuration } from '../configuration/settings.js';
 import { grantsOf } from '../security/grants.js';
@@ -157,7 +158,7 @@ function hostnameOf(url: string): string {
 }
 
 function isLocalHost(host: string): boolean {
-  return host !== '' && isLoopback({ host });
+  return host !== '' && isLoopback(host);
 }
 
 function isNumericOrLocalhost(host: string): boolean {

@@ -1,4 +1,4 @@
-import { isLoopback } from '@commitlog/cluster/internal';
+import { isLoopback } from '@commitlog/membership/core';
 
 /** An HTTP request. Names of headers are in lower case. */
 export interface Asked {
@@ -40,7 +40,7 @@ export type BrowserAccess =
  */
 export function browserAccess({ path, headers, remoteAddress }: Asked, settings: BrowserAccessSettings): BrowserAccess {
   const refuse = (reason: string): BrowserAccess => ({ isGranted: false, reason });
-  if (!settings.isRemote && !isLoopback({ host: remoteAddress.replace(/^::ffff:/, '') })) {
+  if (!settings.isRemote && !isLoopback(remoteAddress.replace(/^::ffff:/, ''))) {
     return refuse('only the machine of this node may read this. Set timeline.remote to allow others');
   }
   const { host = '', origin, 'sec-fetch-site': site = 'none', 'sec-fetch-dest': destination } = headers;
@@ -79,7 +79,7 @@ function isTrustedHost(host: string, settings: BrowserAccessSettings): boolean {
 
 function isLoopbackOrigin(origin: URL | undefined): boolean {
   if (origin === undefined || !['http:', 'https:'].includes(origin.protocol)) return false;
-  return isLoopback({ host: origin.hostname.replace(/^\[|\]$/g, '') });
+  return isLoopback(origin.hostname.replace(/^\[|\]$/g, ''));
 }
 
 function parsedUrl(written: string): URL | undefined {

@@ -1,6 +1,6 @@
 import type { PartitionedLog } from '@commitlog/catalog';
 import { partitionsText } from '@commitlog/catalog/internal';
-import { isWildcard } from '@commitlog/cluster/internal';
+import { isWildcard } from '@commitlog/membership/core';
 import { connectSources, type LivePageAddress } from '@commitlog/timeline';
 import { type Asked, type BrowserAccessSettings, browserAccess } from './browser-access.js';
 import type { Metrics } from './metrics.js';
@@ -146,7 +146,7 @@ function toConsole(gatewayUrl: string | undefined, { headers }: Asked): Endpoint
   const url = new URL('/console', gatewayUrl);
   const asked = `http://${headers.host ?? ''}`;
   const host = url.hostname.replace(/^\[|\]$/g, '');
-  if (isWildcard({ host }) && URL.canParse(asked)) url.hostname = new URL(asked).hostname;
+  if (isWildcard(host) && URL.canParse(asked)) url.hostname = new URL(asked).hostname;
   return { status: 302, type: text, headers: { location: url.href, 'cache-control': 'no-store' }, body: '' };
 }
 

@@ -1,9 +1,9 @@
 import { successorOf } from '@commitlog/cluster/internal';
+import { Departure } from '@commitlog/cluster/test/internals.js';
 import { type MemberId, nodeOf } from '@commitlog/raft';
 import { Wakeup } from '@commitlog/runtime';
 import { nodeClock } from '@commitlog/runtime/node';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { Departure } from '../../src/assembly/departure.js';
 import { createTestCluster } from '../../src/index.js';
 
 it('a leaving node leaves also if it becomes the leader meanwhile', async () => {

@@ -1,5 +1,6 @@
 import { adminV1, type CallContext } from '@commitlog/api';
-import { encodeClusterState, tagNames } from '@commitlog/cluster/internal';
+import { tagNames } from '@commitlog/cluster/internal';
+import { encodeClusterState } from '@commitlog/cluster/test/internals.js';
 import { expect, it, vi } from 'vitest';
 import { AdminService, type AdminServiceComponents } from '../../src/grpc/admin-service.js';
 

@@ -1,5 +1,5 @@
 import { ApiChannel, ChannelCredentials, logV1 } from '@commitlog/api';
-import { isDiskFull } from '@commitlog/cluster/internal';
+import { isDiskFull } from '@commitlog/cluster/test/internals.js';
 import { nodeFiles } from '@commitlog/runtime/node';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { createTestCluster, type TestCluster } from '../../src/node/test-cluster.js';

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ApiChannel, adminV1, ChannelCredentials, type ServiceDefinition } from '@commitlog/api';
 import { membershipV1 } from '@commitlog/api/peer';
-import { keyIdOf } from '@commitlog/cluster/internal';
+import { keyIdOf } from '@commitlog/cluster/test/internals.js';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { type Agent, createTestCluster, type TestCluster } from '../../src/index.js';
 

@@ -12,7 +12,7 @@ import {
   logV1,
   type ServiceDefinition,
 } from '@commitlog/api';
-import { lingerMs } from '@commitlog/cluster/internal';
+import { lingerMs } from '@commitlog/cluster/test/internals.js';
 import { nodeOf } from '@commitlog/raft';
 import { encodeBatch } from '@commitlog/record';
 import { nodeClock } from '@commitlog/runtime/node';

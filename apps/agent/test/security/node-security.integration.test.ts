@@ -7,7 +7,7 @@ import { connect } from 'node:tls';
 import { ApiServer } from '@commitlog/api';
 import { membershipV1 } from '@commitlog/api/peer';
 import { type Authority, createAuthority, openAuthority, saveIssued } from '@commitlog/auth';
-import { identify } from '@commitlog/cluster/internal';
+import { identify } from '@commitlog/cluster/test/internals.js';
 import { handshakeOf } from '@commitlog/cluster/test/peers/nodes.js';
 import type { StreamStore } from '@commitlog/http';
 import { nodeClock, nodeFiles, nodeRandom } from '@commitlog/runtime/node';

@@ -1,11 +1,11 @@
 import { defaultLog } from '@commitlog/api';
-import { leaderOf } from '@commitlog/cluster/internal';
 import { membersOf, nodeOf } from '@commitlog/raft';
 import type { ServedLog } from '@commitlog/replicated-log';
 import type { Clock, Wakeup } from '@commitlog/runtime';
 import type { Caller } from '../calls/call.js';
 import type { LogLocation } from '../calls/read-types.js';
 import { isMissing } from './errors.js';
+import { leaderOf } from './leader-of.js';
 import type { LogRouter } from './log-router.js';
 
 export interface LogLeadersComponents {

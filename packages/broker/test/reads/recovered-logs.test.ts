@@ -1,5 +1,5 @@
 import type { CatalogLog } from '@commitlog/catalog';
-import { LogRecovery } from '@commitlog/catalog/internal';
+import { LogRecovery } from '@commitlog/catalog/test/internals.js';
 import { inspecting } from '@commitlog/catalog/test/recovery/inspected-nodes.js';
 import { LogNodes } from '@commitlog/catalog/test/replicas/log-nodes.js';
 import { encodeBatch } from '@commitlog/record';

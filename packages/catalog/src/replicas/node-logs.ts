@@ -1,6 +1,6 @@
 import type { Features } from '@commitlog/api/peer';
 import type { SystemGroup, SystemStore } from '@commitlog/cluster';
-import { abortedAfter, CompleteMark, decodeClusterState, type Group, JoinedStore } from '@commitlog/cluster/internal';
+import { abortedAfter, CompleteMark, decodeClusterState, type Group } from '@commitlog/cluster/internal';
 import { type MemberId, membersOf, nodeOf, storageOf } from '@commitlog/raft';
 import type { ReplicatedLog } from '@commitlog/replicated-log';
 import type { Clock, Logger, Timer } from '@commitlog/runtime';
@@ -14,6 +14,7 @@ import type { Nodes } from '../placement/placement.js';
 import { Placer } from '../placer.js';
 import { keys } from '../records/catalog-records.js';
 import type { Catalog, CatalogEntry, LogSettings } from '../records/catalog-types.js';
+import { JoinedStore } from '../records/joined-store.js';
 import type { PendingSeal } from '../records/pending-seals.js';
 import { AwaitedGroups } from './awaited-groups.js';
 import { CatchUp } from './catch-up.js';

@@ -1,6 +1,6 @@
 import { setMaxListeners } from 'node:events';
 import type { SystemStore } from '@commitlog/cluster';
-import { abortedAfter, handOver, handOverMsMax, leadsOthers } from '@commitlog/cluster/internal';
+import { handOverAll, leadsOthers } from '@commitlog/cluster/internal';
 import { KvError } from '@commitlog/kv';
 import { AppendTurns, type ReplicatedLog, Reserve, type ServedLog } from '@commitlog/replicated-log';
 import { sleep, TaskLimit, untilAborted, Wakeup } from '@commitlog/runtime';
@@ -86,7 +86,7 @@ export class Replicas {
     this.#init = init;
     // Each call of the store listens, and many logs may open at the same time.
     setMaxListeners(0, this.#closed.signal);
-    this.#with = { ...components, store: until(this.#closed.signal, components.store) };
+    this.#with = { ...components, store: endedBy(this.#closed.signal, components.store) };
     this.#ofLogs = {
       ...components,
       // In the directory of `default`, which every node has on the disk of its replicas.
@@ -200,13 +200,9 @@ export class Replicas {
    *
    * @throws an error if that fails for some of them
    */
-  async handOver(signal: AbortSignal = abortedAfter(this.#with.clock, handOverMsMax)): Promise<void> {
-    const { clock } = this.#with;
-    const shared = [...this.#logs.values()].flatMap(({ log }) => (log !== undefined && leadsOthers(log) ? [log] : []));
-    setMaxListeners(0, signal);
-    const wakeup = new Wakeup({ clock });
-    const transfers = await Promise.allSettled(shared.map((group) => handOver({ group, wakeup, clock, signal })));
-    for (const transfer of transfers) if (transfer.status === 'rejected') throw transfer.reason;
+  async handOver(signal?: AbortSignal): Promise<void> {
+    const groups = [...this.#logs.values()].flatMap(({ log }) => log ?? []);
+    await handOverAll(groups, this.#with.clock, signal);
   }
 
   /**
@@ -364,7 +360,7 @@ export class Replicas {
 }
 
 /** A store whose calls end when a signal is aborted, so that a node without a leader can stop. */
-function until(signal: AbortSignal, store: SystemStore): SystemStore {
+function endedBy(signal: AbortSignal, store: SystemStore): SystemStore {
   return {
     get: (key, options) => store.get(key, { signal, ...options }),
     range: (options) => store.range({ signal, ...options }),

@@ -1,7 +1,7 @@
 import type { SystemStore } from '@commitlog/cluster';
-import { JoinedStore } from '@commitlog/cluster/internal';
 import { expect, test } from 'vitest';
 import { preferredLeader } from '../../src/placement/preferred-leader.js';
+import { JoinedStore } from '../../src/records/joined-store.js';
 import { TestSystem } from './test-system.js';
 
 /** Activates all partitions of a new log at once, on the nodes with these names. */

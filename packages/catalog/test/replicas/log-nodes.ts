@@ -1,6 +1,7 @@
 import { featuresOf, peerProtocol } from '@commitlog/api/peer';
 import { LastUses, type SystemStore } from '@commitlog/cluster';
-import { CommitFile, type Quarantine } from '@commitlog/cluster/internal';
+import type { Quarantine } from '@commitlog/cluster/internal';
+import { CommitFile } from '@commitlog/cluster/test/internals.js';
 import type { Page, ReadOptions } from '@commitlog/kv';
 import { MemoryNetwork, RaftHost } from '@commitlog/raft';
 import { encodeBatch } from '@commitlog/record';

@@ -1,11 +1,12 @@
 import { DataDirectory, type Identity } from '@commitlog/cluster';
-import { blame, openRepaired, storageIdIn } from '@commitlog/cluster/internal';
+import { storageIdIn } from '@commitlog/cluster/internal';
 import {
   componentsOn,
   crashesDuring,
   identity,
   newDisk,
 } from '@commitlog/cluster/test/identity/simulated-directory.js';
+import { blame, openRepaired } from '@commitlog/cluster/test/internals.js';
 import { KvStorage } from '@commitlog/kv';
 import { memberId } from '@commitlog/raft';
 import { LogStorage } from '@commitlog/replicated-log';

@@ -1,6 +1,6 @@
-import { JoinedStore } from '@commitlog/cluster/internal';
 import { expect, test } from 'vitest';
 import type { LogSettings } from '../../src/records/catalog-types.js';
+import { JoinedStore } from '../../src/records/joined-store.js';
 import { LogNodes } from './log-nodes.js';
 
 /** What three nodes do until each partition of a new log has a producer. */

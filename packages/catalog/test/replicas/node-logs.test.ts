@@ -1,6 +1,6 @@
 import { featuresOf, peerProtocol } from '@commitlog/api/peer';
 import { LastUses } from '@commitlog/cluster';
-import { encodeClusterState } from '@commitlog/cluster/internal';
+import { encodeClusterState } from '@commitlog/cluster/test/internals.js';
 import { SimulatedDisk } from '@commitlog/simulation';
 import { expect, it, onTestFinished } from 'vitest';
 import { NodeLogs, type NodeLogsComponents, type NodeLogsInit } from '../../src/replicas/node-logs.js';

@@ -1,4 +1,4 @@
-import { VoterClocks } from '@commitlog/cluster/internal';
+import { VoterClocks } from '@commitlog/cluster/test/internals.js';
 import { expect, it } from 'vitest';
 import { SystemCatalog } from '../../src/catalog.js';
 import { defaultEntry, TestSystem } from '../logs/test-system.js';

@@ -3,7 +3,7 @@ import type { Alarm } from '../alarms.js';
 import { clockToleranceMs, type VoterClocks } from './voter-clocks.js';
 
 /** A log on this node. */
-type NamedLog = readonly [{ readonly name: string }, Pick<ServedLog, 'member' | 'describe'>];
+export type NamedLog = readonly [{ readonly name: string }, Pick<ServedLog, 'member' | 'describe'>];
 
 /** Maximum number of logs that a message names. */
 const namedMax = 3;

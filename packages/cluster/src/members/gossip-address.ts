@@ -1,5 +1,6 @@
+import { isLoopback, isWildcard } from '@commitlog/membership/core';
 import type { Address } from '@commitlog/runtime';
-import { isIp, isLoopback, isWildcard } from '../address.js';
+import { isIp } from '../address.js';
 
 /** Names and addresses of machines. */
 export interface HostNames {
@@ -35,7 +36,7 @@ export async function gossipAddress(init: GossipAddressInit, hosts: HostNames): 
   const { listen, advertise, port } = init;
   const isTold = advertise !== undefined && isIp(advertise);
   const told = isTold ? { host: advertise.host, port: advertise.port || port } : undefined;
-  if (!isWildcard(listen)) {
+  if (!isWildcard(listen.host)) {
     const host = await bindHost(listen.host, hosts);
     return { bind: { host, port }, told: told ?? { host, port } };
   }
@@ -48,7 +49,7 @@ export async function gossipAddress(init: GossipAddressInit, hosts: HostNames): 
 
 /** Whether the address that other nodes are told can change while this node runs. */
 export function followsName({ listen, advertise }: Pick<GossipAddressInit, 'listen' | 'advertise'>): boolean {
-  return isWildcard(listen) && advertise !== undefined && !isIp(advertise);
+  return isWildcard(listen.host) && advertise !== undefined && !isIp(advertise);
 }
 
 async function bindHost(host: string, hosts: HostNames): Promise<string> {
@@ -64,7 +65,7 @@ async function hostOfName({ listen, advertise, current }: GossipAddressInit, hos
   const resolved = await hosts.resolve(name).catch(() => []);
   const isIpv4Only = !listen.host.includes(':');
   const isUsable = (host: string): boolean =>
-    (name === 'localhost' || !isLoopback({ host })) && !(isIpv4Only && host.includes(':'));
+    (name === 'localhost' || !isLoopback(host)) && !(isIpv4Only && host.includes(':'));
   const usable = resolved.filter(isUsable);
   if (current !== undefined && (usable.length === 0 || usable.includes(current))) return current;
   // The socket stays bound to the family of the first address.

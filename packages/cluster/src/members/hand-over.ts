@@ -1,7 +1,8 @@
+import { setMaxListeners } from 'node:events';
 import { ApiError } from '@commitlog/api';
 import { type MemberId, type MemberStatus, membersOf, nodeOf } from '@commitlog/raft';
 import type { ReplicatedLog } from '@commitlog/replicated-log';
-import { type Clock, untilAborted, type Wakeup } from '@commitlog/runtime';
+import { type Clock, untilAborted, Wakeup } from '@commitlog/runtime';
 
 /** A log or a store, on this node. */
 export type Group = Pick<ReplicatedLog, 'member'>;
@@ -53,6 +54,20 @@ export async function handOver({ group, preferredNode, wakeup, clock, signal }: 
   await wakeup.until(() => member.leader !== null || clock.monotonicMs() >= endMs, { everyMs, signal });
   if (member.leader === null) throw new ApiError('NO_LEADER', `no leader was elected within ${electionMsMax} ms`);
   return member.leader;
+}
+
+/**
+ * Transfers those of the groups that this node leads. @throws the first error, after all have ended
+ */
+export async function handOverAll(
+  groups: readonly Group[],
+  clock: Clock,
+  signal: AbortSignal = abortedAfter(clock, handOverMsMax),
+): Promise<void> {
+  setMaxListeners(0, signal);
+  const wakeup = new Wakeup({ clock });
+  const transfers = groups.filter(leadsOthers).map((group) => handOver({ group, wakeup, clock, signal }));
+  for (const transfer of await Promise.allSettled(transfers)) if (transfer.status === 'rejected') throw transfer.reason;
 }
 
 /** Whether this node leads a group in which another voter could take over. */

@@ -1,4 +1,4 @@
-import { LogRecovery } from '@commitlog/catalog/internal';
+import { LogRecovery } from '@commitlog/catalog/test/internals.js';
 import { inspecting } from '@commitlog/catalog/test/recovery/inspected-nodes.js';
 import { LogNodes } from '@commitlog/catalog/test/replicas/log-nodes.js';
 import { expect, it, onTestFinished } from 'vitest';

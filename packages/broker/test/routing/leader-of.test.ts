@@ -1,7 +1,7 @@
 import { Wakeup } from '@commitlog/runtime';
 import { nodeClock } from '@commitlog/runtime/node';
 import { expect, it } from 'vitest';
-import { leaderOf } from '../../src/members/leader-of.js';
+import { leaderOf } from '../../src/routing/leader-of.js';
 
 it('waits for a leader of the wanted term, and no longer than a second', async () => {
   const wakeup = new Wakeup({ clock: nodeClock });

@@ -1,8 +1,7 @@
 import { adminV1 } from '@commitlog/api';
 import { type Features, inspectionV1 } from '@commitlog/api/peer';
-import type { Forwarding } from '@commitlog/cluster';
-import { ofThisNode } from '@commitlog/cluster/internal';
-import type { CompactionSpace, CompactionSpaceComponents } from '@commitlog/replicated-log';
+import type { CompactionSpaceComponents } from '@commitlog/replicated-log';
+import { type Forwarding, ofThisNode } from '../peers/forwarding.js';
 
 export interface ClaimSenderComponents {
   readonly forwarding: Pick<Forwarding, 'open'>;
@@ -29,12 +28,4 @@ export function claimSender(self: string, components: ClaimSenderComponents): Co
   };
   // After an error, the node is down or out of reach.
   return async (node, bytes) => (isUp(node) ? await ask(node, bytes).catch(() => undefined) : undefined);
-}
-
-/** Answers the claim of another node. */
-export async function answerClaim(
-  { node, bytes }: inspectionV1.ClaimSpaceRequest,
-  space: Pick<CompactionSpace, 'answer'>,
-): Promise<inspectionV1.ClaimSpaceResponse> {
-  return { disk: await space.answer(node, bytes > 0 ? bytes : 0) };
 }

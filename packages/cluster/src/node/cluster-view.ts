@@ -1,9 +1,8 @@
 import type { LeaderHint } from '@commitlog/api';
-import type { Roster } from '@commitlog/cluster';
 import type { Member as GossipMember } from '@commitlog/membership';
 import { type MemberId, membersOf, nodeOf } from '@commitlog/raft';
 import type { ReplicatedLog } from '@commitlog/replicated-log';
-import type { ClusterServer } from './listener.js';
+import type { Roster } from '../members/roster.js';
 
 export interface ClusterViewComponents {
   readonly log: Pick<ReplicatedLog, 'member'>;
@@ -33,7 +32,7 @@ export class ClusterView {
   }
 
   /** The members that clients can connect to: those whose address is known. */
-  servers(): { readonly servers: readonly ClusterServer[]; readonly term: number } {
+  servers(): { readonly servers: readonly (LeaderHint & { readonly isLeader: boolean })[]; readonly term: number } {
     const { log, roster } = this.#with;
     const { leader, status } = log.member;
     const servers = [...new Set([...this.members].map(nodeOf))].flatMap((id) => {

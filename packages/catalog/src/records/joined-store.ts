@@ -1,3 +1,4 @@
+import type { SystemStore } from '@commitlog/cluster';
 import {
   type Change,
   type KeyValue,
@@ -10,7 +11,6 @@ import {
   type WatchOptions,
 } from '@commitlog/kv';
 import { type Clock, Wakeup } from '@commitlog/runtime';
-import type { SystemStore } from './system-store.js';
 
 interface Call {
   readonly transaction: Transaction;

@@ -1,7 +1,7 @@
+import { TestStore } from '@commitlog/cluster/test/system/test-store.js';
 import type { Transaction } from '@commitlog/kv';
 import { expect, test } from 'vitest';
-import { JoinedStore } from '../../src/system/joined-store.js';
-import { TestStore } from './test-store.js';
+import { JoinedStore } from '../../src/records/joined-store.js';
 
 /** A store, the transactions that it sends, and a function that creates a key. */
 async function opened(seed: string) {

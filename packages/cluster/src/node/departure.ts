@@ -1,18 +1,12 @@
 import type { peerV1 } from '@commitlog/api/peer';
-import type { NodeLogs } from '@commitlog/broker';
-import type { Gossip, Reconciler, SystemGroup } from '@commitlog/cluster';
-import {
-  abortedAfter,
-  type Dialer,
-  type Group,
-  handOver,
-  handOverMsMax,
-  leadsOthers,
-  leaveCluster,
-  lingerMs,
-} from '@commitlog/cluster/internal';
 import { nodeOf } from '@commitlog/raft';
 import { type Clock, type Logger, sleep, type Wakeup } from '@commitlog/runtime';
+import type { Gossip } from '../members/gossip.js';
+import { abortedAfter, type Group, handOver, handOverMsMax, leadsOthers, lingerMs } from '../members/hand-over.js';
+import { leaveCluster } from '../members/leaving.js';
+import type { Reconciler } from '../members/reconciler.js';
+import type { Dialer } from '../peers/open-channel.js';
+import type { SystemGroup } from '../system/system-group.js';
 
 export interface DepartureComponents {
   /** This node's handshake. */
@@ -24,7 +18,8 @@ export interface DepartureComponents {
   /** Removes a node, while this one leads `default`. */
   readonly remove: (node: string, signal: AbortSignal) => Promise<void>;
   readonly system: SystemGroup;
-  readonly logs: NodeLogs;
+  /** The logs besides `default`. */
+  readonly logs: { readonly replicas: { readonly leadsOthers: boolean }; handOver(signal: AbortSignal): Promise<void> };
   readonly reconciler: Reconciler;
   readonly gossip: Gossip;
   readonly dialer: Dialer;

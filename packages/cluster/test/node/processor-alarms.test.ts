@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { processorAlarms } from '../../src/observability/processor-alarms.js';
+import { processorAlarms } from '../../src/node/processor-alarms.js';
 
 it('warns once due work waits for half of the time', () => {
   expect(processorAlarms(0.49)).toEqual([]);

@@ -1,6 +1,7 @@
-import { Gossip, GrpcTransport } from '@commitlog/cluster';
-import { grpcChannel } from '@commitlog/cluster/internal';
 import { RaftHost } from '@commitlog/raft';
+import { Gossip } from '../members/gossip.js';
+import { grpcChannel } from '../peers/open-channel.js';
+import { GrpcTransport } from '../peers/raft-transport.js';
 
 /** Carries Raft's packets, and serves the connections that other nodes open for them. */
 export type NodeTransport = Pick<GrpcTransport, keyof GrpcTransport>;

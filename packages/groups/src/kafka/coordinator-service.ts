@@ -1,7 +1,7 @@
 import { type Handlers, notLeader } from '@commitlog/api';
 import type { coordinatorV1 } from '@commitlog/api/peer';
 import type { SystemGroup } from '@commitlog/cluster';
-import { answerKafkaCall, type KafkaCoordinator } from '@commitlog/groups/internal';
+import { answerKafkaCall, type KafkaCoordinator } from './kafka-calls.js';
 
 const partBytes = 2 ** 20;
 const retryAfterMs = 100;

@@ -1,4 +1,4 @@
-import type { Alarm } from '@commitlog/cluster/internal';
+import type { Alarm } from '../alarms.js';
 
 /** From this share on, a node is short of processor time. The alert has the same threshold. */
 const shortageMin = 0.5;

@@ -1,87 +1,64 @@
-import type { Security } from '@commitlog/api';
 import { checkHandshake, type Features, featuresOf, type peerV1 } from '@commitlog/api/peer';
-import type { Tokens } from '@commitlog/auth/server';
-import { NodeLogs } from '@commitlog/broker';
-import { sealSender } from '@commitlog/catalog/internal';
-import {
-  AgentError,
-  type DataDirectory,
-  Forwarding,
-  type Gossip,
-  type HostNames,
-  type Identity,
-  Roster,
-  type RosterComponents,
-  SystemGroup,
-} from '@commitlog/cluster';
-import {
-  type Alarms,
-  blame,
-  CopyCheck,
-  clockAlarms,
-  type Dialer,
-  decodeClusterState,
-  GrpcSystemPeers,
-  identify,
-  isDiskFull,
-  type KeyringFile,
-  memberHandshake,
-  type PeerCredentials,
-  type Quarantine,
-  storageIdIn,
-  VoterClocks,
-} from '@commitlog/cluster/internal';
-import { rewindCursors } from '@commitlog/groups/internal';
 import { memberId, membersOf, nodeOf, type Problem, type RaftHost } from '@commitlog/raft';
 import {
-  CompactionPace,
   CompactionSpace,
   ReplicatedLog,
+  type ReplicatedLogSettings,
   ScrubPace,
   type ScrubProblem,
 } from '@commitlog/replicated-log';
 import { type Clock, type Datagrams, type Files, type Logger, type Random, Wakeup } from '@commitlog/runtime';
-import type { Configuration } from '../configuration/settings.js';
-import type { Metrics } from '../observability/metrics.js';
-import { processorAlarms } from '../observability/processor-alarms.js';
-import {
-  batchBytesMaxUnder,
-  defaultLogSettings,
-  defaultRetention,
-  foundingState,
-  sharedLogSettings,
-  systemSettings,
-} from './group-settings.js';
-import type { Network, NodeTransport } from './network.js';
+import { AgentError } from '../errors.js';
+import { type DataDirectory, type Identity, storageIdIn } from '../identity/data-directory.js';
+import { blame } from '../identity/member-repair.js';
+import { decodeClusterState } from '../members/cluster-state.js';
+import type { Gossip, GossipSettings } from '../members/gossip.js';
+import type { HostNames } from '../members/gossip-address.js';
+import type { ReconcilerComponents } from '../members/reconciler.js';
+import { isDiskFull, Roster, type RosterComponents } from '../members/roster.js';
+import { VoterClocks } from '../members/voter-clocks.js';
+import { Forwarding } from '../peers/forwarding.js';
+import { memberHandshake } from '../peers/handshake.js';
+import { identify } from '../peers/identify.js';
+import type { KeyringFile } from '../peers/keyring-file.js';
+import type { Dialer } from '../peers/open-channel.js';
+import type { PeerCredentials } from '../peers/peer-credentials.js';
+import { CopyCheck } from '../quarantine/copy-check.js';
+import type { Quarantine } from '../quarantine/quarantine.js';
+import { GrpcSystemPeers } from '../system/grpc-system-peers.js';
+import { SystemGroup, type SystemGroupInit } from '../system/system-group.js';
+import { grpcNetwork, type Network, type NodeTransport } from './network.js';
 import { claimSender } from './space-claims.js';
 
-export interface ClusterNodeComponents {
+export interface NodeSettings {
+  readonly identity: Identity;
+  readonly gossip: GossipSettings;
+  readonly host: ConstructorParameters<typeof RaftHost>[0];
+  /** Of the log `default`. */
+  readonly log: ReplicatedLogSettings;
+  /** Its `reconciler` applies to `default`, too. */
+  readonly system: SystemGroupInit;
+}
+
+export interface NodeComponents {
   readonly files: Files;
   readonly clock: Clock;
   readonly random: Random;
-  readonly network: Network;
+  /** Default: gRPC, and UDP for gossip. */
+  readonly network?: Network;
   readonly datagrams: Datagrams;
   readonly hosts?: HostNames;
   readonly logger: Logger;
-  readonly version: string;
   readonly directory: DataDirectory;
   readonly quarantine: Quarantine;
   readonly peers: PeerCredentials;
-  readonly tokens: Tokens;
-  /** The access control of this node. */
-  readonly security: Security;
   readonly keyring: KeyringFile | undefined;
-  readonly metrics: Pick<Metrics, 'problem' | 'observeAppend' | 'observeCompaction'>;
-  readonly alarms: Alarms;
-  /** How often named logs apply their retention. Default: every 30 s. */
-  readonly retention?: { readonly checkMs: number };
-  /** @internal Replaces that of named logs, so that a simulation reaches it. */
-  readonly pendingBytesMax?: number | undefined;
+  readonly metrics: { problem(kind: string): void };
   /** Called when the disk or the protocol has failed permanently. */
   readonly onFailed: (error: unknown) => void;
 }
 
-/** The Raft groups of a node, and what connects them to other nodes. */
+/** The Raft groups that every node has, and what connects them to other nodes. */
 export interface NodeParts {
   readonly identity: Identity;
   /** This node's handshake. */
@@ -95,31 +72,33 @@ export interface NodeParts {
   readonly clocks: VoterClocks;
   readonly transport: NodeTransport;
   /** For calls to any node of the cluster. */
-  readonly dialer: Dialer;
+  readonly dialer: Required<Dialer>;
   readonly check: CopyCheck;
   readonly forwarding: Forwarding;
   readonly host: RaftHost;
   readonly log: ReplicatedLog;
   readonly system: SystemGroup;
-  /** The other logs. */
-  readonly logs: NodeLogs;
   readonly space: CompactionSpace;
+  readonly scrubPace: ScrubPace;
+  readonly onProblem: (problem: Problem | ScrubProblem) => void;
+  /** Whether gossip sees a node alive, or only suspects it. */
+  readonly mayAnswer: (node: string) => boolean;
+  /** Whether a node has announced a full disk. */
+  readonly isFull: (node: string) => boolean;
 }
 
-/** The name of the log that every node stores. */
-export const logName = 'default';
 /** Timeout of a handshake with a node. On a busy machine, TLS alone takes more than a second. */
 const proveMs = 5000;
 const entriesLost =
   'this node lacks records that it has acknowledged: is its data directory an older copy? See "A node was started from an older copy" in docs/recover.md';
 
-/** Opens the logs and the store of a node. */
+/** Opens the log `default` and the store of a node. */
 export async function openParts(
-  configuration: Configuration,
-  identity: Identity,
-  components: ClusterNodeComponents,
+  settings: NodeSettings,
+  components: NodeComponents & Pick<ReconcilerComponents, 'zones'>,
 ): Promise<NodeParts> {
-  const { clock, logger, peers, metrics, directory, quarantine, network, retention = {} } = components;
+  const { identity } = settings;
+  const { clock, logger, peers, metrics, directory, quarantine, network = grpcNetwork } = components;
   const dialer = { credentials: peers.ofAnyNode, newChannel: network.newChannel };
   let opened: ReplicatedLog | undefined;
   const agreedProtocol = (): number => decodeClusterState(opened?.metadata ?? '')?.protocol ?? 1;
@@ -130,7 +109,7 @@ export async function openParts(
   const member = memberId(identity.nodeId, storageIdIn('default', identity));
   const wakeup = new Wakeup({ clock });
   const onNews = (): void => wakeup.ring();
-  const gossip = network.newGossip(configuration, identity, {
+  const gossip = network.newGossip(settings.gossip, identity, {
     isHeard: (other): boolean => host.isHeard(other) && !host.isSilent(other),
     ...components,
     keyring: components.keyring?.keyring,
@@ -188,10 +167,7 @@ export async function openParts(
     isUnderstood: (): boolean => features.has('sleepingGroups'),
     areAllPatient: (): boolean => features.has('patientFollowers'),
   };
-  const host = network.newHost(
-    { tickMs: configuration['raft.heartbeat'] / 2, electionTimeoutMs: configuration['raft.election-timeout'] },
-    { transport, clock, onProblem, commits: quarantine.commits, sleep },
-  );
+  const host = network.newHost(settings.host, { transport, clock, onProblem, commits: quarantine.commits, sleep });
   const clocks = new VoterClocks(
     { self: identity.nodeId },
     {
@@ -202,7 +178,7 @@ export async function openParts(
   );
   const isClockTrusted = (): boolean => clocks.isTrusted;
   const scrubPace = new ScrubPace();
-  const log = await ReplicatedLog.open(defaultLogSettings(configuration, identity, directory.logPath(logName)), {
+  const log = await ReplicatedLog.open(settings.log, {
     ...components,
     host,
     scrubPace,
@@ -226,64 +202,25 @@ export async function openParts(
   };
   // If the log is missing from now on, it was lost.
   if (identity.state !== 'whole') await directory.change({ state: 'whole' }).catch(closeAndThrow);
-  let known: NodeLogs | undefined;
-  const system = await SystemGroup.open(systemSettings(configuration, identity), {
+  const system = await SystemGroup.open(settings.system, {
     ...components,
     ...{ host, log, wakeup, self, onProblem },
     roster: new Roster({ self: member, group: 'system' }, ofRoster),
     onFailed: (error) => check.failed('system', error),
-    zones: () => known?.nodeRecords.zones ?? new Map(),
     peers: new GrpcSystemPeers({ self, addressOf: (node) => roster.addressOf(node), ...dialer }),
   })
     .catch(blame('system'))
     .catch(closeAndThrow);
-  const { nodeId: node, storageId: disk } = identity;
-  const founding = foundingState(configuration, identity);
   const forwarding = new Forwarding({
     ...dialer,
     clock,
     addressOf: (node) => roster.addressOf(node),
   });
   const mayAnswer = (other: string): boolean => ['alive', 'suspect'].includes(gossip.member(other)?.status ?? '');
-  const space = new CompactionSpace({ clock, ask: claimSender(node, { forwarding, features, isUp: mayAnswer }) });
-  const logs = new NodeLogs(
-    {
-      ...{ node, disk, dir: directory.logsPath },
-      settings: {
-        ...sharedLogSettings(configuration, identity),
-        retention,
-        ...(components.pendingBytesMax !== undefined && { pendingBytesMax: components.pendingBytesMax }),
-        appendBytesMax: () => batchBytesMaxUnder(log.metadata, founding),
-      },
-      smallBytesMax: configuration['small-log.max-bytes'],
-      graceMs: configuration['voter.replace-after'],
-      zone: configuration.zone,
-      defaultRetention: defaultRetention(configuration),
-    },
-    {
-      ...components,
-      ...{ host, log, system, features, scrubPace, onProblem, onLeader: () => wakeup.ring() },
-      isClockTrusted,
-      nodeCompaction: {
-        pace: new CompactionPace({ bytesPerSecond: configuration['compaction.rate'] }),
-        features,
-        onRun: metrics.observeCompaction,
-        space,
-      },
-      rewindCursors: (ends) => rewindCursors(ends, { store: system.store, clock }),
-      catalogClock: clocks.corrected,
-      latestMs: () => clocks.latestMs,
-      isUp: (other) => other === node || gossip.member(other)?.status === 'alive',
-      isFull: (other) => isDiskFull(gossip.member(other)),
-      sendSeal: sealSender(forwarding),
-      announceDisk: (isFull) => gossip.announceDisk(isFull),
-    },
-  );
-  known = logs;
-  components.alarms.watch(() => clockAlarms(clocks, [[{ name: logName }, log], ...logs.replicas.open()]));
-  components.alarms.watch(() => [...quarantine.alarms(), ...check.alarms()]);
-  components.alarms.watch(() => logs.sealer.alarms);
-  components.alarms.watch(() => processorAlarms(host.lateness));
+  const space = new CompactionSpace({
+    clock,
+    ask: claimSender(identity.nodeId, { forwarding, features, isUp: mayAnswer }),
+  });
   return {
     identity,
     self,
@@ -299,8 +236,11 @@ export async function openParts(
     host,
     log,
     system,
-    logs,
     space,
+    scrubPace,
+    onProblem,
+    mayAnswer,
+    isFull: (node) => isDiskFull(gossip.member(node)),
     prove,
   };
 }
@@ -326,7 +266,12 @@ async function timeOf(
 }
 
 /** Makes a handshake with a node. Rejects if its certificate belongs to another node. */
-async function proved(node: string, target: string, self: peerV1.Handshake, { peers, network }: ClusterNodeComponents) {
+async function proved(
+  node: string,
+  target: string,
+  self: peerV1.Handshake,
+  { peers, network = grpcNetwork }: NodeComponents,
+) {
   const peer = await peers.ofNode(node);
   try {
     const dialer = { credentials: peer.credentials, newChannel: network.newChannel };

@@ -7,50 +7,44 @@ import {
   requireLogName,
   type ServiceClient,
 } from '@commitlog/api';
-import { type Features, inspectionV1 } from '@commitlog/api/peer';
-import { needsUpgrade, withCatalog } from '@commitlog/broker/internal';
-import type { Catalog } from '@commitlog/catalog';
-import {
-  Inspection,
-  type InspectionComponents,
-  type Inspector,
-  LogRecovery,
-  type LogRecoveryComponents,
-  verifyLogs,
-} from '@commitlog/catalog/internal';
+import { inspectionV1 } from '@commitlog/api/peer';
 import type { Forwarding } from '@commitlog/cluster';
+import type { Catalog } from '../records/catalog-types.js';
+import { Inspection, type InspectionComponents, type Inspector } from './inspection.js';
+import { LogRecovery, type LogRecoveryComponents } from './log-recovery.js';
+import { verifyLogs } from './verify-logs.js';
 
 export interface ReplicasServiceComponents extends Omit<LogRecoveryComponents, 'inspectorOf' | 'signal'> {
   /** The id of this node. */
   readonly self: string;
-  /** Answers for this node. */
-  readonly inspector: Inspector;
+  readonly replicas: InspectionComponents['replicas'];
   readonly catalog: Catalog;
   readonly forwarding: Pick<Forwarding, 'open'>;
-  readonly features: Features;
+  /** Throws unless all nodes know these services. */
+  readonly requireUpgraded: () => void;
+  /** Converts the errors of the catalog to those that clients get. */
+  readonly withCatalog: <T>(work: () => Promise<T>, log?: string) => Promise<T>;
 }
 
+type ReplicasService = Handlers<typeof replicasV1.ReplicasServiceDefinition>;
 type InspectionClient = ServiceClient<typeof inspectionV1.InspectionServiceDefinition>;
 
 /** How long another node may take to answer. */
 const timeoutMs = 4000;
 
-/** Answers other nodes about the replicas on this one. */
-export function inspectionService(components: InspectionComponents): Inspector {
+/** Compares replicas and recovers logs, for administrators. `inspector` answers other nodes. */
+export function recoveryServices(components: ReplicasServiceComponents): {
+  readonly inspector: Inspector;
+  readonly replicasService: ReplicasService;
+} {
+  const { self, forwarding, withCatalog, requireUpgraded } = components;
   const inspection = new Inspection(components);
-  return {
+  const inspector: Inspector = {
     getChecksums: (request) => withCatalog(() => inspection.getChecksums(request)),
     getMember: (request) => withCatalog(() => inspection.getMember(request)),
   };
-}
-
-/** Compares replicas and recovers logs, for administrators. */
-export function replicasService(
-  components: ReplicasServiceComponents,
-): Handlers<typeof replicasV1.ReplicasServiceDefinition> {
-  const { self, inspector, forwarding, features } = components;
   const forCall = (context: CallContext): ReplicasServiceComponents & LogRecoveryComponents => {
-    if (!features.has('logRecovery')) throw needsUpgrade('the comparison and recovery of replicas');
+    requireUpgraded();
     // Each request to another node listens.
     setMaxListeners(0, context.signal);
     const inspectorOf = (node: string): Inspector => (node === self ? inspector : remote(node, context, forwarding));
@@ -58,7 +52,7 @@ export function replicasService(
   };
   const recoveryOf = (name: string, context: CallContext): LogRecovery =>
     new LogRecovery(requireLogName(name), forCall(context));
-  return {
+  const replicasService: ReplicasService = {
     verifyLogs: (request, context, responses) =>
       withCatalog(
         () => verifyLogs(request, { ...forCall(context), onProgress: (progress) => responses.write(progress) }),
@@ -70,6 +64,7 @@ export function replicasService(
       return {};
     },
   };
+  return { inspector, replicasService };
 }
 
 function remote(node: string, context: CallContext, forwarding: Pick<Forwarding, 'open'>): Inspector {

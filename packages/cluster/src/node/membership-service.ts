@@ -1,7 +1,7 @@
 import { ApiError, type Handlers } from '@commitlog/api';
 import { checkHandshake, type membershipV1, type peerV1 } from '@commitlog/api/peer';
-import { changeOf, type GossipKeys } from '@commitlog/cluster/internal';
 import type { Clock, Logger } from '@commitlog/runtime';
+import { changeOf, type GossipKeys } from '../members/gossip-keys.js';
 
 type Definition = typeof membershipV1.MembershipServiceDefinition;
 

@@ -1,0 +1,57 @@
+import { NodeLogs } from '@commitlog/catalog';
+import { sealSender } from '@commitlog/catalog/internal';
+import type { NodeComponents, NodeParts } from '@commitlog/cluster/internal';
+import { rewindCursors } from '@commitlog/groups/internal';
+import { CompactionPace } from '@commitlog/replicated-log';
+import type { Configuration } from '../configuration/settings.js';
+import type { Metrics } from '../observability/metrics.js';
+import { batchBytesMaxUnder, defaultRetention, foundingState, sharedLogSettings } from './group-settings.js';
+
+export interface NamedLogsComponents extends NodeComponents {
+  readonly metrics: Pick<Metrics, 'problem' | 'observeAppend' | 'observeCompaction'>;
+  /** How often named logs apply their retention. Default: every 30 s. */
+  readonly retention?: { readonly checkMs: number };
+  /** Replaces that of named logs, so that a simulation reaches it. */
+  readonly pendingBytesMax?: number | undefined;
+}
+
+/** The logs besides `default`. */
+export function namedLogsOf(configuration: Configuration, parts: NodeParts, components: NamedLogsComponents): NodeLogs {
+  const { identity, log, system, features, gossip, clocks, wakeup, forwarding, space } = parts;
+  const { clock, metrics, directory, retention = {} } = components;
+  const { nodeId: node, storageId: disk } = identity;
+  const founding = foundingState(configuration, identity);
+  return new NodeLogs(
+    {
+      ...{ node, disk, dir: directory.logsPath },
+      settings: {
+        ...sharedLogSettings(configuration, identity),
+        retention,
+        ...(components.pendingBytesMax !== undefined && { pendingBytesMax: components.pendingBytesMax }),
+        appendBytesMax: () => batchBytesMaxUnder(log.metadata, founding),
+      },
+      smallBytesMax: configuration['small-log.max-bytes'],
+      graceMs: configuration['voter.replace-after'],
+      zone: configuration.zone,
+      defaultRetention: defaultRetention(configuration),
+    },
+    {
+      ...components,
+      ...parts,
+      onLeader: () => wakeup.ring(),
+      isClockTrusted: () => clocks.isTrusted,
+      nodeCompaction: {
+        pace: new CompactionPace({ bytesPerSecond: configuration['compaction.rate'] }),
+        features,
+        onRun: metrics.observeCompaction,
+        space,
+      },
+      rewindCursors: (ends) => rewindCursors(ends, { store: system.store, clock }),
+      catalogClock: clocks.corrected,
+      latestMs: () => clocks.latestMs,
+      isUp: (other) => other === node || gossip.member(other)?.status === 'alive',
+      sendSeal: sealSender(forwarding),
+      announceDisk: (isFull) => gossip.announceDisk(isFull),
+    },
+  );
+}

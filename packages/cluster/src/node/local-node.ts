@@ -1,0 +1,159 @@
+import { defaultLog, type Handlers } from '@commitlog/api';
+import type { membershipV1 } from '@commitlog/api/peer';
+import { Alarms } from '../alarms.js';
+import type { Identity } from '../identity/data-directory.js';
+import { openRepaired } from '../identity/member-repair.js';
+import { clockAlarms, type NamedLog } from '../members/clock-alarms.js';
+import type { NodeAddresses } from '../members/gossip.js';
+import { GossipKeys } from '../members/gossip-keys.js';
+import { PeerConnections } from '../members/peer-connections.js';
+import { ProtocolUpgrade } from '../members/protocol-upgrade.js';
+import { Reconciler } from '../members/reconciler.js';
+import { Removals } from '../members/removals.js';
+import { isMissing } from '../members/roster.js';
+import { ClusterView } from './cluster-view.js';
+import { Departure, type DepartureComponents } from './departure.js';
+import { membershipService } from './membership-service.js';
+import { type NodeComponents, type NodeParts, type NodeSettings, openParts, otherNodesOf } from './node-parts.js';
+import { processorAlarms } from './processor-alarms.js';
+
+/** What the members of a cluster need to know of the logs besides `default`. */
+type NamedLogs = DepartureComponents['logs'] & {
+  readonly nodeRecords: { readonly zones: ReadonlyMap<string, string> };
+  readonly replicas: { open(): Iterable<NamedLog> };
+  hasReplicas(node: string): Promise<boolean>;
+  start(): void;
+  close(): Promise<void>;
+};
+
+export interface LocalNodeComponents<Logs> extends NodeComponents {
+  readonly newLogs: (parts: NodeParts) => Logs;
+  /** Converts an error of a log to the one that the caller of an RPC gets. */
+  readonly toCallError: (error: unknown, view: ClusterView) => unknown;
+}
+
+/** This node as a member of its cluster: starts its parts, changes the members, and departs. */
+export class LocalNode<Logs extends NamedLogs> {
+  readonly parts: NodeParts;
+  readonly logs: Logs;
+  readonly view: ClusterView;
+  readonly alarms: Alarms = new Alarms();
+  readonly removals: Removals;
+  readonly gossipKeys: GossipKeys;
+  readonly upgrade: ProtocolUpgrade;
+  readonly departure: Departure;
+  readonly membershipService: Handlers<typeof membershipV1.MembershipServiceDefinition>;
+  readonly #with: LocalNodeComponents<Logs>;
+  readonly #reconciler: Reconciler;
+  readonly #connections: PeerConnections;
+
+  private constructor(settings: NodeSettings, parts: NodeParts, components: LocalNodeComponents<Logs>) {
+    const { self, log, system, roster, wakeup, gossip, transport } = parts;
+    const { clock, logger, peers, keyring, directory, quarantine } = components;
+    const logs = components.newLogs(parts);
+    this.parts = parts;
+    this.logs = logs;
+    this.#with = components;
+    const view = new ClusterView({ log, roster, gossip: () => gossip.members() });
+    const removals = new Removals({
+      ...{ log, roster, wakeup },
+      isSilent: (node) => parts.host.isSilent(node),
+      hasReplicas: (node) => logs.hasReplicas(node),
+    });
+    const gossipKeys = new GossipKeys({
+      ...{ self, keyring, peers, logger, newChannel: parts.dialer.newChannel },
+      nodes: () => view.nodes().filter((node) => !removals.removed.has(node)),
+      addressOf: (node) => roster.addressOf(node),
+    });
+    this.view = view;
+    this.gossipKeys = gossipKeys;
+    this.removals = removals;
+    this.#reconciler = new Reconciler(settings.system.reconciler, {
+      ...{ group: log, log, roster, clock, logger, wakeup },
+      zones: () => logs.nodeRecords.zones,
+      leavesFirst: () => system.opened,
+    });
+    this.departure = new Departure({
+      ...{ self, log, system, logs, gossip, wakeup, clock, logger, dialer: parts.dialer },
+      reconciler: this.#reconciler,
+      leaderAddress: () => view.leader?.address,
+      remove: (node, signal) => this.#remove(node, signal),
+    });
+    this.#connections = new PeerConnections({ log, transport, wakeup });
+    this.upgrade = new ProtocolUpgrade({
+      ...{ log, directory, roster, wakeup, logger },
+      nodes: () => view.nodes(),
+      gossipOf: (node) => gossip.member(node),
+      prove: parts.prove,
+    });
+    this.membershipService = membershipService({
+      self,
+      clock,
+      gossip: gossip.exchanges.gossip,
+      onQuarantined: (node) => quarantine.generations.noteQuarantined(node),
+      gossipKeys,
+      remove: (node, signal) => this.#remove(node, signal),
+      logger,
+    });
+    this.alarms.watch(() => clockAlarms(parts.clocks, [[{ name: defaultLog }, log], ...logs.replicas.open()]));
+    this.alarms.watch(() => [...quarantine.alarms(), ...parts.check.alarms(), ...processorAlarms(parts.host.lateness)]);
+  }
+
+  /** @param settingsOf is called again after a repair, which changes the identity */
+  static async open<Logs extends NamedLogs>(
+    settingsOf: (identity: Identity) => NodeSettings,
+    components: LocalNodeComponents<Logs>,
+  ): Promise<LocalNode<Logs>> {
+    let node: LocalNode<Logs> | undefined;
+    const zones = (): ReadonlyMap<string, string> => node?.logs.nodeRecords.zones ?? new Map();
+    return await openRepaired(async (identity) => {
+      const settings = settingsOf(identity);
+      node = new LocalNode(settings, await openParts(settings, { ...components, zones }), components);
+      return node;
+    }, components);
+  }
+
+  /** Whether a node is down or cut off, and not merely slow. */
+  isMissing(node: string): boolean {
+    return isMissing(this.parts.gossip.member(node), this.parts.host.isHeard(node));
+  }
+
+  async start(addresses: NodeAddresses): Promise<void> {
+    const { gossip, host, log, system } = this.parts;
+    await gossip.start(addresses);
+    this.parts.transport.contactFirst(otherNodesOf(log, system));
+    this.#with.quarantine.watch();
+    host.start();
+    this.#connections.start();
+    this.#reconciler.start();
+    system.start();
+    this.logs.start();
+    this.parts.clocks.start();
+    this.upgrade.start();
+  }
+
+  /** Resolves when everything is synced. */
+  async close(): Promise<void> {
+    const { gossip, log, system, host, transport } = this.parts;
+    this.#reconciler.stop();
+    this.#connections.stop();
+    this.parts.clocks.stop();
+    this.upgrade.stop();
+    this.parts.forwarding.close();
+    await this.parts.check.close();
+    await gossip.stop();
+    const others = await Promise.allSettled([this.logs.close(), system.close()]);
+    const [main] = await Promise.allSettled([log.close()]);
+    await host.stop();
+    transport.close();
+    for (const closed of [main, ...others]) if (closed.status === 'rejected') throw closed.reason;
+  }
+
+  async #remove(node: string, signal: AbortSignal): Promise<void> {
+    try {
+      await this.removals.remove(node, signal);
+    } catch (error) {
+      throw this.#with.toCallError(error, this.view);
+    }
+  }
+}

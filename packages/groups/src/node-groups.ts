@@ -1,0 +1,87 @@
+import { defaultLog, type Handlers, type Principal, type Security } from '@commitlog/api';
+import type { coordinatorV1, Features } from '@commitlog/api/peer';
+import type { Broker } from '@commitlog/broker';
+import type { NodeLogs } from '@commitlog/catalog';
+import { partitionedNameOf } from '@commitlog/catalog/internal';
+import type { SystemGroup } from '@commitlog/cluster';
+import type { ServedLog } from '@commitlog/replicated-log';
+import type { Clock, Logger, Random } from '@commitlog/runtime';
+import { type GroupLag, type GroupLagComponents, groupLags } from './administration/group-lag.js';
+import { GroupCoordinator } from './coordinator.js';
+import { DeadLetters, type PendingLetters } from './dead-letters/dead-letters.js';
+import { coordinatorService } from './kafka/coordinator-service.js';
+import { GroupAccess } from './logs/group-access.js';
+import { RoutedPositions } from './logs/log-positions.js';
+
+export interface NodeGroupsInit {
+  /** This node. */
+  readonly principal: Extract<Principal, { kind: 'node' }>;
+  readonly memberTimeoutMs: number;
+}
+
+export interface NodeGroupsComponents {
+  /** The log `default`. */
+  readonly log: ServedLog;
+  readonly system: SystemGroup;
+  readonly logs: Pick<NodeLogs, 'catalog' | 'replicas'>;
+  readonly features: Features;
+  readonly broker: Broker;
+  readonly security: Security;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Logger;
+}
+
+/** The consumer groups on one node. It reports on the logs that it leads. */
+export class NodeGroups {
+  readonly coordinator: GroupCoordinator;
+  readonly deadLetters: DeadLetters;
+  /** For other nodes. */
+  readonly service: Handlers<typeof coordinatorV1.CoordinatorServiceDefinition>;
+  readonly #with: NodeGroupsComponents;
+
+  constructor({ principal, memberTimeoutMs }: NodeGroupsInit, components: NodeGroupsComponents) {
+    const { system, logs, features, broker, security, clock, random, logger } = components;
+    const { store } = system;
+    this.#with = components;
+    this.coordinator = new GroupCoordinator(principal.nodeId, {
+      ...{ store, security, clock, logger, memberTimeoutMs },
+      isUpgraded: () => features.has('latestCursors'),
+      hasKafka: () => features.has('kafka'),
+      hasCompaction: () => features.has('compaction'),
+      isLeading: () => system.opened?.member.isLeader === true,
+      positions: new RoutedPositions({ broker, principal, clock }),
+    });
+    this.deadLetters = new DeadLetters({
+      ...{ coordinator: this.coordinator, store, catalog: logs.catalog, broker, principal, clock, random },
+      hasGroupReplays: () => features.has('groupReplays'),
+      hasSingleLetters: () => features.has('singleLetters'),
+    });
+    this.service = coordinatorService(this.coordinator, system);
+  }
+
+  async lags(): Promise<readonly GroupLag[]> {
+    const { logs, system, security, clock } = this.#with;
+    if (system.opened === undefined) return [];
+    const stored = Array.from(logs.replicas.open(), ([described]) => {
+      const { id, name, createdMs, deadLettersOf } = described;
+      const partitioned = partitionedNameOf(described);
+      return { id, name, partitioned, createdMs, deadLettersOf, isForDeadLetters: deadLettersOf !== undefined };
+    });
+    return await groupLags({
+      ...{ store: system.store, clock, access: new GroupAccess(security) },
+      logs: [{ id: defaultLog, name: defaultLog, createdMs: 0, isForDeadLetters: false }, ...stored],
+      ledLog: (id) => this.#ledLog(id),
+    });
+  }
+
+  async pendingLetters(): Promise<readonly PendingLetters[]> {
+    return this.#with.system.opened === undefined ? [] : await this.deadLetters.pending((id) => this.#ledLog(id));
+  }
+
+  #ledLog(id: string): ReturnType<GroupLagComponents['ledLog']> {
+    const { log, logs } = this.#with;
+    if (id !== defaultLog) return logs.replicas.ledLog(id);
+    return log.member.isLeader ? { name: defaultLog, log } : undefined;
+  }
+}
