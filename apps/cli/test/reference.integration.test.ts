@@ -15,19 +15,45 @@ async function commandsBelow(path: readonly string[]): Promise<string[][]> {
   return names.flatMap((name, at) => (nested[at]!.length === 0 ? [name] : nested[at]!));
 }
 
+const codeBlock = (text: string): string => `\`\`\`\n${text.trim()}\n\`\`\`\n`;
+
+/** The parts of a help text that all commands which connect to a cluster have. */
+interface ConnectionHelp {
+  readonly flags: string;
+  readonly variables: string;
+}
+
+async function connectionHelp(): Promise<ConnectionHelp> {
+  const help = await helpOf(['produce']);
+  const [flags] = /^ {2}--context .*?^ {2}--deadline .*?\n/ms.exec(help)!;
+  const [variables] = /\nEnvironment variables for these flags:.*?\.\n/s.exec(help)!;
+  return { flags, variables };
+}
+
+/** The help of a command, without the parts that the top of the page has. */
+async function sectionOf(path: readonly string[], { flags, variables }: ConnectionHelp): Promise<string> {
+  const help = await helpOf(path);
+  const own = help
+    .replace(/\nGlobal Options:\n(?: .*\n)+/, '')
+    .replace(/^ {2}-h, --help .*\n/m, '')
+    .replace(flags, '')
+    .replace(variables, '')
+    .replace(/\nOptions:\n(?! )/, '')
+    .replace('[options]', help.includes(flags) ? '[connection] [options]' : '[options]');
+  return `## commitlog ${path.join(' ')}\n\n${codeBlock(own)}`;
+}
+
 it('docs/reference/commands.md has the help of every command (`vitest run -u` writes it)', async () => {
   const commands = (await commandsBelow([])).filter(([name]) => name !== 'agent');
   expect(commands.length).toBeGreaterThan(25);
-  const sections = await Promise.all(
-    commands.map(async (path) => {
-      const text = (await helpOf(path)).replace(/\nGlobal Options:\n(?: .*\n)+/, '').trim();
-      return `## commitlog ${path.join(' ')}\n\n\`\`\`\n${text}\n\`\`\`\n`;
-    }),
-  );
-  const overview = (await helpOf([])).trim();
-  const start =
+  const connection = await connectionHelp();
+  const parts = [
     '# Commands\n\nThis page has the output of `commitlog COMMAND --help`. Every command also accepts the options of\n' +
-    '`commitlog` itself. The [settings](settings.md) of `commitlog agent` have their own page.\n\n' +
-    `\`\`\`\n${overview}\n\`\`\`\n`;
-  await expect([start, ...sections].join('\n')).toMatchFileSnapshot(page);
+      '`commitlog` itself. The [settings](settings.md) of `commitlog agent` have their own page.\n',
+    codeBlock(await helpOf([])),
+    '## Connection flags\n\nA command with `[connection]` in its usage also accepts these flags:\n',
+    codeBlock(`Options:\n${connection.flags}${connection.variables}`),
+    ...(await Promise.all(commands.map((path) => sectionOf(path, connection)))),
+  ];
+  await expect(parts.join('\n')).toMatchFileSnapshot(page);
 });
