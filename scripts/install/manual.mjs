@@ -35,11 +35,11 @@ const ports = [7654, 7655, 7656, 7664, 7665, 7674, 7675];
  */
 export async function checkCommands(installed) {
   const readme = join(installed, 'README.md');
-  const [drinks = ''] = codeBlocksOf(readme, 'ts');
-  const folder = makeFolder('manual', { 'package.json': '{}', 'drinks.mts': drinks });
+  const [firstTest = ''] = codeBlocksOf(readme, 'ts');
+  const folder = makeFolder('manual', { 'package.json': '{}', 'first.test.mts': firstTest });
   await followPage(readme, folder, [
     [/commitlog dev/, ':7656/console'],
-    [/drinks\.mts/, '3 milk no key'],
+    [/first\.test\.mts/, 'pass 1'],
   ]);
 
   const before = readdirSync(folder).join(', ');

@@ -8,13 +8,11 @@ const read = (path: string): string => readFileSync(join(root, path), 'utf8');
 const readme = read('README.md');
 
 describe('the README at the top', () => {
-  it('has the tested example of the client, and its output', () => {
-    const example = read('apps/client/examples/journey.ts')
+  it('has the tested example of the client', () => {
+    const example = read('apps/client/examples/in-a-test.ts')
       .replace('@commitlog/agent', 'commitlog/testing')
       .replace('@commitlog/client', 'commitlog');
     expect(readme).toContain(`\`\`\`ts\n${example}\`\`\``);
-    const [, printed] = /drinks\.mts` prints:\n\n(```\n.*?```)/s.exec(read('apps/client/README.md'))!;
-    expect(readme).toContain(printed!);
   });
 
   it('links to a tutorial with the commands for a cluster of three, at most eight', () => {
@@ -27,6 +25,7 @@ describe('the README at the top', () => {
 
 describe.each([
   'README.md',
+  'CHANGELOG.md',
   'CONTRIBUTING.md',
   'docs/README.md',
   'docs/architecture.md',
@@ -34,6 +33,7 @@ describe.each([
   'docs/compaction.md',
   'docs/concepts.md',
   'docs/start.md',
+  'docs/testing.md',
   'docs/internals/log-format.md',
   'docs/operations.md',
   'docs/deploy.md',

@@ -19,13 +19,21 @@ it.each(['journey.ts', 'worker.ts'])('the README contains %s, which has at most 
   expect(example.trimEnd().split('\n').length).toBeLessThanOrEqual(25);
 });
 
-it.concurrent.each(['journey.ts', 'two-workers.ts'])('%s prints what the README shows', async (name) => {
-  const args = ['--import', 'tsx', `examples/${name}`];
-  const { stdout: printed } = await promisify(execFile)(process.execPath, args, {
+/** Returns the output of an example. Rejects unless its exit status is 0. */
+async function run(name: string): Promise<string> {
+  const { stdout } = await promisify(execFile)(process.execPath, ['--import', 'tsx', `examples/${name}`], {
     cwd: packageDirectory,
     encoding: 'utf8',
     // The package that users install loads much faster than the sources.
     env: { ...process.env, TSX_TSCONFIG_PATH: 'test/installed.json' },
   });
-  expect(readme).toContain(`\`\`\`\n${printed}\`\`\``);
+  return stdout;
+}
+
+it.concurrent.each(['journey.ts', 'two-workers.ts'])('%s prints what the README shows', async (name) => {
+  expect(readme).toContain(`\`\`\`\n${await run(name)}\`\`\``);
+});
+
+it.concurrent('the test in the README at the top passes', async () => {
+  expect(await run('in-a-test.ts')).toContain('pass 1');
 });

@@ -15,7 +15,7 @@ settings: {}
 
 # Access control policy. Nodes apply changes within two minutes, without a restart. Rules name a
 # consumer group as in `p, invoices, group:billing, join, allow`. Add those only when all nodes know
-# them (docs/upgrade.md). The default has none, so that an older pod can restart during an upgrade.
+# them (CHANGELOG.md). The default has none, so that an older pod can restart during an upgrade.
 policy: |
   p, role:operator, *, admin, allow
   p, role:operator, *, produce, allow

@@ -1,0 +1,14 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { createTestCluster } from '@commitlog/agent';
+import { connect, text } from '@commitlog/client';
+
+test('a record outlives its leader', async (t) => {
+  const cluster = await createTestCluster({ nodes: 3 });
+  t.after(() => cluster.stop());
+  await using log = await connect({ servers: cluster.addresses, insecure: true, codec: text() });
+
+  const appended = await log.append('tea'); // on the disks of a quorum
+  await (await cluster.leader()).stop();
+  assert.equal((await log.get(appended)).value, 'tea');
+});
