@@ -10,7 +10,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'a replica whose directory is missing is created again, and votes without its promises',
     patches: [
       {
-        file: 'packages/catalog/src/replicas/hosted-log.ts',
+        file: 'packages/catalog/src/replicas/replica-opener.ts',
         find: 'storageId: replica.id, create: files !== undefined }',
         replace: 'storageId: replica.id, create: true }',
       },
@@ -65,7 +65,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'the catalog does not know that a replica was created, so that each start creates it',
     patches: [
       {
-        file: 'packages/catalog/src/replicas/hosted-log.ts',
+        file: 'packages/catalog/src/replicas/replica-opener.ts',
         find: 'const noted = await register.setCreated(replica, disk);',
         replace: 'const noted = { disk };',
       },
@@ -74,7 +74,7 @@ export const mutants: readonly Mutant[] = [
   {
     name: 'new-replica-never-written',
     trap: 'a new replica takes part before its files are on the disk',
-    patches: [{ file: 'packages/catalog/src/replicas/hosted-log.ts', find: 'await files?.settle();', replace: '' }],
+    patches: [{ file: 'packages/catalog/src/replicas/replica-opener.ts', find: 'await files?.settle();', replace: '' }],
   },
   {
     name: 'founded-twice',
@@ -126,7 +126,7 @@ export const mutants: readonly Mutant[] = [
     patches: [
       {
         file: 'packages/catalog/src/replicas/hosted-log.ts',
-        find: 'await deleteDirectory(this.#directoryOf(replica), files);',
+        find: 'await deleteDirectory(this.#opener.directoryOf(replica), files);',
         replace: '',
       },
     ],
@@ -262,7 +262,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'only one founder of a moving log copies its records, and the others found an empty log',
     patches: [
       {
-        file: 'packages/catalog/src/replicas/hosted-log.ts',
+        file: 'packages/catalog/src/replicas/replica-opener.ts',
         find: 'isNew && log.carrier !== undefined',
         replace: 'isNew && log.carrier !== undefined && founders?.[0] === memberOf(replica)',
       },
@@ -296,7 +296,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'a node removes records by a limit that only its old copy of the catalog still has',
     patches: [
       {
-        file: 'packages/catalog/src/replicas/hosted-log.ts',
+        file: 'packages/catalog/src/replicas/replica-opener.ts',
         find: 'if (log.isCarrier && id === log.id) return true;',
         replace: 'if (policy) return true;',
       },

@@ -1,100 +1,31 @@
-import type { SystemStore } from '@commitlog/cluster';
 import { decisionEveryMs, type Quarantine } from '@commitlog/cluster/internal';
-import { LogError, type RetentionPolicy } from '@commitlog/log';
-import { ConflictError, type Problem, RaftError, type RaftHost } from '@commitlog/raft';
-import {
-  type AppendTurns,
-  type LogMoves,
-  ReplicatedLog,
-  type ReplicatedLogSettings,
-  type Reserve,
-  type RetentionSettings,
-  type ScrubPace,
-  type ScrubProblem,
-} from '@commitlog/replicated-log';
-import {
-  type Clock,
-  type Files,
-  type Logger,
-  NewFiles,
-  type Random,
-  type TaskLimit,
-  type Timer,
-} from '@commitlog/runtime';
-import type { Nodes } from '../placement/placement.js';
-import { memberOf } from '../records/catalog-records.js';
+import { LogError } from '@commitlog/log';
+import { ConflictError, RaftError } from '@commitlog/raft';
+import type { ReplicatedLog } from '@commitlog/replicated-log';
+import type { Clock, Files, Logger, TaskLimit, Timer } from '@commitlog/runtime';
 import type { CatalogEntry, CatalogLog, CatalogReplica } from '../records/catalog-types.js';
 import type { ReplicaRegister } from '../records/replica-register.js';
-import { Arrival, type ArrivalComponents, outdatedCopy } from './arrival.js';
-import type { CarriedIndex } from './carried-index.js';
-import { type ContinuationComponents, continuedLog } from './continuation.js';
+import { outdatedCopy } from './arrival.js';
 import { deleteDirectory } from './delete-directory.js';
-import { Departures } from './departures.js';
-import { electionReporter } from './election-reporter.js';
-import { GroupChanges } from './group-changes.js';
-import { LeaderReturn } from './leader-return.js';
-import { type LogCompactionComponents, logCompaction } from './log-compaction.js';
 import { ReplicaFailures } from './replica-failures.js';
-import { hasRetention, replicaSettings, retentionOf } from './replica-settings.js';
+import type { HostedLogInit, OpenReplica, ReplicaOpener, ReplicaOwner } from './replica-opener.js';
+import { retentionOf } from './replica-settings.js';
 
-/** Settings that all logs of a node share. */
-export type SharedLogSettings = Omit<
-  ReplicatedLogSettings,
-  'id' | 'node' | 'dir' | 'storageId' | 'founders' | 'firstOffset' | 'create' | 'retention' | 'producerIds'
-> & { readonly retention?: Pick<RetentionSettings, 'checkMs'> };
+/** Without `release`, replicas that have left are deleted at once. */
+export type ReplicaQuarantine = Pick<Quarantine, 'has' | 'add'> & Partial<Pick<Quarantine, 'release'>>;
 
-export interface HostedLogInit {
-  readonly node: string;
-  /** Storage id of the node's data directory. */
-  readonly disk: string;
-  /** The directory that contains one directory for each replica. */
-  readonly dir: string;
-  readonly settings: SharedLogSettings;
-  /** Size up to which logs share a Raft group. Default: 0, so that each has its own. */
-  readonly smallBytesMax?: number;
-}
-
-export interface HostedLogComponents
-  extends Pick<ArrivalComponents, 'carrierOf' | 'currentEntry'>,
-    Pick<ContinuationComponents, 'rewindCursors'>,
-    Pick<LogCompactionComponents, 'nodeCompaction'> {
-  readonly host: RaftHost;
+export interface HostedLogComponents {
+  readonly newOpener: (owner: ReplicaOwner) => ReplicaOpener;
+  readonly register: ReplicaRegister;
+  readonly quarantine: ReplicaQuarantine;
   readonly files: Files;
-  /** Space for a full disk, which all replicas of this node share. */
-  readonly reserve: Reserve;
-  readonly turns: AppendTurns;
-  readonly scrubPace?: ScrubPace;
   readonly clock: Clock;
-  /** Whether this node may delete records and logs for their age. Default: true. */
-  readonly isClockTrusted?: () => boolean;
-  readonly random: Random;
   readonly logger: Logger;
   readonly metrics: { problem(kind: string): void };
-  readonly onProblem: (problem: Problem | ScrubProblem) => void;
-  /** Called when a log has a new leader. */
-  readonly onLeader?: () => void;
-  /** The nodes of the cluster. */
-  readonly nodes: () => Nodes;
-  readonly store: SystemStore;
-  readonly register: ReplicaRegister;
-  /** Without `release`, replicas that have left are deleted at once. */
-  readonly quarantine: Pick<Quarantine, 'has' | 'add'> & Partial<Pick<Quarantine, 'release'>>;
-  readonly carried: CarriedIndex;
-  readonly moves: LogMoves;
   /** Limits how many logs open at the same time. */
   readonly limit: TaskLimit;
   /** The same for logs whose replica on this node is new. */
   readonly newLimit: TaskLimit;
-}
-
-interface OpenReplica {
-  /** As the catalog described it when it was opened. */
-  readonly replica: CatalogReplica;
-  readonly log: ReplicatedLog;
-  readonly changes: GroupChanges;
-  readonly leaderReturn: LeaderReturn;
-  /** Only for a carrier. */
-  readonly departures: Departures | undefined;
 }
 
 /**
@@ -106,7 +37,7 @@ interface OpenReplica {
 export class HostedLog {
   readonly #init: HostedLogInit;
   readonly #with: HostedLogComponents;
-  readonly #arrival: Arrival;
+  readonly #opener: ReplicaOpener;
   readonly #failures: ReplicaFailures;
   #entry: CatalogEntry;
   #open: OpenReplica | undefined;
@@ -119,7 +50,16 @@ export class HostedLog {
     this.#entry = entry;
     this.#init = init;
     this.#with = components;
-    this.#arrival = new Arrival(init, components);
+    this.#opener = components.newOpener({
+      entry: () => this.#entry,
+      onOpen: (open) => this.#started(open),
+      onRole: () => {
+        this.#checkGroup();
+        this.#open?.departures?.checkAll();
+      },
+      onCarried: (id) => this.checkCarried(id),
+      onFailed: (replica, error) => this.#failed(replica, error),
+    });
     this.#failures = new ReplicaFailures(components.clock);
   }
 
@@ -157,7 +97,7 @@ export class HostedLog {
    * @throws the error of the present attempt
    */
   settle(entry: CatalogEntry = this.#entry): Promise<void> {
-    this.#arrival.changed(this.#entry.log, entry.log);
+    this.#opener.arrival.changed(this.#entry.log, entry.log);
     this.#entry = entry;
     this.#hasNews = true;
     this.#settling ??= this.#settle();
@@ -180,7 +120,7 @@ export class HostedLog {
 
   async close(): Promise<void> {
     this.#isClosed = true;
-    this.#arrival.stop();
+    this.#opener.arrival.stop();
     this.#retry?.cancel();
     await this.#settling?.catch(() => {});
     await this.#close();
@@ -254,7 +194,7 @@ export class HostedLog {
     let cause: unknown;
     if (isNew || replica.disk === disk) {
       try {
-        await this.#start(replica, isNew);
+        await this.#opener.open(replica, isNew);
         if (replica.state === 'lost') await register.setFound(replica);
         return;
       } catch (error) {
@@ -268,97 +208,20 @@ export class HostedLog {
     await register.setLost(replica, { isDeleted: isMissing(cause) });
   }
 
-  async #start(replica: CatalogReplica, isNew: boolean): Promise<void> {
-    const { register, currentEntry, clock, random, logger, metrics } = this.#with;
-    const { node, disk, dir, settings, smallBytesMax = 0 } = this.#init;
-    const log = await this.#logOf(replica, isNew);
-    const founders = log.founders?.includes(memberOf(replica)) === true ? log.founders : undefined;
-    const isCopied = isNew && log.carrier !== undefined;
-    if (isNew) await this.#deleteLeftovers(replica);
-    // The node's data directory: its name was synced when it was opened.
-    const durable = dir.slice(0, dir.lastIndexOf('/'));
-    const newFiles = isNew ? new NewFiles(this.#with.files, durable, { defersDirectories: true }) : undefined;
-    const files = isCopied
-      ? await this.#arrival.copy(log, { ...settings, dir: this.#directoryOf(replica), storageId: replica.id }, newFiles)
-      : newFiles;
-    const reportElection = electionReporter(() => this.#entry.log, logger);
-    const replicated = await ReplicatedLog.open(
-      {
-        ...replicaSettings(log, settings, this.#with.carried),
-        ...{ node, dir: this.#directoryOf(replica), storageId: replica.id, create: files !== undefined },
-        ...(isNew && !isCopied && founders && { founders: { voters: founders, learners: [] } }),
-      },
-      {
-        ...this.#with,
-        ...(files && { files }),
-        ...logCompaction(() => this.#entry.log, this.#with),
-        beforeJoining: async () => {
-          if (!isNew) return;
-          await files?.settle();
-          const noted = await register.setCreated(replica, disk);
-          if (noted?.disk !== disk) throw new Error(`replica ${replica.id} was removed or created elsewhere meanwhile`);
-        },
-        // Raft calls this within a step.
-        onRole: (role, term, leader, cause) => {
-          reportElection(role, term, leader, cause);
-          queueMicrotask(() => {
-            this.#checkGroup();
-            this.#open?.departures?.checkAll();
-          });
-          this.#with.onLeader?.();
-        },
-        onCarried: (id) => this.checkCarried(id),
-        isRetentionCurrent: (policy, id = log.id) => this.#isRetentionCurrent(policy, id),
-        onFailed: (error) => {
-          if (error instanceof ConflictError)
-            return this.#quarantine(replica, `conflicts with its leader (${error.message})`, error);
-          metrics.problem('replica-failed');
-          logger.error({ error, log: log.name }, 'a replica has failed: it is opened again');
-          this.#tryAgain(this.#failures.stopped(error));
-        },
-      },
-    );
-    const changes = new GroupChanges({
-      ...{ log: replicated, register, clock, logger },
-      entry: () => this.#entry,
-      currentEntry: () => currentEntry(log.id),
-    });
-    const leaderReturn = new LeaderReturn({ log: replicated, entry: () => this.#entry, clock, random, logger });
-    const departures = log.isCarrier
-      ? new Departures({ carrier: log.id, smallBytesMax }, { ...this.#with, log: replicated })
-      : undefined;
-    this.#open = { replica, log: replicated, changes, leaderReturn, departures };
-    if (replicated.member.state !== 'failed') this.#failures.opened();
-    departures?.checkAll();
-    // A log that moves is frozen meanwhile, so its other founders do not wait for the first one.
-    const first = founders?.[0];
-    if (isNew && first !== undefined && (!isCopied || first === memberOf(replica))) replicated.found(first);
+  #started(open: OpenReplica): void {
+    this.#open = open;
+    if (open.log.member.state !== 'failed') this.#failures.opened();
+    open.departures?.checkAll();
   }
 
-  /** The log with the Raft group to which a replica belongs. Moves and recoveries change that. */
-  async #logOf(replica: CatalogReplica, isNew: boolean): Promise<CatalogLog> {
-    const seen = await this.#arrival.logOf(replica, this.#entry.log);
-    if (isNew) return seen;
-    const { node, settings: shared } = this.#init;
-    const place = { node, dir: this.#directoryOf(replica), storageId: replica.id };
-    const settings = { ...replicaSettings(seen, shared, this.#with.carried), ...place };
-    return await continuedLog({ seen, replica, settings }, this.#with);
-  }
-
-  /** This node's copy of the catalog may have a limit that was lifted long ago. */
-  async #isRetentionCurrent(policy: RetentionPolicy, id: string): Promise<boolean> {
-    const { currentEntry, metrics, logger } = this.#with;
-    const { log } = this.#entry;
-    // A carrier's own policy never changes, so it frees space also without the catalog.
-    if (log.isCarrier && id === log.id) return true;
-    try {
-      const current = await currentEntry(id);
-      return current !== undefined && hasRetention(current.log, policy);
-    } catch (error) {
-      metrics.problem('retention-paused');
-      logger.warn({ error, log: log.name }, 'retention pauses until the catalog confirms the limit');
-      throw error;
+  #failed(replica: CatalogReplica, error: unknown): void {
+    if (error instanceof ConflictError) {
+      this.#quarantine(replica, `conflicts with its leader (${error.message})`, error);
+      return;
     }
+    this.#with.metrics.problem('replica-failed');
+    this.#with.logger.error({ error, log: this.#entry.log.name }, 'a replica has failed: it is opened again');
+    this.#tryAgain(this.#failures.stopped(error));
   }
 
   #quarantine({ id }: CatalogReplica, finding: string, { isDoubt }: { readonly isDoubt: boolean }): void {
@@ -372,17 +235,6 @@ export class HostedLog {
     this.#tryAgain(0);
   }
 
-  /** An earlier attempt may have been interrupted before its files were synced. */
-  async #deleteLeftovers(replica: CatalogReplica): Promise<void> {
-    const { files } = this.#with;
-    const path = this.#directoryOf(replica);
-    const hasLeftovers = await files.list(path).then(
-      () => true,
-      () => false,
-    );
-    if (hasLeftovers) await deleteDirectory(path, files);
-  }
-
   async #delete(replica: CatalogReplica): Promise<void> {
     const { files, register, logger } = this.#with;
     if (this.#open?.replica.id === replica.id) await this.#close();
@@ -394,7 +246,7 @@ export class HostedLog {
         { isDoubt: true },
       );
     }
-    await deleteDirectory(this.#directoryOf(replica), files);
+    await deleteDirectory(this.#opener.directoryOf(replica), files);
     await register.forget(replica);
     logger.info({ log: this.#entry.log.name }, 'deleted a replica that has left its group');
     const replicas = this.#entry.replicas.filter(({ id }) => id !== replica.id);
@@ -423,10 +275,6 @@ export class HostedLog {
   #checkGroup(): void {
     this.#open?.changes.check();
     this.#open?.leaderReturn.check();
-  }
-
-  #directoryOf({ id }: CatalogReplica): string {
-    return `${this.#init.dir}/${id}`;
   }
 }
 

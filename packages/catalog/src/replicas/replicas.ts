@@ -2,7 +2,13 @@ import { setMaxListeners } from 'node:events';
 import type { SystemStore } from '@commitlog/cluster';
 import { handOverAll, leadsOthers } from '@commitlog/cluster/internal';
 import { KvError } from '@commitlog/kv';
-import { AppendTurns, type ReplicatedLog, Reserve, type ServedLog } from '@commitlog/replicated-log';
+import {
+  AppendTurns,
+  type ReplicatedLog,
+  type ReplicatedLogComponents,
+  Reserve,
+  type ServedLog,
+} from '@commitlog/replicated-log';
 import { sleep, TaskLimit, untilAborted, Wakeup } from '@commitlog/runtime';
 import {
   entryOf,
@@ -17,28 +23,15 @@ import {
 import type { Catalog, CatalogEntry, CatalogLog } from '../records/catalog-types.js';
 import { ReplicaRegister } from '../records/replica-register.js';
 import { CarriedIndex } from './carried-index.js';
-import { HostedLog, type HostedLogComponents, type HostedLogInit } from './hosted-log.js';
+import { HostedLog, type HostedLogComponents, type ReplicaQuarantine } from './hosted-log.js';
 import type { LogChanges } from './log-changes.js';
+import { type HostedLogInit, ReplicaOpener, type ReplicaOpenerComponents } from './replica-opener.js';
 
 export interface ReplicasComponents
-  extends Pick<
-    HostedLogComponents,
-    | 'host'
-    | 'nodes'
-    | 'files'
-    | 'clock'
-    | 'random'
-    | 'logger'
-    | 'metrics'
-    | 'onProblem'
-    | 'onLeader'
-    | 'quarantine'
-    | 'rewindCursors'
-    | 'scrubPace'
-    | 'nodeCompaction'
-    | 'isClockTrusted'
-    | 'store'
-  > {
+  extends Omit<ReplicaOpenerComponents, 'shared' | 'register' | 'carried' | 'carrierOf' | 'currentEntry'>,
+    Pick<ReplicatedLogComponents, 'host' | 'files' | 'clock' | 'random' | 'scrubPace' | 'isClockTrusted'>,
+    Required<Pick<ReplicatedLogComponents, 'onProblem'>> {
+  readonly quarantine: ReplicaQuarantine;
   readonly catalog: Pick<Catalog, 'watch' | 'entries'>;
   /** Awaited before the catalog learns that a replica of this node is lost. */
   readonly beforeLoss?: () => Promise<void>;
@@ -87,20 +80,29 @@ export class Replicas {
     // Each call of the store listens, and many logs may open at the same time.
     setMaxListeners(0, this.#closed.signal);
     this.#with = { ...components, store: endedBy(this.#closed.signal, components.store) };
-    this.#ofLogs = {
-      ...components,
+    const { host, files, clock, random, scrubPace, isClockTrusted, onProblem, quarantine, logger, metrics } =
+      components;
+    const shared: ReplicatedLogComponents = {
+      ...{ host, files, clock, random, onProblem },
+      ...(scrubPace && { scrubPace }),
+      ...(isClockTrusted && { isClockTrusted }),
       // In the directory of `default`, which every node has on the disk of its replicas.
-      reserve: new Reserve(`${init.dir}/${components.defaultLog.id}`, components.files, sharedReserve),
+      reserve: new Reserve(`${init.dir}/${components.defaultLog.id}`, files, sharedReserve),
       turns: new AppendTurns(components),
-      store: this.#with.store,
-      register: new ReplicaRegister(this.#with),
-      carried: this.#carried,
-      carrierOf: (id) => this.groupOf(id),
       moves: {
         hasMoved: async (id) => (await this.#read(id, true))?.log.carrier === undefined,
         successorOf: (id) => this.#successorOf(id),
       },
+    };
+    const register = new ReplicaRegister(this.#with);
+    const ofOpeners: ReplicaOpenerComponents = {
+      ...{ ...this.#with, shared, register, carried: this.#carried },
+      carrierOf: (id) => this.groupOf(id),
       currentEntry: (id) => this.#read(id, true),
+    };
+    this.#ofLogs = {
+      ...{ register, quarantine, files, clock, logger, metrics },
+      newOpener: (owner) => new ReplicaOpener(init, owner, ofOpeners),
       limit: new TaskLimit(openingMax),
       newLimit: new TaskLimit(creatingMax),
     };

@@ -1,0 +1,199 @@
+import type { RetentionPolicy } from '@commitlog/log';
+import {
+  ReplicatedLog,
+  type ReplicatedLogComponents,
+  type ReplicatedLogSettings,
+  type RetentionSettings,
+} from '@commitlog/replicated-log';
+import { NewFiles } from '@commitlog/runtime';
+import type { Nodes } from '../placement/placement.js';
+import { memberOf } from '../records/catalog-records.js';
+import type { CatalogEntry, CatalogLog, CatalogReplica } from '../records/catalog-types.js';
+import type { ReplicaRegister } from '../records/replica-register.js';
+import { Arrival, type ArrivalComponents } from './arrival.js';
+import type { CarriedIndex } from './carried-index.js';
+import { type ContinuationComponents, continuedLog } from './continuation.js';
+import { deleteDirectory } from './delete-directory.js';
+import { Departures } from './departures.js';
+import { electionReporter } from './election-reporter.js';
+import { GroupChanges } from './group-changes.js';
+import { LeaderReturn } from './leader-return.js';
+import { type LogCompactionComponents, logCompaction } from './log-compaction.js';
+import { hasRetention, replicaSettings } from './replica-settings.js';
+
+/** Settings that all logs of a node share. */
+export type SharedLogSettings = Omit<
+  ReplicatedLogSettings,
+  'id' | 'node' | 'dir' | 'storageId' | 'founders' | 'firstOffset' | 'create' | 'retention' | 'producerIds'
+> & { readonly retention?: Pick<RetentionSettings, 'checkMs'> };
+
+export interface HostedLogInit {
+  readonly node: string;
+  /** Storage id of the node's data directory. */
+  readonly disk: string;
+  /** The directory that contains one directory for each replica. */
+  readonly dir: string;
+  readonly settings: SharedLogSettings;
+  /** Size up to which logs share a Raft group. Default: 0, so that each has its own. */
+  readonly smallBytesMax?: number;
+}
+
+export interface ReplicaOpenerComponents
+  extends Pick<ArrivalComponents, 'carrierOf' | 'currentEntry'>,
+    Pick<ContinuationComponents, 'store' | 'rewindCursors' | 'logger'>,
+    Pick<LogCompactionComponents, 'nodeCompaction'> {
+  /** What all replicated logs of this node share. */
+  readonly shared: ReplicatedLogComponents;
+  readonly register: ReplicaRegister;
+  readonly carried: CarriedIndex;
+  /** The nodes of the cluster. */
+  readonly nodes: () => Nodes;
+  readonly metrics: { problem(kind: string): void };
+  /** Called when a log has a new leader. */
+  readonly onLeader?: () => void;
+}
+
+export interface OpenReplica {
+  /** As the catalog described it when it was opened. */
+  readonly replica: CatalogReplica;
+  readonly log: ReplicatedLog;
+  readonly changes: GroupChanges;
+  readonly leaderReturn: LeaderReturn;
+  /** Only for a carrier. */
+  readonly departures: Departures | undefined;
+}
+
+export interface ReplicaOwner {
+  /** The log in this node's copy of the catalog. */
+  readonly entry: () => CatalogEntry;
+  /** Called before a new replica founds its group. */
+  readonly onOpen: (open: OpenReplica) => void;
+  readonly onRole: () => void;
+  readonly onCarried: (id: string) => void;
+  readonly onFailed: (replica: CatalogReplica, error: unknown) => void;
+}
+
+/** Opens the replicas of one log: a new one, a copy from its carrier, or one that the disk has. */
+export class ReplicaOpener {
+  readonly arrival: Arrival;
+  readonly #init: HostedLogInit;
+  readonly #owner: ReplicaOwner;
+  readonly #with: ReplicaOpenerComponents;
+
+  constructor(init: HostedLogInit, owner: ReplicaOwner, components: ReplicaOpenerComponents) {
+    this.#init = init;
+    this.#owner = owner;
+    this.#with = components;
+    const { carrierOf, currentEntry } = components;
+    const { files, clock, reserve } = components.shared;
+    this.arrival = new Arrival(init, { files, clock, reserve, carrierOf, currentEntry });
+  }
+
+  directoryOf({ id }: CatalogReplica): string {
+    return `${this.#init.dir}/${id}`;
+  }
+
+  async open(replica: CatalogReplica, isNew: boolean): Promise<void> {
+    const { shared, register, carried } = this.#with;
+    const { node, disk, dir, settings } = this.#init;
+    const log = await this.#logOf(replica, isNew);
+    const founders = log.founders?.includes(memberOf(replica)) === true ? log.founders : undefined;
+    const isCopied = isNew && log.carrier !== undefined;
+    if (isNew) await this.#deleteLeftovers(replica);
+    // The node's data directory: its name was synced when it was opened.
+    const durable = dir.slice(0, dir.lastIndexOf('/'));
+    const newFiles = isNew ? new NewFiles(shared.files, durable, { defersDirectories: true }) : undefined;
+    const files = isCopied
+      ? await this.arrival.copy(log, { ...settings, dir: this.directoryOf(replica), storageId: replica.id }, newFiles)
+      : newFiles;
+    const beforeJoining = async (): Promise<void> => {
+      if (!isNew) return;
+      await files?.settle();
+      const noted = await register.setCreated(replica, disk);
+      if (noted?.disk !== disk) throw new Error(`replica ${replica.id} was removed or created elsewhere meanwhile`);
+    };
+    const replicated = await ReplicatedLog.open(
+      {
+        ...replicaSettings(log, settings, carried),
+        ...{ node, dir: this.directoryOf(replica), storageId: replica.id, create: files !== undefined },
+        ...(isNew && !isCopied && founders && { founders: { voters: founders, learners: [] } }),
+      },
+      { ...this.#componentsOf(replica), ...(files && { files }), beforeJoining },
+    );
+    this.#owner.onOpen({ replica, log: replicated, ...this.#leaderTasks(log, replicated) });
+    // A log that moves is frozen meanwhile, so its other founders do not wait for the first one.
+    const first = founders?.[0];
+    if (isNew && first !== undefined && (!isCopied || first === memberOf(replica))) replicated.found(first);
+  }
+
+  #componentsOf(replica: CatalogReplica): ReplicatedLogComponents {
+    const { shared, logger, onLeader } = this.#with;
+    const { entry, onRole, onCarried, onFailed } = this.#owner;
+    const reportElection = electionReporter(() => entry().log, logger);
+    return {
+      ...shared,
+      ...logCompaction(() => entry().log, this.#with),
+      // Raft calls this within a step.
+      onRole: (role, term, leader, cause) => {
+        reportElection(role, term, leader, cause);
+        queueMicrotask(onRole);
+        onLeader?.();
+      },
+      onCarried,
+      isRetentionCurrent: (policy, id = entry().log.id) => this.#isRetentionCurrent(policy, id),
+      onFailed: (error) => onFailed(replica, error),
+    };
+  }
+
+  /** What a replica does while it leads. */
+  #leaderTasks({ id, isCarrier }: CatalogLog, log: ReplicatedLog): Omit<OpenReplica, 'replica' | 'log'> {
+    const { register, currentEntry, carried, nodes, store, logger } = this.#with;
+    const { clock, random } = this.#with.shared;
+    const { smallBytesMax = 0 } = this.#init;
+    const { entry } = this.#owner;
+    return {
+      changes: new GroupChanges({ log, entry, register, clock, logger, currentEntry: () => currentEntry(id) }),
+      leaderReturn: new LeaderReturn({ log, entry, clock, random, logger }),
+      departures: isCarrier
+        ? new Departures({ carrier: id, smallBytesMax }, { log, carried, nodes, store, clock, random, logger })
+        : undefined,
+    };
+  }
+
+  /** The log with the Raft group to which a replica belongs. Moves and recoveries change that. */
+  async #logOf(replica: CatalogReplica, isNew: boolean): Promise<CatalogLog> {
+    const seen = await this.arrival.logOf(replica, this.#owner.entry().log);
+    if (isNew) return seen;
+    const { shared, carried, store, rewindCursors, logger } = this.#with;
+    const place = { node: this.#init.node, dir: this.directoryOf(replica), storageId: replica.id };
+    const settings = { ...replicaSettings(seen, this.#init.settings, carried), ...place };
+    return await continuedLog({ seen, replica, settings }, { ...shared, store, rewindCursors, logger });
+  }
+
+  /** This node's copy of the catalog may have a limit that was lifted long ago. */
+  async #isRetentionCurrent(policy: RetentionPolicy, id: string): Promise<boolean> {
+    const { currentEntry, metrics, logger } = this.#with;
+    const { log } = this.#owner.entry();
+    // A carrier's own policy never changes, so it frees space also without the catalog.
+    if (log.isCarrier && id === log.id) return true;
+    try {
+      const current = await currentEntry(id);
+      return current !== undefined && hasRetention(current.log, policy);
+    } catch (error) {
+      metrics.problem('retention-paused');
+      logger.warn({ error, log: log.name }, 'retention pauses until the catalog confirms the limit');
+      throw error;
+    }
+  }
+
+  /** An earlier attempt may have been interrupted before its files were synced. */
+  async #deleteLeftovers(replica: CatalogReplica): Promise<void> {
+    const { files } = this.#with.shared;
+    const path = this.directoryOf(replica);
+    const hasLeftovers = await files.list(path).then(
+      () => true,
+      () => false,
+    );
+    if (hasLeftovers) await deleteDirectory(path, files);
+  }
+}
