@@ -2,11 +2,12 @@ import { adminV1, type CallContext, logsV1, logV1, manyLogsV1 } from '@commitlog
 import { inspectionV1, membershipV1, peerProtocol, requestsV1, systemV1 } from '@commitlog/api/peer';
 import { Tokens } from '@commitlog/auth/server';
 import { DataDirectory, type Identity, type NodeGroup } from '@commitlog/cluster';
-import { insecurePeers, newId, Quarantine } from '@commitlog/cluster/internal';
+import { newId, Quarantine } from '@commitlog/cluster/internal';
 import type { Service } from '@commitlog/simulation/cluster';
 import { ClusterNode, type ClusterNodeComponents } from '../src/assembly/cluster-node.js';
 import { resolveConfiguration } from '../src/configuration/configuration.js';
 import type { Configuration } from '../src/configuration/settings.js';
+import { insecurePeers } from '../src/security/peer-tls.js';
 import { clusterName, type Server } from './network/channels.js';
 import { addressesOf } from './network/gossip.js';
 import type { ObservedHost } from './observed-host.js';

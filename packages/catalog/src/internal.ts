@@ -4,21 +4,18 @@
  * @internal
  */
 
-export { canShare, newCarrier } from './logs/activation.js';
 export { contentTypeOf } from './logs/deletion.js';
 export { logsMax } from './logs/log-count.js';
 export { defaultSettings } from './logs/log-settings.js';
 export { type NameSearch, searchNames } from './logs/name-search.js';
 export { partitionNames } from './logs/partitions.js';
+export { RestoredReplicas } from './offline/restored-replicas.js';
+export { logsIn } from './offline/stored-logs.js';
 export { examplesMax, type LogRisk } from './placement/logs-health.js';
 export { preferredLeader } from './placement/preferred-leader.js';
 export {
   decodeLog,
-  decodeReplica,
-  encodeLog,
-  encodeReplica,
   isForksOnly,
-  isPlaced,
   keys,
   logsPerTurn,
   memberOf,
@@ -26,23 +23,12 @@ export {
   prefixes,
   startOf,
 } from './records/catalog-records.js';
-export {
-  decodePartitioned,
-  type PartitionedRecord,
-  parsePartition,
-  partitionedNameOf,
-  partitionedPrefixes,
-  partitionedRecords,
-  partitionsText,
-  placeIn,
-} from './records/partitioned-records.js';
-export { sealsPrefix } from './records/pending-seals.js';
+export { parsePartition, partitionedNameOf, partitionsText } from './records/partitioned-records.js';
 export { transact } from './records/transact.js';
 export { recoveryServices } from './recovery/replicas-service.js';
 export { CatchUp } from './replicas/catch-up.js';
 export { LogChanges } from './replicas/log-changes.js';
 export type { SharedLogSettings } from './replicas/replica-opener.js';
-export { carrierSegmentBytesMax } from './replicas/replica-settings.js';
 export { isSealed, mayLackSeal } from './replicas/seal.js';
 export { SealDelivery } from './replicas/seal-delivery.js';
 export { sealSender } from './replicas/send-seal.js';

@@ -25,7 +25,7 @@ export type { NodeComponents, NodeParts, NodeSettings } from './node/node-parts.
 export { ofThisNode } from './peers/forwarding.js';
 export { GossipExchanges, type GossipExchangesComponents } from './peers/gossip-exchanges.js';
 export { KeyringFile } from './peers/keyring-file.js';
-export { insecurePeers, openPeerTls, type PeerCredentials } from './peers/peer-credentials.js';
+export type { PeerCredentials } from './peers/peer-credentials.js';
 export { type Follower, isReplaced, PendingAnswers } from './peers/pending-answers.js';
 export { type DecidedFinding, decideQuarantine, type QuarantineAction, readQuarantine } from './quarantine/findings.js';
 export { decisionEveryMs, Quarantine } from './quarantine/quarantine.js';

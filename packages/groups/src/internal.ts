@@ -11,10 +11,9 @@ export { type KafkaCoordinator, remoteKafkaCoordinator, type SendKafkaCall } fro
 export type { Committed } from './kafka/kafka-groups.js';
 export { NodeGroups } from './node-groups.js';
 export { cursorsAhead, rewindCursors } from './restore/cursor-rewind.js';
-export { type GroupToRestore, type Input, RestoredCursors } from './restore/restored-cursors.js';
-export { RestoredLetters } from './restore/restored-letters.js';
+export type { GroupToRestore } from './restore/restored-cursors.js';
+export { groupsIn, RestoredGroups } from './restore/restored-groups.js';
 export {
-  CursorScan,
   decodeCursor,
   decodeGroup,
   decodeLatest,

@@ -1,6 +1,6 @@
 import { protocolNumbers } from '@commitlog/api/peer';
 import type { LogSettings } from '@commitlog/catalog';
-import { prefixes, type SharedLogSettings, sealsPrefix } from '@commitlog/catalog/internal';
+import { prefixes, type SharedLogSettings } from '@commitlog/catalog/internal';
 import type { Identity, ReconcilerInit, SystemGroupInit } from '@commitlog/cluster';
 import { decodeClusterState, type NodeSettings, storageIdIn } from '@commitlog/cluster/internal';
 import { groupKeys } from '@commitlog/groups/internal';
@@ -136,7 +136,7 @@ function systemSettings(configuration: Configuration, identity: Identity): Syste
       // Cursors change every second, and would displace the changes of the catalog.
       unwatchedPrefixes: [groupKeys.prefix],
       // Deleting, undeleting and purging a log change these keys.
-      essentialPrefixes: [prefixes.deleted, sealsPrefix],
+      essentialPrefixes: [prefixes.deleted, prefixes.seals],
     },
   };
 }

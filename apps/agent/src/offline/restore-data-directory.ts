@@ -1,23 +1,13 @@
 import { defaultLog } from '@commitlog/api';
 import { peerProtocol } from '@commitlog/api/peer';
-import type { CatalogEntry, CatalogLog, LogSettings, LogStream, PartitionedLog } from '@commitlog/catalog';
-import { encodeLog, encodeReplica, keys } from '@commitlog/catalog/internal';
+import type { CatalogLog, LogSettings, LogStream, PartitionedLog } from '@commitlog/catalog';
+import { RestoredReplicas } from '@commitlog/catalog/internal';
 import { AgentError, DataDirectory } from '@commitlog/cluster';
 import { newId, systemId } from '@commitlog/cluster/internal';
-import {
-  encodeCursor,
-  encodeGroup,
-  type GroupToRestore,
-  groupKeys,
-  type Input,
-  RestoredCursors,
-  RestoredLetters,
-} from '@commitlog/groups/internal';
+import { type GroupToRestore, RestoredGroups } from '@commitlog/groups/internal';
 import type { LogPosition } from '@commitlog/log';
 import type { RestoredRecords } from '@commitlog/replicated-log';
 import type { Clock, Files, Random } from '@commitlog/runtime';
-import { RestoredPartitions } from './restored-partitions.js';
-import { RestoredReplicas } from './restored-replicas.js';
 import { restoreStore, type StoreContent } from './restored-store.js';
 
 /** The records of a log. */
@@ -140,7 +130,8 @@ async function restoreLogs(
   replicas: RestoredReplicas,
   { clock, random }: Components,
 ): Promise<{ readonly content: StoreContent; readonly restored: RestoredDirectory } | undefined> {
-  const cursors = new RestoredCursors(groups);
+  const consumers = new RestoredGroups(groups);
+  const { cursors } = consumers;
   const observed = (
     name: string,
     { batches, compacted, emptyAt, isClosed = false, mayLackResults }: RecordsToRestore,
@@ -152,36 +143,19 @@ async function restoreLogs(
   if (firstEnd === undefined) return undefined;
   const ids = new NewIds(random);
   const others = new Map<string, RestoredLog>();
-  const inputs = new Map<string, Input>([[defaultLog, { name: defaultLog, nextOffset: firstEnd.nextOffset }]]);
-  const partitions = new RestoredPartitions();
-  const letters = new RestoredLetters(groups);
+  consumers.add({ id: defaultLog, newId: defaultLog, name: defaultLog, nextOffset: firstEnd.nextOffset });
   for await (const log of logs) {
-    const { id, name, stream, partitionOf } = log;
-    if (partitionOf !== undefined) partitions.add({ ...partitionOf, id: ids.of(partitionOf.id) });
+    const { id, name, stream, partitionOf, deadLettersOf } = log;
+    if (partitionOf !== undefined) replicas.partitions.add({ ...partitionOf, id: ids.of(partitionOf.id) });
     const end = await replicas.add(createdLog(log, ids, random), observed(name, log));
-    inputs.set(id, { name, nextOffset: end?.nextOffset ?? stream?.fork?.offset ?? 0 });
-    if (log.deadLettersOf !== undefined && end !== undefined) {
-      letters.add({ id, newId: ids.of(id), source: log.deadLettersOf, nextOffset: end.nextOffset });
-    }
+    const nextOffset = end?.nextOffset ?? stream?.fork?.offset ?? 0;
+    consumers.add({ id, newId: ids.of(id), name, nextOffset, source: end && deadLettersOf });
     if (end !== undefined) others.set(name, endOf(end));
   }
-  await replicas.finish();
-  const entries = withDeadLetterLinks(replicas.entries).map((entry) => partitions.placed(entry));
-  const content = [...entries.flatMap(contentOf), ...partitions.content];
+  const catalog = await replicas.finish();
   // After the logs: a group reads logs that are newer from their start.
-  for (const group of groups) {
-    const { createdMs, subscriptions, expires } = group;
-    const record = { createdMs, subscriptions, isRestored: true, ...(expires && { kafkaUsedMs: clock.wallMs() }) };
-    content.push([groupKeys.group(group.name), encodeGroup(record)]);
-    for (const [log, cursor] of cursors.of(group, inputs, clock.wallMs())) {
-      const stored = { ...cursor, ...letters.of(group, log, inputs.get(log)!.nextOffset) };
-      content.push([groupKeys.cursor(group.name, ids.of(log)), encodeCursor(stored)]);
-    }
-  }
-  return {
-    content,
-    restored: { ...endOf(firstEnd), others, warnings: [...partitions.warnings(entries), ...cursors.warnings] },
-  };
+  const content = [...catalog.content, ...consumers.content(clock.wallMs())];
+  return { content, restored: { ...endOf(firstEnd), others, warnings: [...catalog.warnings, ...cursors.warnings] } };
 }
 
 /**
@@ -215,29 +189,6 @@ function createdLog(
     ...(stream && { stream: { ...stream, ...(fork && { fork }) } }),
     ...(deadLettersOf && { deadLettersOf: ids.of(deadLettersOf) }),
   };
-}
-
-/** Names the dead-letter logs in their sources, so that they follow a deletion. */
-function withDeadLetterLinks(entries: readonly CatalogEntry[]): readonly CatalogEntry[] {
-  const links = new Map<string, readonly string[]>();
-  for (const { id, deadLettersOf } of entries.map(({ log }) => log)) {
-    if (deadLettersOf !== undefined) links.set(deadLettersOf, [...(links.get(deadLettersOf) ?? []), id]);
-  }
-  return entries.map((entry) => {
-    const deadLetterLogs = links.get(entry.log.id);
-    return deadLetterLogs === undefined ? entry : { ...entry, log: { ...entry.log, deadLetterLogs } };
-  });
-}
-
-/** A log's part of the catalog. */
-function contentOf({ log, replicas }: CatalogEntry): StoreContent {
-  const fork = log.stream?.fork;
-  return [
-    ...(log.isCarrier ? [] : [[keys.name(log.name), Buffer.from(log.id)] as const]),
-    [keys.log(log.id), encodeLog(log)],
-    ...(fork === undefined ? [] : [[keys.fork(fork.source, log.id), Buffer.alloc(0)] as const]),
-    ...replicas.map((replica) => [keys.replica(replica), encodeReplica(replica)] as const),
-  ];
 }
 
 function endOf({ nextOffset, term, appendTime }: LogPosition): RestoredLog {

@@ -1,18 +1,10 @@
-import type { CatalogReplica } from '@commitlog/catalog';
-import {
-  decodeLog,
-  decodePartitioned,
-  decodeReplica,
-  partitionedPrefixes,
-  prefixes,
-} from '@commitlog/catalog/internal';
+import { logsIn } from '@commitlog/catalog/internal';
 import type { Identity } from '@commitlog/cluster';
 import { setAsidePath } from '@commitlog/cluster/internal';
-import { CursorScan, decodeGroup, type GroupToRestore, groupKeys, parseGroupKey } from '@commitlog/groups/internal';
-import { type KeyValue, readStoredState, type StoredState } from '@commitlog/kv';
+import { type GroupToRestore, groupsIn } from '@commitlog/groups/internal';
+import { readStoredState, type StoredState } from '@commitlog/kv';
 import { LogError } from '@commitlog/log';
 import type { Clock, Files } from '@commitlog/runtime';
-import { type SettledLogs, settled } from './stored-partitions.js';
 
 /** The data directory of a node that is not running. */
 export interface StoredNode {
@@ -23,11 +15,7 @@ export interface StoredNode {
 }
 
 /** The store of the system group, as one node has it. */
-export interface StoredCatalog extends SettledLogs {
-  /** By id. */
-  readonly replicas: ReadonlyMap<string, CatalogReplica>;
-  readonly groups: readonly GroupToRestore[];
-}
+export type StoredCatalog = ReturnType<typeof logsIn> & { readonly groups: readonly GroupToRestore[] };
 
 export interface StoredCatalogs {
   /** The newest first. */
@@ -57,7 +45,7 @@ export async function readCatalogs(
   const [newest] = states.sort((one, other) => compareEntries(other.applied, one.applied));
   const damage =
     newest === undefined ? unreadable[0] : states.find(({ last }) => compareEntries(last, newest.applied) > 0)?.damage;
-  return { catalogs: states.map(({ keys }) => catalogOf(keys)), unreadable, damage };
+  return { catalogs: states.map(({ keys }) => ({ ...logsIn(keys), groups: groupsIn(keys) })), unreadable, damage };
 }
 
 function storesOf(nodes: readonly StoredNode[]): readonly { dir: string; cluster: string }[] {
@@ -80,55 +68,4 @@ export function compareEntries(one: StoredState['last'], other: StoredState['las
 /** Whether the files of a replica are damaged or missing, and not only locked or forbidden. */
 export function isDamage(error: unknown): error is LogError {
   return error instanceof LogError && ['corrupt', 'damaged', 'wrong-directory', 'io'].includes(error.code);
-}
-
-function catalogOf(entries: readonly KeyValue[]): StoredCatalog {
-  const under = (prefix: string): readonly KeyValue[] => entries.filter(({ key }) => key.startsWith(prefix));
-  const [logs, replicas] = [under(prefixes.logs).map(decodeLog), under(prefixes.replicas).map(decodeReplica)];
-  return {
-    ...settled(logs, under(partitionedPrefixes.logs).map(decodePartitioned)),
-    replicas: new Map(replicas.map((replica) => [replica.id, replica])),
-    groups: groupsIn(under(groupKeys.prefix)),
-  };
-}
-
-function groupsIn(entries: readonly KeyValue[]): readonly GroupToRestore[] {
-  type ByLog = Record<'cursors' | 'resetEpochs' | 'replayEnds', Map<string, number>> & {
-    outputs: Map<string, string>;
-    metadata: Map<string, string>;
-    takesReplays: Map<string, boolean>;
-    restoredResults: Map<string, Readonly<Record<number, number>>>;
-  };
-  const groups = new Map<string, GroupToRestore & ByLog>();
-  // The key of a group comes before those of its cursors.
-  const scan = new CursorScan();
-  for (const entry of entries) {
-    const { kind, group: name } = parseGroupKey(entry.key);
-    if (kind === 'group') {
-      const { createdMs, subscriptions, kafkaUsedMs } = decodeGroup(entry);
-      groups.set(name, {
-        name,
-        createdMs,
-        subscriptions,
-        expires: kafkaUsedMs !== undefined,
-        metadata: new Map(),
-        cursors: new Map(),
-        resetEpochs: new Map(),
-        outputs: new Map(),
-        takesReplays: new Map(),
-        replayEnds: new Map(),
-        restoredResults: new Map(),
-      });
-    }
-    const found = scan.next(entry);
-    if (found === undefined) continue;
-    groups.get(name)?.cursors.set(found.log, found.stored.cursor);
-    groups.get(name)?.resetEpochs.set(found.log, found.stored.resetEpoch);
-    if (found.stored.metadata) groups.get(name)?.metadata.set(found.log, found.stored.metadata);
-    if (found.stored.takesReplays) groups.get(name)?.takesReplays.set(found.log, true);
-    for (const [log, end] of Object.entries(found.stored.replayEnds ?? {})) groups.get(name)?.replayEnds.set(log, end);
-    if (found.stored.restoredResults) groups.get(name)?.restoredResults.set(found.log, found.stored.restoredResults);
-    if (found.stored.outputLog !== undefined) groups.get(name)?.outputs.set(found.log, found.stored.outputLog);
-  }
-  return [...groups.values()];
 }

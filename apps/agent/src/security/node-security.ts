@@ -13,10 +13,11 @@ import {
   type Tokens,
 } from '@commitlog/auth/server';
 import { AgentError } from '@commitlog/cluster';
-import { insecurePeers, openPeerTls, type PeerCredentials } from '@commitlog/cluster/internal';
+import type { PeerCredentials } from '@commitlog/cluster/internal';
 import type { Clock, Files, Logger, Random } from '@commitlog/runtime';
 import type { Configuration } from '../configuration/settings.js';
 import { type NodeTokens, openTokens } from './node-tokens.js';
+import { insecurePeers, openPeerTls } from './peer-tls.js';
 
 /** Credentials and access control of a node. */
 export interface NodeSecurity {

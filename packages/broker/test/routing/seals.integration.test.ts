@@ -1,5 +1,5 @@
 import type { CatalogLog } from '@commitlog/catalog';
-import { sealsPrefix } from '@commitlog/catalog/internal';
+import { prefixes } from '@commitlog/catalog/internal';
 import { LogNodes } from '@commitlog/catalog/test/replicas/log-nodes.js';
 import type { SystemStore } from '@commitlog/cluster';
 import { nodeOf } from '@commitlog/raft';
@@ -32,7 +32,7 @@ const outcome = (work: Promise<unknown>): Promise<string> =>
     ),
   );
 const pendingSeals = async (): Promise<number> =>
-  (await result(nodes.system.store.range({ prefix: sealsPrefix }))).entries.length;
+  (await result(nodes.system.store.range({ prefix: prefixes.seals }))).entries.length;
 
 async function start(smallBytesMax: number, replicas: 1 | 3 = 3): Promise<CatalogLog> {
   nodes = await LogNodes.open('seals', 'abc', smallBytesMax);

@@ -24,6 +24,7 @@ export const prefixes = {
   logs: 'logs/',
   deleted: 'deleted/',
   replicas: 'replicas/',
+  seals: 'seals/',
 } as const;
 
 /**

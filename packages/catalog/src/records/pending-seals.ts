@@ -1,5 +1,5 @@
 import type { Condition, KeyValue, Operation } from '@commitlog/kv';
-import { textOf } from './catalog-records.js';
+import { prefixes, textOf } from './catalog-records.js';
 
 /** A seal that a log's Raft group may not have yet. The transaction of the deletion writes it. */
 export interface PendingSeal {
@@ -9,18 +9,17 @@ export interface PendingSeal {
   readonly revision: number;
 }
 
-export const sealsPrefix = 'seals/';
 /** Begins the keys of seals that have released their name. No name has a space. */
-const releasedPrefix = `${sealsPrefix} `;
+const releasedPrefix = `${prefixes.seals} `;
 
 /** The key of the pending seal that keeps a name from being used again. */
 export function sealKey(name: string): string {
-  return `${sealsPrefix}${name}`;
+  return `${prefixes.seals}${name}`;
 }
 
 /** The name that a seal keeps, if any. */
 export function nameOf({ key }: PendingSeal): string | undefined {
-  return key.startsWith(releasedPrefix) ? undefined : key.slice(sealsPrefix.length);
+  return key.startsWith(releasedPrefix) ? undefined : key.slice(prefixes.seals.length);
 }
 
 export function decodeSeal({ key, value }: KeyValue): PendingSeal {

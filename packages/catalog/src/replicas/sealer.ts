@@ -1,9 +1,9 @@
 import type { SystemStore } from '@commitlog/cluster';
 import { type Alarm, pagesOf } from '@commitlog/cluster/internal';
 import { type Clock, type Logger, Wakeup } from '@commitlog/runtime';
-import { entryOf, ownCopy, readEntry, servedEntry } from '../records/catalog-records.js';
+import { entryOf, ownCopy, prefixes, readEntry, servedEntry } from '../records/catalog-records.js';
 import type { CatalogEntry } from '../records/catalog-types.js';
-import { decodeSeal, isPending, nameOf, type PendingSeal, sealsPrefix } from '../records/pending-seals.js';
+import { decodeSeal, isPending, nameOf, type PendingSeal } from '../records/pending-seals.js';
 import type { SealDelivery, SendSeal } from './seal-delivery.js';
 
 export interface SealerComponents {
@@ -148,7 +148,7 @@ export class Sealer {
       const name = nameOf(seal);
       if (name !== undefined) held.push(name);
     };
-    for await (const { entries } of pagesOf({ prefix: sealsPrefix, limit: parallelMax, ...ownCopy }, this.#with)) {
+    for await (const { entries } of pagesOf({ prefix: prefixes.seals, limit: parallelMax, ...ownCopy }, this.#with)) {
       if (this.#stopped.signal.aborted || !this.#with.isLeader()) break;
       await Promise.all(entries.map(decodeSeal).map(complete));
     }

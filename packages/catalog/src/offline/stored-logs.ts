@@ -1,11 +1,31 @@
 import { partitionName } from '@commitlog/api';
-import type { CatalogLog, PartitionedLog } from '@commitlog/catalog';
-import { contentTypeOf, isPlaced, type PartitionedRecord, placeIn } from '@commitlog/catalog/internal';
+import type { KeyValue } from '@commitlog/kv';
+import { contentTypeOf } from '../logs/deletion.js';
+import { decodeLog, decodeReplica, isPlaced, prefixes } from '../records/catalog-records.js';
+import type { CatalogLog, CatalogReplica, PartitionedLog } from '../records/catalog-types.js';
+import {
+  decodePartitioned,
+  type PartitionedRecord,
+  partitionedPrefixes,
+  placeIn,
+} from '../records/partitioned-records.js';
 
 /** All logs, and the partitioned logs that are not deleted, by their ids. */
 export interface SettledLogs {
   readonly logs: ReadonlyMap<string, CatalogLog>;
   readonly partitioned: ReadonlyMap<string, PartitionedLog>;
+}
+
+/** The catalog among the keys of a stopped node's store. */
+export function logsIn(
+  entries: readonly KeyValue[],
+): SettledLogs & { readonly replicas: ReadonlyMap<string, CatalogReplica> } {
+  const under = (prefix: string): readonly KeyValue[] => entries.filter(({ key }) => key.startsWith(prefix));
+  const [logs, replicas] = [under(prefixes.logs).map(decodeLog), under(prefixes.replicas).map(decodeReplica)];
+  return {
+    ...settled(logs, under(partitionedPrefixes.logs).map(decodePartitioned)),
+    replicas: new Map(replicas.map((replica) => [replica.id, replica])),
+  };
 }
 
 /**

@@ -1,12 +1,16 @@
 import { defaultLog } from '@commitlog/api';
-import type { CatalogEntry, CatalogLog, CatalogReplica } from '@commitlog/catalog';
-import { canShare, carrierSegmentBytesMax, defaultSettings, memberOf, newCarrier } from '@commitlog/catalog/internal';
 import type { DataDirectory, Identity } from '@commitlog/cluster';
 import { newId } from '@commitlog/cluster/internal';
 import type { LogPosition } from '@commitlog/log';
 import { appendTimeOf, batchBytesMaxLargest } from '@commitlog/record';
 import { RestoredCarrier, type RestoredRecords, type RestoreSettings, restoreLog } from '@commitlog/replicated-log';
 import type { Clock, Files, Random } from '@commitlog/runtime';
+import { canShare, newCarrier } from '../logs/activation.js';
+import { defaultSettings } from '../logs/log-settings.js';
+import { encodeLog, encodeReplica, keys, memberOf } from '../records/catalog-records.js';
+import type { CatalogEntry, CatalogLog, CatalogReplica } from '../records/catalog-types.js';
+import { carrierSegmentBytesMax } from '../replicas/replica-settings.js';
+import { type CatalogContent, RestoredPartitions } from './restored-partitions.js';
 
 interface Components {
   readonly directory: DataDirectory;
@@ -24,8 +28,9 @@ const aheadMsMax = 60_000;
  * Writes the records of a restore: small logs into carriers, and others into replicas of their own.
  */
 export class RestoredReplicas {
+  readonly partitions: RestoredPartitions = new RestoredPartitions();
   /** The logs and carriers for the catalog, with their own replicas. */
-  readonly entries: CatalogEntry[] = [];
+  readonly #entries: CatalogEntry[] = [];
   readonly #identity: Identity;
   readonly #with: Components;
   readonly #carriers: { readonly id: string; readonly writer: RestoredCarrier }[] = [];
@@ -49,20 +54,23 @@ export class RestoredReplicas {
     const { first, isAll, batches } = await peek(records.batches, smallBytesMax);
     const last = first.at(-1);
     if (last === undefined && records.emptyAt === undefined) {
-      this.entries.push({ log, replicas: [] });
+      this.#entries.push({ log, replicas: [] });
       return undefined;
     }
     const isAhead = last !== undefined && appendTimeOf(last) > this.#with.clock.wallMs() + aheadMsMax;
     if (!isAll || isAhead || !canShare(log))
       return await restoreLog({ ...records, batches, ...this.#found(log) }, this.#with);
     const { id, writer } = this.#nextCarrier();
-    this.entries.push({ log: { ...log, state: 'active', carrier: id }, replicas: [] });
+    this.#entries.push({ log: { ...log, state: 'active', carrier: id }, replicas: [] });
     return await writer.add(log.id, { ...records, batches });
   }
 
-  /** Syncs the carriers. */
-  async finish(): Promise<void> {
+  /** Syncs the carriers, and returns the keys of the new catalog. */
+  async finish(): Promise<{ readonly content: CatalogContent; readonly warnings: readonly string[] }> {
     for (const { writer } of this.#carriers) await writer.finish();
+    const { partitions } = this;
+    const entries = withDeadLetterLinks(this.#entries).map((entry) => partitions.placed(entry));
+    return { content: [...entries.flatMap(contentOf), ...partitions.content], warnings: partitions.warnings(entries) };
   }
 
   async close(): Promise<void> {
@@ -85,7 +93,7 @@ export class RestoredReplicas {
   #found(log: CatalogLog): Omit<RestoreSettings, keyof RestoredRecords> {
     const { nodeId: node, storageId: disk } = this.#identity;
     const replica: CatalogReplica = { log: log.id, id: newId(this.#with.random), node, state: 'wanted', disk };
-    this.entries.push({ log: { ...log, state: 'active', founders: [memberOf(replica)] }, replicas: [replica] });
+    this.#entries.push({ log: { ...log, state: 'active', founders: [memberOf(replica)] }, replicas: [replica] });
     return this.#settingsOf(replica.id);
   }
 
@@ -119,4 +127,27 @@ async function peek(
     if (!isAll) yield* { [Symbol.asyncIterator]: () => rest };
   };
   return { first, isAll, batches: batches() };
+}
+
+/** Names the dead-letter logs in their sources, so that they follow a deletion. */
+function withDeadLetterLinks(entries: readonly CatalogEntry[]): readonly CatalogEntry[] {
+  const links = new Map<string, readonly string[]>();
+  for (const { id, deadLettersOf } of entries.map(({ log }) => log)) {
+    if (deadLettersOf !== undefined) links.set(deadLettersOf, [...(links.get(deadLettersOf) ?? []), id]);
+  }
+  return entries.map((entry) => {
+    const deadLetterLogs = links.get(entry.log.id);
+    return deadLetterLogs === undefined ? entry : { ...entry, log: { ...entry.log, deadLetterLogs } };
+  });
+}
+
+/** A log's part of the catalog. */
+function contentOf({ log, replicas }: CatalogEntry): CatalogContent {
+  const fork = log.stream?.fork;
+  return [
+    ...(log.isCarrier ? [] : [[keys.name(log.name), Buffer.from(log.id)] as const]),
+    [keys.log(log.id), encodeLog(log)],
+    ...(fork === undefined ? [] : [[keys.fork(fork.source, log.id), Buffer.alloc(0)] as const]),
+    ...replicas.map((replica) => [keys.replica(replica), encodeReplica(replica)] as const),
+  ];
 }

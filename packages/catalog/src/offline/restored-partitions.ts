@@ -1,7 +1,8 @@
 import { partitionName } from '@commitlog/api';
-import type { CatalogEntry, PartitionedLog } from '@commitlog/catalog';
-import { parsePartition, partitionedRecords, placeIn } from '@commitlog/catalog/internal';
-import type { StoreContent } from './restored-store.js';
+import type { CatalogEntry, PartitionedLog } from '../records/catalog-types.js';
+import { parsePartition, partitionedRecords, placeIn } from '../records/partitioned-records.js';
+
+export type CatalogContent = readonly (readonly [key: string, value: Uint8Array])[];
 
 /**
  * The partitioned logs of a restore. Their partitions are found by name, because a backup may have
@@ -23,7 +24,7 @@ export class RestoredPartitions {
     return { ...entry, log: { ...entry.log, partition: placeIn(partitioned, index) } };
   }
 
-  get content(): StoreContent {
+  get content(): CatalogContent {
     return [...this.#byName.values()]
       .flatMap(partitionedRecords)
       .flatMap((operation) => (operation.kind === 'put' ? [[operation.key, operation.value] as const] : []));

@@ -1,6 +1,6 @@
-import type { CatalogLog, PartitionedLog } from '@commitlog/catalog';
 import { expect, it } from 'vitest';
-import { settled } from '../../src/offline/stored-partitions.js';
+import { settled } from '../../src/offline/stored-logs.js';
+import type { CatalogLog, PartitionedLog } from '../../src/records/catalog-types.js';
 
 const settings = { replicas: 3, retention: {} } as const;
 const whole: PartitionedLog = { id: 'w', name: 'a', count: 2, hash: 'murmur2', settings, createdMs: 1 };
