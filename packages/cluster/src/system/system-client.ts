@@ -37,7 +37,7 @@ const againMs = 50;
 const passing: ReadonlySet<KvErrorCode> = new Set(['not-leader', 'unavailable', 'unknown']);
 
 /** A session of the store, which numbers the writes of this node. */
-interface Session {
+interface StoreSession {
   readonly id: number;
   last: number;
   /** The numbers of the writes without an answer. */
@@ -47,7 +47,7 @@ interface Session {
 /** The cluster's key-value store on this node. Repeats calls while the leader changes. */
 export class SystemClient implements SystemStore {
   readonly #with: SystemClientComponents;
-  #session: Promise<Session> | undefined;
+  #session: Promise<StoreSession> | undefined;
 
   constructor(components: SystemClientComponents) {
     this.#with = components;
@@ -119,7 +119,7 @@ export class SystemClient implements SystemStore {
   }
 
   /** All writes share a session. If it cannot be opened, the next write tries again. */
-  #currentSession(): Promise<Session> {
+  #currentSession(): Promise<StoreSession> {
     if (this.#session === undefined) {
       const opening = this.#repeated(() => this.#with.leader.openSession()).then((id) => {
         return { id, last: 0, open: new Set<number>() };

@@ -13,7 +13,7 @@ import {
 import { type ByteText, type Entry, type StateEvent, sizeOf } from './entry.js';
 import { History, type HistoryLimits } from './history.js';
 import { type KeysCopy, KeyTable } from './key-table.js';
-import { type Session, SessionTable, sessionBytes } from './session-table.js';
+import { type SessionState, SessionTable, sessionBytes } from './session-table.js';
 import { newTree, type Tree } from './tree.js';
 
 const none: readonly never[] = [];
@@ -34,7 +34,7 @@ export interface StateCopy {
   readonly keys: KeysCopy;
   /** The time to live of each lease in ms. */
   readonly leases: Tree<number, number>;
-  readonly sessions: Tree<number, Session>;
+  readonly sessions: Tree<number, SessionState>;
 }
 
 type Operation = OperationOf<ByteText>;

@@ -16,7 +16,7 @@ export function keptAnswer(sequence: number, answer: TransactionAnswer): KeptAns
 }
 
 /** A client that numbers its writes. Never changed in place, because snapshots share it. */
-export interface Session {
+export interface SessionState {
   readonly ttlMs: number;
   /** When it last wrote something, by the time of the log. */
   readonly usedMs: number;
@@ -41,11 +41,11 @@ const sweepMs = 60_000;
 
 /** The sessions, with the answers that their clients may ask for again. */
 export class SessionTable {
-  readonly #sessions: Tree<number, Session>;
+  readonly #sessions: Tree<number, SessionState>;
   #bytes = 0;
   #sweepAtMs: number;
 
-  constructor(sweepAtMs = 0, sessions: Tree<number, Session> = newTree()) {
+  constructor(sweepAtMs = 0, sessions: Tree<number, SessionState> = newTree()) {
     this.#sweepAtMs = sweepAtMs;
     this.#sessions = sessions;
   }
@@ -63,7 +63,7 @@ export class SessionTable {
     return this.#sweepAtMs;
   }
 
-  add(id: number, session: Session): void {
+  add(id: number, session: SessionState): void {
     this.#sessions.set(id, session);
     this.#bytes += sessionSize(session);
   }
@@ -116,16 +116,16 @@ export class SessionTable {
   }
 
   /** A copy of the sessions at this moment, in constant time. */
-  copy(): Tree<number, Session> {
+  copy(): Tree<number, SessionState> {
     return this.#sessions.clone();
   }
 }
 
-function isExpired({ usedMs, ttlMs }: Session, nowMs: number): boolean {
+function isExpired({ usedMs, ttlMs }: SessionState, nowMs: number): boolean {
   return usedMs + ttlMs < nowMs;
 }
 
-function sessionSize({ answers }: Session): number {
+function sessionSize({ answers }: SessionState): number {
   return answers.reduce((sum, { bytes }) => sum + bytes, sessionBytes);
 }
 

@@ -1,7 +1,7 @@
 import type { Answer, Command, Moment, OperationOf, Result, TransactionAnswer } from '../../src/state/command.js';
 import type { Entry } from '../../src/state/entry.js';
 
-interface Session {
+interface SessionState {
   readonly ttlMs: number;
   usedMs: number;
   firstOpen: number;
@@ -13,7 +13,7 @@ export class Model {
   revision = 0;
   readonly entries = new Map<string, Entry>();
   readonly #leases = new Set<number>();
-  readonly #sessions = new Map<number, Session>();
+  readonly #sessions = new Map<number, SessionState>();
 
   apply(command: Command<string>, { id, timeMs }: Moment): Answer {
     switch (command.kind) {
