@@ -125,6 +125,7 @@ export class Compactor {
   /** Size of the records that were applied since the last look at the schedule. */
   #grownBytes = 0;
 
+  /** @internal */
   constructor(
     settings: {
       readonly compaction?: CompactionSettings;

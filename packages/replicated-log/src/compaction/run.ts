@@ -9,7 +9,7 @@ import { fieldsOf, type History } from '../state/history.js';
 import type { LogState } from '../state/log-state.js';
 import { KeyTable, shardCount } from './key-table.js';
 import { markedBefore, neededMarks } from './marks.js';
-import type { Claim } from './member-disks.js';
+import type { MemberDisks } from './member-disks.js';
 import type { CompactionPace } from './pace.js';
 import { Passes } from './passes.js';
 import { type Piece, piecesOf, type Step, stepsFrom } from './pieces.js';
@@ -34,14 +34,6 @@ export interface RunSettings {
   readonly entryBytes: number;
 }
 
-/** What a run needs of `MemberDisks`. */
-interface RunDisks {
-  readonly isCritical: boolean;
-  claim(sizes: readonly number[], hasSteps: boolean): Promise<Claim>;
-  canTake(bytes: number): boolean;
-  release(): void;
-}
-
 export interface RunComponents {
   readonly log: Pick<Log, 'read' | 'segments' | 'reached'>;
   readonly state: LogState;
@@ -53,7 +45,7 @@ export interface RunComponents {
   readonly pace: CompactionPace;
   /** The time from which ages are counted. */
   readonly nowMs: () => number;
-  readonly disks: RunDisks;
+  readonly disks: Pick<MemberDisks, 'claim' | 'release' | 'canTake' | 'isCritical'>;
   readonly isPolicyUnchanged: () => boolean;
   /** Ends the run. */
   readonly signal: AbortSignal;

@@ -3,6 +3,7 @@ import { appendTimeOf, indexOf } from '@commitlog/record';
 import type { Clock } from '@commitlog/runtime';
 import { servedBytes } from '../state/history.js';
 import type { LogState } from '../state/log-state.js';
+import type { MemberDisks } from './member-disks.js';
 import { NewBytes } from './new-bytes.js';
 
 /** See `CompactionSettings`. */
@@ -16,10 +17,7 @@ export interface ScheduleSettings {
 export interface ScheduleComponents {
   readonly log: Pick<CompleteLog, 'read' | 'sizeOf' | 'segments' | 'positionAt' | 'durable'>;
   readonly state: LogState;
-  readonly disks: {
-    usage(): { readonly headroomBytes: number; readonly uncompactedBytes: number };
-    isShortOf(bytes: number): boolean;
-  };
+  readonly disks: Pick<MemberDisks, 'usage' | 'isShortOf'>;
   readonly clock: Clock;
   /** The time from which ages are counted. */
   readonly nowMs: () => number;
