@@ -1,10 +1,8 @@
-import type { Sometimes } from '@commitlog/simulation';
-import { type Slowness, Violation, type World } from '@commitlog/simulation/cluster';
-import type { Fleet } from '../fleet.js';
+import { type Slowness, Violation } from '@commitlog/simulation/cluster';
+import { drawHealthyPlan, HealthyRun, slow } from '../healthy-run.js';
 import type { SimulatedNode } from '../node.js';
 import { Writer } from '../operations/writer.js';
-import { drawPlan, type Plan } from '../plan.js';
-import { HealthyCluster, slow } from './healthy-cluster.js';
+import type { Plan } from '../plan.js';
 
 /** All phases end before the cluster balances its leaders, which it does after a minute. */
 const phaseMs = 8000;
@@ -12,69 +10,47 @@ const phaseMs = 8000;
 /** As measured on nodes with 8 % of a core. */
 const starved: Slowness = { callbackMs: 40, turnMsMax: 2700 };
 
-/**
- * A cluster that loses no packets, and whose logs have groups of their own. With more than three
- * nodes, balancing would move replicas, and their leaderships with them.
- */
 export function drawOverloadPlan(seed: string): Plan {
-  return {
-    ...drawPlan(seed),
-    ...{ nodes: 3, nodesMax: 3, targetVoters: 3, logs: 8, replicas: [3], smallBytesMax: 0 },
-    ...{ lossRate: 0, breakRate: 0, hasRests: false },
-  };
+  return { ...drawHealthyPlan(seed), logs: 8, replicas: [3] };
 }
 
 /** Clients keep appending while nodes get too little processor time. Nothing fails. */
-export class OverloadRun {
-  readonly #world: World<Plan>;
-  readonly #sometimes: Sometimes;
-  readonly #cluster: HealthyCluster;
-  readonly #fleet: Fleet;
-  readonly #writers: Writer[];
-
-  constructor(world: World<Plan>, sometimes: Sometimes) {
-    this.#cluster = new HealthyCluster(world, sometimes);
-    const { fleet } = this.#cluster;
-    this.#world = world;
-    this.#sometimes = sometimes;
-    this.#fleet = fleet;
+export class OverloadRun extends HealthyRun {
+  protected async exercise(): Promise<void> {
+    const { world, fleet } = this;
+    const { random } = world;
+    const { nodes } = fleet;
     const names = ['default', ...Array.from({ length: world.plan.logs }, (_, at) => `log-${at}`)];
-    this.#writers = names.map((name) => new Writer(name, 3, { world, fleet }));
-  }
-
-  async run(): Promise<void> {
-    const { random } = this.#world;
-    const { nodes } = this.#fleet;
-    await this.#cluster.form(this.#writers);
+    const writers = names.map((name) => new Writer(name, 3, { world, fleet }));
+    await this.form(writers);
     const terms = this.#terms();
-    const appending = Promise.all(this.#writers.map((writer) => this.#keepAppending(writer)));
+    const appending = Promise.all(writers.map((writer) => this.#keepAppending(writer)));
     const one = random.pick(nodes);
     await this.#phase('nodes were slow', () => random.pick([slow, slow, undefined]));
     await this.#phase('one node was starved', (node) => (node === one ? starved : undefined));
     await this.#phase('all nodes were starved', () => starved);
     if (nodes.some(({ service }) => service!.node.processorShortage >= 0.5)) {
-      this.#sometimes.reached('a node reported that it was short of processor time');
+      this.sometimes.reached('a node reported that it was short of processor time');
     }
     for (const node of nodes) node.slowDown(undefined);
-    this.#world.isHealed = true;
-    await this.#cluster.untilAnswered(appending);
-    await this.#cluster.untilAnswered(Promise.all(this.#writers.map((writer) => writer.read())));
+    this.world.isHealed = true;
+    await this.untilAnswered(appending);
+    await this.untilAnswered(Promise.all(writers.map((writer) => writer.read())));
     for (const [group, term] of this.#terms()) {
       if (term === terms.get(group)) continue;
       throw new Violation('without a fault, no group elects', `${group} went from term ${terms.get(group)} to ${term}`);
     }
-    for (const node of nodes) await node.stop();
   }
 
   async #phase(state: string, slownessOf: (node: SimulatedNode) => Slowness | undefined): Promise<void> {
-    for (const node of this.#fleet.nodes) node.slowDown(slownessOf(node));
-    this.#sometimes.reached(state);
-    await this.#world.pass(phaseMs);
+    for (const node of this.fleet.nodes) node.slowDown(slownessOf(node));
+    this.sometimes.reached(state);
+    await this.world.pass(phaseMs);
   }
 
   /** Some logs have pauses, in which they fall asleep. */
   async #keepAppending(writer: Writer): Promise<void> {
-    const world = this.#world;
+    const world = this.world;
     const pauseMsMax = world.random.pick([300, 300, 6000]);
     while (!world.isHealed) {
       await writer.append();
@@ -85,7 +61,7 @@ export class OverloadRun {
   /** The highest term of each group. */
   #terms(): ReadonlyMap<string, number> {
     const terms = new Map<string, number>();
-    for (const { service } of this.#fleet.nodes) {
+    for (const { service } of this.fleet.nodes) {
       for (const [id, { status }] of service!.host.groups) terms.set(id, Math.max(terms.get(id) ?? 0, status.term));
     }
     return terms;

@@ -1,9 +1,7 @@
 import { logsV1 } from '@commitlog/api';
-import type { Sometimes } from '@commitlog/simulation';
-import type { World } from '@commitlog/simulation/cluster';
+import { drawHealthyPlan, HealthyRun } from '../healthy-run.js';
 import type { SimulatedNode } from '../node.js';
-import { HealthyCluster } from '../overload/healthy-cluster.js';
-import { drawPlan, type Plan } from '../plan.js';
+import type { Plan } from '../plan.js';
 import { KeyWriter, valueBytes } from './key-writer.js';
 
 const partitions = 3;
@@ -15,37 +13,22 @@ const turnover = 2;
 
 /** Three nodes, each of which has every log. */
 export function drawSpacePlan(seed: string): Plan {
-  return {
-    ...drawPlan(seed),
-    ...{ nodes: 3, nodesMax: 3, targetVoters: 3, smallBytesMax: 0, segmentBytes },
-    ...{ lossRate: 0, breakRate: 0, hasRests: false },
-  };
+  return { ...drawHealthyPlan(seed), segmentBytes };
 }
 
 /**
  * The keys of a partitioned, compacted log are written again and again to small disks, while
  * another log gets a few records. A node may lose power during a run.
  */
-export class SpaceRun {
-  readonly #world: World<Plan>;
-  readonly #sometimes: Sometimes;
-  readonly #cluster: HealthyCluster;
-
-  constructor(world: World<Plan>, sometimes: Sometimes) {
-    this.#world = world;
-    this.#sometimes = sometimes;
-    this.#cluster = new HealthyCluster(world, sometimes);
-  }
-
-  async run(): Promise<void> {
-    const [world, cluster] = [this.#world, this.#cluster];
-    const { fleet } = cluster;
-    await cluster.form([]);
-    await cluster.untilAnswered(this.#create());
+export class SpaceRun extends HealthyRun {
+  protected async exercise(): Promise<void> {
+    const { world, fleet } = this;
+    await this.form([]);
+    await this.untilAnswered(this.#create());
     const keys = Math.floor((world.random.pick([0.05, 0.3, 0.55]) * freeBytes) / partitions / valueBytes);
     const writers = Array.from({ length: partitions }, (_, at) => new KeyWriter(`state/${at}`, keys, { world, fleet }));
     const other = new KeyWriter('orders', 1, { world, fleet });
-    await cluster.untilAnswered(Promise.all([other, ...writers].map((writer) => writer.write(1))));
+    await this.untilAnswered(Promise.all([other, ...writers].map((writer) => writer.write(1))));
     await world.pass(2000);
     for (const { disk } of fleet.nodes.slice(world.random.below(2))) disk.capacityBytes = disk.usedBytes + freeBytes;
     const rounds = 12;
@@ -54,15 +37,14 @@ export class SpaceRun {
     for (let round = 0; round < rounds; round += 1) {
       const writing = Promise.all([other.write(1), ...writers.map((writer) => writer.write(records))]);
       if (isCutDue) isCutDue = !(await this.#cutDuringRun());
-      await cluster.untilAnswered(writing);
+      await this.untilAnswered(writing);
     }
-    this.#sometimes.reached('compacted logs took more than their disks hold');
-    await cluster.untilAnswered(Promise.all([other, ...writers].map((writer) => writer.check())));
-    for (const node of fleet.nodes) await node.stop();
+    this.sometimes.reached('compacted logs took more than their disks hold');
+    await this.untilAnswered(Promise.all([other, ...writers].map((writer) => writer.check())));
   }
 
   async #create(): Promise<void> {
-    const client = this.#cluster.fleet.nodes[0]!.channel.client(logsV1.LogsDefinition);
+    const client = this.fleet.nodes[0]!.channel.client(logsV1.LogsDefinition);
     const state = logsV1.CreatePartitionedLogRequest.fromPartial({ name: 'state', partitions, compaction: {} });
     await client.createPartitionedLog(state, { timeoutMs: 20_000 });
     await client.createLog(logsV1.CreateLogRequest.fromPartial({ log: 'orders' }), { timeoutMs: 20_000 });
@@ -70,11 +52,11 @@ export class SpaceRun {
 
   /** @returns false if no run copies records soon */
   async #cutDuringRun(): Promise<boolean> {
-    const { fleet } = this.#cluster;
-    if (!(await this.#world.until(() => fleet.nodes.some(isCopying), 500))) return false;
+    const { fleet } = this;
+    if (!(await this.world.until(() => fleet.nodes.some(isCopying), 500))) return false;
     const node = fleet.nodes.find(isCopying)!;
-    await this.#world.pass(this.#world.random.below(4 * this.#world.plan.networkMsMax));
-    if (isCopying(node)) this.#sometimes.reached('a run on a small disk lost its leader');
+    await this.world.pass(this.world.random.below(4 * this.world.plan.networkMsMax));
+    if (isCopying(node)) this.sometimes.reached('a run on a small disk lost its leader');
     await node.cutPower();
     await fleet.start(node);
     return true;

@@ -1,0 +1,72 @@
+import type { Sometimes } from '@commitlog/simulation';
+import { describe, type Slowness, Violation, type World } from '@commitlog/simulation/cluster';
+import { Fleet } from './fleet.js';
+import type { Writer } from './operations/writer.js';
+import { drawPlan, type Plan } from './plan.js';
+import { bearsFailure } from './status.js';
+
+/** Time within which a cluster without faults is healthy, or answers a client. */
+const withinMs = 30_000;
+
+export const slow: Slowness = { callbackMs: 5, turnMsMax: 300 };
+
+/**
+ * A cluster that loses no packets, and whose logs have groups of their own. With more than three
+ * nodes, balancing would move replicas, and their leaderships with them.
+ */
+export function drawHealthyPlan(seed: string): Plan {
+  return {
+    ...drawPlan(seed),
+    ...{ nodes: 3, nodesMax: 3, targetVoters: 3, smallBytesMax: 0 },
+    ...{ lossRate: 0, breakRate: 0, hasRests: false },
+  };
+}
+
+/** A run on a cluster in which nothing fails by itself. */
+export abstract class HealthyRun {
+  protected readonly fleet: Fleet;
+  protected readonly world: World<Plan>;
+  protected readonly sometimes: Sometimes;
+
+  constructor(world: World<Plan>, sometimes: Sometimes) {
+    this.fleet = new Fleet({ world, sometimes, mayBeGone: () => false, onStarted: () => {} });
+    this.world = world;
+    this.sometimes = sometimes;
+  }
+
+  async run(): Promise<void> {
+    await this.exercise();
+    for (const node of this.fleet.nodes) await node.stop();
+  }
+
+  protected abstract exercise(): Promise<void>;
+
+  /** Starts the nodes, and gives each log its first record. */
+  protected async form(writers: readonly Writer[]): Promise<void> {
+    this.fleet.gossip.start();
+    while (this.fleet.nodes.length < this.world.plan.nodes) await this.fleet.add();
+    await this.#untilHealthy();
+    await this.untilAnswered(Promise.all(writers.map((writer) => writer.append())));
+    await this.#untilHealthy();
+  }
+
+  protected async untilAnswered(calls: Promise<unknown>): Promise<void> {
+    let isAnswered = false;
+    calls.then(
+      () => {
+        isAnswered = true;
+      },
+      (error: unknown) => this.world.violated('no exception', describe(error)),
+    );
+    if (await this.world.until(() => isAnswered, withinMs)) return;
+    throw new Violation('every call is answered', this.fleet.describe());
+  }
+
+  async #untilHealthy(): Promise<void> {
+    const endMs = this.world.nowMs + withinMs;
+    while (!(await bearsFailure(this.fleet, this.world))) {
+      if (this.world.nowMs >= endMs) throw new Violation('the cluster becomes healthy', this.fleet.describe());
+      await this.world.pass(100);
+    }
+  }
+}
