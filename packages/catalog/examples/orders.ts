@@ -1,11 +1,11 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { setTimeout } from 'node:timers/promises';
+import { SystemCatalog } from '@commitlog/catalog';
 import { localStore } from '@commitlog/cluster';
 import { KvStore } from '@commitlog/kv';
 import { MemoryNetwork, memberId, RaftHost } from '@commitlog/raft';
 import { nodeClock as clock, nodeFiles as files, nodeRandom as random } from '@commitlog/runtime/node';
-import { SystemCatalog } from '../src/catalog.js';
 
 const dir = mkdtempSync(`${tmpdir()}/catalog-`);
 const host = new RaftHost({}, { clock, transport: new MemoryNetwork({ clock }).transport('a') });

@@ -1,5 +1,5 @@
+import { reconcile } from '@commitlog/cluster';
 import { type Configuration, memberId, nodeOf } from '@commitlog/raft';
-import { reconcile } from '../src/members/reconcile.js';
 
 const members = ['a', 'b', 'c', 'd'].map((node) => memberId(node, '0'.repeat(32)));
 const view = {

@@ -4,10 +4,10 @@ import { setTimeout } from 'node:timers/promises';
 import { groupsV1 } from '@commitlog/api';
 import { SystemCatalog } from '@commitlog/catalog';
 import { localStore } from '@commitlog/cluster';
+import { GroupCoordinator } from '@commitlog/groups';
 import { KvStore } from '@commitlog/kv';
 import { MemoryNetwork, memberId, RaftHost } from '@commitlog/raft';
 import { nodeClock as clock, nodeFiles as files, nodeRandom as random } from '@commitlog/runtime/node';
-import { GroupCoordinator } from '../src/coordinator.js';
 
 // The timers of `clock` do not keep a process running.
 const running = setInterval(() => {}, 1000);
