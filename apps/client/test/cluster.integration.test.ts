@@ -1,9 +1,9 @@
 import { createTestCluster, type TestCluster } from '@commitlog/agent';
 import { ApiChannel, adminV1, ChannelCredentials } from '@commitlog/api';
 import { freePorts } from '@commitlog/runtime/node';
+import { until } from '@commitlog/simulation/test/until.js';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type Appended, type Commitlog, CommitlogError, connect, json, text } from '../src/index.js';
-import { until } from './fake-server.js';
 import { SimulatedTime } from './simulated-time.js';
 
 let cluster: TestCluster;

@@ -1,7 +1,7 @@
 import { createTestCluster, type TestCluster } from '@commitlog/agent';
+import { until } from '@commitlog/simulation/test/until.js';
 import { afterEach, expect, test } from 'vitest';
 import { type Commitlog, type CommitlogError, connect, text } from '../src/index.js';
-import { until } from './fake-server.js';
 import { LoadPace } from './load-pace.js';
 import { SimulatedTime } from './simulated-time.js';
 

@@ -87,7 +87,7 @@ async function startRead(kind: 'read' | 'follow', replicaOf?: (clock: SimulatedC
   );
   /** Waits for the read with this position among all that the replicas have got. */
   const nth = async (at: number): Promise<Received> => {
-    await until(() => expect(received).toHaveLength(at + 1));
+    await expect.poll(() => received).toHaveLength(at + 1);
     return received[at]!;
   };
   /** Makes only these nodes silent, and lets n1 check its pending answers. */
@@ -99,10 +99,6 @@ async function startRead(kind: 'read' | 'follow', replicaOf?: (clock: SimulatedC
   return { first: await nth(0), nth, received, silence, isSilent, seen, client };
 }
 
-function until(check: () => void): Promise<void> {
-  return vi.waitFor(check, { timeout: 3000, interval: 10 });
-}
-
 it('a catch-up read goes to another replica when its node is silent', async () => {
   const { first, nth, silence, seen } = await startRead('read');
   await first.send(5);
@@ -111,7 +107,7 @@ it('a catch-up read goes to another replica when its node is silent', async () =
   expect(second.node).not.toBe(first.node);
   expect(second.from).toEqual({ $case: 'offset', value: 5n });
   await second.send(5, 'a', 'b');
-  await until(() => expect([seen, first.signal.aborted]).toEqual([['ab 7', 'ok'], true]));
+  await expect.poll(() => [seen, first.signal.aborted]).toEqual([['ab 7', 'ok'], true]);
 });
 
 it('a live read continues on another replica after its last record, each time', async () => {
@@ -122,12 +118,12 @@ it('a live read continues on another replica after its last record, each time', 
   for (const [at, value] of ['a', 'b', 'c', 'd'].entries()) {
     await current.send(5 + at, value);
     expected.push(`${value} ${6 + at}`);
-    await until(() => expect(seen).toEqual(expected));
+    await expect.poll(() => seen).toEqual(expected);
     silence(current.node);
     const next = await nth(at + 1);
     expect(next.node).not.toBe(current.node);
     expect(next.from).toEqual({ $case: 'offset', value: BigInt(6 + at) });
-    await until(() => expect(current.signal.aborted).toBe(true));
+    await expect.poll(() => current.signal.aborted).toBe(true);
     current = next;
   }
   expect(seen).toEqual(expected);
@@ -137,7 +133,7 @@ it('a read waits for a silent node as long as no other replica responds', async 
   const { first, received, silence, seen } = await startRead('read');
   silence(...nodes);
   await first.send(5, 'a');
-  await until(() => expect(seen).toEqual(['a 6', 'ok']));
+  await expect.poll(() => seen).toEqual(['a 6', 'ok']);
   expect(received).toHaveLength(1);
 });
 
@@ -145,26 +141,26 @@ it.each(['STOPPING', 'UNAVAILABLE'] as const)('a read goes to another replica af
   const { first, nth, seen } = await startRead('read');
   first.fail(new ApiError(code, 'the node restarts'));
   await (await nth(1)).send(5, 'a');
-  await until(() => expect(seen).toEqual(['a 6', 'ok']));
+  await expect.poll(() => seen).toEqual(['a 6', 'ok']);
 });
 
 it('a read asks each replica once, and then fails', async () => {
   const { nth, received, seen } = await startRead('read');
   for (const at of nodes.keys()) (await nth(at)).fail(new ApiError('STOPPING', 'the node restarts'));
-  await until(() => expect(seen).toEqual(['STOPPING']));
+  await expect.poll(() => seen).toEqual(['STOPPING']);
   expect(received.map(({ node }) => node).sort()).toEqual(nodes);
 });
 
 it('a read fails with the error of a replica that answers', async () => {
   const { first, seen } = await startRead('follow');
   first.fail(new ApiError('LOG_NOT_FOUND', 'the log was deleted'));
-  await until(() => expect(seen).toEqual(['LOG_NOT_FOUND']));
+  await expect.poll(() => seen).toEqual(['LOG_NOT_FOUND']);
 });
 
 it('a live read ends when its client cancels it', async () => {
   const { first, received, seen, client } = await startRead('follow');
   client.abort();
-  await until(() => expect([seen, first.signal.aborted]).toEqual([['CANCELLED'], true]));
+  await expect.poll(() => [seen, first.signal.aborted]).toEqual([['CANCELLED'], true]);
   expect(received).toHaveLength(1);
 });
 
@@ -172,7 +168,7 @@ it('a read that has ended leaves no listener and no periodic check', async () =>
   const { first, nth, silence, isSilent, seen, client } = await startRead('read');
   silence(first.node);
   await (await nth(1)).send(5, 'a');
-  await until(() => expect(seen).toEqual(['a 6', 'ok']));
+  await expect.poll(() => seen).toEqual(['a 6', 'ok']);
   isSilent.mockClear();
   silence();
   expect(isSilent).not.toHaveBeenCalled();
@@ -191,5 +187,5 @@ it('a live read continues on another node when the replica on this one stalls', 
   }));
   expect(first.from).toEqual({ $case: 'offset', value: 6n });
   await first.send(6, 'b');
-  await until(() => expect(seen).toEqual(['a 6', 'b 7']));
+  await expect.poll(() => seen).toEqual(['a 6', 'b 7']);
 });

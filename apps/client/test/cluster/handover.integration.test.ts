@@ -9,9 +9,9 @@ import {
 } from '@commitlog/api';
 import type { Clock } from '@commitlog/runtime';
 import { nodeClock, nodeRandom } from '@commitlog/runtime/node';
+import { until } from '@commitlog/simulation/test/until.js';
 import { expect, onTestFinished, test } from 'vitest';
 import { Session } from '../../src/connection/session.js';
-import { until } from '../fake-server.js';
 
 /** Two servers, one of which leads all logs. The other one names it when it refuses an append. */
 async function startServers() {

@@ -1,8 +1,8 @@
 import { createTestCluster, type TestCluster } from '@commitlog/agent';
+import { until } from '@commitlog/simulation/test/until.js';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { SessionWorld } from '../../src/group/session-world.js';
 import { bytes, type Commitlog, connect, text } from '../../src/index.js';
-import { until } from '../fake-server.js';
 
 let cluster: TestCluster;
 let client: Commitlog<string>;

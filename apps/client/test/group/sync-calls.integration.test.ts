@@ -1,7 +1,7 @@
 import { ApiError, ApiServer, groupsV1, logV1, ServerCredentials, toStatus } from '@commitlog/api';
+import { until } from '@commitlog/simulation/test/until.js';
 import { expect, onTestFinished, test } from 'vitest';
 import { type Commitlog, connect } from '../../src/index.js';
-import { until } from '../fake-server.js';
 
 type Service = Parameters<typeof ApiServer.prototype.serve<typeof groupsV1.GroupsDefinition>>[1];
 

@@ -1,9 +1,9 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { createTestCluster, type TestCluster } from '@commitlog/agent';
+import { until } from '@commitlog/simulation/test/until.js';
 import { type Context, context, ROOT_CONTEXT, type Span, SpanKind, type SpanOptions, trace } from '@opentelemetry/api';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { connect, text } from '../../src/index.js';
-import { until } from '../fake-server.js';
 
 const spans: RecordedSpan[] = [];
 

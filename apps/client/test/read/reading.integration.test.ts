@@ -1,8 +1,9 @@
 import { ApiError } from '@commitlog/api';
 import { encodeBatch, stampBatch } from '@commitlog/record';
+import { until } from '@commitlog/simulation/test/until.js';
 import { afterEach, describe, expect, test } from 'vitest';
 import { type Commitlog, connect, text } from '../../src/index.js';
-import { FakeServer, gone, response, storedBatch, until } from '../fake-server.js';
+import { FakeServer, gone, response, storedBatch } from '../fake-server.js';
 import { roundTrips, SimulatedTime } from '../simulated-time.js';
 
 const open: (() => Promise<void>)[] = [];

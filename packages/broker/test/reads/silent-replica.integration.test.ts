@@ -63,29 +63,25 @@ async function startRead() {
     () => seen.push('ok'),
     ({ code }) => seen.push(code),
   );
-  await until(() => expect(received).toHaveLength(1));
+  await expect.poll(() => received).toHaveLength(1);
   return { received, first: received[0]!, silent, seen, client };
-}
-
-function until(check: () => void): Promise<void> {
-  return vi.waitFor(check, { timeout: 120_000, interval: 10 });
 }
 
 it('a read goes to another replica if a node is silent before its first response', async () => {
   const { received, first, silent, seen } = await startRead();
   silent.add(first.node);
-  await until(() => expect([received.length, first.signal.aborted]).toEqual([2, true]));
+  await expect.poll(() => [received.length, first.signal.aborted]).toEqual([2, true]);
   await received[1]!.send(1n);
   received[1]!.end();
-  await until(() => expect(seen).toEqual([1n, 'ok']));
+  await expect.poll(() => seen).toEqual([1n, 'ok']);
 });
 
 it('a read that has begun fails when its node is silent, and is not repeated', async () => {
   const { received, first, silent, seen } = await startRead();
   await first.send(1n);
-  await until(() => expect(seen).toEqual([1n]));
+  await expect.poll(() => seen).toEqual([1n]);
   silent.add(first.node);
-  await until(() => expect([seen, first.signal.aborted]).toEqual([[1n, 'UNAVAILABLE'], true]));
+  await expect.poll(() => [seen, first.signal.aborted]).toEqual([[1n, 'UNAVAILABLE'], true]);
   expect(received).toHaveLength(1);
 });
 
@@ -94,15 +90,15 @@ it('a read waits for a silent node as long as no other replica responds', async 
   for (const node of nodes) silent.add(node);
   const isSilent = vi.spyOn(silent, 'has');
   const checks = () => isSilent.mock.calls.filter(([node]) => node === first.node).length;
-  await until(() => expect(checks()).toBeGreaterThanOrEqual(3));
+  await expect.poll(() => checks()).toBeGreaterThanOrEqual(3);
   await first.send(1n);
   first.end();
-  await until(() => expect(seen).toEqual([1n, 'ok']));
+  await expect.poll(() => seen).toEqual([1n, 'ok']);
 });
 
 it('a read that was passed on ends when its client cancels it', async () => {
   const { received, first, seen, client } = await startRead();
   client.abort();
-  await until(() => expect([seen, first.signal.aborted]).toEqual([['CANCELLED'], true]));
+  await expect.poll(() => [seen, first.signal.aborted]).toEqual([['CANCELLED'], true]);
   expect(received).toHaveLength(1);
 });

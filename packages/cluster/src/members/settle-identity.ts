@@ -1,5 +1,5 @@
 import { peerProtocol, type peerV1 } from '@commitlog/api/peer';
-import type { Clock, Logger, Random } from '@commitlog/runtime';
+import { type Clock, type Logger, type Random, sleep } from '@commitlog/runtime';
 import { AgentError } from '../errors.js';
 import { type DataDirectory, type Identity, newId } from '../identity/data-directory.js';
 import { handshakeOf } from '../peers/handshake.js';
@@ -122,7 +122,7 @@ async function joinedOrCreated(init: SettleInit, components: SettleComponents): 
       logger.warn({ join: others }, `${waiting}${bootstrap ? ':' : '.'} ${why}`);
       said = { why, atMs: nowMs };
     }
-    await pause(Math.min(firstAskAgainMs * 2 ** tries, askAgainMsMax), components);
+    await sleep(Math.min(firstAskAgainMs * 2 ** tries, askAgainMsMax), clock, components.signal);
   }
 }
 
@@ -149,20 +149,6 @@ function whyNot({ target, introduction, problem }: Answer): readonly string[] {
 
 function isMember({ handshake }: Introduction): boolean {
   return handshake.clusterId !== '';
-}
-
-function pause(ms: number, { clock, signal }: SettleComponents): Promise<void> {
-  return new Promise<void>((resolve, reject) => {
-    const stop = (): void => {
-      timer.cancel();
-      reject(signal.reason);
-    };
-    const timer = clock.after(ms, () => {
-      signal.removeEventListener('abort', stop);
-      resolve();
-    });
-    signal.addEventListener('abort', stop, { once: true });
-  });
 }
 
 /** The answer of one node. */

@@ -2,11 +2,12 @@ import { createSocket } from 'node:dgram';
 import type { ByteStream } from '@commitlog/runtime';
 import { nodeDatagrams, nodeStreams } from '@commitlog/runtime/node';
 import { SimulatedDisk } from '@commitlog/simulation';
+import { until } from '@commitlog/simulation/test/until.js';
 import { expect, onTestFinished, test } from 'vitest';
 import { hasLoopbackRange } from '../../../../scripts/loopback.mjs';
 import { profiles } from '../../src/core/index.js';
 import { FileStore, Keyring, type Membership, type MembershipEvent } from '../../src/index.js';
-import { alive, key, loopback, member, startMember, until } from './world.js';
+import { alive, key, loopback, member, startMember } from './world.js';
 
 test.each(['127.0.0.1', '::1'])(
   'three members on %s learn of each other, of changed tags and of a leave',

@@ -1,6 +1,7 @@
 import { nodeDatagrams } from '@commitlog/runtime/node';
+import { until } from '@commitlog/simulation/test/until.js';
 import { expect, test } from 'vitest';
-import { startMember, until } from './world.js';
+import { startMember } from './world.js';
 
 test('streams keep members alive and announce a leave when all packets are lost', async () => {
   // The rest of a probe's time was not a whole number of milliseconds, so no connection was made

@@ -2,10 +2,11 @@ import { connect, type Socket } from 'node:net';
 import type { Clock } from '@commitlog/runtime';
 import { nodeClock, nodeRandom as random, nodeStreams as streams } from '@commitlog/runtime/node';
 import { SimulatedClock } from '@commitlog/simulation';
+import { until } from '@commitlog/simulation/test/until.js';
 import { afterEach, expect, test } from 'vitest';
 import { type ExchangeListener, TcpExchanges } from '../../src/index.js';
 import { Keyring, plainHandshake, sealedHandshake } from '../../src/seal/index.js';
-import { key, loopback, until } from './world.js';
+import { key, loopback } from './world.js';
 
 const init = { bytesMax: 1_000, answerWithinMs: 2_000, connectionsMax: 4 };
 const closing: (() => unknown)[] = [];

@@ -41,15 +41,6 @@ export async function startMember(name: string, wanted: Wanted = {}): Promise<Me
   return made;
 }
 
-/** Waits until the condition holds, or fails with a description of it. */
-export async function until(what: string, holds: () => boolean, withinMs = 120_000): Promise<void> {
-  const untilMs = performance.now() + withinMs;
-  while (!holds()) {
-    if (performance.now() > untilMs) throw new Error(`not within ${withinMs} ms: ${what}`);
-    await new Promise((resolve) => setTimeout(resolve, 10));
-  }
-}
-
 /** Names of the members that it considers alive, including itself. */
 export function alive(of: Membership): string[] {
   return of

@@ -125,7 +125,7 @@ describe('an owner in another process', () => {
       for await (const line of createInterface({ input: parent.stdout })) if (line === 'taken') break;
       const { pid } = JSON.parse(await readFile(await lockFile(), 'utf8')) as Holder;
       process.kill(pid, 'SIGKILL');
-      await until(async () => / Z /.test(await readFile(`/proc/${pid}/stat`, 'utf8')));
+      await expect.poll(() => readFile(`/proc/${pid}/stat`, 'utf8')).toMatch(/ Z /);
       await (await nodeFiles.lock(directory)).release();
     } finally {
       process.kill(-parent.pid!, 'SIGKILL');
@@ -260,8 +260,3 @@ test('locks a directory with 200,000 other files', async () => {
 test('reports a missing directory as missing, not as locked', async () => {
   await expect(nodeFiles.lock(join(directory, 'none'))).rejects.toMatchObject({ code: 'ENOENT' });
 });
-
-/** Waits for a condition. The test's own limit ends a wait that hangs. */
-async function until(condition: () => Promise<boolean>): Promise<void> {
-  while (!(await condition())) await new Promise((next) => setImmediate(next));
-}
