@@ -26,7 +26,6 @@ export {
 export { parsePartition, partitionedNameOf, partitionsText } from './records/partitioned-records.js';
 export { transact } from './records/transact.js';
 export { recoveryServices } from './recovery/replicas-service.js';
-export { CatchUp } from './replicas/catch-up.js';
 export { LogChanges } from './replicas/log-changes.js';
 export type { SharedLogSettings } from './replicas/replica-opener.js';
 export { isSealed, mayLackSeal } from './replicas/seal.js';

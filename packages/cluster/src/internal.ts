@@ -5,22 +5,18 @@
  */
 
 export { addressText, isIp, parseAddress } from './address.js';
-export { type Alarm, Alarms } from './alarms.js';
+export type { Alarm } from './alarms.js';
 export { CompleteMark } from './identity/complete-mark.js';
 export { newId, readIdentity, storageIdIn } from './identity/data-directory.js';
 export { logOfSetAside, setAsidePath } from './identity/set-aside.js';
 export { decodeClusterState } from './members/cluster-state.js';
-export { GossipKeys } from './members/gossip-keys.js';
-export { abortedAfter, type Group, handOverAll, leadsOthers, successorOf } from './members/hand-over.js';
-export { ProtocolUpgrade } from './members/protocol-upgrade.js';
-export { setRecordLimit } from './members/record-limit.js';
-export { Removals } from './members/removals.js';
-export { isGone, storageHintOf, tagNames } from './members/roster.js';
-export { setTargetVoters } from './members/target-voters.js';
+export { abortedAfter, type Group, handOverAll, leadsOthers } from './members/hand-over.js';
+export { isGone, tagNames } from './members/roster.js';
 export { nextOdd, oddUpTo } from './members/voter-count.js';
 export { ClusterView } from './node/cluster-view.js';
 export { joinIfNew } from './node/joining.js';
 export { LocalNode } from './node/local-node.js';
+export { MemberService, type MemberServiceComponents } from './node/member-service.js';
 export type { NodeComponents, NodeParts, NodeSettings } from './node/node-parts.js';
 export { ofThisNode } from './peers/forwarding.js';
 export { GossipExchanges, type GossipExchangesComponents } from './peers/gossip-exchanges.js';

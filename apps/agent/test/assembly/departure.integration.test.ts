@@ -1,5 +1,4 @@
-import { successorOf } from '@commitlog/cluster/internal';
-import { Departure } from '@commitlog/cluster/test/internals.js';
+import { Departure, successorOf } from '@commitlog/cluster/test/internals.js';
 import { type MemberId, nodeOf } from '@commitlog/raft';
 import { Wakeup } from '@commitlog/runtime';
 import { nodeClock } from '@commitlog/runtime/node';
