@@ -1,4 +1,5 @@
 import { broadcastAppend } from './appends.js';
+import { isVoter } from './configuration.js';
 import type { RefusalReason } from './effect.js';
 import { type Entry, entryFeeBytes } from './entry.js';
 import { isEssential } from './full-disk.js';
@@ -33,6 +34,8 @@ export function propose(raft: Raft, data: readonly Uint8Array[]): void {
 function whyNot(raft: Raft, data: readonly Uint8Array[]): RefusalReason | null {
   if (!raft.isLeader) return 'not-leader';
   if (raft.transfer !== null) return 'transferring';
+  // This leader has appended its own removal, and would never learn the outcome of later entries.
+  if (!isVoter(raft.configuration, raft.self)) return 'transferring';
   const isFull = raft.isStorageRefusing || raft.isQuorumFull;
   if (isFull && !areEssential(raft, data)) return 'no-space';
   if (isVoterLagging(raft) && !areEssential(raft, data)) return 'overloaded';

@@ -196,6 +196,22 @@ test('answers every proposal when a change under load removes the leader', async
   expect(leader.isLeader).toBe(false);
 });
 
+test('knows the outcome of each proposal of a leader that removes itself', async () => {
+  const rig = await new DriverRig().open();
+  const leader = await rig.leader();
+  await outcomeOf(leader.propose(text('first')));
+  const others = rig.members.filter((member) => member !== leader.self);
+  void leader.changeMembers(leader.status.configuration.index, others, []);
+  const outcomes: Promise<ProposalOutcome>[] = [];
+  while (leader.isLeader && outcomes.length < 5000) {
+    outcomes.push(leader.propose(text(`p${outcomes.length}`)));
+    await Promise.resolve();
+  }
+  await rig.pass(30_000);
+  const kinds = new Set((await Promise.all(outcomes)).map(({ kind }) => kind));
+  expect([...kinds]).toEqual(['committed', 'not-applied']);
+});
+
 test('keeps the order of proposals and changes that have no room together', async () => {
   const told: Promise<ProposalOutcome>[] = [];
   class Proposing extends ListMachine {
