@@ -117,13 +117,13 @@ export class Partitions<T> implements PartitionedLog<T> {
 
   read(options: PartitionedReadOptions = {}): PartitionedReading<T> {
     this.#requireForAll(options);
-    const { offsets, limit, signal, follow = false } = options;
+    const { offsets, lineages, limit, signal, follow = false } = options;
     const readings = this.partitions.map((log, partition) => {
       const offset = offsets?.[partition];
       return log.read({
         ...options,
         logId: this.#ids[partition],
-        ...(offset !== undefined && { from: { offset } }),
+        ...(offset !== undefined && { from: { offset, lineage: lineages?.[partition] ?? undefined } }),
         // Node.js warns of a signal with many listeners.
         ...(signal instanceof AbortSignal && { signal: AbortSignal.any([signal]) }),
       });
@@ -153,7 +153,9 @@ export class Partitions<T> implements PartitionedLog<T> {
         `from.offset, atLeast and logId belong to one log, but "${this.name}" has the partitions ${this.name}/0 to ${this.name}/${count - 1}: use \`offsets\` or \`consistency\`, or read one of \`partitions\``,
       );
     }
-    const { offsets = [] } = options;
+    const { offsets = [], lineages = [] } = options;
+    if (!Array.isArray(lineages))
+      throw invalid(`lineages: expected those of an earlier read, got ${inspect(lineages)}`);
     const isValid = (offset?: number): boolean => offset === undefined || (Number.isSafeInteger(offset) && offset >= 0);
     if (Array.isArray(offsets) && offsets.length <= count && offsets.every(isValid)) return;
     throw invalid(`offsets: expected a list of up to ${count} offsets, by partition, got ${inspect(offsets)}`);

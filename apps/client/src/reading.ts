@@ -137,6 +137,8 @@ export interface PartitionedReadOptions
   readonly from?: Exclude<ReadFrom, { readonly offset: number }>;
   /** The first offset to read, by partition. Partitions without one begin at `from`. */
   readonly offsets?: readonly (number | undefined)[];
+  /** With `offsets`: those of the read that has reached them. Fails if a partition went back. */
+  readonly lineages?: readonly (string | undefined | null)[] | undefined;
 }
 
 /**
@@ -146,6 +148,9 @@ export interface PartitionedReadOptions
 export interface PartitionedReading<T>
   extends AsyncIterable<LogRecord<T> & InPartition>,
     Pick<Reading<T>, 'saveError' | 'close' | typeof Symbol.asyncDispose> {
+  /** The {@link Reading.lineage} of each partition. Store them together with the offsets. */
+  readonly lineages?: readonly (string | undefined)[];
+
   /** Iterates over batches, which is faster. The read must have no `limit`. */
   batches(): AsyncIterable<RecordBatch<T> & InPartition>;
 }

@@ -57,6 +57,7 @@ const known: { readonly [Call in keyof OptionsOf]: Record<keyof NonNullable<Opti
   read: {
     from: true,
     offsets: true,
+    lineages: true,
     cursor: true,
     follow: true,
     limit: true,

@@ -108,13 +108,15 @@ export interface RecordsAnswer {
   readonly offsets?: readonly number[];
   /** With this as `log-id`, a request fails if another log has taken the name. */
   readonly logId?: string;
+  /** With this as `lineage`, the request that continues fails if the log went back. */
+  readonly lineage?: string | undefined;
 }
 
 /**
  * Response to `console/search`: the records that contain a text, in as much of a log as the budget
  * of one request allows. `console/download` has whole records, as `consume` prints them in JSON.
  */
-export interface SearchAnswer<Found = ShownRecord> extends Pick<RecordsAnswer, 'logId'> {
+export interface SearchAnswer<Found = ShownRecord> extends Pick<RecordsAnswer, 'logId' | 'lineage'> {
   /** All matches within the ranges, in the order of each partition. */
   readonly records: readonly Found[];
   /** One for each partition, or one for a log without partitions. */

@@ -28,6 +28,9 @@ export async function cursorsAhead(ends: Ends, components: RewindComponents): Pr
  * new records at those offsets. Cursors before the end are reset in place, because their owners
  * may have read further.
  *
+ * Kafka's clients read a cursor only when they get its partition, so their groups lose all members,
+ * which then join again. `OFFSET_OUT_OF_RANGE` would by default make them skip to the log's end.
+ *
  * @throws an error if a cursor has changed meanwhile: call this again
  */
 export async function rewindCursors(ends: Ends, components: RewindComponents): Promise<void> {
@@ -36,10 +39,12 @@ export async function rewindCursors(ends: Ends, components: RewindComponents): P
       const value = encodeCursor(resetCursor(stored, Math.min(stored.cursor, ends.get(log)!)));
       return { kind: 'put', key, value } as const;
     });
+    const groups = new Set(page.map(({ group }) => group));
+    const rosters = Array.from(groups, (group) => ({ kind: 'delete', key: groupKeys.roster(group) }) as const);
     const { succeeded } = await components.store.transact({
       if: page.map(({ key, modRevision }) => ({ key, modRevision })),
       // The coordinator has the cursors in memory. It reads them again when its key has changed.
-      do: [...puts, { kind: 'put', key: groupKeys.coordinator, value: Buffer.alloc(0) }],
+      do: [...puts, ...rosters, { kind: 'put', key: groupKeys.coordinator, value: Buffer.alloc(0) }],
     });
     if (!succeeded) throw new Error('a consumer group has changed its cursor during the recovery');
   }

@@ -1,5 +1,6 @@
 import { expect, it, vi } from 'vitest';
 import { GroupCoordinator } from '../src/coordinator.js';
+import { rewindCursors } from '../src/cursor-rewind.js';
 import { KeyCount } from '../src/key-count.js';
 import { TestGroups } from './groups.js';
 import { joinRequest } from './kafka-requests.js';
@@ -128,4 +129,22 @@ it('shows a group as empty whose members have died together with the coordinator
   expect(await phase()).toBe('assigning');
   await system.pass(13_000);
   expect(await phase()).toBe('empty');
+});
+
+it('makes members join again at the new end after a recovery of their log', async () => {
+  const { groups, system, ids } = await opened(['orders/0', 'other']);
+  const { kafka } = groups.coordinator;
+  const joined = await system.result(kafka.join('billing', joinRequest('a')));
+  await system.result(kafka.sync('billing', { ...joined, shares: new Map() }));
+  const commit = (offset: number) =>
+    system.result(kafka.commit('billing', joined, [{ log: ids[0]!, offset, metadata: '' }]));
+  await commit(8);
+  await system.result(rewindCursors(new Map([[ids[1]!, 0]]), system));
+  await commit(9);
+  await system.result(rewindCursors(new Map([[ids[0]!, 5]]), system));
+  // The coordinator notices the change, and reads the groups again.
+  await expect(commit(12)).rejects.toThrow('try again');
+  await expect(system.result(kafka.heartbeat('billing', joined))).rejects.toMatchObject({ code: 'UNKNOWN_MEMBER_ID' });
+  await expect(commit(12)).rejects.toMatchObject({ code: 'UNKNOWN_MEMBER_ID' });
+  expect((await system.result(kafka.committed('billing'))).get(ids[0]!)?.offset).toBe(5);
 });

@@ -135,6 +135,7 @@ const exposedHeaders = [
   'stream-next-offset',
   'stream-cursor',
   'stream-up-to-date',
+  'record-position',
   'stream-closed',
   'stream-ttl',
   'stream-expires-at',

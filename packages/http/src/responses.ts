@@ -4,7 +4,7 @@ import { isJson } from '@commitlog/runtime';
 import { isMedia, isPlain } from './content-type.js';
 import { HttpError } from './http-error.js';
 import { jsonArray } from './json-values.js';
-import { formatOffset } from './offset.js';
+import { formatEventId, formatOffset } from './offset.js';
 import type { Append, AppendResult, Page, StreamSettings, StreamState } from './stream-store.js';
 
 export type Headers = Record<string, string>;
@@ -34,6 +34,8 @@ export function pageResponse(page: Page, from: number | 'end', isPublic: boolean
   const headers: Headers = {
     ...contentHeaders(page),
     ...endHeaders(page.next, page.isClosed),
+    // Clients compare the offsets of the protocol as text, so those cannot have a lineage.
+    'record-position': formatEventId(page.next, page.id, page.lineage),
     ...(page.isAtEnd && { 'stream-up-to-date': 'true' }),
   };
   const body = bodyOf(page);

@@ -228,7 +228,7 @@ export class StreamRoutes {
     const wanted = readRequest(request);
     const { readBytesMax: bytesMax } = this.#settings;
     const { streamId: id, lineage } = wanted;
-    const after = wanted.live === 'sse' || id !== undefined ? { id, lineage } : undefined;
+    const after = wanted.live === 'sse' || wanted.from === 'end' || id !== undefined ? { id, lineage } : undefined;
     let page = await this.#store.read(name, { from: wanted.from, bytesMax, after }, caller);
     if (id !== undefined && id !== page.id) throw createdAgain(name);
     requireNoGap(wanted, page);
@@ -259,16 +259,17 @@ export class StreamRoutes {
    *
    * @throws HttpError 401 if the token expires, 404 if another stream has taken the name
    */
-  async #poll({ name, visitor, caller }: Call, { id, next, isPrivate }: Page): Promise<Page> {
+  async #poll({ name, visitor, caller }: Call, { id, next, lineage, isPrivate }: Page): Promise<Page> {
     const { readBytesMax: bytesMax, longPollMs } = this.#settings;
     const validMs = (visitor.expiresAtMs ?? Number.POSITIVE_INFINITY) - this.#clock.wallMs();
     const components = { tails: this.#tails, liveReads: this.#liveReads, clock: this.#clock };
-    const start = { name, id, from: next, caller, isPrivate };
+    const start = { name, id, from: next, lineage, caller, isPrivate };
     const grown = await nextPage(start, Math.max(0, Math.min(longPollMs, validMs)), components);
     if (validMs <= longPollMs && (visitor.expiresAtMs ?? 0) <= this.#clock.wallMs()) throw unauthorized();
     requirePermission(visitor, 'consume', name);
+    const after = lineage === undefined ? undefined : { id, lineage };
     // Without new records, the leader confirms that there are none.
-    const page = grown?.page ?? (await this.#store.read(name, { from: next, bytesMax }, caller));
+    const page = grown?.page ?? (await this.#store.read(name, { from: next, bytesMax, after }, caller));
     if (page.id === id) return page;
     throw createdAgain(name);
   }

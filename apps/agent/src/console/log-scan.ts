@@ -1,13 +1,12 @@
 import { ApiError } from '@commitlog/api';
-import type { Call, Session } from '@commitlog/broker';
+import type { Call, ReadOptions, Session } from '@commitlog/broker';
 import type { SearchedRange } from '@commitlog/console';
 import type { RecordView } from '@commitlog/record';
-import type { ReadFrom } from '@commitlog/replicated-log';
 import { readSome } from './read-some.js';
 
 export interface ScanOptions {
   /** `undefined`: it goes back from the end. */
-  readonly from: ReadFrom | undefined;
+  readonly from: ReadOptions['from'] | undefined;
   /** The offset at which it ends. Default: the present end of the log. */
   readonly before: number | undefined;
 }
@@ -18,6 +17,8 @@ const step = { recordsMax: 4096, bytesMax: 1024 * 1024 };
 /** Goes through one log in steps, forward or backward, and knows the range that it has covered. */
 export class LogScan {
   readonly call: Call;
+  /** Stands for the records before the end of the range. Absent while it is not known. */
+  lineage: string | undefined;
   readonly #session: Pick<Session, 'read'>;
   readonly #isBackward: boolean;
   readonly #end: number;
@@ -46,7 +47,9 @@ export class LogScan {
     const start = first.records[0]?.offset ?? first.next;
     const end = before ?? Math.max(first.end, start);
     const bounds = { start: Math.min(start, end), end, isBackward: from === undefined };
-    return new LogScan({ ...call, logId: first.logId }, bounds, session);
+    const scan = new LogScan({ ...call, logId: first.logId }, bounds, session);
+    if (!bounds.isBackward) scan.lineage = first.lineage;
+    return scan;
   }
 
   get range(): SearchedRange {
@@ -103,11 +106,13 @@ export class LogScan {
 
   async #read(offset: number, end: number): Promise<Stretch> {
     const limits = { ...step, recordsMax: Math.min(end - offset, step.recordsMax), before: end };
-    const { records, next, bytes } = await readSome(this.#session, this.call, { from: { offset } }, limits);
+    const { records, next, bytes, lineage } = await readSome(this.#session, this.call, { from: { offset } }, limits);
     if (next <= offset) {
       const message = `expected records of "${this.call.log}" before offset ${end}, but its replica ends at ${next}: try again`;
       throw new ApiError('UNAVAILABLE', message);
     }
+    // The parts of a fork have different lineages, so the last record of the range decides.
+    if (!this.#isBackward || end === this.#end) this.lineage = lineage;
     return { records: records.filter((record) => record.offset < end), border: Math.min(next, end), bytes };
   }
 }

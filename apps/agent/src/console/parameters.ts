@@ -1,5 +1,5 @@
 import { ApiError } from '@commitlog/api';
-import type { ReadFrom } from '@commitlog/replicated-log';
+import type { ReadOptions } from '@commitlog/broker';
 
 /** The parameters of a request. The functions here throw ApiError `INVALID_REQUEST`. */
 export type Parameters = Readonly<Record<string, string | undefined>>;
@@ -33,10 +33,14 @@ export function offsetsOf(parameters: Parameters, name: string, count: number): 
 }
 
 /** Where each partition is read from, by `offset` or `timeMs`; `undefined` without both. */
-export function placesOf(parameters: Parameters, count: number): ReadFrom[] | undefined {
+export function placesOf(parameters: Parameters, count: number): ReadOptions['from'][] | undefined {
   if (parameters.offset === 'start') return new Array(count).fill('start');
   if (parameters.timeMs !== undefined) return new Array(count).fill({ time: wholeNumber(parameters, 'timeMs') });
-  return offsetsOf(parameters, 'offset', count)?.map((offset) => ({ offset }));
+  const lineages = parameters.lineage?.split(',');
+  return offsetsOf(parameters, 'offset', count)?.map((offset, at) => ({
+    offset,
+    lineage: lineages?.[at] || undefined,
+  }));
 }
 
 export function invalid(field: string, message: string): ApiError {

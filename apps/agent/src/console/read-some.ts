@@ -19,6 +19,8 @@ export interface SomeRecords {
   readonly bytes: number;
   /** Id of the log, for the request that continues. Absent for `default`. */
   readonly logId?: string;
+  /** Stands for the records before `next`. */
+  readonly lineage: string | undefined;
 }
 
 /** Reads records up to a limit or the end of the log. @throws ApiError */
@@ -32,6 +34,7 @@ export async function readSome(
   let [next, end, bytes] = [0, 0, 0];
   if (typeof options.from === 'object' && 'offset' in options.from) next = options.from.offset;
   let logId: string | undefined;
+  let lineage: string | undefined;
   // The limit is for the decompressed size.
   for await (const slice of session.read(call, {
     ...options,
@@ -40,6 +43,7 @@ export async function readSome(
     acceptsGaps: true,
   })) {
     logId ??= slice.logId;
+    ({ lineage } = slice);
     // A batch may begin before the requested offset.
     for (const record of recordsFrom(slice.bytes, next)) {
       if (records.push(record) === recordsMax) break;
@@ -50,5 +54,5 @@ export async function readSome(
     end = slice.endOffset;
     if (isFull || bytes >= bytesMax || next >= before) break;
   }
-  return { records, next, end, bytes, ...(logId !== undefined && { logId }) };
+  return { records, next, end, bytes, lineage, ...(logId !== undefined && { logId }) };
 }

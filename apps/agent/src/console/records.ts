@@ -1,3 +1,5 @@
+import { ApiError } from '@commitlog/api';
+import type { Call, ReadOptions, Session } from '@commitlog/broker';
 import type { RecordsAnswer, ShownRecord } from '@commitlog/console';
 import { eachPartition, namedLog } from './named-log.js';
 import { invalid, placesOf, wholeNumber } from './parameters.js';
@@ -30,13 +32,23 @@ export async function recordsOf(request: ConsoleRequest): Promise<RecordsAnswer>
     const place = places?.[partition];
     const from = last === undefined ? place! : { last: shareOf(last) };
     const first = typeof place === 'object' && 'offset' in place ? place.offset : 0;
-    const { records, next, bytes: _, ...rest } = await readSome(broker.session(context), call, { from }, share);
+    const session = broker.session(context);
+    if (last !== undefined && place !== undefined) await requireNotGoneBack(session, call, place);
+    const { records, next, bytes: _, ...rest } = await readSome(session, call, { from }, share);
     const shown = records
       .filter(({ offset }) => offset >= first)
       .map((record) => ({ ...(partitioned && { partition }), ...shownRecord(record, share.bytesMax) }));
     return { records: shown, next: Math.max(next, first), ...rest };
   });
   return partitioned === undefined ? parts[0]! : { ...merged(parts, last), logId: partitioned.id };
+}
+
+/** For a read that skips its place. A trim may have removed the records there. */
+async function requireNotGoneBack(session: Session, call: Call, from: ReadOptions['from']): Promise<void> {
+  await readSome(session, call, { from }, { recordsMax: 1, bytesMax: 1 }).catch((error: unknown) => {
+    const isOutOfRange = error instanceof ApiError && error.code === 'OFFSET_OUT_OF_RANGE';
+    if (!isOutOfRange || error.metadata.problem === 'went-back') throw error;
+  });
 }
 
 /** The oldest records of all partitions, or the `last` ones. */
@@ -52,5 +64,6 @@ function merged(parts: readonly RecordsAnswer[], last: number | undefined): Reco
     for (const { partition, offset } of all.reverse()) offsets[partition!] = offset;
   } else records = all.slice(Math.max(all.length - last, 0));
   const sum = (numbers: readonly number[]): number => numbers.reduce((total, each) => total + each, 0);
-  return { records, offsets, next: sum(offsets), end: sum(parts.map(({ end }) => end)) };
+  const lineage = parts.map((part) => part.lineage).join();
+  return { records, offsets, lineage, next: sum(offsets), end: sum(parts.map(({ end }) => end)) };
 }

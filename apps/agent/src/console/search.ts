@@ -78,6 +78,7 @@ async function search<Found extends object>(
   return {
     records: parts.flatMap(({ found }) => (places === undefined ? found.reverse() : found)),
     ranges: parts.map(({ scan }) => scan.range),
+    lineage: parts.map(({ scan }) => scan.lineage).join(),
     ...(logId !== undefined && { logId }),
   };
 }

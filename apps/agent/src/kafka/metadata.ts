@@ -29,8 +29,8 @@ type TopicAnswer = NonNullable<ResponseOf<'Metadata'>['topics']>[number];
 type Found = { readonly topic: Topic } | { readonly topic?: undefined; readonly refusal: TopicAnswer };
 
 /**
- * Tells clients the brokers, the topics and their leaders. Every leader epoch is −1: clients use
- * epochs to detect truncation, and committed records are never truncated.
+ * Tells clients the brokers, the topics and their leaders. Every leader epoch is −1: a node without
+ * a replica knows no term. Groups learn of a recovery in another way: see `rewindCursors`.
  */
 export function metadataHandlers(client: KafkaClient, components: MetadataComponents): Handlers {
   const { self, clusterId, clock, broker, createsLogs, untilInformed } = components;

@@ -1,6 +1,6 @@
 import { ApiError } from '@commitlog/api';
 import type { Broker, Caller, Slice } from '@commitlog/broker';
-import { type KafkaError, toKafkaBatches } from '@commitlog/kafka';
+import { gapMarkerAt, type KafkaError, toKafkaBatches } from '@commitlog/kafka';
 import { type EndWatches, openReadBytes, readClosed, readOptions } from './end-watches.js';
 import { readErrorOf } from './errors.js';
 
@@ -227,7 +227,7 @@ export class PartitionReader {
         return;
       }
       this.#convert(bytes);
-    }
+    } else if (this.#isAtEnd && nextOffset > this.#nextOffset) this.#passGap(nextOffset);
     if (!this.#isAtEnd) this.#enter(bytes.length > 0 ? 'paused' : 'loading');
     else if (!this.#isBusy) this.closeRead();
     else this.#enter(this.isFull || owner.isFull ? 'paused' : 'following');
@@ -239,6 +239,14 @@ export class PartitionReader {
     for (const batch of part.records) this.#held.push(batch);
     this.#nextOffset = part.nextOffset;
     this.heldBytes += part.byteLength;
+  }
+
+  /** A compacted log can end without a record. Its consumers would show a lag until the next one. */
+  #passGap(endOffset: number): void {
+    const marker = gapMarkerAt(endOffset - 1);
+    this.#held.push(marker);
+    this.#nextOffset = endOffset;
+    this.heldBytes += marker.length;
   }
 
   #onWatchEnded(error: unknown): void {

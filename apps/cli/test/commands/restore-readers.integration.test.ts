@@ -23,7 +23,7 @@ async function restored(...logs: LogToRestore[]): Promise<StartedNode> {
   const dir = join((await scratch()).dir, 'data');
   const init = { dir, nodeId: 'n1', clusterName: 'commitlog', batches: batchesOf(kept), logs };
   await restoreDataDirectory(init, { files, clock, random });
-  return await startedAt(dir);
+  return await startedAt(dir, { 'http.addr': '127.0.0.1:0' });
 }
 
 it('a read of `default` notices a second restore of the same backup', async () => {
@@ -40,6 +40,43 @@ it('a read of `default` notices a second restore of the same backup', async () =
       .next();
   await expect(nextAt(2)).rejects.toMatchObject({ code: 'OFFSET_OUT_OF_RANGE', logWentBack: true });
   expect((await nextAt(1)).value.value).toBe('new');
+});
+
+it('HTTP reads and the console notice that their log went back', async () => {
+  const [first, second] = await Promise.all([restored(), restored()]);
+  const get = ({ agent }: StartedNode, path: string) => fetch(`${agent.httpUrl}/${path}`);
+  await first.client.append('lost');
+  const paths: string[] = [];
+  for (const query of ['records?log=default', 'records?log=default&last=5', 'search?log=default']) {
+    const { lineage } = (await (await get(first, `console/${query}&offset=0`)).json()) as { lineage: string };
+    paths.push(`console/${query}&offset=2&lineage=${lineage}`);
+  }
+  for (const offset of ['-1', 'now']) {
+    const { headers } = await get(first, `streams/default?offset=${offset}`);
+    paths.push(`streams/default?offset=${encodeURIComponent(headers.get('record-position')!)}`);
+  }
+  await first.client.append('later');
+  await second.client.append('new');
+  for (const path of paths) {
+    expect(await (await get(first, path)).text()).toContain('later');
+    expect(await (await get(second, path)).text()).toMatch(/went back|or restored/);
+  }
+});
+
+it('a read of partitions notices that other records have its offsets', async () => {
+  const [first, second] = await Promise.all([restored(), restored()]);
+  const before = await first.client.partitioned('orders', 2);
+  await before.partitions[1]!.append('lost');
+  const reading = before.read();
+  for await (const _ of reading);
+  const after = await second.client.partitioned('orders', 2);
+  await after.partitions[1]!.append('new');
+  const stored = JSON.parse(JSON.stringify({ offsets: [0, 1], lineages: reading.lineages }));
+  expect(await before.read(stored)[Symbol.asyncIterator]().next()).toMatchObject({ done: true });
+  await expect(after.read(stored)[Symbol.asyncIterator]().next()).rejects.toMatchObject({
+    logWentBack: true,
+    partition: 1,
+  });
 });
 
 it('reads, cursors and groups pass a gap at the end of a log', async () => {

@@ -28,6 +28,10 @@ export class PartitionsReading<T> implements PartitionedReading<T> {
     this.#init = init;
   }
 
+  get lineages(): readonly (string | undefined)[] {
+    return this.#init.readings.map(({ lineage }) => lineage);
+  }
+
   get saveError(): CommitlogError | undefined {
     return this.#init.readings.find(({ saveError }) => saveError !== undefined)?.saveError;
   }

@@ -169,7 +169,7 @@ export class RecordList {
     let lastEnd: number | undefined;
     for (let shown = 0; ; ) {
       const answer = await this.#server.get('records', { log: this.#log, ...place }, signal);
-      const { records, next, end, logId, offsets } = answer;
+      const { records, next, end, logId, offsets, lineage } = answer;
       const skipped = missing === undefined ? 0 : next - records.length - missing;
       if (skipped > 0) this.#records.append(gapOf(skipped));
       this.#show(records);
@@ -178,7 +178,8 @@ export class RecordList {
       // A busy log has more new records than a person can read, so only some of them are shown.
       const isBehind = isLive && isNewest && end - Math.max(next, lastEnd ?? 0) > rowsMax;
       missing = isBehind ? next : undefined;
-      place = withLogId({ offset: String(offsets ?? next), ...(isBehind && { last: String(pageRecords) }) }, logId);
+      const reached = { offset: String(offsets ?? next), ...(lineage && { lineage }) };
+      place = withLogId({ ...reached, ...(isBehind && { last: String(pageRecords) }) }, logId);
       this.#next = place;
       const extent = offsets
         ? ` from ${countText(offsets.length, 'partition')}`

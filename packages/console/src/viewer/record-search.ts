@@ -10,6 +10,8 @@ export class RecordSearch {
   /** One for each partition. Empty before the first answer. */
   #ranges: readonly SearchedRange[] = [];
   #logId: string | undefined;
+  /** Stands for the records before the ends of the ranges. */
+  #lineage = '';
   #found = 0;
 
   /** @param from where to begin; `undefined` to go back from the newest record */
@@ -60,7 +62,11 @@ export class RecordSearch {
   /** Searches the records after the range. */
   newer(signal: AbortSignal): Promise<readonly ShownRecord[]> {
     const offset = this.#ranges.map(({ to }) => to).join();
-    return this.#ask({ offset }, signal, ({ to, end }, at) => ({ ...this.#ranges[at]!, to, end }));
+    return this.#ask({ offset, lineage: this.#lineage }, signal, ({ to, end }, at) => ({
+      ...this.#ranges[at]!,
+      to,
+      end,
+    }));
   }
 
   async #ask(
@@ -69,9 +75,10 @@ export class RecordSearch {
     widened: (range: SearchedRange, partition: number) => SearchedRange,
   ): Promise<readonly ShownRecord[]> {
     const parameters = withLogId({ ...this.#wanted, ...place }, this.#logId);
-    const { records, ranges, logId } = await this.#server.get('search', parameters, signal);
+    const { records, ranges, logId, lineage = '' } = await this.#server.get('search', parameters, signal);
     this.#ranges = ranges.map(widened);
     this.#logId = logId;
+    if (place.before === undefined) this.#lineage = lineage;
     this.#found += records.length;
     return records;
   }

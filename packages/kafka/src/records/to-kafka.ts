@@ -63,6 +63,26 @@ export function toKafkaBatches(bytes: Buffer, options: ToKafkaOptions = {}): Kaf
   return { records, byteLength, nextOffset };
 }
 
+/** A control record: its key has version 0 and the type "commit", and its value is all zeros. */
+const commitRecord = Buffer.from([32, 0, 0, 0, 8, 0, 0, 0, 1, 12, 0, 0, 0, 0, 0, 0, 0]);
+
+/**
+ * A batch that moves a consumer past an offset without a record. It is the commit marker of a
+ * transaction, which clients hide from their programs.
+ */
+export function gapMarkerAt(offset: number): Buffer {
+  // The leader epoch, the times and the producer's fields stay −1.
+  const kafka = Buffer.concat([Buffer.alloc(fieldAt.records, 0xff), commitRecord]);
+  writeInt64(kafka, fieldAt.baseOffset, offset);
+  kafka.writeInt32BE(kafka.length - fieldAt.leaderEpoch, fieldAt.length);
+  kafka[fieldAt.magic] = magic;
+  kafka.writeInt16BE(attribute.transactional | attribute.control, fieldAt.attributes);
+  kafka.writeInt32BE(0, fieldAt.lastOffsetDelta);
+  kafka.writeInt32BE(1, fieldAt.count);
+  kafka.writeUInt32BE(crc32c(kafka.subarray(fieldAt.attributes)), fieldAt.crc);
+  return kafka;
+}
+
 /** A record gains attributes and an offset delta, and its length may take another byte. */
 function growthMaxOf(batch: Buffer): number {
   return countOf(batch) * (2 + varintBytes(countOf(batch)));
