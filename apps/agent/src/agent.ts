@@ -498,7 +498,10 @@ export class Agent {
     this.#setServing(false);
     if (wasServing && this.#configuration['leave-on-stop']) {
       await this.#node!.leave().catch((error: unknown) => {
-        logger.error({ error }, 'this node could not leave, and is still a member: remove it with an admin call');
+        logger.error(
+          { error },
+          'this node could not leave, and is still a member: keep its data until `commitlog cluster remove` succeeds without a warning',
+        );
       });
     } else if (wasServing) await this.#node!.handOver();
     await this.#closing.closeAll();

@@ -65,15 +65,29 @@ export class Departure {
    * Removes this node from the cluster permanently. It may become the leader again, for example as
    * the successor of another node that stops. So its reconcilers continue until it closes.
    *
-   * @throws if the leader refuses, or no leader removes it in time
+   * @throws if it may have the only copy of a log, or no leader removes it in time
    */
   async leave(): Promise<void> {
     const { self, wakeup, log, leaderAddress, remove, gossip, clock, dialer } = this.#with;
     await this.#handOverAll();
+    await this.#requireNoOnlyCopies();
     const isLeader = () => log.member.isLeader;
     const leaving = { self, isLeader, leaderAddress, remove, wakeup, ...dialer };
     await leaveCluster(leaving, abortedAfter(clock, 2 * handOverMsMax));
     await gossip.leave();
+  }
+
+  /** As a member, this node serves such a log again when it returns. */
+  async #requireNoOnlyCopies(): Promise<void> {
+    const { self, system, logs } = this.#with;
+    // A node without a copy of the catalog has no replicas either.
+    if (system.opened === undefined) return;
+    const [first, ...others] = await logs.onlyCopiesOn(self.nodeId);
+    if (first === undefined) return;
+    const more = others.length === 0 ? '' : ` and ${others.length} more`;
+    throw new Error(
+      `this node has the only copy of the log "${first}"${more}: start it again, and run \`commitlog cluster drain ${self.nodeId}\` before it leaves`,
+    );
   }
 
   async #handOverAll(): Promise<void> {

@@ -60,3 +60,21 @@ it('commands find the new leader although the first server is the old one, which
   expect(await ask(`cluster remove ${nodeId}`)).toMatchObject({ status: 0 });
   expect(await ask(`cluster add ${nodeId}`)).toMatchObject({ status: 0 });
 });
+
+it('a node with leave-on-stop stays a member while it has the only copy of a log', async () => {
+  const leaving = await createTestCluster({ nodes: 3, settings: { 'leave-on-stop': true } });
+  onTestFinished(() => leaving.stop());
+  const environment = {
+    COMMITLOG_INSECURE: 'true',
+    COMMITLOG_SERVERS: leaving.addresses.join(),
+    COMMITLOG_DEADLINE: '2min',
+  };
+  const there = (args: string, options: TypedOptions = {}) => typed(args.split(' '), { environment, ...options });
+  await there('log create single --replicas 1');
+  await there('produce --log single', { input: [Buffer.from('tea\n')] });
+  const [node] = lastLine((await there('log describe single --json')).out).servers as string[];
+  await leaving.stopNode(node!);
+  expect((await leaving.leader()).node.removed).toEqual(new Set());
+  await leaving.startNode(node!);
+  expect((await there('consume --log single')).out).toBe('tea\n');
+});
