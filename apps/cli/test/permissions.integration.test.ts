@@ -1,24 +1,23 @@
 import { text } from '@commitlog/client';
-import { expect, it, onTestFinished, vi } from 'vitest';
+import { expect, it } from 'vitest';
 import { nodeWith } from './team-node.js';
 
-it('a deletion warns of the partitions that it may not consume', async () => {
+it('a deletion fails if its key may stay in a partition that it may not consume', async () => {
   const { root, team, runAsTeam } = await nodeWith(
     'keys/0, produce',
     'keys/1, produce',
     'keys/1, consume',
     'keys/2, produce',
   );
-  const warnings = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-  onTestFinished(() => warnings.mockRestore());
   await root.partitioned('keys', 3, { compact: true });
   await root.log('keys/1').append('old', { key: 'a' });
   expect(await (await team.partitioned('keys')).delete('a')).toMatchObject({ partition: 0 });
   expect((await root.log('keys/1').get(1)).isTombstone).toBe(true);
-  expect(warnings).toHaveBeenCalledWith(expect.stringContaining('consume for all partitions'), expect.anything());
-  const { out, err } = await runAsTeam('produce', '--log', 'keys', '--key', 'a', '--tombstone');
-  expect(out).toContain('may stay in other partitions');
-  expect(err).toMatch(/warning: .*may stay.*consume for all partitions/);
+  const command = ['produce', '--log', 'keys', '--key', 'a', '--tombstone'];
+  expect(await runAsTeam(...command)).toMatchObject({ status: 0, err: '' });
+  await root.log('keys/2').append('old', { key: 'a' });
+  await expect((await team.partitioned('keys')).delete('a')).rejects.toMatchObject({ code: 'PERMISSION_DENIED' });
+  expect(await runAsTeam(...command)).toMatchObject({ status: 4, err: expect.stringContaining('may not consume') });
 });
 
 it('log info and log trim need admin only for their log', async () => {

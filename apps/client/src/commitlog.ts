@@ -14,6 +14,7 @@ import type {
   LogRecord,
   NewRecord,
   Position,
+  RecordOptions,
   Tombstone,
 } from './record.js';
 import type { Table, TableOptions } from './table/table.js';
@@ -207,11 +208,18 @@ export interface PartitionedLog<T> {
    *
    * @internal
    */
-  deleteStray(options: KeyedAppendOptions): Promise<DeletedStrays>;
+  deleteStray(options: KeyedAppendOptions, append?: AppendStray): Promise<DeletedStrays>;
 
   /** Reads all partitions: `for await (const { partition, value } of orders.read())`. */
   read(options?: PartitionedReadOptions): PartitionedReading<T>;
 }
+
+/**
+ * Appends an empty value with these options, which make it a tombstone.
+ *
+ * @internal
+ */
+export type AppendStray = (partition: number, tombstone: RecordOptions) => Promise<unknown>;
 
 /** The result of a deletion in the partitions that the hash of its key does not select. */
 export interface DeletedStrays {

@@ -1,7 +1,14 @@
 import { inspect } from 'node:util';
 import { type PartitionHash, type Partitioning, partitionOf } from '@commitlog/api/client';
 import type { Directory } from './cluster/directory.js';
-import type { Commitlog, DeletedStrays, DeleteOptions, KeyedAppendOptions, PartitionedLog } from './commitlog.js';
+import type {
+  AppendStray,
+  Commitlog,
+  DeletedStrays,
+  DeleteOptions,
+  KeyedAppendOptions,
+  PartitionedLog,
+} from './commitlog.js';
 import { CommitlogError } from './errors.js';
 import { rejected } from './failures.js';
 import type { KeyedWrite } from './key-order.js';
@@ -87,8 +94,8 @@ export class Partitions<T> implements PartitionedLog<T> {
     });
   }
 
-  async deleteStray(options: KeyedAppendOptions): Promise<DeletedStrays> {
-    return (await this.#strays?.delete(options, this.#numberOf(options.key))) ?? { tombstones: 0 };
+  async deleteStray(options: KeyedAppendOptions, append?: AppendStray): Promise<DeletedStrays> {
+    return (await this.#strays?.delete(options, this.#numberOf(options.key), append)) ?? { tombstones: 0 };
   }
 
   #inOrder(what: Omit<KeyedWrite, 'log'>, write: () => Promise<Appended>): Promise<Appended> {

@@ -1,8 +1,7 @@
 import { Buffer } from 'node:buffer';
-import type { RecordInput } from '@commitlog/record';
 import { hasErrorCode, TaskLimit, untilAborted } from '@commitlog/runtime';
 import { askAnyServer } from './any-server.js';
-import type { DeletedStrays } from './commitlog.js';
+import type { AppendStray, DeletedStrays } from './commitlog.js';
 import { CommitlogError } from './errors.js';
 import { aborted } from './failures.js';
 import { type AppendOptions, tombstoneOf } from './record.js';
@@ -22,7 +21,8 @@ export interface StrayDeletionsInit {
 }
 
 interface Call {
-  readonly tombstone: RecordInput;
+  /** Appends the tombstone to a partition. */
+  readonly append: (partition: number) => Promise<unknown>;
   readonly signal: AbortSignal | undefined;
   /** Number of other partitions that have got the tombstone. */
   appended: number;
@@ -63,14 +63,20 @@ export class StrayDeletions {
     this.#client = client;
   }
 
-  /** @param home the partition that the hash of the key selects */
-  async delete(record: AppendOptions, home: number): Promise<DeletedStrays> {
+  /**
+   * @param home the partition that the hash of the key selects
+   * @param through appends with the caller's own producer, which may be fenced
+   */
+  async delete(record: AppendOptions, home: number, through?: AppendStray): Promise<DeletedStrays> {
     const { signal } = record;
     const tombstone = tombstoneOf(record, this.#client.components.clock.wallMs());
     const key = Buffer.from(tombstone.key!).toString('latin1');
     const round = this.#roundFor(key);
     const deletion: Deletion = round.deletions.get(key) ?? { key: tombstone.key!, home, calls: [] };
-    const call = { tombstone, signal, appended: 0 };
+    const options = { key: tombstone.key, headers: tombstone.headers, producerTimeMs: tombstone.time };
+    const append = (at: number) =>
+      through?.(at, options) ?? this.#client.of(this.#init.logs[at]!).appends.append(tombstone, undefined, signal);
+    const call = { append, signal, appended: 0 };
     deletion.calls.push(call);
     round.deletions.set(key, deletion);
     round.keyBytes += key.length;
@@ -98,7 +104,7 @@ export class StrayDeletions {
       );
       // During an outage, each further partition would take a whole deadline.
       if (deletions.length === 0 || failure !== undefined) return;
-      await this.#deleteIn(log, deletions).catch((cause: CommitlogError) => {
+      await this.#deleteIn(partition, deletions).catch((cause: CommitlogError) => {
         const message = `"${log}" may still have a value of the key, so delete the key again: ${cause.message}`;
         failure ??= new CommitlogError(cause.code, message, { outcome: 'unknown', partition, cause });
       });
@@ -107,28 +113,24 @@ export class StrayDeletions {
     if (failure !== undefined) throw failure;
   }
 
-  async #deleteIn(log: string, deletions: readonly Deletion[]): Promise<void> {
-    const strays = await this.#search(log, deletions).catch((error: CommitlogError) => {
-      // Deletions keep working during an upgrade, and for a client without these permissions.
-      if (!hasErrorCode(error, 'UNSUPPORTED', 'PERMISSION_DENIED')) throw error;
-      const why =
-        error.code === 'UNSUPPORTED'
-          ? 'upgrade all nodes'
-          : 'give this client the permissions produce and consume for all partitions';
-      const message = `a key that is deleted from "${this.#init.name}" may stay where another partitioner has written it: ${why}, and delete the key again`;
+  async #deleteIn(partition: number, deletions: readonly Deletion[]): Promise<void> {
+    const strays = await this.#search(this.#init.logs[partition]!, deletions).catch((error: CommitlogError) => {
+      // Deletions keep working during an upgrade.
+      if (!hasErrorCode(error, 'UNSUPPORTED')) throw error;
+      const message = `a key that is deleted from "${this.#init.name}" may stay where another partitioner has written it: upgrade all nodes, and delete the key again`;
       const warning = new CommitlogError(error.code, message);
       for (const deletion of deletions) deletion.warning = warning;
       return [];
     });
-    await Promise.all(strays.map((stray) => this.#append(log, stray)));
+    await Promise.all(strays.map((stray) => this.#append(partition, stray)));
   }
 
   /** Appends the tombstone of the first call that is not aborted. */
-  async #append(log: string, { calls }: Deletion): Promise<void> {
+  async #append(partition: number, { calls }: Deletion): Promise<void> {
     for (const call of calls) {
       if (call.signal?.aborted) continue;
       try {
-        await this.#client.of(log).appends.append(call.tombstone, undefined, call.signal);
+        await call.append(partition);
         call.appended += 1;
         return;
       } catch (error) {

@@ -130,9 +130,10 @@ export class Session {
 
   /** Searches a partition for keys whose hash selects another one, so that they can be deleted. */
   async findStrayKeys(log: string, search: StrayKeySearch): Promise<FoundStrayKeys> {
-    // The answer tells which keys exist.
-    this.#permissions.require('consume', log);
-    return await this.#with.strayKeys.find(this.#permissions.require('produce', log), search, this.#caller);
+    const answer = await this.#with.strayKeys.find(this.#permissions.require('produce', log), search, this.#caller);
+    // Only a consumer may learn which keys exist, so a denial does not depend on the wanted keys.
+    if (answer.hasStrays) this.#permissions.require('consume', log);
+    return this.#caller.mayUse(log, ['consume']) ? answer : { ...answer, deleted: [] };
   }
 
   /** Ends the streams that `append` has opened to other nodes. Call this after the last answer. */

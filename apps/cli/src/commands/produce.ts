@@ -173,7 +173,7 @@ async function produce(
     progress.end();
     world.err.write(`commitlog: warning: ${message}\n`);
   };
-  const deletions = new InputDeletions({ tombstone, shared }, { target, signal: ended, warn });
+  const deletions = new InputDeletions({ tombstone, shared }, { target, producers, signal: ended, warn });
   const acknowledged = (place: Appended, at: InputPosition): void => {
     appended.acknowledged(place, at);
     if (format === 'ndjson') world.out.write(`${JSON.stringify(placeOf(place, isPartitioned(target) ? at : {}))}\n`);

@@ -4,6 +4,7 @@ import type { KeyedAppendOptions, PartitionedLog, RecordOptions } from '@commitl
 import { isPartitioned, type Target } from '../log-client.js';
 import { count } from '../presentation/quantity.js';
 import type { InputReport } from './appended-input.js';
+import type { InputProducers } from './input-producers.js';
 import type { InputRecord } from './records-in.js';
 
 export interface InputDeletionsSettings {
@@ -15,6 +16,7 @@ export interface InputDeletionsSettings {
 
 export interface InputDeletionsComponents {
   readonly target: Target;
+  readonly producers: Pick<InputProducers, 'append'>;
   readonly signal: AbortSignal;
   readonly warn: (message: string) => void;
 }
@@ -89,8 +91,11 @@ export class InputDeletions {
   }
 
   async #deleteStray(target: PartitionedLog<Uint8Array>, options: KeyedAppendOptions): Promise<void> {
+    // A command that has lost its `--name` must delete nothing more.
+    const append = (partition: number, tombstone: RecordOptions) =>
+      this.#with.producers.append(target.partitions[partition]!, Buffer.alloc(0), tombstone);
     try {
-      const { tombstones, warning } = await target.deleteStray(options);
+      const { tombstones, warning } = await target.deleteStray(options, append);
       this.strayTombstones += tombstones;
       if (warning === undefined || this.isIncomplete) return;
       this.isIncomplete = true;

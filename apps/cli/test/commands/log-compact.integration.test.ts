@@ -71,6 +71,19 @@ it('reports a deletion in other partitions whose line is not in the log', async 
   expect(err).not.toContain('Nothing');
 });
 
+it('deletes in no partition after another command has taken its name', async () => {
+  await run('log create fenced --compact --partitions 2');
+  for (const partition of [0, 1])
+    await run(`produce --log fenced/${partition} --format ndjson`, lines({ key: 'ada', value: '1' }));
+  const command = 'produce --log fenced --format ndjson --name feed';
+  async function* input(): AsyncGenerator<Buffer> {
+    await run(command, lines({ key: 'bob', value: '1' }));
+    yield* lines({ key: 'ada', tombstone: true }).input;
+  }
+  expect(await run(command, { input: input() })).toMatchObject({ status: 4 });
+  expect((await run('consume --log fenced')).out).toBe('1\n1\n1\n');
+});
+
 it('warns once that null does not delete a key of a compacted log', async () => {
   await run('log create nulls --compact');
   await run('log create plain');

@@ -9,6 +9,7 @@ import { PartitionsClient } from '../partitions-client.js';
 import { wantedOf } from '../read/log-reading.js';
 import { BatchStream, type BatchStreamInit } from '../read/stream.js';
 import type { Session } from '../session.js';
+import { StrayDeletions } from '../stray-deletions.js';
 import { afterUnblocked, SyncStream } from './sync-stream.js';
 import type { BatchSource, GroupProducer, GroupWorld, OutputLogs, ProducerOwner } from './world.js';
 
@@ -107,7 +108,14 @@ export class SessionWorld implements GroupWorld {
     if (found === undefined) return { logs: [{ log: name, logId: id }] };
     if (id !== undefined && id !== found.partitioned?.id) throw nameLost(id);
     // By id, because a new log with this name may divide keys in another way.
-    return { hash: found.hash, logs: found.logs.map((each) => ({ log: each.log, logId: each.id })) };
+    const logs = found.logs.map((each) => ({ log: each.log, logId: each.id }));
+    if (found.partitioned?.compaction === undefined) return { hash: found.hash, logs };
+    const strays = new StrayDeletions({ name, logs: logs.map(({ log }) => log) }, this.#session);
+    const deleteStray = async (key: Uint8Array, home: number): Promise<void> => {
+      const { warning } = await strays.delete({ key }, home);
+      if (warning !== undefined) this.#session.components.warn?.(warning);
+    };
+    return { hash: found.hash, logs, deleteStray };
   }
 
   async get(log: string, offset: number, id?: string): Promise<Pick<RecordView, 'headers'>> {

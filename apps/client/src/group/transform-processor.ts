@@ -157,7 +157,7 @@ export class TransformProcessor<T, U> implements Processor {
     let record: LogRecord<T> | undefined;
     const call = async (context: HandlerContext): Promise<readonly RecordInput[]> => {
       record = decode(view, batch, this.#init.codec);
-      return this.#encoded(await this.#init.handler(record, context), view);
+      return this.#encoded(await this.#init.handler(record, context), view, record.value);
     };
     const { signal } = worker;
     try {
@@ -176,7 +176,7 @@ export class TransformProcessor<T, U> implements Processor {
     }
   }
 
-  #encoded(output: TransformOutput<U>, input: RecordView): readonly RecordInput[] {
+  #encoded(output: TransformOutput<U>, input: RecordView, inputValue: T): readonly RecordInput[] {
     if (output === undefined) return [];
     const { outputCodec } = this.#init;
     const nowMs = this.#with.clock.wallMs();
@@ -187,7 +187,11 @@ export class TransformProcessor<T, U> implements Processor {
       throw new CommitlogError('INVALID_ARGUMENT', message);
     }
     return records.map((record) =>
-      copyOf(passesDeletionOn(record, input) ? tombstoneOf(record, nowMs) : encodeRecord(outputCodec, record, nowMs)),
+      copyOf(
+        passesDeletionOn(record, input, inputValue)
+          ? tombstoneOf(record, nowMs)
+          : encodeRecord(outputCodec, record, nowMs),
+      ),
     );
   }
 
@@ -241,10 +245,12 @@ function fitsInto(step: OpenStep, records: readonly RecordInput[], bytes: number
   return isNear && step.bytes + bytes <= stepBytesMax;
 }
 
-/** `json()` reads a tombstone as `null`. Returned with the same key, it is a tombstone again. */
-function passesDeletionOn(result: OutputRecord<unknown> | Tombstone, input: RecordView): boolean {
+/** Codecs read a tombstone as `null` or as empty. Returned so with its key, it is one again. */
+function passesDeletionOn(result: OutputRecord<unknown> | Tombstone, input: RecordView, inputValue: unknown): boolean {
   const { key, value, tombstone } = result as Partial<OutputRecord<unknown> & Tombstone>;
-  if (value !== null || tombstone !== undefined || !isTombstone(input)) return false;
+  const isEmpty = value === '' || (value instanceof Uint8Array && value.length === 0);
+  const isUnchanged = value === null || (isEmpty && inputValue !== null);
+  if (!isUnchanged || tombstone !== undefined || !isTombstone(input)) return false;
   const bytes = typeof key === 'string' ? Buffer.from(key) : key;
   return bytes instanceof Uint8Array && input.key?.equals(bytes) === true;
 }

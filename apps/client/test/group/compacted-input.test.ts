@@ -1,7 +1,7 @@
 import { nullHeader } from '@commitlog/record';
 import { expect, test } from 'vitest';
 import { StepHistory } from '../../src/group/step-history.js';
-import { type Codec, json, text } from '../../src/index.js';
+import { bytes, type Codec, json, text } from '../../src/index.js';
 import { ModelWorld } from './model.js';
 
 /** A log of 100 records, of which compaction has left those at odd offsets. */
@@ -76,5 +76,21 @@ test.each([
     await world.pass(1000);
     const isTombstone = world.logs.get('out')![0]!.headers!.some(({ key }) => key === nullHeader);
     expect([world.valuesOf('out'), isTombstone]).toEqual([[stored], stored === '']);
+  },
+);
+
+test.each<Codec<unknown>>([text(), bytes()])(
+  'a tombstone and an empty value stay what they are: codec %#',
+  async (codec) => {
+    const world = new ModelWorld();
+    const empty = { key: Buffer.from('ada'), value: Buffer.alloc(0) };
+    world.add('in', [empty, { ...empty, headers: [{ key: nullHeader }] }]);
+    world.assign('in');
+    void world
+      .consumer({ logs: 'in', codec })
+      .transform({ to: 'out', codec }, ({ key, value }) => ({ key: key!, value }));
+    await world.pass(3000);
+    const results = [await world.get('out', 0), await world.get('out', 1)];
+    expect(results.map(({ headers }) => headers.some(({ key }) => key === nullHeader))).toEqual([false, true]);
   },
 );

@@ -94,6 +94,8 @@ export interface FoundStrayKeys {
   readonly found: number[];
   /** The same for those whose last record is a tombstone. */
   readonly deleted: number[];
+  /** Whether this part has a value of any stray key, also of one that is not in `keys`. */
+  readonly hasStrays: boolean;
   /** Where the search continues. Absent once it has seen all acknowledged records. */
   readonly nextOffset?: number | undefined;
 }

@@ -42,7 +42,7 @@ export class StrayKeys {
     return await router.lead<FoundStrayKeys>(log, caller, {
       here: (replica, found) => this.#search(replica, strayTestOf(found), search, caller),
       there: (peer) => peer.findStrayKeys(log, search),
-      empty: () => ({ found: [], deleted: [] }),
+      empty: () => ({ found: [], deleted: [], hasStrays: false }),
     });
   }
 
@@ -54,14 +54,16 @@ export class StrayKeys {
   ): Promise<FoundStrayKeys> {
     const positions = new Map(keys.map((key, at) => [bufferOf(key).toString('latin1'), at]));
     const hasValue = new Map<number, boolean>();
+    let hasStrays = false;
     const answer = (nextOffset?: number): FoundStrayKeys => ({
       found: [...hasValue.keys()].filter((at) => hasValue.get(at)),
       deleted: [...hasValue.keys()].filter((at) => !hasValue.get(at)),
+      hasStrays,
       nextOffset,
     });
     const cleanEnd = (): number => Math.max(this.#cleanEnds.get(replica) ?? 0, replica.firstOffset);
     let offset = Math.max(fromOffset, cleanEnd());
-    let isClean = offset === cleanEnd();
+    const beginsClean = offset === cleanEnd();
     let readBytes = 0;
     try {
       for await (const slice of readReplica(
@@ -71,12 +73,12 @@ export class StrayKeys {
       )) {
         for (const record of recordsFrom(slice.bytes, offset)) {
           if (record.key === undefined || !isStray(record.key)) continue;
-          isClean &&= isTombstone(record);
+          hasStrays ||= !isTombstone(record);
           const position = positions.get(record.key.toString('latin1'));
           if (position !== undefined) hasValue.set(position, !isTombstone(record));
         }
         offset = slice.nextOffset;
-        if (isClean) this.#cleanEnds.set(replica, Math.max(offset, cleanEnd()));
+        if (beginsClean && !hasStrays) this.#cleanEnds.set(replica, Math.max(offset, cleanEnd()));
         readBytes += slice.bytes.length;
         if (readBytes >= partBytes) return answer(offset);
       }

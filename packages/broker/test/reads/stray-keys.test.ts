@@ -49,9 +49,10 @@ it('still finds a key that an earlier search has skipped', async () => {
   expect([await find(1), await find()]).toEqual([[], [1]]);
 });
 
-it('needs the permissions produce and consume, and all nodes to know the call', async () => {
+it('needs produce, consume if there are stray keys, and all nodes to know the call', async () => {
+  expect(await leaderOf([own!]).find(0, ['produce'])).toEqual([]);
   for (const only of ['produce', 'consume']) {
-    await expect(leaderOf([]).find(0, [only])).rejects.toMatchObject({ code: 'PERMISSION_DENIED' });
+    await expect(leaderOf([stray!]).find(0, [only])).rejects.toMatchObject({ code: 'PERMISSION_DENIED' });
   }
   await expect(leaderOf([], protocolNumbers.strayKeys - 1).find()).rejects.toThrow('need all nodes');
 });

@@ -398,7 +398,11 @@ export interface FindStrayKeysResponse {
   /** The same for those whose last record is a tombstone. */
   deleted: number[];
   /** Where the search continues. Absent once it has seen all acknowledged records. */
-  nextOffset?: bigint | undefined;
+  nextOffset?:
+    | bigint
+    | undefined;
+  /** Whether this part has a value of any stray key, also of one that is not in `keys`. */
+  hasStrays: boolean;
 }
 
 export interface CompactLogRequest {
@@ -3416,7 +3420,7 @@ export const FindStrayKeysRequest: MessageFns<FindStrayKeysRequest> = {
 };
 
 function createBaseFindStrayKeysResponse(): FindStrayKeysResponse {
-  return { found: [], deleted: [], nextOffset: undefined };
+  return { found: [], deleted: [], nextOffset: undefined, hasStrays: false };
 }
 
 export const FindStrayKeysResponse: MessageFns<FindStrayKeysResponse> = {
@@ -3440,6 +3444,9 @@ export const FindStrayKeysResponse: MessageFns<FindStrayKeysResponse> = {
         throw new globalThis.Error("value provided for field message.nextOffset of type uint64 too large");
       }
       writer.uint32(96).uint64(message.nextOffset);
+    }
+    if (message.hasStrays !== false) {
+      writer.uint32(104).bool(message.hasStrays);
     }
     return writer;
   },
@@ -3501,6 +3508,14 @@ export const FindStrayKeysResponse: MessageFns<FindStrayKeysResponse> = {
             message.nextOffset = reader.uint64() as bigint;
             continue;
           }
+          case 13: {
+            if (tag !== 104) {
+              break;
+            }
+
+            message.hasStrays = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3523,6 +3538,7 @@ export const FindStrayKeysResponse: MessageFns<FindStrayKeysResponse> = {
     message.nextOffset = (object.nextOffset !== undefined && object.nextOffset !== null)
       ? BigInt(object.nextOffset)
       : undefined;
+    message.hasStrays = object.hasStrays ?? false;
     return message;
   },
 };
@@ -5452,7 +5468,7 @@ export const LogsDefinition = {
     /**
      * Searches one partition of a compacted log for stray keys: keys with a value there, although
      * their hash selects another partition. A deletion needs a tombstone there, too.
-     * Also needs the permission `consume`, because the answer tells which keys exist.
+     * If the partition has any, this also needs `consume`, because the answer tells which keys exist.
      */
     findStrayKeys: {
       isAddedLater: true,
