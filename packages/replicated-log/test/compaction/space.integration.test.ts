@@ -62,6 +62,19 @@ test('compacts a log that is larger than the free space, and fills no disk', asy
   }
 });
 
+test.each([40_000, 2000, 0])('one follower with %i bytes free gets through a run', async (freeBytes) => {
+  await startWithHistory();
+  const live = round(100);
+  await logs.write(...live);
+  await logs.settle();
+  const at = (logs.logs.indexOf(await logs.leading()) + 1) % 3;
+  leave(freeBytes, [logs.disks[at]!]);
+  await logs.compact();
+  await logs.write('later=1');
+  await logs.settle();
+  expect(withoutOffsets(await logs.settled(textOf(logs.logs[at]!)))).toEqual([...live, 'later=1']);
+});
+
 test('the history of several steps is found again without a snapshot', async () => {
   await startWithHistory();
   leave(60_000);
