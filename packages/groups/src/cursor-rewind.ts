@@ -1,7 +1,7 @@
 import type { SystemStore } from '@commitlog/cluster';
 import { pagesOf } from '@commitlog/cluster/internal';
 import type { Clock } from '@commitlog/runtime';
-import { CursorScan, encodeCursor, type FoundCursor, groupKeys, resetCursor } from './group-records.js';
+import { CursorScan, encodeCursor, type FoundCursor, groupKeys, lettersAhead, resetCursor } from './group-records.js';
 
 interface RewindComponents {
   readonly store: SystemStore;
@@ -36,7 +36,7 @@ export async function cursorsAhead(ends: Ends, components: RewindComponents): Pr
 export async function rewindCursors(ends: Ends, components: RewindComponents): Promise<void> {
   for await (const page of cursorPages(ends, components)) {
     const puts = page.map(({ key, log, stored }) => {
-      const value = encodeCursor(resetCursor(stored, Math.min(stored.cursor, ends.get(log)!)));
+      const value = encodeCursor(resetCursor(stored, Math.min(stored.cursor, ends.get(log)!), lettersAhead(stored)));
       return { kind: 'put', key, value } as const;
     });
     const groups = new Set(page.map(({ group }) => group));

@@ -138,7 +138,7 @@ export function firstCursor({ createdMs, firstEpoch = 0 }: StoredGroup): StoredC
 }
 
 /** A cursor after a reset. It has a new epoch, so its owner starts again from there. */
-export function resetCursor(stored: StoredCursor, cursor: number): StoredCursor {
+export function resetCursor(stored: StoredCursor, cursor: number, letters?: LetterMark): StoredCursor {
   const epoch = stored.epoch + 1;
   const skippedBefore = stored.skippedBefore + stored.skipped;
   return {
@@ -149,7 +149,7 @@ export function resetCursor(stored: StoredCursor, cursor: number): StoredCursor 
     skipped: 0,
     skippedBefore,
     crashes: undefined,
-    letters: undefined,
+    letters,
     restoredResults: undefined,
     unfinishedOffset: undefined,
     metadata: undefined,

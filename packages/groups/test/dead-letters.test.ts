@@ -50,7 +50,12 @@ async function open() {
       find: async () => (await system.result(letters.find(owner, caller))).records.map(({ offset }) => offset),
     };
   };
-  return { join, session, access: coordinator.parts.access };
+  const reset = (group: string, log: string, $case: 'start' | 'end') => {
+    groups.logs.set('orders.dead', { start: 0, end: stored.length });
+    const request = { group, logs: [log], to: { $case, value: true }, isDryRun: false };
+    return system.result(coordinator.administration.reset(request, principal));
+  };
+  return { join, reset, session, access: coordinator.parts.access };
 }
 
 it.each([1n, undefined])('no group can make another one skip a record (offset: %s)', async (offset) => {
@@ -88,4 +93,20 @@ it('a former owner does not open the producer again', async () => {
 it('a direct reader of a dead-letter log has nothing to skip', async () => {
   const { join } = await open();
   expect(await (await join('billing.replay', 'orders.dead')).find()).toEqual([]);
+});
+
+it('a reset repeats no record with a pending letter, until that is given up', async () => {
+  const { join, reset, session } = await open();
+  let billing = await join('billing');
+  await billing.append(letterOf(2, 'billing'), 2n);
+  await billing.leave();
+  await reset('billing', 'orders', 'start');
+  billing = await join('billing');
+  expect(await billing.find()).toEqual([2n]);
+  await billing.append(letterOf(2, 'billing'), 2n);
+  expect(session.append).toHaveBeenCalledOnce();
+  await billing.leave();
+  await reset('billing.replay', 'orders.dead', 'end');
+  await reset('billing', 'orders', 'start');
+  expect(await (await join('billing')).find()).toEqual([]);
 });

@@ -154,6 +154,7 @@ export class ClusterNode implements ClientServices {
       isUpgraded: () => features.has('latestCursors'),
       hasKafka: () => features.has('kafka'),
       hasCompaction: () => features.has('compaction'),
+      hasSingleLetters: () => features.has('singleLetters'),
       isLeading: () => system.opened?.member.isLeader === true,
       memberTimeoutMs: configuration['group-member-timeout'],
       positions: new RoutedPositions({ broker, principal, clock }),
