@@ -214,11 +214,7 @@ export interface PartitionedLog<T> {
   read(options?: PartitionedReadOptions): PartitionedReading<T>;
 }
 
-/**
- * Appends an empty value with these options, which make it a tombstone.
- *
- * @internal
- */
+/** Appends an empty value with these options, which make it a tombstone. */
 export type AppendStray = (partition: number, tombstone: RecordOptions) => Promise<unknown>;
 
 /** The result of a deletion in the partitions that the hash of its key does not select. */

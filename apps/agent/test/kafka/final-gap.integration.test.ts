@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { encodeBatch, type RecordInput, stampBatch } from '@commitlog/record';
 import { nodeClock as clock, nodeFiles as files, nodeRandom as random } from '@commitlog/runtime/node';
 import { expect, it, onTestFinished } from 'vitest';
-import { createAgent, restoreDataDirectory } from '../../src/index.js';
+import { createAgent, type LogToRestore, restoreDataDirectory } from '../../src/index.js';
 import { connected, kafkajs } from './clients.js';
 
 const logger = { debug() {}, info() {}, warn() {}, error() {} };
@@ -23,7 +23,7 @@ it('a group reaches the end of a topic that ends with a stub, and continues ther
   onTestFinished(() => rm(parent, { recursive: true }));
   const dir = join(parent, 'data');
   const stub = { value: Buffer.alloc(0), headers: [{ key: 'commitlog-source', value: Buffer.from('x') }] };
-  const log = {
+  const log: LogToRestore = {
     ...{ id: 'old', name: 'state', createdMs: 1, settings: { replicas: 1, retention: {}, compaction: {} } },
     batches: batchesOf({ key: Buffer.from('a'), value: Buffer.from('1') }, stub),
     compacted: { firstOffset: 0, end: { nextOffset: 2, term: 1, appendTime: 1 } },

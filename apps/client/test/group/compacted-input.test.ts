@@ -79,7 +79,7 @@ test.each([
   },
 );
 
-test.each<Codec<unknown>>([text(), bytes()])(
+test.each([text(), bytes()] as Codec<string>[])(
   'a tombstone and an empty value stay what they are: codec %#',
   async (codec) => {
     const world = new ModelWorld();
