@@ -241,7 +241,7 @@ export class PartitionReader {
     this.heldBytes += part.byteLength;
   }
 
-  /** A compacted log can end without a record. Its consumers would show a lag until the next one. */
+  /** A compacted log can end without a record. Consumers would show a lag until the next one. */
   #passGap(endOffset: number): void {
     const marker = gapMarkerAt(endOffset - 1);
     this.#held.push(marker);
