@@ -8,6 +8,11 @@ const speedMin = 0.2;
 const recentMs = 1000;
 /** Below this share of that time, there is no backlog. */
 const recentShareMin = 0.35;
+/**
+ * From this share of the longer time, a backlog lasts. A starved node has idle seconds while it
+ * waits for another one, and must not flood that one with heartbeats then.
+ */
+const lastingShareMin = 0.15;
 /** A message, its write and its answer wait for about this many turns of the event loops. */
 const turnsPerAnswer = 16;
 
@@ -43,7 +48,7 @@ export class Lateness {
     this.#share += (share - this.#share) * (1 - Math.exp(-tookMs / windowMs));
     this.#recentShare += (share - this.#recentShare) * (1 - Math.exp(-tookMs / recentMs));
     const peakMs = Math.max(turnsPerAnswer * share * tookMs, this.#backlogMs * Math.exp(-tookMs / windowMs));
-    this.#backlogMs = this.#recentShare < recentShareMin ? 0 : peakMs;
+    this.#backlogMs = this.#recentShare < recentShareMin && this.#share < lastingShareMin ? 0 : peakMs;
     const speed = Math.max(speedMin, 1 - this.#share);
     this.#tickWeight = this.#share < shareMin ? 1 : Math.min(1, (speed * tookMs) / plannedMs);
   }
