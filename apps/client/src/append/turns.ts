@@ -1,5 +1,6 @@
 import type { Clock, Timer } from '@commitlog/runtime';
 import { AnswerTime } from '../cluster/answer-time.js';
+import { type RoundMember, Rounds } from './rounds.js';
 
 /** A request that has begun. */
 export interface Turn {
@@ -22,23 +23,23 @@ const forgetting = 0.0005;
 const stallMs = 1000;
 /** Number of checks in that time. A blocked process uses up only one. */
 const checksMax = 4;
-/** When a server counts as busy and as ahead of another. */
-const givingWay = { busyMs: 100, aheadMs: 250 };
+/** A starved server's mean answer takes twice as long as its fastest one, and this much more. */
+const starvedMs = 300;
 
 /**
  * Limits how many logs have a request under way, once the answers become slow. The others wait in
  * the client, where later records join their batches. A queue in the server would only delay them,
  * and their timeouts would add more work.
  */
-export class Turns {
+export class Turns implements RoundMember {
   /** Callers note each acknowledged batch: a turn covers only the first of several. */
   readonly answerTime: AnswerTime;
   readonly #settings: TurnsSettings;
   readonly #clock: Clock;
   readonly #running = new Set<Turn>();
-  /** Each with the start of its wait, the oldest first. */
-  readonly #waiting = new Map<() => void, number>();
-  readonly #longestWaitMs: () => number;
+  /** The oldest first. */
+  readonly #waiting = new Set<() => void>();
+  readonly #rounds: Rounds | undefined;
   #places: number;
   #fastest = { ms: Number.POSITIVE_INFINITY, atMs: 0 };
   /** The request that has just got its place. */
@@ -48,9 +49,9 @@ export class Turns {
   #isStalled = false;
   #timer: Timer | undefined;
 
-  /** @param longestWaitMs the highest `waitedMs` among the turns of all servers */
-  constructor(settings: TurnsSettings, clock: Clock, longestWaitMs: () => number = () => 0) {
-    this.#longestWaitMs = longestWaitMs;
+  /** @param rounds give out the places while the server is starved */
+  constructor(settings: TurnsSettings, clock: Clock, rounds?: Rounds) {
+    this.#rounds = rounds;
     this.#settings = settings;
     this.#places = settings.placesMin;
     this.answerTime = new AnswerTime(clock);
@@ -62,16 +63,20 @@ export class Turns {
     return this.#isStalled ? stallMs : this.answerTime.overdueMs(stallMs);
   }
 
-  /** For how long the first waiting request has waited. */
-  get waitedMs(): number {
-    const [sinceMs] = this.#waiting.values();
-    return sinceMs === undefined ? 0 : this.#clock.monotonicMs() - sinceMs;
+  get isStarved(): boolean {
+    return !this.#isStalled && this.answerTime.meanMs > 2 * this.#fastest.ms + starvedMs;
+  }
+
+  /** Without overdue requests: a stopped log or server must not hold up the rounds. */
+  get unanswered(): number {
+    const sinceMs = this.#clock.monotonicMs() - this.stallMs;
+    return [...this.#running].filter(({ beganMs }) => beganMs > sinceMs).length;
   }
 
   /** Whether a request must wait. Then `resume` is called once, when it may begin. */
   delays(resume: () => void): boolean {
     if (resume === this.#resumed || (this.#waiting.size === 0 && this.#hasPlace)) return false;
-    if (!this.#waiting.has(resume)) this.#waiting.set(resume, this.#clock.monotonicMs());
+    this.#waiting.add(resume);
     this.#watch();
     return true;
   }
@@ -84,6 +89,7 @@ export class Turns {
   begin(): Turn {
     const turn = { beganMs: this.#clock.monotonicMs() };
     this.#running.add(turn);
+    if (this.isStarved) this.#rounds?.take(this);
     return turn;
   }
 
@@ -91,21 +97,23 @@ export class Turns {
   end(turn: Turn, isServed: boolean): void {
     this.#running.delete(turn);
     if (isServed) this.#adapt(turn);
-    this.#resume();
+    this.#advance();
   }
 
-  /**
-   * Each batch also costs its followers time. So among busy servers, one that is ahead gives way:
-   * its many small batches would starve the logs of the slowest. A quick server never gives way.
-   */
+  /** Begins the waiting requests that have a place. */
+  resume(): void {
+    for (const resume of this.#waiting) {
+      if (!this.#hasPlace) return;
+      this.#waiting.delete(resume);
+      this.#resumed = resume;
+      resume();
+      this.#resumed = undefined;
+    }
+  }
+
   get #hasPlace(): boolean {
-    if (this.#running.size >= this.#places) return false;
-    const { meanMs } = this.answerTime;
-    const isBusy = !this.#isStalled && meanMs > 2 * this.#fastest.ms + givingWay.busyMs;
-    if (!isBusy || this.waitedMs + givingWay.aheadMs > this.#longestWaitMs()) return true;
-    // It keeps one place. A request that takes longer than usual may belong to a stopped log.
-    const nowMs = this.#clock.monotonicMs();
-    return [...this.#running].every(({ beganMs }) => nowMs - beganMs > 2 * meanMs);
+    if (this.#rounds !== undefined && this.isStarved) return this.#rounds.hasPlace(this);
+    return this.#running.size < this.#places;
   }
 
   #adapt({ beganMs }: Turn): void {
@@ -122,14 +130,9 @@ export class Turns {
     else if (this.#waiting.size > 0) this.#places = Math.min(placesMax, this.#places + 0.5);
   }
 
-  #resume(): void {
-    for (const resume of this.#waiting.keys()) {
-      if (!this.#hasPlace) return;
-      this.#waiting.delete(resume);
-      this.#resumed = resume;
-      resume();
-      this.#resumed = undefined;
-    }
+  #advance(): void {
+    this.#rounds?.advance();
+    this.resume();
   }
 
   /** @param silentBefore number of checks in a row that have found no answer */
@@ -139,10 +142,11 @@ export class Turns {
     this.#timer = this.#clock.after(this.stallMs / checksMax, () => {
       this.#timer = undefined;
       if (this.#waiting.size === 0) return;
-      const silent = this.#hasAnswer ? 0 : silentBefore + 1;
+      // A server that has answered everything is not silent. Its logs wait for the next round.
+      const silent = this.#hasAnswer || this.#running.size === 0 ? 0 : silentBefore + 1;
       this.#watch(silent % checksMax);
       if (silent === checksMax) this.#passStuck();
-      else this.#resume();
+      else this.#advance();
     });
   }
 
@@ -152,7 +156,7 @@ export class Turns {
     this.#places = Math.min(placesMax, wanted, this.#places * this.#settings.growthMax);
     this.#isStalled = true;
     this.#running.clear();
-    this.#resume();
+    this.#advance();
   }
 }
 
@@ -172,6 +176,7 @@ export class ClientTurns {
   readonly opens: Turns;
   readonly #clock: Clock;
   readonly #appends = new Map<string | undefined, Turns>();
+  readonly #rounds = new Rounds(() => this.#appends.values());
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -188,8 +193,7 @@ export class ClientTurns {
     const known = this.#appends.get(leader);
     if (known !== undefined) return known;
     if (this.#appends.size === leadersMax) this.#appends.clear();
-    const longestWaitMs = (): number => Math.max(...Array.from(this.#appends.values(), ({ waitedMs }) => waitedMs));
-    const turns = new Turns(ofAppends, this.#clock, longestWaitMs);
+    const turns = new Turns(ofAppends, this.#clock, this.#rounds);
     this.#appends.set(leader, turns);
     return turns;
   }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { ClientTurns, Turns } from '../../src/append/turns.js';
+import { ClientTurns, type Turn, Turns } from '../../src/append/turns.js';
 import { VirtualClock } from './network.js';
 
 /** Logs that always have another request. */
@@ -56,21 +56,50 @@ test('the producers of a hundred partitions are opened together', () => {
   expect(opens.delays(() => {})).toBe(false);
 });
 
+/** Gives a server many waiting logs. Returns their turns, as they begin. */
+function crowd(turns: Turns, answerMs: number, logs = 100) {
+  turns.end(turns.begin(), true);
+  for (let answer = 0; answer < 16; answer += 1) turns.answerTime.note(answerMs);
+  const begun: Turn[] = [];
+  for (let log = 0; log < logs; log += 1) {
+    const request = () => turns.delays(request) || begun.push(turns.begin());
+    request();
+  }
+  return begun;
+}
+
 test.each([
-  { server: 'a busy server gives way', answerMs: 400, running: 1 },
-  { server: 'a quick server does not give way', answerMs: 2, running: 8 },
-])('$server to one whose logs have waited longer', async ({ answerMs, running }) => {
+  { server: 'a starved server stays within two rounds of', answerMs: 600, served: 20 },
+  { server: 'a quick server does not wait for', answerMs: 2, served: 100 },
+])('$server one that is behind', ({ answerMs, served }) => {
+  const all = new ClientTurns(new VirtualClock());
+  crowd(all.appendsTo('n1'), 600);
+  const ahead = crowd(all.appendsTo('n2'), answerMs);
+  for (const turn of ahead) all.appendsTo('n2').end(turn, true);
+  expect(ahead).toHaveLength(served);
+});
+
+test('a starved server gets its requests together', () => {
+  const turns = new ClientTurns(new VirtualClock()).appendsTo('n1');
+  const begun = crowd(turns, 600);
+  const counts = begun.slice(0, 5).map((turn) => {
+    turns.end(turn, true);
+    return begun.length;
+  });
+  expect(counts).toEqual([10, 10, 10, 20, 20]);
+});
+
+test.each([
+  { kind: 'with waiting logs', hasWaiting: true },
+  { kind: 'whose logs have all sent', hasWaiting: false },
+])('the rounds continue without a stopped server $kind', async ({ hasWaiting }) => {
   const clock = new VirtualClock();
   const all = new ClientTurns(clock);
-  const [behind, ahead] = [all.appendsTo('n1'), all.appendsTo('n2')];
-  ahead.end(ahead.begin(), true);
-  for (let log = 0; log < 8; log += 1) {
-    ahead.answerTime.note(answerMs);
-    behind.begin();
-  }
-  behind.delays(() => {});
-  await clock.pass(600);
-  let begun = 0;
-  for (; !ahead.delays(() => {}); begun += 1) ahead.begin();
-  expect(begun).toBe(running);
+  const [stopped, healthy] = [all.appendsTo('n1'), all.appendsTo('n2')];
+  crowd(stopped, 600, hasWaiting ? 100 : 20);
+  const begun = crowd(healthy, 600);
+  for (const turn of begun) healthy.end(turn, true);
+  await clock.pass(5000);
+  for (const turn of begun) healthy.end(turn, true);
+  expect(begun).toHaveLength(100);
 });
