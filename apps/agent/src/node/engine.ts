@@ -1,5 +1,9 @@
+import { setFlagsFromString } from 'node:v8';
+
+const heapGrowth = '--heap-growing-percent=150';
+
 /**
- * Options of Node.js for agents, which V8 reads only when a process starts.
+ * Options of Node.js for agents. V8 expects them when a process starts.
  *
  * - The size of V8's young generation (one semi-space, in MiB). A batch is in flight for about ten
  *   milliseconds. With a smaller size, its buffers are promoted before they are released. A larger
@@ -11,11 +15,7 @@
  * - The size of the old generation at which the first full collection starts, in MiB. With the
  *   default, that collection delays the start of the node.
  */
-export const engineOptions: readonly string[] = [
-  '--max-semi-space-size=4',
-  '--heap-growing-percent=150',
-  '--initial-old-space-size=64',
-];
+export const engineOptions: readonly string[] = ['--max-semi-space-size=4', heapGrowth, '--initial-old-space-size=64'];
 
 /**
  * The path of an open file that would be closed: Node.js keeps its first 16 descriptors, and those
@@ -41,4 +41,16 @@ export function restartWithEngineOptions(): void {
   if (engineOptions.every((option) => execArgv.includes(option))) return;
   if (argv.some((argument) => closedPath.test(argument))) return;
   execve(execPath, [execPath, ...engineOptions, ...execArgv, ...argv.slice(1)], env);
+}
+
+/**
+ * Sets the growth of the heap in Node.js 20 and 22, which may be unable to start again. Without it,
+ * a node that is short of processor time stops for seconds after every few megabytes of batches.
+ *
+ * V8 does not promise that an option can change while it runs. These two versions read this one
+ * after each collection. Call this once the program is loaded: V8 then rejects its code cache.
+ */
+export function setHeapGrowthLate(): void {
+  const isSet = process.execArgv.some((option) => /^--heap.growing.percent/.test(option));
+  if (!isSet && Number.parseInt(process.versions.node, 10) <= 22) setFlagsFromString(heapGrowth);
 }

@@ -1,3 +1,5 @@
+import { setHeapGrowthLate } from './engine.js';
+
 export { engineOptions, restartWithEngineOptions } from './engine.js';
 export { checkNodeVersion } from './node-version.js';
 
@@ -16,5 +18,6 @@ export { checkNodeVersion } from './node-version.js';
 export async function runProgram(args: readonly string[], commandName = 'commitlog-agent'): Promise<number> {
   // Programs that only start agents do not need to load one.
   const { main } = await import('./program-main.js');
+  setHeapGrowthLate();
   return await main(args, commandName);
 }

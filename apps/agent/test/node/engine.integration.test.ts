@@ -35,6 +35,13 @@ it('the young generation grows to about two semi-spaces of 4 MiB, and no further
   expect(Number(await node(evaluate)), 'without these options').toBeGreaterThan(10 * megabyte);
 });
 
+it.skipIf('execve' in process)('the heap may grow 2.5 times in a process that cannot start again', async () => {
+  const late = "(await import('./src/node/engine.ts')).setHeapGrowthLate(); gc();";
+  const tracing = ['--expose-gc', '--trace-gc-verbose', '--input-type=module', '--eval'];
+  const trace = await node([...fromSources, ...tracing, late]);
+  expect(trace).toMatch(/Limit: old size: \d+ KB, new limit: \d+ KB \(2\.5\)/);
+});
+
 it('the command reads a configuration that is an open file', async () => {
   const script = `'${process.execPath}' ../../dist/lib/main.js agent config show --config /dev/fd/3`;
   const { stdout } = await promisify(execFile)(
