@@ -5,6 +5,7 @@ import type { Session } from '../connection/session.js';
 import { groupsMissing, isOfEarlierRelease } from '../earlier-releases.js';
 import { CommitlogError } from '../errors.js';
 import { isPassing, toCommitlogError } from '../failures.js';
+import { StrayDeletions } from '../handles/stray-deletions.js';
 import { findLog } from '../logs/log-lookup.js';
 import { PartitionsClient } from '../logs/partitions-client.js';
 import { wantedOf } from '../read/log-reading.js';
@@ -107,7 +108,14 @@ export class SessionWorld implements GroupWorld {
     if (found === undefined) return { logs: [{ log: name, logId: id }] };
     if (id !== undefined && id !== found.partitioned?.id) throw nameLost(id);
     // By id, because a new log with this name may divide keys in another way.
-    return { hash: found.hash, logs: found.logs.map((each) => ({ log: each.log, logId: each.id })) };
+    const logs = found.logs.map((each) => ({ log: each.log, logId: each.id }));
+    if (found.partitioned?.compaction === undefined) return { hash: found.hash, logs };
+    const strays = new StrayDeletions({ name, logs: logs.map(({ log }) => log) }, this.#session);
+    const deleteStray = async (key: Uint8Array, home: number): Promise<void> => {
+      const { warning } = await strays.delete({ key }, home);
+      if (warning !== undefined) this.#session.components.warn?.(warning);
+    };
+    return { hash: found.hash, logs, deleteStray };
   }
 
   async get(log: string, offset: number, id?: string): Promise<Pick<RecordView, 'headers'>> {

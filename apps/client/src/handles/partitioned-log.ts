@@ -6,6 +6,7 @@ import type { Session } from '../connection/session.js';
 import { CommitlogError } from '../errors.js';
 import { invalidCall, rejected } from '../failures.js';
 import type {
+  AppendStray,
   Commitlog,
   DeletedStrays,
   DeleteOptions,
@@ -93,8 +94,8 @@ export class Partitions<T> implements PartitionedLog<T> {
     });
   }
 
-  async deleteStray(options: KeyedAppendOptions): Promise<DeletedStrays> {
-    return (await this.#strays?.delete(options, this.#numberOf(options.key))) ?? { tombstones: 0 };
+  async deleteStray(options: KeyedAppendOptions, append?: AppendStray): Promise<DeletedStrays> {
+    return (await this.#strays?.delete(options, this.#numberOf(options.key), append)) ?? { tombstones: 0 };
   }
 
   #inOrder(what: Omit<KeyedWrite, 'log'>, write: () => Promise<Appended>): Promise<Appended> {
@@ -123,13 +124,13 @@ export class Partitions<T> implements PartitionedLog<T> {
 
   read(options: PartitionedReadOptions = {}): PartitionedReading<T> {
     this.#requireForAll(options);
-    const { offsets, limit, signal, follow = false } = options;
+    const { offsets, lineages, limit, signal, follow = false } = options;
     const readings = this.partitions.map((log, partition) => {
       const offset = offsets?.[partition];
       return log.read({
         ...options,
         logId: this.#ids[partition],
-        ...(offset !== undefined && { from: { offset } }),
+        ...(offset !== undefined && { from: { offset, lineage: lineages?.[partition] ?? undefined } }),
         // Node.js warns of a signal with many listeners.
         ...(signal instanceof AbortSignal && { signal: AbortSignal.any([signal]) }),
       });
@@ -159,7 +160,9 @@ export class Partitions<T> implements PartitionedLog<T> {
         `from.offset, atLeast and logId belong to one log, but "${this.name}" has the partitions ${this.name}/0 to ${this.name}/${count - 1}: use \`offsets\` or \`consistency\`, or read one of \`partitions\``,
       );
     }
-    const { offsets = [] } = options;
+    const { offsets = [], lineages = [] } = options;
+    if (!Array.isArray(lineages))
+      throw invalidCall(`lineages: expected those of an earlier read, got ${inspect(lineages)}`);
     const isValid = (offset?: number): boolean => offset === undefined || (Number.isSafeInteger(offset) && offset >= 0);
     if (Array.isArray(offsets) && offsets.length <= count && offsets.every(isValid)) return;
     throw invalidCall(`offsets: expected a list of up to ${count} offsets, by partition, got ${inspect(offsets)}`);
