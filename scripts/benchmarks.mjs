@@ -64,13 +64,13 @@ export const benchmarks = {
     measures: 'the SDK compared with bare loops: appends, reads, a slow reader',
     minutes: 10,
     main: 'harness/bench/client/main.ts',
-    builds: ['bundle'],
+    builds: ['prepare'],
   },
   groups: {
     measures: 'consumer groups: speed, handovers after a crash, saved cursors',
     minutes: 3,
     main: 'harness/bench/groups/main.ts',
-    builds: ['bundle'],
+    builds: ['prepare'],
   },
   kv: {
     measures: 'puts, reads, watches, and the longest pause by a snapshot',

@@ -3,14 +3,15 @@
  * commands in `$COMMANDS` and `$KAFKA_COMMANDS`. Each service has its own network address. The
  * caller has isolated this process.
  */
+
 import assert from 'node:assert/strict';
 import { execFile, execFileSync } from 'node:child_process';
 import { chownSync, copyFileSync, mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { Network, type Place } from '../../harness/cluster/network.js';
+import { until } from '../../harness/cluster/waiting.js';
 import { Container, type Volume } from './container.js';
 import type { Image } from './image.js';
 import { repository } from './isolated.js';
@@ -60,11 +61,8 @@ await succeeds('certificates');
 mkdirSync(join(dir, 'prometheus'));
 copyFileSync(join(repository, 'deploy/monitoring/alerts.yaml'), join(dir, 'prometheus/alerts.yaml'));
 const prometheus = await Prometheus.start(join(dir, 'prometheus'), configs.prometheus!.content, 9090);
-const deadline = performance.now() + targetsMs;
-while ((await prometheus.count('up == 1')) < node.size) {
-  if (performance.now() > deadline) throw new Error('Prometheus does not reach all nodes');
-  await sleep(200);
-}
+const reachesAll = async (): Promise<boolean> => (await prometheus.count('up == 1')) >= node.size;
+await until('Prometheus reaches all nodes', reachesAll, { timeoutMs: targetsMs, pauseMs: 200 });
 for (const [name, container] of node) {
   const status = await container.stop();
   if (status !== 0) throw new Error(`${name} ended with status ${status}: ${container.output}`);

@@ -6,7 +6,6 @@ import { promisify } from 'node:util';
 import { freePorts } from '@commitlog/runtime/node';
 import { parse } from 'yaml';
 import { ProcessCluster } from '../../harness/cluster/process-cluster.js';
-import { temporaryDirectory } from '../../scripts/temporary.mjs';
 import { repository } from './isolated.js';
 import { blockOf } from './operations.js';
 import { Prometheus } from './prometheus.js';
@@ -56,11 +55,9 @@ export async function checkMonitoring(): Promise<Readonly<Record<string, number>
   const used = new Set(expressions.flatMap((expr) => expr.match(/\b(commitlog|process|nodejs)_\w+/g) ?? []));
 
   const example = blockOf('## Metrics and alerts', 'yaml', 'docs/monitor.md');
-  const { path: dir, remove } = temporaryDirectory('commitlog-monitoring-');
-  const cluster = await ProcessCluster.create(dir, ['n1', 'n2', 'n3']);
+  const cluster = await ProcessCluster.launch();
   let prometheus: Prometheus | undefined;
   try {
-    await cluster.start(...cluster.nodes);
     const leader = await cluster.leader(3);
     const metrics = await (await fetch(`http://${leader.host}:${leader.adminPort}/metrics`)).text();
     const missing = [...used].filter((name) => !isServed(name, metrics));
@@ -71,7 +68,7 @@ export async function checkMonitoring(): Promise<Readonly<Record<string, number>
       .reduce((text, { host, adminPort }, at) => text.replace(`10.0.0.${at + 1}:7655`, `${host}:${adminPort}`), example)
       .replace('alerts.yaml', join(folder, 'alerts.yaml'));
     const often = 'global: { scrape_interval: 1s, evaluation_interval: 1s }\n';
-    prometheus = await Prometheus.start(dir, often + configuration, port!);
+    prometheus = await Prometheus.start(cluster.dir, often + configuration, port!);
     await everyPanelHasData(queries, metrics, prometheus);
     const unhealthy = (await prometheus.rules()).filter(
       ({ health, state }) => health === 'err' || state !== 'inactive',
@@ -80,7 +77,6 @@ export async function checkMonitoring(): Promise<Readonly<Record<string, number>
   } finally {
     await prometheus?.stop();
     await cluster.stop();
-    remove();
   }
   return { panels: new Set(queries.map(({ title }) => title)).size, alerts: alerts.length, metrics: used.size };
 }

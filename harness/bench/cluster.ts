@@ -8,18 +8,17 @@
  * "recordsPerSecond", "p50Ms", "p99Ms" }…], "peakRssMb": [three numbers] }`: of each case the
  * median of the rounds.
  */
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { createHistogram } from 'node:perf_hooks';
+
 import { setTimeout as sleep } from 'node:timers/promises';
-import { parseArgs } from 'node:util';
 import { setFlagsFromString } from 'node:v8';
 import { logV1 } from '@commitlog/api';
 import { encodeBatch } from '@commitlog/record';
-import { integerFlag } from '../../scripts/flags.mjs';
-import { ProcessCluster } from '../cluster/process-cluster.js';
-import { peakRssMbOf } from './peak-rss.js';
+import { integer, readFlags } from '../../scripts/kit/flags.js';
+import { rateSince } from '../../scripts/kit/load.js';
+import { Latencies, medianBy } from '../../scripts/kit/statistics.js';
+import { exitOnInterrupt } from '../cluster/interrupt.js';
+import { ProcessCluster, withoutElections } from '../cluster/process-cluster.js';
+import { peakRssMbOf } from '../cluster/process-use.js';
 
 const record = { value: Buffer.alloc(256, 'x') };
 const warmUpMs = 3000;
@@ -31,34 +30,27 @@ const resourceExhausted = 8;
 // runs many times a second, and in others never.
 setFlagsFromString('--heap-growing-percent=400');
 
-const { seconds, rounds, json } = readFlags();
-const dir = await mkdtemp(join(tmpdir(), 'commitlog-bench-'));
-const cluster = await ProcessCluster.create(dir, ['n1', 'n2', 'n3'], {
-  // A machine that is busy with other things is to make it slow, and not to have it elect.
-  flags: ['--raft-election-timeout', '10 s'],
+const { seconds, rounds, json } = readFlags('pnpm bench cluster', {
+  seconds: integer({ min: 1, max: 600, default: 5 }),
+  rounds: integer({ min: 1, max: 100, default: 3 }),
 });
-try {
-  await cluster.start(...cluster.nodes);
-  await cluster.leader(3);
-  const cases = [];
-  for (const [recordsPerBatch, inFlight] of [
-    [1, 1],
-    [1, 64],
-    [100, 64],
-    [1000, 16],
-  ] as const) {
-    const measured = [];
-    for (let round = 0; round < rounds; round += 1) measured.push(await measure(recordsPerBatch, inFlight));
-    measured.sort((one, other) => one.recordsPerSecond - other.recordsPerSecond);
-    cases.push({ recordsPerBatch, inFlight, ...measured[Math.floor(measured.length / 2)]! });
-    if (!json) console.log(cases.at(-1));
-  }
-  const peakRssMb = await Promise.all(cluster.nodes.map(peakRssMbOf));
-  console.log(json ? JSON.stringify({ cases, peakRssMb }) : { peakRssMb });
-} finally {
-  await cluster.stop();
-  await rm(dir, { recursive: true, force: true });
+exitOnInterrupt();
+const cluster = await ProcessCluster.launch({ flags: withoutElections });
+const cases = [];
+for (const [recordsPerBatch, inFlight] of [
+  [1, 1],
+  [1, 64],
+  [100, 64],
+  [1000, 16],
+] as const) {
+  const measured = [];
+  for (let round = 0; round < rounds; round += 1) measured.push(await measure(recordsPerBatch, inFlight));
+  cases.push({ recordsPerBatch, inFlight, ...medianBy(measured, ({ recordsPerSecond }) => recordsPerSecond) });
+  if (!json) console.log(cases.at(-1));
 }
+const peakRssMb = await peakRssMbOf(cluster.nodes);
+console.log(json ? JSON.stringify({ cases, peakRssMb }) : { peakRssMb });
+await cluster.stop();
 
 /** One producer on one stream, with `inFlight` batches unanswered. */
 async function measure(recordsPerBatch: number, inFlight: number) {
@@ -68,7 +60,7 @@ async function measure(recordsPerBatch: number, inFlight: number) {
   const stream = log.append();
   const answers = stream[Symbol.asyncIterator]();
   const unanswered: { readonly batch: Buffer; readonly sentAtMs: number }[] = [];
-  const latencies = createHistogram();
+  const latencies = new Latencies();
   let baseSequence = 0;
   const send = (): void => {
     const producer = { producerId: Number(producerId), producerEpoch: epoch, baseSequence };
@@ -99,31 +91,13 @@ async function measure(recordsPerBatch: number, inFlight: number) {
       const nowMs = performance.now();
       const tookMs = nowMs - unanswered.shift()!.sentAtMs;
       batches += 1;
-      if (isCounted) latencies.record(Math.max(1, Math.round(tookMs * 1000)));
+      if (isCounted) latencies.add(tookMs);
       if (nowMs - beganMs < ms) send();
     }
-    return (batches * recordsPerBatch * 1000) / (performance.now() - beganMs);
+    return rateSince(beganMs, batches * recordsPerBatch);
   };
   await run(warmUpMs, false);
-  const recordsPerSecond = Math.round(await run(seconds * 1000, true));
+  const recordsPerSecond = await run(seconds * 1000, true);
   stream.end();
-  const msAt = (percentile: number): number => Math.round(latencies.percentile(percentile) / 10) / 100;
-  return { recordsPerSecond, p50Ms: msAt(50), p99Ms: msAt(99) };
-}
-
-function readFlags(): { readonly seconds: number; readonly rounds: number; readonly json: boolean } {
-  try {
-    const { values } = parseArgs({
-      options: {
-        seconds: { type: 'string' },
-        rounds: { type: 'string' },
-        json: { type: 'boolean', default: false },
-      },
-    });
-    const seconds = integerFlag('--seconds', values.seconds, 1, 600) ?? 5;
-    return { seconds, rounds: integerFlag('--rounds', values.rounds, 1, 100) ?? 3, json: values.json };
-  } catch (error) {
-    console.error(`${(error as Error).message}\nusage: pnpm bench cluster [--seconds N] [--rounds N] [--json]`);
-    process.exit(2);
-  }
+  return { recordsPerSecond, ...latencies.summary() };
 }

@@ -7,17 +7,19 @@
  * --json the last line of standard output is `{ "cases": [Case…] }`. The benchmark fails unless a
  * table then has every key with its last value.
  */
+
 import { randomBytes } from 'node:crypto';
-import { mkdtemp, readdir, stat } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { parseArgs } from 'node:util';
+import type { Commitlog } from '@commitlog/client';
 import { integerFlag } from '../../scripts/flags.mjs';
-import { ProcessCluster } from '../cluster/process-cluster.js';
-import { connectSdk, installedSdk, type SdkConnection } from '../cluster/sdk.js';
-import { cleanUpOf } from './clean-up.js';
-import { peakRssMbOf } from './peak-rss.js';
+import { readFlags } from '../../scripts/kit/flags.js';
+import { percentile, rounded, sum } from '../../scripts/kit/statistics.js';
+import { exitOnInterrupt } from '../cluster/interrupt.js';
+import { installedProgram, ProcessCluster } from '../cluster/process-cluster.js';
+import { peakRssMbOf } from '../cluster/process-use.js';
+import { connectSdk } from '../cluster/sdk.js';
 
 interface Case {
   readonly records: number;
@@ -56,28 +58,27 @@ const flags = ['--raft-election-timeout', '3 s'];
 /** A run that starts by itself while the log is filled cannot finish at this rate. */
 const withoutRuns = ['--compaction-rate', '1 KiB'];
 
-const { sizes, json } = readFlags();
+const { records: sizes, json } = readFlags('pnpm bench compaction', {
+  records: {
+    kind: 'value',
+    placeholder: 'N',
+    read: (given: readonly string[], name: string) => given.map((text) => integerFlag(name, text, 1000, 50_000_000)!),
+  },
+});
+exitOnInterrupt();
 const cases: Case[] = [];
-for (const records of sizes) cases.push(await measure(records));
+for (const records of sizes.length > 0 ? sizes : [1_000_000, 10_000_000]) cases.push(await measure(records));
 console.log(json ? JSON.stringify({ cases }) : cases);
 
 async function measure(records: number): Promise<Case> {
-  const dir = await mkdtemp(join(tmpdir(), 'commitlog-compaction-'));
-  let isFilled = false;
-  const flagsOf = (): readonly string[] => (isFilled ? [] : withoutRuns);
-  const cluster = await ProcessCluster.create(dir, ['n1', 'n2', 'n3'], { flags, flagsOf });
-  const cleanUp = cleanUpOf(cluster, dir);
-  try {
-    await cluster.start(...cluster.nodes);
-    await cluster.leader(3);
-    const last = await fill(cluster, records);
-    isFilled = true;
-    await Promise.all(cluster.nodes.map((node) => cluster.signal(node, 'SIGTERM')));
-    await cluster.start(...cluster.nodes);
-    return await measureRun(cluster, records, last);
-  } finally {
-    await cleanUp();
-  }
+  const cluster = await ProcessCluster.launch({ flags, program: [...installedProgram, ...withoutRuns] });
+  const last = await fill(cluster, records);
+  await Promise.all(cluster.nodes.map((node) => cluster.signal(node, 'SIGTERM')));
+  for (const node of cluster.nodes) node.program = installedProgram;
+  await cluster.start(...cluster.nodes);
+  const result = await measureRun(cluster, records, last);
+  await cluster.stop();
+  return result;
 }
 
 /**
@@ -87,7 +88,7 @@ async function measure(records: number): Promise<Case> {
  */
 async function fill(cluster: ProcessCluster, records: number): Promise<Uint32Array> {
   const beganMs = performance.now();
-  const sdk = await connectSdk(installedSdk, cluster, { deadlineMs: 120_000 });
+  const sdk = await connectSdk(cluster, { deadlineMs: 120_000 });
   await sdk.logs.create(log, { compact: true });
   const writer = sdk.log(log);
   const last = new Uint32Array(Math.floor(records / 10));
@@ -111,7 +112,7 @@ async function fill(cluster: ProcessCluster, records: number): Promise<Uint32Arr
 }
 
 async function measureRun(cluster: ProcessCluster, records: number, last: Uint32Array): Promise<Case> {
-  const sdk = await connectSdk(installedSdk, cluster, { deadlineMs: 120_000 });
+  const sdk = await connectSdk(cluster, { deadlineMs: 120_000 });
   const writer = sdk.log(log);
   const append = (): Promise<unknown> => writer.appendBatch([{ key: probeKey, value: valueAt(0) }]);
   await append();
@@ -128,12 +129,12 @@ async function measureRun(cluster: ProcessCluster, records: number, last: Uint32
   const tableLoadMs = await loadTable(sdk, last);
   await sdk.close();
   return {
-    ...{ records, keys: last.length, seconds: rounded(seconds), bytesBefore, bytesAfter },
-    peakRssMb: Math.max(...(await Promise.all(cluster.nodes.map(peakRssMbOf)))),
-    appendP99Ratio: rounded(during / without),
+    ...{ records, keys: last.length, seconds: rounded(seconds, 2), bytesBefore, bytesAfter },
+    peakRssMb: Math.max(...(await peakRssMbOf(cluster.nodes))),
+    appendP99Ratio: rounded(during / without, 2),
     tableLoadMs: Math.round(tableLoadMs),
     liveBytes: last.length * (keyBytes + valueBytes),
-    appendP99Ms: { during: rounded(during), without: rounded(without) },
+    appendP99Ms: { during: rounded(during, 2), without: rounded(without, 2) },
   };
 }
 
@@ -145,12 +146,11 @@ async function p99While(append: () => Promise<unknown>, activity: Promise<unknow
     latencies.push(append().then(() => performance.now() - startMs));
   }, probeEveryMs);
   await activity.finally(() => clearInterval(timer));
-  const sorted = (await Promise.all(latencies)).sort((one, other) => one - other);
-  return sorted[Math.ceil(sorted.length * 0.99) - 1] ?? Number.NaN;
+  return percentile(await Promise.all(latencies), 99);
 }
 
 /** @throws Error unless the table has exactly the last value of each key */
-async function loadTable(sdk: SdkConnection, last: Uint32Array): Promise<number> {
+async function loadTable(sdk: Commitlog, last: Uint32Array): Promise<number> {
   const beganMs = performance.now();
   const table = await sdk.table(log, { maxBytes: 4 * 1024 ** 3 });
   const loadMs = performance.now() - beganMs;
@@ -178,7 +178,7 @@ async function bytesOf(dataDir: string): Promise<number> {
   const paths = (await readdir(dir, { recursive: true })).filter((path) => /^[0-9a-f]{32}\//.test(path));
   // A file may be removed meanwhile.
   const files = await Promise.all(paths.map((path) => stat(join(dir, path)).catch(() => undefined)));
-  return files.reduce((sum, file) => sum + (file?.isFile() ? file.size : 0), 0);
+  return sum(files.map((file) => (file?.isFile() ? file.size : 0)));
 }
 
 function keyOf(key: number): string {
@@ -189,26 +189,4 @@ function keyOf(key: number): string {
 function valueAt(number: number): Buffer {
   const at = (number * 7919) % (noise.length - valueBytes);
   return noise.subarray(at, at + valueBytes);
-}
-
-function rounded(value: number): number {
-  return Math.round(value * 100) / 100;
-}
-
-function readFlags(): { readonly sizes: readonly number[]; readonly json: boolean } {
-  try {
-    const { values } = parseArgs({
-      options: {
-        records: { type: 'string', multiple: true, default: ['1000000', '10000000'] },
-        json: { type: 'boolean', default: false },
-      },
-    });
-    return {
-      sizes: values.records.map((each) => integerFlag('--records', each, 1000, 50_000_000)!),
-      json: values.json,
-    };
-  } catch (error) {
-    console.error(`${(error as Error).message}\nusage: pnpm bench compaction [--records N]… [--json]`);
-    process.exit(2);
-  }
 }

@@ -7,18 +7,19 @@
  * The default is an hour. With --json the last line of standard output is a {@link Result}. The
  * exit status is 0 only if memory stays level and the replicas are identical.
  */
+
 import { createHash } from 'node:crypto';
-import { mkdtemp, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { writeFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { parseArgs } from 'node:util';
 import { logV1 } from '@commitlog/api';
-import { integerFlag } from '../../scripts/flags.mjs';
-import { type NodeProcess, ProcessCluster } from '../cluster/process-cluster.js';
-import { connectSdk, sdkOfThisTree } from '../cluster/sdk.js';
-import { cleanUpOf } from './clean-up.js';
-import { processUseOf } from './logs/process-use.js';
+import { connect } from '@commitlog/client';
+import { integer, readFlags } from '../../scripts/kit/flags.js';
+import { keepInFlight } from '../../scripts/kit/load.js';
+import { printResult } from '../../scripts/kit/output.js';
+import { exitOnInterrupt } from '../cluster/interrupt.js';
+import { type NodeProcess, ProcessCluster, withoutElections } from '../cluster/process-cluster.js';
+import { rssBytesOf } from '../cluster/process-use.js';
+import { sdkSettingsOf } from '../cluster/sdk.js';
 
 interface Result {
   readonly minutes: number;
@@ -45,7 +46,7 @@ const slowSync = `
   import fs from 'node:fs';
   const { fdatasync, write } = fs;
   const delayed = (done) => {
-    if (!fs.existsSync(process.env.SLOW)) return done;
+    if (!fs.existsSync(process.env.FAULT_PATH)) return done;
     const startMs = performance.now();
     return (...result) => setTimeout(done, 9 * (performance.now() - startMs), ...result);
   };
@@ -54,37 +55,29 @@ const slowSync = `
   fs.write = (...call) => write(...(typeof call[4] === 'number' ? call.with(5, delayed(call[5])) : call));
 `;
 
-const { minutes, json } = readFlags();
-const dir = await mkdtemp(join(tmpdir(), 'commitlog-slow-'));
-const slowFileOf = (name: string): string => join(dir, `${name}.slow`);
-const nodeOptions = `NODE_OPTIONS=--import=data:text/javascript,${encodeURIComponent(slowSync)}`;
-const cluster = await ProcessCluster.create(dir, ['n1', 'n2', 'n3'], {
-  // With a shorter timeout, the slow disk would count as hung, and no append would wait for it.
-  flags: ['--retention-max-bytes', '1 GiB', '--segment-max-bytes', '128 MiB', '--raft-election-timeout', '10 s'],
-  placeOf: async (name) => ({ host: '127.0.0.1', command: ['env', `SLOW=${slowFileOf(name)}`, nodeOptions] }),
+const { minutes, json } = readFlags('pnpm bench slow-follower', {
+  minutes: integer({ min: 1, max: 1440, default: 60 }),
 });
-const cleanUp = cleanUpOf(cluster, dir);
-try {
-  const result = await measure();
-  console.log(json ? JSON.stringify(result) : result);
-  const { identical, rssMb } = result;
-  process.exitCode = identical && rssMb.secondHalf <= growthMax * rssMb.firstHalf ? 0 : 1;
-} finally {
-  await cleanUp();
-}
+exitOnInterrupt();
+const cluster = await ProcessCluster.launch({
+  // With a shorter timeout, the slow disk would count as hung, and no append would wait for it.
+  flags: ['--retention-max-bytes', '1 GiB', '--segment-max-bytes', '128 MiB', ...withoutElections],
+  preload: slowSync,
+});
+const result = await measure();
+printResult({ json }, result);
+const { identical, rssMb } = result;
+process.exitCode = identical && rssMb.secondHalf <= growthMax * rssMb.firstHalf ? 0 : 1;
+await cluster.stop();
 
 async function measure(): Promise<Result> {
-  await cluster.start(...cluster.nodes);
   const leader = await cluster.leader(3);
   const slow = cluster.nodes.findLast((node) => node !== leader)!;
-  await writeFile(slowFileOf(slow.name), '');
-  const log = await connectSdk(sdkOfThisTree, cluster, { deadlineMs: 120_000 });
+  await writeFile(cluster.faultPath(slow), '');
+  const log = await connect({ ...sdkSettingsOf(cluster), deadlineMs: 120_000 });
   const endMs = performance.now() + minutes * 60_000;
-  let appended = 0;
-  const write = async (): Promise<void> => {
-    for (; performance.now() < endMs; appended += 1) await log.append(value);
-  };
-  const [samples] = await Promise.all([sampleUntil(endMs, leader, slow), ...Array.from({ length: writers }, write)]);
+  const writing = keepInFlight({ inFlight: writers, ms: minutes * 60_000 }, () => log.append(value));
+  const [samples, { calls: appended }] = await Promise.all([sampleUntil(endMs, leader, slow), writing]);
   await log.close();
   const digests = await Promise.all(cluster.nodes.map((node) => digestOf(node, appended)));
   const half = Math.ceil(samples.length / 2);
@@ -105,8 +98,7 @@ async function sampleUntil(endMs: number, leader: NodeProcess, slow: NodeProcess
   while (performance.now() < endMs) {
     await sleep(sampleEveryMs);
     const [ahead, behind] = await Promise.all([endOf(leader), endOf(slow)]);
-    const uses = await Promise.all(cluster.nodes.map(processUseOf));
-    const rssBytes = Math.max(...uses.map(({ memoryBytes }) => memoryBytes));
+    const rssBytes = Math.max(...(await rssBytesOf(cluster.nodes)));
     // A busy node may not answer in time.
     const lag = ahead === undefined || behind === undefined ? 0 : ahead - behind;
     samples.push({ rssBytes, lagBytes: lag * value.length });
@@ -130,16 +122,4 @@ async function digestOf(node: NodeProcess, end: number): Promise<string | undefi
     next = nextOffset;
   }
   return next === BigInt(end) ? hash.digest('hex') : undefined;
-}
-
-function readFlags(): { readonly minutes: number; readonly json: boolean } {
-  try {
-    const { values } = parseArgs({
-      options: { minutes: { type: 'string' }, json: { type: 'boolean', default: false } },
-    });
-    return { minutes: integerFlag('--minutes', values.minutes, 1, 1440) ?? 60, json: values.json };
-  } catch (error) {
-    console.error(`${(error as Error).message}\nusage: pnpm bench slow-follower [--minutes N] [--json]`);
-    process.exit(2);
-  }
 }

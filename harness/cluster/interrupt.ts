@@ -1,12 +1,14 @@
 /**
- * When a signal would end this process, runs `stop` first, and exits with status 1. More signals
- * change nothing: under pnpm, one Ctrl-C arrives twice.
+ * Lets a signal end this process by an exit with status 1, which ends its clusters, too. More
+ * signals change nothing: under pnpm, one Ctrl-C arrives twice.
+ *
+ * @param cleanUp runs first
  */
-export function stopOnInterrupt(stop: () => Promise<void>): void {
+export function exitOnInterrupt(cleanUp: () => Promise<void> = async () => {}): void {
   let isStopping = false;
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
     process.on(signal, () => {
-      if (!isStopping) void stop().finally(() => process.exit(1));
+      if (!isStopping) void cleanUp().finally(() => process.exit(1));
       isStopping = true;
     });
   }

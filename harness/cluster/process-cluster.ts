@@ -1,6 +1,8 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdir, open, readFile, writeFile } from 'node:fs/promises';
+import { closeSync, existsSync, openSync, readFileSync, rmSync } from 'node:fs';
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
@@ -16,6 +18,7 @@ import { createAuthority, saveIssued } from '@commitlog/auth';
 import { freePorts, nodeClock, nodeFiles, nodeRandom } from '@commitlog/runtime/node';
 import { engineOptions } from '../../apps/agent/src/node/engine.js';
 import type { Place } from './network.js';
+import { until } from './waiting.js';
 
 const packageDirectory = fileURLToPath(new URL('..', import.meta.url));
 const clusterName = 'faults';
@@ -31,6 +34,9 @@ export interface NodeProcess {
   readonly host: string;
   readonly port: number;
   readonly adminPort: number;
+  /** In use if {@link ProcessSettings} asks for these listeners. */
+  readonly httpPort: number;
+  readonly kafkaPort: number;
   /** Command that runs the agent; see {@link Place.command}. */
   readonly command: readonly string[];
   /** See {@link ProcessSettings}. Change it while the node is down to run another release. */
@@ -41,14 +47,27 @@ export interface NodeProcess {
 
 /** Options of a {@link ProcessCluster}. */
 export interface ProcessSettings {
+  /** The number of nodes, which are called `n1`, `n2` and so on. Default: 3. */
+  readonly nodes?: number;
+  /** An empty directory, which stays. Default: a temporary one, which `stop` removes. */
+  readonly dir?: string;
   /** The agent's main file, and the arguments before its flags. Default: the installed one. */
   readonly program?: readonly string[];
   /** Additional flags for all nodes. */
   readonly flags?: readonly string[];
   /** Whether gossip and new voters have the timing of users. Default: a faster one. */
   readonly hasDefaultTiming?: boolean;
-  /** Additional flags for one node. */
-  readonly flagsOf?: (node: NodeProcess) => readonly string[];
+  /** The nodes run without TLS and access control. */
+  readonly isInsecure?: boolean;
+  readonly hasHttp?: boolean;
+  readonly hasKafka?: boolean;
+  /** The nodes have a key with which they sign tokens. */
+  readonly hasTokens?: boolean;
+  /**
+   * The source of a module that runs in each agent before its program, to imitate a fault. The
+   * variable FAULT_PATH has the node's {@link ProcessCluster.faultPath}.
+   */
+  readonly preload?: string;
   /**
    * A node's data directory. It is created if needed. Default: a directory for each node in the
    * cluster's directory.
@@ -61,59 +80,70 @@ export interface ProcessSettings {
 /** The command that users install, bundled by `npm run prepare`. */
 export const installedProgram: readonly string[] = [join(packageDirectory, '../dist/lib/main.js'), 'agent'];
 
+/** For benchmarks: a busy machine then makes a cluster slow, and causes no election. */
+export const withoutElections: readonly string[] = ['--raft-election-timeout', '10 s'];
+
 /**
  * Agents in processes on this machine. They use mutual TLS, with certificates from a CA of their
- * own.
+ * own. A cluster that was not stopped ends when this process exits, also after an uncaught error.
  */
 export class ProcessCluster {
+  /** The clusters of this process that have not been stopped. */
+  static readonly all = new Set<ProcessCluster>();
+
   readonly dir: string;
   readonly nodes: NodeProcess[] = [];
-  readonly #settings: Required<ProcessSettings>;
+  readonly #settings: ProcessSettings;
   readonly #credentials = new Map<string, ClientTls>();
   readonly #channels = new Map<string, ApiChannel>();
+  readonly #stopping = new AbortController();
+  /** Aborts when the cluster stops, so that the processes of its clients can end with it. */
+  readonly stopped: AbortSignal = this.#stopping.signal;
   #authority: Awaited<ReturnType<typeof createAuthority>> | undefined;
 
   private constructor(dir: string, settings: ProcessSettings) {
     this.dir = dir;
-    this.#settings = {
-      program: installedProgram,
-      flags: [],
-      hasDefaultTiming: false,
-      flagsOf: () => [],
-      dataDir: (name) => join(dir, 'data', name),
-      placeOf: async () => ({ host: '127.0.0.1', command: [] }),
-      ...settings,
-    };
+    this.#settings = settings;
+    ProcessCluster.all.add(this);
+    process.on('exit', this.#stopAtExit);
   }
 
-  /** @param dir an empty directory */
-  static async create(dir: string, names: readonly string[], settings: ProcessSettings = {}): Promise<ProcessCluster> {
+  /** Creates a cluster, and starts it with {@link startAll}. */
+  static async launch(settings: ProcessSettings = {}): Promise<ProcessCluster> {
+    const cluster = await ProcessCluster.create(settings);
+    try {
+      await cluster.startAll();
+      return cluster;
+    } catch (error) {
+      await cluster.stop();
+      throw error;
+    }
+  }
+
+  /** Prepares certificates and ports, and starts no process. */
+  static async create(settings: ProcessSettings = {}): Promise<ProcessCluster> {
+    const dir = settings.dir ?? (await mkdtemp(join(tmpdir(), 'commitlog-cluster-')));
     const cluster = new ProcessCluster(dir, settings);
     const world = { files: nodeFiles, clock: nodeClock, random: nodeRandom, crypto };
     cluster.#authority = await createAuthority({ dir: `${dir}/ca`, name: 'faults CA' }, world);
     await writeFile(`${dir}/policy.csv`, policy);
-    const key = Buffer.from(nodeRandom.bytes(32)).toString('hex');
-    await writeFile(`${dir}/keyring`, `${key}\n`, { mode: 0o600 });
+    for (const name of ['keyring', 'token-keys']) {
+      await writeFile(`${dir}/${name}`, `${Buffer.from(nodeRandom.bytes(32)).toString('hex')}\n`, { mode: 0o600 });
+    }
     for (const subject of ['writer', 'reader', 'stranger']) {
       await saveIssued(await cluster.#authority.issue({ kind: 'client', subject }), cluster.#paths(subject), world);
-      cluster.#credentials.set(
-        subject,
-        await ClientTls.open(
-          pemFiles({ ca: `${dir}/ca/ca.crt`, cert: `${dir}/${subject}.crt`, key: `${dir}/${subject}.key` }),
-          { reloadMs: 0 },
-        ),
-      );
+      cluster.#credentials.set(subject, await ClientTls.open(pemFiles(cluster.tlsFiles(subject)), { reloadMs: 0 }));
     }
-    for (const name of names) await cluster.add(name);
+    for (let number = 1; number <= (settings.nodes ?? 3); number += 1) await cluster.add(`n${number}`);
     return cluster;
   }
 
   /** Prepares a node. Call {@link start} to run it. */
   async add(name: string): Promise<NodeProcess> {
-    const place = await this.#settings.placeOf(name);
-    const [port, adminPort] = await freePorts(2);
-    const { program } = this.#settings;
-    const node = { name, ...place, program, port: port!, adminPort: adminPort!, process: undefined };
+    const { program = installedProgram, placeOf } = this.#settings;
+    const place = (await placeOf?.(name)) ?? { host: '127.0.0.1', command: [] };
+    const [port, adminPort, httpPort, kafkaPort] = (await freePorts(4)) as [number, number, number, number];
+    const node = { name, ...place, program, port, adminPort, httpPort, kafkaPort, process: undefined };
     this.nodes.push(node);
     await this.certify(node);
     return node;
@@ -131,7 +161,7 @@ export class ProcessCluster {
   }
 
   dataDir(name: string): string {
-    return this.#settings.dataDir(name);
+    return this.#settings.dataDir?.(name) ?? join(this.dir, 'data', name);
   }
 
   addressOf({ host, port }: NodeProcess): string {
@@ -151,36 +181,60 @@ export class ProcessCluster {
    */
   async spawn(node: NodeProcess): Promise<void> {
     await mkdir(dirname(this.dataDir(node.name)), { recursive: true });
-    const [first] = this.nodes;
-    const how = node === first ? ['--bootstrap'] : ['--join', this.addressOf(first!)];
-    const { certificate, key } = this.#paths(node.name);
-    const flags = [
-      ...['--data-dir', this.dataDir(node.name), '--cluster-name', clusterName, ...how],
-      ...['--listen', this.addressOf(node), '--admin-addr', `${node.host}:${node.adminPort}`],
-      '--timeline-remote',
-      ...['--tls-ca', `${this.dir}/ca/ca.crt`, '--tls-cert', certificate, '--tls-key', key],
-      ...['--acl-policy', `${this.dir}/policy.csv`, '--gossip-keyring', `${this.dir}/keyring`],
-      ...(this.#settings.hasDefaultTiming ? [] : ['--gossip-profile', 'local', '--voter-stable-for', '100 ms']),
-      ...this.#settings.flags,
-      ...this.#settings.flagsOf(node),
-    ];
-    await this.run(node, [...node.command, process.execPath, ...engineOptions, ...node.program, ...flags]);
+    const { preload } = this.#settings;
+    const imports = preload === undefined ? [] : [`--import=data:text/javascript,${encodeURIComponent(preload)}`];
+    const agent = [process.execPath, ...engineOptions, ...imports, ...node.program, ...this.#flagsOf(node)];
+    this.run(node, [...node.command, ...agent]);
   }
 
-  /** Runs a program as the node's process. The benchmark of peers runs other servers this way. */
-  async run(node: NodeProcess, [command, ...args]: readonly string[]): Promise<void> {
-    const log = await open(this.logPath(node), 'a');
-    const child = spawn(command!, args, { cwd: packageDirectory, stdio: ['ignore', log.fd, log.fd] });
+  #flagsOf(node: NodeProcess): string[] {
+    const { isInsecure, hasHttp, hasKafka, hasTokens, hasDefaultTiming, flags = [] } = this.#settings;
+    const [first] = this.nodes;
+    const { ca, cert, key } = this.tlsFiles(node.name);
+    const security = [
+      ...['--tls-ca', ca, '--tls-cert', cert, '--tls-key', key],
+      ...['--acl-policy', `${this.dir}/policy.csv`, '--gossip-keyring', `${this.dir}/keyring`],
+    ];
+    return [
+      ...['--data-dir', this.dataDir(node.name), '--cluster-name', clusterName],
+      ...(node === first ? ['--bootstrap'] : ['--join', this.addressOf(first!)]),
+      ...['--listen', this.addressOf(node), '--admin-addr', `${node.host}:${node.adminPort}`, '--timeline-remote'],
+      ...(isInsecure ? ['--insecure', '--node-id', node.name] : security),
+      ...(hasHttp ? ['--http-addr', `${node.host}:${node.httpPort}`] : []),
+      ...(hasKafka ? ['--kafka-listen', `${node.host}:${node.kafkaPort}`] : []),
+      ...(hasTokens ? ['--http-token-keys', `${this.dir}/token-keys`] : []),
+      ...(hasDefaultTiming ? [] : ['--gossip-profile', 'local', '--voter-stable-for', '100 ms']),
+      ...flags,
+    ];
+  }
+
+  /** Runs a program as the node's process. The servers of other systems start this way. */
+  run(node: NodeProcess, [command, ...args]: readonly string[]): void {
+    this.stopped.throwIfAborted();
+    const log = openSync(this.logPath(node), 'a');
+    const env = { ...process.env, FAULT_PATH: this.faultPath(node) };
+    const child = spawn(command!, args, { cwd: packageDirectory, env, stdio: ['ignore', log, log] });
     node.process = child;
     child.once('exit', () => {
       if (node.process === child) node.process = undefined;
     });
-    await log.close();
+    closeSync(log);
   }
 
   /** The file with a node's output. */
   logPath({ name }: NodeProcess): string {
     return join(this.dir, `${name}.log`);
+  }
+
+  /** A file that switches on the fault of {@link ProcessSettings.preload} while it exists. */
+  faultPath({ name }: NodeProcess): string {
+    return join(this.dir, `${name}.fault`);
+  }
+
+  /** Starts all nodes, and waits for a leader with three voters, or with all of fewer nodes. */
+  async startAll(): Promise<void> {
+    await this.start(...this.nodes);
+    await this.leader(Math.min(3, this.nodes.length));
   }
 
   /** Starts nodes and waits until they serve. */
@@ -199,7 +253,7 @@ export class ProcessCluster {
       const ready = await this.#ask(node, '/readyz');
       if (ready?.ok || (await ready?.text())?.startsWith('catching up')) return;
       if (node.process === undefined || performance.now() > deadline) {
-        throw new Error(`${node.name} does not serve: ${await this.#lastWords(node)}`);
+        throw new Error(`${node.name} does not serve: ${this.#lastWords(node)}`);
       }
       await sleep(20);
     }
@@ -253,14 +307,35 @@ export class ProcessCluster {
       }
       if (performance.now() > deadline) {
         const gone = this.nodes.filter(({ process }) => process === undefined);
-        const lastWords = await Promise.all(
-          gone.map(async (node) => `${node.name}, which has ended: ${await this.#lastWords(node)}`),
-        );
+        const lastWords = gone.map((node) => `${node.name}, which has ended: ${this.#lastWords(node)}`);
         throw new Error([`no leader in ${timeoutMs} ms: ${JSON.stringify(seen)}`, ...lastWords].join('\n'));
       }
       await sleep(50);
     }
   }
+
+  /** Waits until logs can be placed on every node. */
+  async untilAllAreMembers(): Promise<void> {
+    await until('all nodes are members', async () => {
+      const gauges = await this.gauges(await this.leader());
+      return gauges.commitlog_raft_voters! + gauges.commitlog_raft_learners! === this.nodes.length;
+    });
+  }
+
+  /** Waits until each node knows that all vote, also in the catalog. One of three can then fail. */
+  async untilAllVote(): Promise<void> {
+    await until('all nodes vote', async () => {
+      const gauges = await Promise.all(this.nodes.map((node) => this.gauges(node)));
+      const voters = gauges.flatMap((each) => [each.commitlog_raft_voters, each.commitlog_store_voters]);
+      return voters.every((count) => count === this.nodes.length);
+    });
+  }
+
+  /** @throws Error with the end of a node's log if its process has ended */
+  readonly checkRunning = (): void => {
+    const ended = this.nodes.find((node) => node.process === undefined);
+    if (ended !== undefined) throw new Error(`the process of ${ended.name} has ended: ${this.#lastWords(ended)}`);
+  };
 
   /** A node's metrics without labels. Empty if the node does not answer. */
   async gauges(node: NodeProcess): Promise<Readonly<Record<string, number>>> {
@@ -270,8 +345,9 @@ export class ProcessCluster {
     return Object.fromEntries([...lines].map(([, name, value]) => [name!, Number(value)]));
   }
 
-  /** Kills all nodes. */
+  /** Kills all nodes, and removes a temporary directory. */
   async stop(): Promise<void> {
+    this.#stopping.abort();
     for (const channel of this.#channels.values()) channel.close();
     for (const credentials of this.#credentials.values()) credentials.close();
     await Promise.all(
@@ -280,11 +356,26 @@ export class ProcessCluster {
         await this.signal(node, 'SIGKILL');
       }),
     );
+    if (this.#settings.dir === undefined) await rm(this.dir, { recursive: true, force: true });
+    ProcessCluster.all.delete(this);
+    process.off('exit', this.#stopAtExit);
   }
 
-  async #lastWords(node: NodeProcess): Promise<string> {
-    const log = await readFile(this.logPath(node), 'utf8').catch(() => '');
-    return log.split('\n').slice(-5).join('\n');
+  /** A process that exits cannot wait. */
+  readonly #stopAtExit = (): void => {
+    this.#stopping.abort();
+    for (const node of this.running) node.process!.kill('SIGKILL');
+    try {
+      if (this.#settings.dir === undefined) rmSync(this.dir, { recursive: true, force: true });
+    } catch (error) {
+      // The nodes of other clusters must still be killed.
+      console.error(`cannot remove ${this.dir}: ${error}`);
+    }
+  };
+
+  #lastWords(node: NodeProcess): string {
+    const log = existsSync(this.logPath(node)) ? readFileSync(this.logPath(node), 'utf8') : '';
+    return log.split('\n').slice(-10).join('\n');
   }
 
   /** The timeout is for paused processes, which accept connections and never answer. */

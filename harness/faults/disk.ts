@@ -1,9 +1,9 @@
 import { execFile } from 'node:child_process';
 import { mkdir, open, readFile, rm, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { nodeFiles } from '@commitlog/runtime/node';
+import { eventually } from '../cluster/waiting.js';
 
 const run = promisify(execFile);
 
@@ -139,18 +139,9 @@ export class LoopDisk {
   }
 
   async #unmount(): Promise<void> {
-    const triesMax = 50;
-    for (let tries = 1; ; tries += 1) {
-      try {
-        await run('umount', [this.path]);
-        this.#isMounted = false;
-        return;
-      } catch (error) {
-        // A process that was just killed may keep files open for a moment.
-        if (tries === triesMax) throw error;
-        await sleep(100);
-      }
-    }
+    // A process that was just killed may keep files open for a moment.
+    await eventually(() => run('umount', [this.path]), { timeoutMs: 10_000, pauseMs: 100 });
+    this.#isMounted = false;
   }
 
   get #ballast(): string {

@@ -8,17 +8,21 @@
  * "reordered", "invented", "diverged", "misread", "skipped", "passed", "problems" }`. The exit
  * status is 0 if the history passed, 1 if it failed, and 2 if the file is not a valid history.
  */
+
 import { createReadStream } from 'node:fs';
 import { resolve } from 'node:path';
 import { createInterface } from 'node:readline';
-import { parseArgs } from 'node:util';
+import { operands, readFlags } from '../../scripts/kit/flags.js';
 import { type HistoryEvent, parseEvent } from './history.js';
 import { judge } from './judge.js';
 
+const flags = readFlags('pnpm cluster:judge', { files: operands('FILE') }, ({ files }) => {
+  if (files.length !== 1) throw new Error(`expected one file, got ${files.length}`);
+});
 try {
-  const { path, isJson } = readFlags();
-  const judgement = judge(await readHistory(path));
-  if (isJson) console.log(JSON.stringify(judgement));
+  // Relative to the caller's directory: pnpm runs this in the workspace's root.
+  const judgement = judge(await readHistory(resolve(process.env.INIT_CWD ?? '.', flags.files[0]!)));
+  if (flags.json) console.log(JSON.stringify(judgement));
   else {
     const { problems, passed, ...counts } = judgement;
     for (const problem of problems) console.log(problem);
@@ -39,19 +43,4 @@ async function readHistory(path: string): Promise<HistoryEvent[]> {
     if (line !== '') events.push(parseEvent(line, number));
   }
   return events;
-}
-
-function readFlags(): { path: string; isJson: boolean } {
-  const usage = 'usage: pnpm cluster:judge FILE [--json]';
-  try {
-    const { values, positionals } = parseArgs({
-      options: { json: { type: 'boolean', default: false } },
-      allowPositionals: true,
-    });
-    if (positionals.length !== 1) throw new Error(`expected one file, got ${positionals.length}`);
-    // Relative to the caller's directory: pnpm runs this in the workspace's root.
-    return { path: resolve(process.env.INIT_CWD ?? '.', positionals[0]!), isJson: values.json };
-  } catch (error) {
-    throw new Error(`${(error as Error).message}\n${usage}`, { cause: error });
-  }
 }

@@ -1,8 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ApiError, adminV1, fromStatus, logV1, type ServiceClient } from '@commitlog/api';
+import type { Commitlog } from '@commitlog/client';
 import { encodeBatch } from '@commitlog/record';
 import type { NodeProcess, ProcessCluster } from '../cluster/process-cluster.js';
-import { connectSdk, installedSdk, type SdkLog } from '../cluster/sdk.js';
+import { connectSdk } from '../cluster/sdk.js';
 import type { HistoryEvent } from './history.js';
 import { recordsIn, storedOn } from './stored-log.js';
 
@@ -46,7 +47,7 @@ export class Load {
   #releasedBatches = 0;
   /** For each node's reader, the offset that it reads next. */
   readonly #readTo = new Map<string, number>();
-  #sdk: SdkLog | undefined;
+  #sdk: Commitlog | undefined;
   /** Times of all acknowledgements, by `performance.now()`. */
   readonly #acknowledgedAtMs: number[] = [];
 
@@ -67,7 +68,7 @@ export class Load {
     const admin = cluster.client(await cluster.leader(), adminV1.AdminServiceDefinition);
     const from = Number((await admin.getLogInfo({ log: '' })).endOffset);
     const load = new Load(cluster, from, recordsPerBatch);
-    if (isSdk) load.#sdk = await connectSdk(installedSdk, cluster, { deadlineMs: sdkDeadlineMs });
+    if (isSdk) load.#sdk = await connectSdk(cluster, { deadlineMs: sdkDeadlineMs });
     for (let at = 0; at < writers; at += 1) {
       // The offset makes the names unique in the log.
       const name = `writer ${from}.${at}`;
@@ -188,7 +189,7 @@ export class Load {
   }
 
   /** Appends one record after the other through the SDK, which must not report an error. */
-  async #append(client: string, sdk: SdkLog): Promise<void> {
+  async #append(client: string, sdk: Commitlog): Promise<void> {
     for (let number = 0; !this.#abort.signal.aborted; number += 1) {
       const value = `${client} ${number}`;
       const startMs = performance.now();

@@ -17,12 +17,12 @@
  * `"reordered"`, `"refused"`, `"elections"` and `"peakRssMb"`. If it runs alone, its numbers are
  * also at the top level.
  */
+
 import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { parseArgs } from 'node:util';
-import { integerFlag } from '../../scripts/flags.mjs';
-import { stopOnInterrupt } from '../cluster/interrupt.js';
+import { integer, operands, readFlags, toggle } from '../../scripts/kit/flags.js';
+import { exitOnInterrupt } from '../cluster/interrupt.js';
 import { isIsolated, rerunIsolated, whyNotIsolated } from '../cluster/isolation.js';
 import { LoopDisk } from './disk.js';
 import { installKafkaClients } from './kafka/kafka-load.js';
@@ -31,12 +31,17 @@ import { interrupt, type Outcome, runScenario } from './run.js';
 import { scenarios } from './scenarios/index.js';
 import { needsOf, type Setup } from './stage.js';
 
-const { options, names } = readArguments();
-const unknown = names.filter((name) => !scenarios.some((scenario) => scenario.name === name));
-if (unknown.length > 0) {
-  console.error(`expected names of ${scenarios.map(({ name }) => name).join(', ')}, got ${unknown.join(', ')}`);
-  process.exit(2);
-}
+const { cycles, records, seconds, keep, names, json } = readFlags('pnpm cluster:faults', {
+  cycles: integer({ min: 1, max: 1000, default: undefined }),
+  records: integer({ min: 1, max: 1e9, default: 10_000 }),
+  seconds: integer({ min: 1, max: 3600, default: 120 }),
+  keep: toggle,
+  names: operands(
+    '[NAME…]',
+    scenarios.map(({ name }) => name),
+  ),
+});
+const options = { cycles, recordsMin: records, overloadMs: 1000 * seconds, keep };
 const wanted = scenarios.filter(({ name }) => names.length === 0 || names.includes(name));
 const whyNoNetwork = isIsolated ? undefined : await whyNotIsolated();
 if (!isIsolated && whyNoNetwork === undefined) {
@@ -47,7 +52,7 @@ if (!isIsolated && whyNoNetwork === undefined) {
   process.exit(await rerunIsolated());
 }
 
-stopOnInterrupt(interrupt);
+exitOnInterrupt(interrupt);
 const missing = {
   network: whyNoNetwork,
   disks: wanted.flatMap(needsOf).includes('disks')
@@ -67,7 +72,7 @@ for (const scenario of wanted) {
   outcomes.push(outcome);
   console.log(summaryOf(outcome));
 }
-if (options.json) console.log(JSON.stringify({ ...overloadNumbersOf(outcomes), scenarios: outcomes, skipped }));
+if (json) console.log(JSON.stringify({ ...overloadNumbersOf(outcomes), scenarios: outcomes, skipped }));
 process.exit(outcomes.length > 0 && outcomes.every(({ passed }) => passed) ? 0 : 1);
 
 /** The outcome of a scenario that ended with an error, before its records were counted. */
@@ -95,28 +100,4 @@ function summaryOf(outcome: Outcome): string {
   const { p50, p99, max } = recoveryMs;
   const ofKeys = revived === undefined ? '' : `, ${revived} revived`;
   return `${verdict}: ${cycles} cycles, ${records}${ofKeys}; recovery took ${p50} ms (p50), ${p99} ms (p99), ${max} ms (max)`;
-}
-
-function readArguments() {
-  try {
-    const { values, positionals } = parseArgs({
-      allowPositionals: true,
-      options: {
-        cycles: { type: 'string' },
-        records: { type: 'string' },
-        seconds: { type: 'string' },
-        json: { type: 'boolean', default: false },
-        keep: { type: 'boolean', default: false },
-      },
-    });
-    const cycles = integerFlag('--cycles', values.cycles, 1, 1000);
-    const recordsMin = integerFlag('--records', values.records, 1, 1e9) ?? 10_000;
-    const overloadMs = 1000 * (integerFlag('--seconds', values.seconds, 1, 3600) ?? 120);
-    return { options: { cycles, recordsMin, overloadMs, json: values.json, keep: values.keep }, names: positionals };
-  } catch (error) {
-    console.error(
-      `${(error as Error).message}\nusage: pnpm cluster:faults [--cycles N] [--records N] [--seconds N] [--json] [--keep] [NAME…]`,
-    );
-    process.exit(2);
-  }
 }

@@ -1,9 +1,10 @@
 import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { logsV1, logV1 } from '@commitlog/api';
+import type { Commitlog } from '@commitlog/client';
 import type { NodeProcess, ProcessCluster } from '../cluster/process-cluster.js';
-import { connectSdk, installedSdk, type SdkConnection } from '../cluster/sdk.js';
-import { until } from '../cluster/until.js';
+import { connectSdk } from '../cluster/sdk.js';
+import { until } from '../cluster/waiting.js';
 import type { HistoryEvent } from './history.js';
 import { storedOn } from './stored-log.js';
 
@@ -17,14 +18,14 @@ export class ManyLogsLoad {
   /** By the names of the logs. */
   readonly histories = new Map<string, HistoryEvent[]>();
   readonly #cluster: ProcessCluster;
-  readonly #sdk: SdkConnection;
+  readonly #sdk: Commitlog;
   readonly #abort = new AbortController();
   readonly #working: Promise<void>[] = [];
   /** For each log, when its newest acknowledged append began, by `performance.now()`. */
   readonly #newestStartMs = new Map<string, number>();
   #failure: { readonly error: unknown } | undefined;
 
-  private constructor(cluster: ProcessCluster, sdk: SdkConnection) {
+  private constructor(cluster: ProcessCluster, sdk: Commitlog) {
     this.#cluster = cluster;
     this.#sdk = sdk;
     setMaxListeners(0, this.#abort.signal);
@@ -32,7 +33,7 @@ export class ManyLogsLoad {
 
   /** Creates logs with three replicas, and resolves when each has a record. */
   static async start(cluster: ProcessCluster, count: number): Promise<ManyLogsLoad> {
-    const load = new ManyLogsLoad(cluster, await connectSdk(installedSdk, cluster, { deadlineMs }));
+    const load = new ManyLogsLoad(cluster, await connectSdk(cluster, { deadlineMs }));
     for (let at = 0; at < count; at += 1) {
       const log = `logs/${at}`;
       await load.#sdk.logs.create(log, { replicas: 3 });

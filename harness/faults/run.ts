@@ -1,16 +1,17 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { showProgress } from '../../scripts/kit/output.js';
+import { percentile } from '../../scripts/kit/statistics.js';
 import { isIsolated } from '../cluster/isolation.js';
 import { Network } from '../cluster/network.js';
 import { installedProgram, ProcessCluster } from '../cluster/process-cluster.js';
-import { until } from '../cluster/until.js';
 import { programOf, runnableRelease } from '../upgrade/release.js';
 import { CompactedLoad } from './compaction/compacted-load.js';
 import { LoopDisks } from './disk.js';
 import type { HistoryEvent } from './history.js';
 import { judge } from './judge.js';
-import { KafkaLoad, kafkaPort } from './kafka/kafka-load.js';
+import { KafkaLoad } from './kafka/kafka-load.js';
 import { Load } from './load.js';
 import { ManyLogsLoad } from './many-logs-load.js';
 import { type OverloadOutcome, runOverload } from './overload/overload.js';
@@ -85,8 +86,7 @@ export async function runScenario(scenario: Scenario | OverloadScenario, options
   try {
     const { cluster, disks, network } = await createCluster(scenario, dir);
     recorder = new TraceRecorder(cluster.nodes);
-    await cluster.start(...cluster.nodes);
-    await cluster.leader(3);
+    await cluster.startAll();
     if ('isOverload' in scenario) {
       const outcome = await runOverload(cluster, options.overloadMs, cleanups);
       isKept ||= !outcome.passed;
@@ -164,10 +164,7 @@ export async function runScenario(scenario: Scenario | OverloadScenario, options
 }
 
 async function startManyLogs(cluster: ProcessCluster, count: number): Promise<ManyLogsLoad> {
-  await until('all nodes are members', async () => {
-    const gauges = await cluster.gauges(await cluster.leader());
-    return gauges.commitlog_raft_voters! + gauges.commitlog_raft_learners! === cluster.nodes.length;
-  });
+  await cluster.untilAllAreMembers();
   return await ManyLogsLoad.start(cluster, count);
 }
 
@@ -204,7 +201,7 @@ async function judgeAll(histories: ReadonlyMap<string, readonly HistoryEvent[]>,
 
 /** Nodes that do not run yet, on disks of their own if the scenario needs them. */
 async function createCluster(scenario: Scenario | OverloadScenario, dir: string) {
-  const { logs, release, hasKafka, flags = [], diskMebibytes = diskMebibytesDefault } = scenario;
+  const { logs, release, hasKafka = false, flags = [], diskMebibytes = diskMebibytesDefault } = scenario;
   const nodeNames = logs === undefined ? ['n1', 'n2', 'n3'] : ['n1', 'n2', 'n3', 'n4', 'n5'];
   const program = release === undefined ? installedProgram : programOf(await runnableRelease(release));
   const disks = needsOf(scenario).includes('disks')
@@ -213,10 +210,12 @@ async function createCluster(scenario: Scenario | OverloadScenario, dir: string)
   if (disks !== undefined) cleanups.push(() => disks.remove());
   const network = isIsolated ? await Network.create(join(dir, 'network')) : undefined;
   if (network !== undefined) cleanups.push(() => network.close());
-  const cluster = await ProcessCluster.create(dir, nodeNames, {
+  const cluster = await ProcessCluster.create({
+    dir,
+    nodes: nodeNames.length,
+    hasKafka,
     program,
     ...('isOverload' in scenario ? { hasDefaultTiming: true } : { flags: [...agentFlags, ...flags] }),
-    ...(hasKafka && { flagsOf: ({ host }) => ['--kafka-listen', `${host}:${kafkaPort}`] }),
     ...(disks && { dataDir: (name: string) => join(disks.of({ name }).path, 'data') }),
     ...(network && { placeOf: (name: string) => network.placeOf(name) }),
   });
@@ -227,12 +226,6 @@ async function createCluster(scenario: Scenario | OverloadScenario, dir: string)
 }
 
 function quantilesOf(values: readonly number[]): CyclesOutcome['recoveryMs'] {
-  const sorted = values.toSorted((one, other) => one - other);
-  const at = (share: number): number => Math.round(sorted[Math.ceil(sorted.length * share) - 1] ?? 0);
-  return { p50: at(0.5), p99: at(0.99), max: at(1) };
-}
-
-/** Rewrites one line on a terminal. Prints nothing elsewhere. */
-function showProgress(text: string): void {
-  if (process.stderr.isTTY) process.stderr.write(`\r\u001b[K${text}`);
+  const at = (percent: number): number => Math.round(percentile(values, percent));
+  return { p50: at(50), p99: at(99), max: at(100) };
 }

@@ -14,13 +14,14 @@
  * is the only one, unless tests fail. The exit status is 0 if no test failed. The skipped tests are
  * about subscriptions, which Commitlog does not have.
  */
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdir, open, readFile, rm } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { parseArgs } from 'node:util';
+import { anyText, readFlags, toggle } from '../../scripts/kit/flags.js';
 
 interface Report {
   readonly numPassedTests: number;
@@ -37,13 +38,7 @@ interface Report {
   }[];
 }
 
-const { values } = parseArgs({
-  options: {
-    restarts: { type: 'boolean', default: false },
-    only: { type: 'string' },
-    json: { type: 'boolean', default: false },
-  },
-});
+const flags = readFlags('pnpm test:http', { restarts: toggle, only: anyText('PATTERN') });
 const packageDirectory = fileURLToPath(new URL('..', import.meta.url));
 const vitest = join(dirname(createRequire(import.meta.url).resolve('vitest/package.json')), 'vitest.mjs');
 
@@ -52,8 +47,8 @@ const reportPath = join(results, 'http.json');
 await mkdir(results, { recursive: true });
 await rm(reportPath, { force: true });
 const log = await open(join(results, 'http.log'), 'w');
-const suiteFile = values.restarts ? 'restarts.suite.ts' : 'conformance.suite.ts';
-const only = values.only === undefined ? [] : ['--testNamePattern', values.only];
+const suiteFile = flags.restarts ? 'restarts.suite.ts' : 'conformance.suite.ts';
+const only = flags.only === undefined ? [] : ['--testNamePattern', flags.only];
 const suite = spawn(process.execPath, [vitest, 'run', '--config', 'http/vitest.config.ts', suiteFile, ...only], {
   cwd: packageDirectory,
   stdio: ['ignore', log.fd, 'inherit'],
@@ -69,7 +64,7 @@ for (const { message, assertionResults } of report.testResults) {
   }
 }
 const { numPassedTests: passed, numFailedTests: failed, numPendingTests: skipped, numTotalTests: total } = report;
-if (!values.json) console.log(`${passed} of ${total} tests passed`);
+if (!flags.json) console.log(`${passed} of ${total} tests passed`);
 console.log(JSON.stringify({ passed, failed, skipped, total }));
 const isWhole = report.testResults.every(({ message }) => message === '');
 process.exit(failed === 0 && passed > 0 && isWhole ? 0 : 1);

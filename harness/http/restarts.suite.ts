@@ -1,11 +1,9 @@
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { runConformanceTests } from '@durable-streams/server-conformance-tests';
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe } from 'vitest';
-import { HttpNodes } from './nodes.js';
+import type { ProcessCluster } from '../cluster/process-cluster.js';
+import { killAndRestart, launchHttp, urlsOf } from './nodes.js';
 import { Relay } from './relay.js';
 
 const killEveryMs = 10_000;
@@ -16,18 +14,16 @@ const restartable = { endOnFailure: true, plugins: [fc.interruptAfterTimeLimit(k
 fc.configureGlobal({ ...fc.readConfigureGlobal(), ...restartable });
 const options = { baseUrl: '' };
 const done = new AbortController();
-let dir: string | undefined;
-let nodes: HttpNodes | undefined;
+let cluster: ProcessCluster | undefined;
 let relay: Relay | undefined;
 let killing: Promise<void> | undefined;
 
 beforeAll(async () => {
-  dir = await mkdtemp(join(tmpdir(), 'commitlog-http-'));
   // Some tests wait until a long poll ends, and no node lives as long as the default.
-  nodes = await HttpNodes.start(dir, ['--http-long-poll-timeout', '3 s']);
-  relay = await Relay.open(nodes.urls.slice(1));
+  cluster = await launchHttp({ flags: ['--http-long-poll-timeout', '3 s'] });
+  relay = await Relay.open(urlsOf(cluster).slice(1));
   options.baseUrl = relay.url;
-  killing = killInTurn(nodes);
+  killing = killInTurn(cluster);
   killing.catch(() => {});
 });
 afterAll(async () => {
@@ -36,16 +32,16 @@ afterAll(async () => {
     await killing;
   } finally {
     await relay?.close();
-    await nodes?.stop();
-    if (dir !== undefined) await rm(dir, { recursive: true, force: true });
+    await cluster?.stop();
   }
 });
 
 /** Kills one of the two nodes behind the relay every 10 seconds, and starts it again. */
-async function killInTurn(cluster: HttpNodes): Promise<void> {
+async function killInTurn(cluster: ProcessCluster): Promise<void> {
   const pause = (): Promise<void> => sleep(killEveryMs, undefined, { signal: done.signal }).catch(() => {});
   await pause();
-  for (let turn = 0; !done.signal.aborted; turn += 1) await Promise.all([cluster.kill(1 + (turn % 2)), pause()]);
+  for (let turn = 0; !done.signal.aborted; turn += 1)
+    await Promise.all([killAndRestart(cluster, 1 + (turn % 2)), pause()]);
 }
 
 // A killed node ends the requests that it was answering.

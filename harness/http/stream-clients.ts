@@ -1,7 +1,8 @@
 import { DurableStream, IdempotentProducer, stream } from '@durable-streams/client';
 import { follow, repeatingFetch } from '../../apps/agent/examples/durable-streams.mjs';
 import { BrowserPage, whyNoBrowser } from '../../apps/agent/test/node/browser-page.js';
-import { until } from '../cluster/until.js';
+import { sum } from '../../scripts/kit/statistics.js';
+import { until } from '../cluster/waiting.js';
 
 const producers = 4;
 /** Records that a producer sends before it waits for all of them. */
@@ -141,8 +142,4 @@ export class StreamClients {
       this.#acknowledged.push(...records);
     }
   }
-}
-
-function sum(numbers: readonly number[]): number {
-  return numbers.reduce((total, each) => total + each, 0);
 }

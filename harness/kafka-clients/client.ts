@@ -9,9 +9,11 @@
  *   prints `assigned PARTITION`, `revoked PARTITION` and
  *   `record PARTITION OFFSET KEY VALUE HEADERS`.
  */
+
 import assert from 'node:assert/strict';
+import { runCommand } from '../cluster/command-line.js';
+import type { Properties } from '../cluster/kafka-access.js';
 import type { Program } from './program.js';
-import { commitlog, type Settings } from './target.js';
 import { committedOffsets, createTopic, partitionOf } from './topics.js';
 import type { Trial } from './trial.js';
 
@@ -21,7 +23,7 @@ export interface Client {
   /** The names of its settings. Default: those of librdkafka. */
   readonly dialect?: 'java';
   /** The settings for cooperative assignment. Default: it assigns eagerly. */
-  readonly cooperative?: Settings;
+  readonly cooperative?: Properties;
   /** Whether its program passes on any setting. Static members and transactions need that. */
   readonly takesAnySetting?: boolean;
 }
@@ -32,7 +34,7 @@ const keys = Array.from({ length: 16 }, (_, index) => `key-${index}`);
 
 export async function checkClient(client: Client, trial: Trial): Promise<void> {
   const allow = ['--log', '*', '--allow', 'produce,consume', '--group', '*'];
-  const token = await commitlog(trial.target.testbed.cluster, 'token', 'create', ...allow);
+  const token = (await runCommand(trial.target.cluster, ['token', 'create', ...allow])).trim();
   const access = trial.target.access[client.dialect ?? 'librdkafka'];
   await checkRebalances(await Topic.create(trial.name, client, trial), access.certificate, access.token(token));
   if (!client.takesAnySetting) return;
@@ -42,7 +44,7 @@ export async function checkClient(client: Client, trial: Trial): Promise<void> {
 }
 
 /** A second member joins, and the first leaves. */
-async function checkRebalances(topic: Topic, certificate: Settings, token: Settings): Promise<void> {
+async function checkRebalances(topic: Topic, certificate: Properties, token: Properties): Promise<void> {
   const { cooperative } = topic.client;
   const first = topic.join({ ...certificate, ...cooperative });
   await topic.produce(certificate);
@@ -63,7 +65,7 @@ async function checkRebalances(topic: Topic, certificate: Settings, token: Setti
 }
 
 /** The group's leader restarts without a rebalance, which would revoke all partitions. */
-async function checkStaticMembers(topic: Topic, certificate: Settings): Promise<void> {
+async function checkStaticMembers(topic: Topic, certificate: Properties): Promise<void> {
   const join = (id: string): Program =>
     topic.join({ ...certificate, 'group.instance.id': id, 'session.timeout.ms': 120_000 });
   const leader = join('leader');
@@ -83,7 +85,7 @@ async function checkStaticMembers(topic: Topic, certificate: Settings): Promise<
 }
 
 /** A client that retried would end with a timeout instead of this error. */
-async function checkTransactionRefused(topic: Topic, certificate: Settings): Promise<void> {
+async function checkTransactionRefused(topic: Topic, certificate: Properties): Promise<void> {
   const transactional = { ...certificate, 'transactional.id': 'refused' };
   await assert.rejects(topic.produce(transactional), /Transactional ?Id ?Authorization/i);
 }
@@ -110,7 +112,7 @@ class Topic {
   }
 
   /** Sends records with each codec to each partition, and checks the acknowledged offsets. */
-  async produce(settings: Settings): Promise<void> {
+  async produce(settings: Properties): Promise<void> {
     const text = `round ${++this.#round}, größer ${'and compressible '.repeat(10)}`;
     const records = this.client.codecs.flatMap((codec) =>
       keys.flatMap((key) => [`${text}1`, 'NULL', `${text}2`].map((value) => ({ codec, key, value }))),
@@ -126,7 +128,7 @@ class Topic {
     assert.deepEqual(output.split('\n').sort(), acks.sort());
   }
 
-  join(settings: Settings): Program {
+  join(settings: Properties): Program {
     const member = this.#start('consume', { ...settings, 'group.id': this.#name });
     this.#members.push(member);
     return member;
@@ -162,7 +164,7 @@ class Topic {
     assert.deepEqual(read, this.#expected);
   }
 
-  #start(command: string, settings: Settings): Program {
+  #start(command: string, settings: Properties): Program {
     const args = Object.entries(settings).map(([name, value]) => `${name}=${value}`);
     return this.#trial.start([...this.client.command, command, this.#name, ...args]);
   }

@@ -5,9 +5,9 @@ import type { Installer } from './trial.js';
 
 const codecs = ['none', 'gzip', 'snappy', 'lz4', 'zstd'];
 
-function client(install: (signal: AbortSignal) => Promise<string[]>, traits: Omit<Client, 'command'>): Installer {
-  return async (signal) => {
-    const command = await install(signal);
+function client(install: () => Promise<string[]>, traits: Omit<Client, 'command'>): Installer {
+  return async () => {
+    const command = await install();
     return { version: [...command, 'version'], check: (trial) => checkClient({ command, ...traits }, trial) };
   };
 }
@@ -25,21 +25,21 @@ export const clients: Readonly<Record<string, Installer>> = {
     },
     { codecs, takesAnySetting: true },
   ),
-  java: client((signal) => javaProgram(pathOf('programs/Client.java'), signal), {
+  java: client(() => javaProgram(pathOf('programs/Client.java')), {
     codecs,
     dialect: 'java',
     cooperative: { 'partition.assignment.strategy': 'org.apache.kafka.clients.consumer.CooperativeStickyAssignor' },
     takesAnySetting: true,
   }),
-  confluentPython: client((signal) => pythonProgram(pathOf('programs/confluent_client.py'), signal), {
+  confluentPython: client(() => pythonProgram(pathOf('programs/confluent_client.py')), {
     codecs,
     cooperative: { 'partition.assignment.strategy': 'cooperative-sticky' },
     takesAnySetting: true,
   }),
-  kafkaPython: client((signal) => pythonProgram(pathOf('programs/kafka_python_client.py'), signal), { codecs }),
+  kafkaPython: client(() => pythonProgram(pathOf('programs/kafka_python_client.py')), { codecs }),
   kafkajs: client(() => nodeProgram('kafkajs'), { codecs: ['none', 'gzip'] }),
   // Its zstd needs a newer Node.js than 20.
   platformatic: client(() => nodeProgram('platformatic'), { codecs: ['none', 'gzip', 'snappy', 'lz4'] }),
-  franzGo: client(async (signal) => [...(await goProgram(signal)), 'franz-go'], { codecs, cooperative: {} }),
-  sarama: client(async (signal) => [...(await goProgram(signal)), 'sarama'], { codecs }),
+  franzGo: client(async () => [...(await goProgram()), 'franz-go'], { codecs, cooperative: {} }),
+  sarama: client(async () => [...(await goProgram()), 'sarama'], { codecs }),
 };

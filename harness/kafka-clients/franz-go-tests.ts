@@ -15,14 +15,14 @@ const kgo = 'github.com/twmb/franz-go/pkg/kgo';
 const requiredTest = 'TestGroupETL';
 
 /** franz-go's own tests of its package `kgo`. All must pass, except for the known failures. */
-export const franzGoTests: Installer = async (signal) => {
-  const tests = await goProgram(signal, ['test', '-c', '-vet=off', kgo]);
+export const franzGoTests: Installer = async () => {
+  const tests = await goProgram(['test', '-c', '-vet=off', kgo]);
   // A test reads the sources, as it can under `go test`.
-  const sources = await goPackageDirectory(kgo, signal);
+  const sources = await goPackageDirectory(kgo);
   return {
-    version: [...(await goProgram(signal)), 'franz-go', 'version'],
+    version: [...(await goProgram()), 'franz-go', 'version'],
     async check(trial) {
-      const { ca, cert, key } = trial.target.testbed.cluster.tlsFiles('writer');
+      const { ca, cert, key } = trial.target.cluster.tlsFiles('writer');
       const settings = [`KGO_SEEDS=${trial.target.brokers}`, `KGO_TEST_TLS=ca:${ca},cert:${cert},key:${key}`];
       const names = (await trial.run([...tests, '-test.list', '^Test'])).split('\n');
       const passed: string[] = [];

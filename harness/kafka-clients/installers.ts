@@ -2,16 +2,14 @@
  * Installs Kafka's clients and tools into `~/.cache/commitlog/tools`, and compiles programs that
  * use them. Each installer returns the command that starts a program.
  */
-import { execFile } from 'node:child_process';
+
 import { createHash } from 'node:crypto';
 import { readdir, readFile } from 'node:fs/promises';
 import { basename, delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
-import { kafkaClassPath } from '../bench/peers/kafka.js';
-import { download, once } from '../bench/peers/programs.js';
+import { cached, download, runTool } from '../tools/cache.js';
+import { kafkaClassPath } from '../tools/kafka.js';
 
-const installMsMax = 30 * 60_000;
 const goModule = pathOf('programs/go');
 
 /** These programs live for seconds, so a JVM should start quickly and stay small. */
@@ -29,10 +27,10 @@ export function pathOf(name: string): string {
 }
 
 /** Kafka's jars, with those of its command line, Connect, MirrorMaker and Streams. */
-export async function toolsClassPath(signal: AbortSignal): Promise<string> {
+export async function toolsClassPath(): Promise<string> {
   const list = await readFile(pathOf('tool-jars.sha256'), 'utf8');
-  const tools = await download(`kafka-tools-${hashOf(list)}`, list, signal);
-  return [await kafkaClassPath(signal), join(tools, '*')].join(delimiter);
+  const tools = await download(`kafka-tools-${hashOf(list)}`, list);
+  return [await kafkaClassPath(), join(tools, '*')].join(delimiter);
 }
 
 export function javaCommand(classPath: string, mainClass: string): string[] {
@@ -44,23 +42,23 @@ export function javaCommand(classPath: string, mainClass: string): string[] {
  *
  * @param classPath default: Kafka's client and broker
  */
-export async function javaProgram(source: string, signal: AbortSignal, classPath?: string): Promise<string[]> {
-  const jars = classPath ?? (await kafkaClassPath(signal));
+export async function javaProgram(source: string, classPath?: string): Promise<string[]> {
+  const jars = classPath ?? (await kafkaClassPath());
   const name = basename(source, '.java');
   const key = hashOf(jars, await readFile(source, 'utf8'));
-  const classes = await once(`${name}-${key}`, `compiling ${name}`, async (directory) => {
-    await run(['javac', '-J-XX:TieredStopAtLevel=1', '-proc:none', '-cp', jars, '-d', directory, source], signal);
+  const classes = await cached(`tools/${name}-${key}`, `compiling ${name}`, async (directory) => {
+    await runTool(['javac', '-J-XX:TieredStopAtLevel=1', '-proc:none', '-cp', jars, '-d', directory, source]);
   });
   return javaCommand([classes, jars].join(delimiter), name);
 }
 
 /** The script can import the packages of `programs/requirements.txt`, such as `confluent_kafka`. */
-export async function pythonProgram(script: string, signal: AbortSignal): Promise<string[]> {
+export async function pythonProgram(script: string): Promise<string[]> {
   const requirements = pathOf('programs/requirements.txt');
   // Native modules fit only one version of Python.
-  const key = hashOf(await run(['python3', '--version'], signal), await readFile(requirements, 'utf8'));
-  const packages = await once(`kafka-python-${key}`, 'installing the clients for Python', async (directory) => {
-    await run(['python3', '-m', 'pip', 'install', '--quiet', '--target', directory, '-r', requirements], signal);
+  const key = hashOf(await runTool(['python3', '--version']), await readFile(requirements, 'utf8'));
+  const packages = await cached(`tools/kafka-python-${key}`, 'installing the clients for Python', async (directory) => {
+    await runTool(['python3', '-m', 'pip', 'install', '--quiet', '--target', directory, '-r', requirements]);
   });
   return ['env', `PYTHONPATH=${packages}`, 'python3', '-B', '-u', script];
 }
@@ -70,29 +68,20 @@ export async function pythonProgram(script: string, signal: AbortSignal): Promis
  *
  * @param args of `go`, without the output file. Default: the module's own program
  */
-export async function goProgram(signal: AbortSignal, args: readonly string[] = ['build', '.']): Promise<string[]> {
+export async function goProgram(args: readonly string[] = ['build', '.']): Promise<string[]> {
   const sources = await Promise.all(
     (await readdir(goModule)).sort().map((name) => readFile(join(goModule, name), 'utf8')),
   );
-  const built = await once(`kafka-go-${hashOf(...args, ...sources)}`, 'building with Go', async (directory) => {
+  const built = await cached(`tools/kafka-go-${hashOf(...args, ...sources)}`, 'building with Go', async (directory) => {
     const [verb, ...rest] = args;
-    await run(['go', verb!, '-C', goModule, '-buildvcs=false', '-o', join(directory, 'program'), ...rest], signal);
+    await runTool(['go', verb!, '-C', goModule, '-buildvcs=false', '-o', join(directory, 'program'), ...rest]);
   });
   return [join(built, 'program')];
 }
 
 /** The directory with the sources of a package that `programs/go` requires. */
-export async function goPackageDirectory(name: string, signal: AbortSignal): Promise<string> {
-  return (await run(['go', 'list', '-C', goModule, '-f', '{{.Dir}}', name], signal)).trim();
-}
-
-/** @returns the standard output */
-async function run([command, ...args]: readonly string[], signal: AbortSignal): Promise<string> {
-  const options = { signal, timeout: installMsMax, maxBuffer: 2 ** 26 };
-  const { stdout } = await promisify(execFile)(command!, args, options).catch((error: NodeJS.ErrnoException) => {
-    throw error.code === 'ENOENT' ? new Error(`expected the command \`${command}\` on PATH: install it`) : error;
-  });
-  return stdout;
+export async function goPackageDirectory(name: string): Promise<string> {
+  return (await runTool(['go', 'list', '-C', goModule, '-f', '{{.Dir}}', name])).trim();
 }
 
 function hashOf(...texts: readonly string[]): string {

@@ -11,16 +11,18 @@
  * The name `franzGoTests` runs the tests of franz-go, which the default run leaves out. They also
  * connect to fixed ports such as 9092, so they get a network of their own, which needs root.
  */
+
 import { execFileSync } from 'node:child_process';
 import { copyFile, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { parseArgs } from 'node:util';
-import { Testbed } from '../bench/peers/testbed.js';
+import { operands, readFlags } from '../../scripts/kit/flags.js';
+import { exitOnInterrupt } from '../cluster/interrupt.js';
 import { isIsolated, rerunIsolated, whyNotIsolated } from '../cluster/isolation.js';
+import { ProcessCluster } from '../cluster/process-cluster.js';
 import { clients } from './clients.js';
 import { franzGoTests } from './franz-go-tests.js';
 import { pathOf } from './installers.js';
-import { startCommitlog, type Target } from './target.js';
+import { targetOf } from './target.js';
 import { checkCli } from './tools/cli.js';
 import { checkConnect } from './tools/connect.js';
 import { checkMirrorMaker } from './tools/mirror-maker.js';
@@ -46,14 +48,9 @@ const sections: Readonly<Record<string, Readonly<Record<string, Installer>>>> = 
 };
 const logDir = pathOf('../.results/kafka');
 
-const { values, positionals } = parseArgs({ allowPositionals: true, options: { json: { type: 'boolean' } } });
 const known = Object.values(sections).flatMap(Object.keys);
-const unknown = positionals.filter((name) => !known.includes(name));
-if (unknown.length > 0) {
-  console.error(`expected names of ${known.join(', ')}, got ${unknown.join(', ')}`);
-  process.exit(2);
-}
-const chosen = positionals.length > 0 ? positionals : Object.keys({ ...clients, ...tools });
+const { names, json } = readFlags('pnpm test:kafka', { names: operands('[NAME…]', known) });
+const chosen = names.length > 0 ? names : Object.keys({ ...clients, ...tools });
 
 if (isIsolated) execFileSync('ip', ['link', 'set', 'lo', 'up']);
 else if (chosen.includes('franzGoTests')) {
@@ -64,38 +61,34 @@ else if (chosen.includes('franzGoTests')) {
   }
   // The isolated run reaches no registry.
   const installers = Object.values(sections).flatMap((section) => Object.entries(section));
-  for (const [name, install] of installers) if (chosen.includes(name)) await install(new AbortController().signal);
+  for (const [name, install] of installers) if (chosen.includes(name)) await install();
   process.exit(await rerunIsolated());
 }
 
-const interrupted = Testbed.stopWithProcess();
+exitOnInterrupt();
 await mkdir(logDir, { recursive: true });
 const results: Record<string, Record<string, Result>> = { clients: {}, tools: {} };
-try {
-  const target = await startCommitlog();
-  for (const [section, installers] of Object.entries(sections)) {
-    for (const [name, install] of Object.entries(installers)) {
-      if (chosen.includes(name)) results[section] = { ...results[section], [name]: await run(name, install, target) };
-    }
+const cluster = await ProcessCluster.launch({ hasKafka: true, hasTokens: true });
+const target = await targetOf(cluster);
+for (const [section, installers] of Object.entries(sections)) {
+  for (const [name, install] of Object.entries(installers)) {
+    if (chosen.includes(name)) results[section] = { ...results[section], [name]: await run(name, install) };
   }
-  const { cluster } = target.testbed;
-  for (const node of cluster.nodes) await copyFile(cluster.logPath(node), join(logDir, `${node.name}.log`));
-} finally {
-  await Testbed.stopAll();
 }
-if (values.json) console.log(JSON.stringify(results));
+for (const node of cluster.nodes) await copyFile(cluster.logPath(node), join(logDir, `${node.name}.log`));
+await cluster.stop();
+if (json) console.log(JSON.stringify(results));
 process.exit(Object.values(results).every((section) => Object.values(section).every(({ ok }) => ok)) ? 0 : 1);
 
-async function run(name: string, install: Installer, target: Target): Promise<Result> {
-  interrupted.throwIfAborted();
+async function run(name: string, install: Installer): Promise<Result> {
   const trial = new Trial({ name, logPath: join(logDir, `${name}.log`) }, target);
   let version: string | null = null;
   try {
-    const program = await install(interrupted);
+    const program = await install();
     const startedMs = performance.now();
     version = (await trial.run(program.version)).split(' ')[0]!;
     await program.check(trial);
-    target.testbed.checkNodes();
+    cluster.checkRunning();
     console.log(`passed ${name} ${version}, ${Math.round((performance.now() - startedMs) / 1000)} s`);
     return { ok: true, version };
   } catch (error) {

@@ -1,7 +1,7 @@
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { appendFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
-import { within } from '../bench/peers/serving.js';
+import { within } from '../cluster/waiting.js';
 
 /** The longest wait for anything. Only a failing check takes this long. */
 export const waitMsMax = 120_000;

@@ -3,20 +3,20 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import kafkajs from 'kafkajs';
-import { within } from '../bench/peers/serving.js';
+import { runCommand } from '../cluster/command-line.js';
+import { whileConnected } from '../cluster/kafka-access.js';
+import { within } from '../cluster/waiting.js';
 import { waitMsMax } from './program.js';
-import { commitlog, type Target } from './target.js';
+import type { Target } from './target.js';
 
 const createPartitioner = kafkajs.Partitioners.DefaultPartitioner;
 
 export async function administer<T>({ kafka }: Target, work: (admin: kafkajs.Admin) => Promise<T>): Promise<T> {
-  const admin = kafka.admin();
-  await admin.connect();
-  return await thenDisconnect(admin, work(admin));
+  return await whileConnected(kafka.admin(), work);
 }
 
 export async function createTopic(target: Target, topic: string, numPartitions: number): Promise<void> {
-  const topics = [{ topic, numPartitions, replicationFactor: target.testbed.cluster.nodes.length }];
+  const topics = [{ topic, numPartitions, replicationFactor: target.cluster.nodes.length }];
   await administer(target, (admin) => admin.createTopics({ topics, timeout: 30_000 }));
 }
 
@@ -28,8 +28,7 @@ export function partitionOf(key: string, partitions: number): number {
 
 export async function send({ kafka }: Target, topic: string, messages: kafkajs.Message[]): Promise<void> {
   const producer = kafka.producer({ createPartitioner, idempotent: true });
-  await producer.connect();
-  await thenDisconnect(producer, producer.send({ topic, messages }));
+  await whileConnected(producer, () => producer.send({ topic, messages }));
 }
 
 /** The records that a topic has now, for each partition. */
@@ -48,7 +47,7 @@ export async function recordsOf(target: Target, topic: string): Promise<kafkajs.
     };
     consumer.run({ autoCommit: false, eachBatch }).catch(reject);
   });
-  await thenDisconnect(consumer, within(waitMsMax, `reading ${topic}`, read));
+  await within(waitMsMax, `reading ${topic}`, read).finally(() => consumer.disconnect());
   return records;
 }
 
@@ -64,7 +63,7 @@ function nextOffsetOf(records: readonly kafkajs.KafkaMessage[], start: string): 
  */
 export async function compact(target: Target, topic: string): Promise<{ before: number; after: number }> {
   const before = await recordsOf(target, topic);
-  await commitlog(target.testbed.cluster, 'log', 'compact', topic);
+  await runCommand(target.cluster, ['log', 'compact', topic]);
   const after = await recordsOf(target, topic);
   const shown = (records: readonly kafkajs.KafkaMessage[]) =>
     records.map(({ offset, key, value }) => [offset, key, value]);
@@ -77,12 +76,4 @@ export async function compact(target: Target, topic: string): Promise<{ before: 
 export async function committedOffsets(target: Target, groupId: string, topic: string): Promise<number[]> {
   const [found] = await administer(target, (admin) => admin.fetchOffsets({ groupId, topics: [topic] }));
   return found!.partitions.toSorted((a, b) => a.partition - b.partition).map(({ offset }) => Number(offset));
-}
-
-async function thenDisconnect<T>(client: { disconnect(): Promise<void> }, work: Promise<T>): Promise<T> {
-  try {
-    return await work;
-  } finally {
-    await client.disconnect();
-  }
 }

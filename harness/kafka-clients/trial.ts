@@ -1,17 +1,16 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { propertiesText } from '../bench/peers/kafka.js';
+import { type Properties, writeProperties } from '../cluster/kafka-access.js';
+import { eventually } from '../cluster/waiting.js';
 import { Program, waitMsMax } from './program.js';
-import type { Settings, Target } from './target.js';
+import type { Target } from './target.js';
 
 /**
  * Installs a program, and returns its version and its check.
  *
  * @throws Error if it cannot be installed
  */
-export type Installer = (signal: AbortSignal) => Promise<{
+export type Installer = () => Promise<{
   /** A command that prints the version. */
   readonly version: readonly string[];
   /** @throws Error if the program does not work with the cluster */
@@ -31,9 +30,9 @@ export class Trial {
     this.target = target;
     this.logPath = logPath;
     writeFileSync(logPath, '');
-    this.dir = join(target.testbed.cluster.dir, name);
+    this.dir = join(target.cluster.dir, name);
     mkdirSync(this.dir);
-    target.testbed.signal.addEventListener('abort', this.stop);
+    target.cluster.stopped.addEventListener('abort', this.stop);
   }
 
   start(command: readonly string[]): Program {
@@ -48,10 +47,8 @@ export class Trial {
   }
 
   /** Writes a file with properties, and returns its path. */
-  async properties(name: string, settings: Settings): Promise<string> {
-    const path = join(this.dir, `${name}.properties`);
-    await writeFile(path, propertiesText(settings));
-    return path;
+  async properties(name: string, settings: Properties): Promise<string> {
+    return await writeProperties(join(this.dir, `${name}.properties`), settings);
   }
 
   /**
@@ -60,22 +57,16 @@ export class Trial {
    * @throws Error at once if a program or a node has ended, and else the last error after a time
    */
   async eventually<T>(attempt: () => T | Promise<T>): Promise<T> {
-    const deadline = performance.now() + waitMsMax;
-    for (;;) {
-      this.target.testbed.checkNodes();
+    const check = (): void => {
+      this.target.cluster.checkRunning();
       for (const program of this.#programs) program.checkRunning();
-      try {
-        return await attempt();
-      } catch (error) {
-        if (performance.now() > deadline) throw error;
-      }
-      await sleep(200);
-    }
+    };
+    return await eventually(attempt, { timeoutMs: waitMsMax, pauseMs: 200, check });
   }
 
   /** Kills the programs that still run. */
   readonly stop = (): void => {
-    this.target.testbed.signal.removeEventListener('abort', this.stop);
+    this.target.cluster.stopped.removeEventListener('abort', this.stop);
     for (const program of this.#programs) program.kill();
   };
 }

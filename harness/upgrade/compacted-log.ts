@@ -1,6 +1,6 @@
 import { deepStrictEqual } from 'node:assert';
+import type { Commitlog } from '@commitlog/client';
 import type { ProcessCluster } from '../cluster/process-cluster.js';
-import type { SdkConnection } from '../cluster/sdk.js';
 import { connectRelease, currentRelease } from './release.js';
 
 const name = 'customers';
@@ -11,14 +11,14 @@ type Newest = ReadonlyMap<string, string>;
 
 /** A compacted log through an upgrade. */
 export class CompactedLog {
-  readonly #old: SdkConnection;
-  readonly #new: SdkConnection;
+  readonly #old: Commitlog;
+  readonly #new: Commitlog;
   readonly #newest = new Map<string, string>();
   /** What the old release has written. */
   #first: Newest = new Map();
   #round = 0;
 
-  private constructor(old: SdkConnection, current: SdkConnection) {
+  private constructor(old: Commitlog, current: Commitlog) {
     this.#old = old;
     this.#new = current;
   }
@@ -63,7 +63,7 @@ export class CompactedLog {
     await client.close();
   }
 
-  async #set(client: SdkConnection, changed: readonly string[]): Promise<void> {
+  async #set(client: Commitlog, changed: readonly string[]): Promise<void> {
     this.#round += 1;
     const records = changed.map((key) => ({ key, value: Buffer.from(`${key}-${this.#round}`) }));
     const { firstOffset } = await client.log(name).appendBatch(records);
@@ -71,13 +71,13 @@ export class CompactedLog {
   }
 
   /** One record of each key remains, and the tombstone. */
-  async #compact(client: SdkConnection): Promise<void> {
+  async #compact(client: Commitlog): Promise<void> {
     const [compacted] = await client.logs.compact(name);
     deepStrictEqual(compacted?.run?.recordsAfter, this.#newest.size + 1);
   }
 }
 
-async function requireNewest(client: SdkConnection, expected: Newest): Promise<void> {
+async function requireNewest(client: Commitlog, expected: Newest): Promise<void> {
   const found = new Map<string, string>();
   for await (const record of client.log(name).read({ from: 'start', consistency: 'linearizable' })) {
     if (record.isTombstone) found.delete(`${record.key}`);

@@ -1,9 +1,7 @@
 import { deepStrictEqual } from 'node:assert';
-import { readFile } from 'node:fs/promises';
-import { freePorts } from '@commitlog/runtime/node';
 import kafkajs, { type Admin, type Kafka } from 'kafkajs';
-import type { NodeProcess, ProcessCluster } from '../cluster/process-cluster.js';
-import { until } from '../cluster/until.js';
+import { whileConnected } from '../cluster/kafka-access.js';
+import { until } from '../cluster/waiting.js';
 
 const groupId = 'audit';
 /** The setting of each topic. */
@@ -15,31 +13,6 @@ const topics = Object.keys(settingOf);
 const partitions = [0, 1];
 /** Number of records that the old release writes to each partition. */
 const firstCount = 2;
-
-/** The addresses at which the nodes of one cluster listen for Kafka's clients. */
-export class KafkaListeners {
-  readonly #addresses: ReadonlyMap<string, string>;
-
-  private constructor(addresses: ReadonlyMap<string, string>) {
-    this.#addresses = addresses;
-  }
-
-  static async choose(nodes: readonly string[]): Promise<KafkaListeners> {
-    const ports = await freePorts(nodes.length);
-    return new KafkaListeners(new Map(nodes.map((node, at) => [node, `127.0.0.1:${ports[at]}`])));
-  }
-
-  readonly flagsOf = ({ name }: NodeProcess): readonly string[] => ['--kafka-listen', this.#addresses.get(name)!];
-
-  async client(cluster: ProcessCluster): Promise<Kafka> {
-    const files = cluster.tlsFiles('writer');
-    return new kafkajs.Kafka({
-      ...{ brokers: [...this.#addresses.values()], logLevel: kafkajs.logLevel.NOTHING, connectionTimeout: 30_000 },
-      ssl: { ca: await readFile(files.ca), cert: await readFile(files.cert), key: await readFile(files.key) },
-      retry: { initialRetryTime: 50, maxRetryTime: 1000, retries: 30 },
-    });
-  }
-}
 
 /**
  * Kafka's topics and a group, through an upgrade. Between the steps, the group's committed offsets
@@ -61,7 +34,7 @@ export class KafkaTopics {
       ...{ topic, numPartitions: partitions.length, replicationFactor: 3 },
       configEntries: [setting],
     }));
-    await connected(kafka.admin(), (admin) => admin.createTopics({ topics: wanted }));
+    await whileConnected(kafka.admin(), (admin) => admin.createTopics({ topics: wanted }));
     const started = new KafkaTopics(kafka, 0);
     await started.#produce();
     while (started.#count < firstCount) await started.#advance();
@@ -75,7 +48,7 @@ export class KafkaTopics {
 
   /** Checks the topics and the committed offsets. The group then continues at these. */
   async work(): Promise<void> {
-    await connected(this.#kafka.admin(), async (admin) => {
+    await whileConnected(this.#kafka.admin(), async (admin) => {
       for (const [topic, { name, value }] of Object.entries(settingOf)) {
         const resources = [{ type: kafkajs.ConfigResourceTypes.TOPIC, name: topic, configNames: [name] }];
         const described = await admin.describeConfigs({ resources, includeSynonyms: false });
@@ -90,7 +63,7 @@ export class KafkaTopics {
   async finish(): Promise<void> {
     await this.work();
     await this.#consume('all records', 0);
-    await connected(this.#kafka.admin(), (admin) => admin.deleteTopics({ topics }));
+    await whileConnected(this.#kafka.admin(), (admin) => admin.deleteTopics({ topics }));
   }
 
   async #advance(): Promise<void> {
@@ -104,7 +77,7 @@ export class KafkaTopics {
       idempotent: true,
       createPartitioner: kafkajs.Partitioners.DefaultPartitioner,
     });
-    await connected(producer, async () => {
+    await whileConnected(producer, async () => {
       // One partition per call. After a change of leader, kafkajs does not repeat the part of a
       // call whose new leader has already answered another part.
       for (const topic of topics) {
@@ -122,13 +95,13 @@ export class KafkaTopics {
     const offsets = Array.from({ length: this.#count - from }, (_, at) => from + at);
     const expected = offsets.flatMap((offset) => eachPartition(`${offset} record-${offset}`));
     const found: string[] = [];
-    await connected(this.#kafka.consumer({ groupId: group, maxWaitTimeInMs: 100 }), async (consumer) => {
+    await whileConnected(this.#kafka.consumer({ groupId: group, maxWaitTimeInMs: 100 }), async (consumer) => {
       await consumer.subscribe({ topics, fromBeginning: true });
       await consumer.run({
         eachMessage: async ({ topic, partition, message: { offset, value } }) =>
           void found.push(`${topic}/${partition} ${offset} ${value}`),
       });
-      await connected(this.#kafka.admin(), (admin) =>
+      await whileConnected(this.#kafka.admin(), (admin) =>
         until(`the group "${group}" has committed all records`, async () => {
           return `${await committedOffsets(admin, group)}` === `${eachPartition(this.#count)}`;
         }),
@@ -148,16 +121,4 @@ async function committedOffsets(admin: Admin, group = groupId): Promise<string[]
   return fetched
     .flatMap(({ topic, partitions: found }) => found.map(({ partition, offset }) => `${topic}/${partition} ${offset}`))
     .sort();
-}
-
-async function connected<Client extends Pick<Admin, 'connect' | 'disconnect'>>(
-  client: Client,
-  use: (client: Client) => Promise<unknown>,
-): Promise<void> {
-  await client.connect();
-  try {
-    await use(client);
-  } finally {
-    await client.disconnect();
-  }
 }

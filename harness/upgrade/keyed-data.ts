@@ -1,10 +1,10 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { kafkajsOf, patientKafkajs } from '../cluster/kafka-access.js';
 import { ProcessCluster } from '../cluster/process-cluster.js';
-import { runCommand } from './command-line.js';
 import { CompactedLog } from './compacted-log.js';
-import { KafkaListeners, KafkaTopics } from './kafka-topics.js';
-import { currentRelease, programOf } from './release.js';
+import { KafkaTopics } from './kafka-topics.js';
+import { currentRelease, programOf, runRelease } from './release.js';
 
 const backup = 'keyed-backup';
 
@@ -21,10 +21,10 @@ export class KeyedData {
   }
 
   /** @param release the directory of a release that has compaction, and that all nodes run */
-  static async write(cluster: ProcessCluster, release: string, listeners: KafkaListeners): Promise<KeyedData> {
+  static async write(cluster: ProcessCluster, release: string): Promise<KeyedData> {
     const compacted = await CompactedLog.start(cluster, release);
-    const topics = await KafkaTopics.start(await listeners.client(cluster));
-    await runCommand(cluster, release, `backup ${backup}`);
+    const topics = await KafkaTopics.start(await kafkajsOf(cluster, patientKafkajs));
+    await runRelease(cluster, release, `backup ${backup}`);
     return new KeyedData(cluster, compacted, topics);
   }
 
@@ -44,15 +44,12 @@ export class KeyedData {
   async requireRestored(): Promise<void> {
     const dir = join(this.#cluster.dir, 'restored');
     await mkdir(join(dir, 'data'), { recursive: true });
-    const listeners = await KafkaListeners.choose(['n1']);
-    const settings = { program: programOf(currentRelease), flagsOf: listeners.flagsOf };
-    const restored = await ProcessCluster.create(dir, ['n1'], settings);
+    const restored = await ProcessCluster.create({ dir, nodes: 1, program: programOf(currentRelease), hasKafka: true });
     try {
-      await runCommand(restored, currentRelease, `restore ../${backup} data/n1 --node-id n1 --cluster-name faults`);
-      await restored.start(...restored.nodes);
-      await restored.leader();
+      await runRelease(restored, currentRelease, `restore ../${backup} data/n1 --node-id n1 --cluster-name faults`);
+      await restored.startAll();
       await this.#compacted.requireRestored(restored);
-      await KafkaTopics.requireRestored(await listeners.client(restored));
+      await KafkaTopics.requireRestored(await kafkajsOf(restored, patientKafkajs));
     } finally {
       await restored.stop();
     }

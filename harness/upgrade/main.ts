@@ -11,18 +11,18 @@
  * "duplicated", "reordered", "longestPauseMs", "wayBack": { "duringUpgrade", "afterUpgrade" },
  * "passed", "problems" }…] }`. The exit status is 0 if all passed.
  */
+
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { parseArgs } from 'node:util';
+import { operands, readFlags } from '../../scripts/kit/flags.js';
+import { exitOnInterrupt } from '../cluster/interrupt.js';
 import { type UpgradeResult, upgradeFrom } from './upgrade.js';
 
-const { values, positionals } = parseArgs({
-  allowPositionals: true,
-  options: { json: { type: 'boolean', default: false } },
-});
+const flags = readFlags('pnpm test:upgrade', { commits: operands('[COMMIT…]') });
+exitOnInterrupt();
 const released = JSON.parse(await readFile(new URL('../../scripts/released.json', import.meta.url), 'utf8'));
-const commits: readonly string[] = positionals.length > 0 ? positionals : released;
+const commits: readonly string[] = flags.commits.length > 0 ? flags.commits : released;
 
 const upgrades: Partial<UpgradeResult>[] = [];
 for (const commit of commits) {
@@ -31,7 +31,7 @@ for (const commit of commits) {
   console.log(`${result.passed ? 'passed' : 'FAILED'} upgrade from ${commit}`);
   for (const problem of result.problems ?? []) console.log(problem);
 }
-if (values.json) console.log(JSON.stringify({ upgrades }));
+if (flags.json) console.log(JSON.stringify({ upgrades }));
 process.exit(upgrades.every(({ passed }) => passed) ? 0 : 1);
 
 async function upgrade(commit: string): Promise<Partial<UpgradeResult>> {

@@ -1,7 +1,7 @@
 import { deepStrictEqual } from 'node:assert';
+import type { Commitlog, Consumer } from '@commitlog/client';
 import type { ProcessCluster } from '../cluster/process-cluster.js';
-import type { SdkConnection, SdkConsumer } from '../cluster/sdk.js';
-import { until } from '../cluster/until.js';
+import { until } from '../cluster/waiting.js';
 import { connectRelease, currentRelease } from './release.js';
 
 const inputs = ['mixed/0', 'mixed/1'];
@@ -12,13 +12,13 @@ type Age = 'old' | 'new';
 
 /** A consumer group whose members have the SDKs of two releases, through an upgrade. */
 export class MixedGroup {
-  readonly #clients: Readonly<Record<Age, SdkConnection>>;
-  readonly #members = new Map<Age, SdkConsumer>();
+  readonly #clients: Readonly<Record<Age, Commitlog>>;
+  readonly #members = new Map<Age, Consumer<Uint8Array>>();
   readonly #failures: unknown[] = [];
   /** Number of records in each input. */
   #count = 0;
 
-  private constructor(clients: Readonly<Record<Age, SdkConnection>>) {
+  private constructor(clients: Readonly<Record<Age, Commitlog>>) {
     this.#clients = clients;
   }
 

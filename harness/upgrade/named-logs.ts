@@ -1,7 +1,6 @@
 import { deepStrictEqual } from 'node:assert';
 import type { ProcessCluster } from '../cluster/process-cluster.js';
-import { runCommand } from './command-line.js';
-import { currentRelease } from './release.js';
+import { currentRelease, runRelease } from './release.js';
 
 /** By their names: a log in a shared group, and one with a group of its own. */
 const replicasOf = { small: 3, own: 5 };
@@ -57,6 +56,6 @@ export class NamedLogs {
   }
 
   #run(release: string, line: string, input?: string): Promise<string> {
-    return runCommand(this.#cluster, release, line, input);
+    return runRelease(this.#cluster, release, line, input);
   }
 }

@@ -1,7 +1,7 @@
 import { deepStrictEqual, rejects } from 'node:assert';
 import { protocolNumbers } from '@commitlog/api/peer';
+import type { Commitlog, PartitionedLog as SdkPartitionedLog } from '@commitlog/client';
 import type { ProcessCluster } from '../cluster/process-cluster.js';
-import type { SdkConnection, SdkPartitionedLog } from '../cluster/sdk.js';
 import { connectRelease, currentRelease, protocolOf } from './release.js';
 
 const name = 'keyed';
@@ -10,14 +10,14 @@ const keys = ['tea', 'coffee', 'water', 'milk', 'wine', 'café', ''];
 
 /** A partitioned log through an upgrade. */
 export class PartitionedLog {
-  readonly #old: SdkConnection;
-  readonly #new: SdkConnection;
+  readonly #old: Commitlog;
+  readonly #new: Commitlog;
   /** Whether the old release stores only the partitions, as ordinary logs. */
   readonly #needsAdoption: boolean;
   /** Number of records with each key. */
   #count = 0;
 
-  private constructor(old: SdkConnection, current: SdkConnection, needsAdoption: boolean) {
+  private constructor(old: Commitlog, current: Commitlog, needsAdoption: boolean) {
     this.#old = old;
     this.#new = current;
     this.#needsAdoption = needsAdoption;
@@ -80,11 +80,11 @@ export class PartitionedLog {
     await rejects(this.#new.partitioned(name), { code: 'LOG_NOT_FOUND' });
     await rejects(this.#old.partitioned(name, partitions - 1), { code: 'LOG_EXISTS' });
     await logs.undelete(last);
-    const retentions = (await this.#new.logs.describe(name)).logs.map(({ retention }) => retention);
+    const retentions = (await this.#new.logs.describe(name))!.logs.map(({ retention }) => retention);
     deepStrictEqual(retentions, [{}, {}, { maxBytes: 2 ** 30 }]);
   }
 
-  async #append(log: SdkPartitionedLog): Promise<void> {
+  async #append(log: SdkPartitionedLog<Uint8Array>): Promise<void> {
     await Promise.all(keys.map((key) => log.append(Buffer.from(`${this.#count}`), { key })));
     this.#count += 1;
   }

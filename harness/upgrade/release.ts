@@ -1,16 +1,13 @@
-import { execFile } from 'node:child_process';
-import { existsSync } from 'node:fs';
-import { mkdir, rename, rm } from 'node:fs/promises';
-import { homedir } from 'node:os';
+import { rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { promisify } from 'node:util';
+import type { Commitlog } from '@commitlog/client';
+import { runCommand } from '../cluster/command-line.js';
 import type { ProcessCluster } from '../cluster/process-cluster.js';
-import { connectSdk, type SdkConnection } from '../cluster/sdk.js';
+import { connectSdk } from '../cluster/sdk.js';
+import { cached, runTool } from '../tools/cache.js';
 
-const run = promisify(execFile);
 const root = fileURLToPath(new URL('../..', import.meta.url));
-const cacheDirectory = join(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'commitlog', 'releases');
 
 /**
  * Makes a released commit runnable, once: its files, dependencies and bundles, in a cache directory
@@ -21,30 +18,18 @@ const cacheDirectory = join(process.env.XDG_CACHE_HOME || join(homedir(), '.cach
  */
 export async function runnableRelease(commit: string): Promise<string> {
   const hash = await fullHashOf(commit);
-  const directory = join(cacheDirectory, hash);
-  if (existsSync(directory)) return directory;
-  const draft = `${directory}.${process.pid}`;
-  try {
-    await mkdir(draft, { recursive: true });
-    const archive = join(draft, 'release.tar');
-    await run('git', ['archive', '--output', archive, hash], { cwd: root });
-    await run('tar', ['-xf', archive, '-C', draft]);
+  return await cached(`releases/${hash}`, `building ${commit}`, async (directory) => {
+    const archive = join(directory, 'release.tar');
+    await runTool(['git', 'archive', '--output', archive, hash], root);
+    await runTool(['tar', '-xf', archive], directory);
     await rm(archive);
-    for (const script of ['setup', 'bundle']) await run('npm', ['run', '-s', script], { cwd: draft });
-    // Another run may have been faster.
-    await rename(draft, directory).catch((error: unknown) => {
-      if (!existsSync(directory)) throw error;
-    });
-    return directory;
-  } finally {
-    await rm(draft, { recursive: true, force: true });
-  }
+    for (const script of ['setup', 'bundle']) await runTool(['npm', 'run', '-s', script], directory);
+  });
 }
 
 async function fullHashOf(commit: string): Promise<string> {
   try {
-    const { stdout } = await run('git', ['rev-parse', '--verify', '--quiet', `${commit}^{commit}`], { cwd: root });
-    return stdout.trim();
+    return (await runTool(['git', 'rev-parse', '--verify', '--quiet', `${commit}^{commit}`], root)).trim();
   } catch (cause) {
     const message = `this clone has no commit ${commit}, which scripts/released.json lists: fetch the whole history with \`git fetch --unshallow\``;
     throw new Error(message, { cause });
@@ -61,8 +46,17 @@ export async function protocolOf(release: string): Promise<number> {
 }
 
 /** Connects the SDK of a runnable release to all nodes of a cluster. */
-export function connectRelease(release: string, cluster: ProcessCluster): Promise<SdkConnection> {
-  return connectSdk(pathToFileURL(join(release, 'apps/client/dist/index.js')).href, cluster, { deadlineMs: 60_000 });
+export function connectRelease(
+  release: string,
+  cluster: ProcessCluster,
+  settings: { readonly deadlineMs?: number } = { deadlineMs: 60_000 },
+): Promise<Commitlog> {
+  return connectSdk(cluster, settings, pathToFileURL(join(release, 'apps/client/dist/index.js')).href);
+}
+
+/** Runs the command line of a runnable release, and returns its output. */
+export function runRelease(cluster: ProcessCluster, release: string, line: string, input?: string): Promise<string> {
+  return runCommand(cluster, line.split(' '), { main: join(release, 'apps/cli/dist/main.js'), input });
 }
 
 /** Where this source tree is, which is built already. */

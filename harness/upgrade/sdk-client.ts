@@ -1,8 +1,7 @@
-import { join } from 'node:path';
-import { pathToFileURL } from 'node:url';
+import type { Commitlog } from '@commitlog/client';
 import type { ProcessCluster } from '../cluster/process-cluster.js';
-import { connectSdk, type SdkLog } from '../cluster/sdk.js';
 import type { HistoryEvent } from '../faults/history.js';
+import { connectRelease } from './release.js';
 
 /**
  * An application that appends and reads through the SDK of some release, and notes what it sees.
@@ -16,7 +15,7 @@ export class SdkClient {
   readonly #stopped = new AbortController();
   readonly #finished: Promise<unknown>;
 
-  private constructor(name: string, log: SdkLog, history: HistoryEvent[]) {
+  private constructor(name: string, log: Commitlog, history: HistoryEvent[]) {
     const noted = (work: Promise<void>): Promise<void> =>
       work.catch((error: unknown) => void this.errors.push(`${name}: ${error}`));
     const work = [this.#append(name, log, history), this.#read(name, log, history)];
@@ -30,8 +29,7 @@ export class SdkClient {
     cluster: ProcessCluster,
     history: HistoryEvent[],
   ): Promise<SdkClient> {
-    const sdk = pathToFileURL(join(release, 'apps/client/dist/index.js')).href;
-    const log = await connectSdk(sdk, cluster);
+    const log = await connectRelease(release, cluster, {});
     return new SdkClient(name, log, history);
   }
 
@@ -41,7 +39,7 @@ export class SdkClient {
     await this.#finished;
   }
 
-  async #append(client: string, log: SdkLog, history: HistoryEvent[]): Promise<void> {
+  async #append(client: string, log: Commitlog, history: HistoryEvent[]): Promise<void> {
     for (let number = 0; !this.#stopped.signal.aborted; number += 1) {
       const value = `${client} ${number}`;
       const startMs = performance.now();
@@ -51,7 +49,7 @@ export class SdkClient {
     }
   }
 
-  async #read(client: string, log: SdkLog, history: HistoryEvent[]): Promise<void> {
+  async #read(client: string, log: Commitlog, history: HistoryEvent[]): Promise<void> {
     const { signal } = this.#stopped;
     try {
       for await (const { offset, value } of log.read({ from: 'end', follow: true, signal })) {

@@ -3,11 +3,10 @@ import { ApiError, adminV1, logV1 } from '@commitlog/api';
 import { peerProtocol, protocolNumbers } from '@commitlog/api/peer';
 import { recordBytesMaxLargest } from '@commitlog/record';
 import { type NodeProcess, ProcessCluster } from '../cluster/process-cluster.js';
-import { until } from '../cluster/until.js';
+import { until } from '../cluster/waiting.js';
 import { type Judgement, judge } from '../faults/judge.js';
 import { Load } from '../faults/load.js';
 import { isCaughtUp } from '../faults/stage.js';
-import { KafkaListeners } from './kafka-topics.js';
 import { KeyedData } from './keyed-data.js';
 import { MixedGroup } from './mixed-group.js';
 import { NamedLogs } from './named-logs.js';
@@ -35,17 +34,14 @@ export interface UpgradeResult extends Judgement {
 export async function upgradeFrom(commit: string, dir: string, say: (step: string) => void): Promise<UpgradeResult> {
   say(`making ${commit} runnable`);
   const release = await runnableRelease(commit);
-  const names = ['n1', 'n2', 'n3'];
   const hasKeyedData = (await protocolOf(release)) >= protocolNumbers.compaction;
-  const kafka = hasKeyedData ? await KafkaListeners.choose(names) : undefined;
-  const settings = { flags: ['--segment-max-bytes', '1 MiB'], ...(kafka && { flagsOf: kafka.flagsOf }) };
-  const cluster = await ProcessCluster.create(dir, names, settings);
+  const flags = ['--segment-max-bytes', '1 MiB'];
+  const cluster = await ProcessCluster.create({ dir, program: programOf(release), flags, hasKafka: hasKeyedData });
   try {
-    for (const node of cluster.nodes) node.program = programOf(release);
     await cluster.start(...cluster.nodes);
     say(`${commit} writes data`);
     const written = await writeData(cluster);
-    return { from: commit, ...(await underLoad(cluster, { release, kafka }, written, say)) };
+    return { from: commit, ...(await underLoad(cluster, { release, hasKeyedData }, written, say)) };
   } finally {
     await cluster.stop();
   }
@@ -53,13 +49,13 @@ export async function upgradeFrom(commit: string, dir: string, say: (step: strin
 
 async function underLoad(
   cluster: ProcessCluster,
-  { release, kafka }: { readonly release: string; readonly kafka: KafkaListeners | undefined },
+  { release, hasKeyedData }: { readonly release: string; readonly hasKeyedData: boolean },
   written: WrittenData,
   say: (step: string) => void,
 ): Promise<Omit<UpgradeResult, 'from'>> {
   const named = (await statusOf(cluster)).store && new NamedLogs(cluster, release);
   await named?.write();
-  const keyed = kafka && (await KeyedData.write(cluster, release, kafka));
+  const keyed = hasKeyedData ? await KeyedData.write(cluster, release) : undefined;
   const group = named && (await MixedGroup.start(cluster, release));
   const partitioned = named && (await PartitionedLog.start(cluster, release));
   const load = await Load.start(cluster, { writers: 4, recordsPerBatch: 10 });

@@ -4,7 +4,7 @@ import { verifyLog } from '@commitlog/log';
 import { encodeBatch } from '@commitlog/record';
 import { nodeFiles } from '@commitlog/runtime/node';
 import type { NodeProcess, ProcessCluster } from '../cluster/process-cluster.js';
-import { until } from '../cluster/until.js';
+import { until } from '../cluster/waiting.js';
 import { isCaughtUp } from '../faults/stage.js';
 
 const batches = 60;

@@ -9,110 +9,80 @@
  * `rawP50Ms`, `readRecordsPerSecond`, `slowReaderGrowthMb` and more: medians of the rounds. Records
  * have 256 bytes.
  */
-import { createHistogram } from 'node:perf_hooks';
+
 import { setTimeout as sleep } from 'node:timers/promises';
-import { parseArgs } from 'node:util';
-import { ClientTls, pemFiles } from '@commitlog/api';
 import { type Commitlog, connect } from '@commitlog/client';
-import { integerFlag } from '../../../scripts/flags.mjs';
-import { BenchCluster } from './cluster.js';
+import { integer, readFlags } from '../../../scripts/kit/flags.js';
+import { keepInFlight, rateSince } from '../../../scripts/kit/load.js';
+import { printResult, stepPrinter } from '../../../scripts/kit/output.js';
+import { Latencies, median, rounded } from '../../../scripts/kit/statistics.js';
+import { exitOnInterrupt } from '../../cluster/interrupt.js';
+import { ProcessCluster, withoutElections } from '../../cluster/process-cluster.js';
+import { rssBytesOf } from '../../cluster/process-use.js';
+import { sdkSettingsOf } from '../../cluster/sdk.js';
+import { fill, value } from '../records.js';
 import { RawLoops } from './raw-loops.js';
 
-const value = Buffer.alloc(256, 'x');
 const megabyte = 1_000_000;
-const flags = readFlags();
-const say = (text: string): void => {
-  if (!flags.json) console.log(text);
-  else if (process.stderr.isTTY) process.stderr.write(`${text}\n`);
+const flags = readFlags('pnpm bench client', {
+  seconds: integer({ min: 1, max: 600, default: 4 }),
+  rounds: integer({ min: 1, max: 100, default: 3 }),
+  readRecords: integer({ min: 1000, max: 1e8, default: 1_000_000 }),
+  slowMegabytes: integer({ min: 0, max: 1e6, default: 5000 }),
+});
+const say = stepPrinter(flags);
+exitOnInterrupt();
+const cluster = await ProcessCluster.launch({ flags: withoutElections });
+await cluster.untilAllVote();
+const settings = sdkSettingsOf(cluster);
+const log = await connect(settings);
+const raw = new RawLoops(cluster, await cluster.leader());
+say('warming up');
+await singles(log, 2000);
+await oneAtATime(log, 500);
+
+const [bare, sdk, rawP50, sdkP50] = [[], [], [], []] as [number[], number[], number[], number[]];
+for (let round = 0; round < flags.rounds; round += 1) {
+  bare.push(await raw.batchesOf(500, 2, flags.seconds * 1000));
+  sdk.push(await singles(log, flags.seconds * 1000));
+  rawP50.push(await bareP50(raw, flags.seconds * 500));
+  sdkP50.push(await oneAtATime(log, flags.seconds * 500));
+  say(
+    `round ${round + 1}: singles ${sdk.at(-1)}/s, bare batches of 500 ${bare.at(-1)}/s; one at a time ${sdkP50.at(-1)} ms, bare ${rawP50.at(-1)} ms`,
+  );
+}
+const slow = flags.slowMegabytes === 0 ? undefined : await slowReader(log, flags.slowMegabytes * megabyte);
+say(`writing ${flags.readRecords} records to read`);
+await fill(log, flags.readRecords);
+await raw.caughtUp();
+const [reads, batchReads, rawReads] = [[], [], []] as [number[], number[], number[]];
+for (let round = 0; round < flags.rounds; round += 1) {
+  rawReads.push(await raw.read(flags.readRecords));
+  reads.push(await readRecords(log, flags.readRecords));
+  batchReads.push(await readBatches(log, flags.readRecords));
+  say(
+    `round ${round + 1}: reading ${reads.at(-1)} records/s, by batches ${batchReads.at(-1)}, bare ${rawReads.at(-1)}`,
+  );
+}
+await log.close();
+const result = {
+  singlesInFlight1000PerSecond: median(sdk),
+  oneAtATimeP50Ms: median(sdkP50),
+  rawP50Ms: median(rawP50),
+  readRecordsPerSecond: median(reads),
+  slowReaderGrowthMb: slow?.growthMb,
+  slowReaderServerGrowthMb: slow?.serverGrowthMb,
+  readRecordsByBatchesPerSecond: median(batchReads),
+  rawReadRecordsPerSecond: median(rawReads),
+  rawBatchesOf500PerSecond: median(bare),
+  oneAtATimeToRaw: rounded(median(sdkP50) / median(rawP50), 2),
 };
-
-const cluster = await BenchCluster.start();
-let failed = false;
-try {
-  const log = await connected();
-  // Wait until all nodes are voters.
-  await sleep(3000);
-  const tls = await ClientTls.open(pemFiles(cluster.tls), { reloadMs: 0 });
-  const raw = new RawLoops(addressesOf(log), tls);
-  say('warming up');
-  await singles(log, 2000);
-  await oneAtATime(log, 500);
-
-  const [bare, sdk, rawP50, sdkP50] = [[], [], [], []] as [number[], number[], number[], number[]];
-  for (let round = 0; round < flags.rounds; round += 1) {
-    bare.push(await raw.batchesOf(500, 2, flags.seconds * 1000));
-    sdk.push(await singles(log, flags.seconds * 1000));
-    rawP50.push(await bareP50(raw, flags.seconds * 500));
-    sdkP50.push(await oneAtATime(log, flags.seconds * 500));
-    say(
-      `round ${round + 1}: singles ${sdk.at(-1)}/s, bare batches of 500 ${bare.at(-1)}/s; one at a time ${sdkP50.at(-1)} ms, bare ${rawP50.at(-1)} ms`,
-    );
-  }
-  const slow = flags.slowMegabytes === 0 ? undefined : await slowReader(log, flags.slowMegabytes * megabyte);
-  await fill(log, flags.readRecords);
-  await raw.caughtUp();
-  const [reads, batchReads, rawReads] = [[], [], []] as [number[], number[], number[]];
-  for (let round = 0; round < flags.rounds; round += 1) {
-    rawReads.push(await raw.read(flags.readRecords));
-    reads.push(await readRecords(log, flags.readRecords));
-    batchReads.push(await readBatches(log, flags.readRecords));
-    say(
-      `round ${round + 1}: reading ${reads.at(-1)} records/s, by batches ${batchReads.at(-1)}, bare ${rawReads.at(-1)}`,
-    );
-  }
-  raw.close();
-  tls.close();
-  await log.close();
-  const result = {
-    singlesInFlight1000PerSecond: median(sdk),
-    oneAtATimeP50Ms: median(sdkP50),
-    rawP50Ms: median(rawP50),
-    readRecordsPerSecond: median(reads),
-    slowReaderGrowthMb: slow?.growthMb,
-    slowReaderServerGrowthMb: slow?.serverGrowthMb,
-    readRecordsByBatchesPerSecond: median(batchReads),
-    rawReadRecordsPerSecond: median(rawReads),
-    rawBatchesOf500PerSecond: median(bare),
-    oneAtATimeToRaw: Math.round((median(sdkP50) / median(rawP50)) * 100) / 100,
-  };
-  console.log(flags.json ? JSON.stringify(result) : result);
-} catch (error) {
-  failed = true;
-  console.error(error);
-} finally {
-  await cluster.stop();
-}
-process.exit(failed ? 1 : 0);
-
-function addressesOf({ cluster: { servers } }: Commitlog) {
-  const addresses = (isLeader: boolean): string[] =>
-    servers.filter((server) => server.isLeader === isLeader).map(({ address }) => address);
-  return { leader: addresses(true)[0]!, followers: addresses(false) };
-}
-
-/** Connects once all three servers are ready and there is a leader. */
-async function connected(): Promise<Commitlog> {
-  for (;;) {
-    const log = await connect({ servers: cluster.servers, tls: cluster.tls });
-    const { servers } = log.cluster;
-    if (servers.length === 3 && servers.some(({ isLeader }) => isLeader)) return log;
-    await log.close();
-    await sleep(200);
-  }
-}
+printResult(flags, result);
+await cluster.stop();
 
 /** A thousand callers, each with one append in flight. */
 async function singles(log: Commitlog, ms: number): Promise<number> {
-  const beganMs = performance.now();
-  let done = 0;
-  const work = async (): Promise<void> => {
-    while (performance.now() - beganMs < ms) {
-      await log.append(value);
-      done += 1;
-    }
-  };
-  await Promise.all(Array.from({ length: 1000 }, work));
-  return Math.round((done * 1000) / (performance.now() - beganMs));
+  return Math.round((await keepInFlight({ inFlight: 1000, ms }, () => log.append(value))).perSecond);
 }
 
 async function oneAtATime(log: Commitlog, ms: number): Promise<number> {
@@ -128,25 +98,9 @@ async function bareP50(raw: RawLoops, ms: number): Promise<number> {
 }
 
 async function p50Of(ms: number, act: () => Promise<unknown>): Promise<number> {
-  const latencies = createHistogram();
-  const beganMs = performance.now();
-  for (let nowMs = beganMs; nowMs - beganMs < ms; ) {
-    await act();
-    const endMs = performance.now();
-    latencies.record(Math.max(1, Math.round((endMs - nowMs) * 1000)));
-    nowMs = endMs;
-  }
-  return latencies.percentile(50) / 1000;
-}
-
-async function fill(log: Commitlog, count: number): Promise<void> {
-  say(`writing ${count} records to read`);
-  const producer = log.producer();
-  for (let at = 0; at < count; at += 1) {
-    if (at % 256 === 0) await producer.ready;
-    void producer.append(value);
-  }
-  await producer.close();
+  const latencies = new Latencies();
+  await keepInFlight({ inFlight: 1, ms }, act, latencies);
+  return latencies.summary(3).p50Ms;
 }
 
 async function readRecords(log: Commitlog, count: number): Promise<number> {
@@ -171,7 +125,7 @@ async function readBatches(log: Commitlog, count: number): Promise<number> {
 
 function rateOf(found: number, bytes: number, count: number, beganMs: number): number {
   if (found !== count || bytes !== count * value.length) throw new Error(`read ${found} records, expected ${count}`);
-  return Math.round((found * 1000) / (performance.now() - beganMs));
+  return rateSince(beganMs, found);
 }
 
 /**
@@ -207,9 +161,9 @@ async function slowReader(log: Commitlog, bytes: number): Promise<{ growthMb: nu
   // Write first, so that memory that the engine reserves anyway is not counted.
   await write(Math.max(bytes / 20, 200 * megabyte));
   globalThis.gc?.();
-  const [before, serversBefore] = [process.memoryUsage.rss(), await cluster.rssBytes()];
+  const [before, serversBefore] = [process.memoryUsage.rss(), await rssBytesOf(cluster.nodes)];
   const most = await write(written + bytes);
-  const serversAfter = await cluster.rssBytes();
+  const serversAfter = await rssBytesOf(cluster.nodes);
   await producer.close();
   isOver = true;
   await reading.close();
@@ -217,35 +171,4 @@ async function slowReader(log: Commitlog, bytes: number): Promise<{ growthMb: nu
   const serverGrowth = Math.max(...serversAfter.map((after, at) => after - serversBefore[at]!));
   const inMegabytes = (growth: number): number => Math.max(0, Math.round(growth / megabyte));
   return { growthMb: inMegabytes(most - before), serverGrowthMb: inMegabytes(serverGrowth) };
-}
-
-function median(values: readonly number[]): number {
-  return values.toSorted((one, other) => one - other)[Math.floor(values.length / 2)]!;
-}
-
-function readFlags() {
-  try {
-    const text = { type: 'string' } as const;
-    const { values } = parseArgs({
-      options: {
-        seconds: text,
-        rounds: text,
-        'read-records': text,
-        'slow-megabytes': text,
-        json: { type: 'boolean', default: false },
-      },
-    });
-    return {
-      seconds: integerFlag('--seconds', values.seconds, 1, 600) ?? 4,
-      rounds: integerFlag('--rounds', values.rounds, 1, 100) ?? 3,
-      readRecords: integerFlag('--read-records', values['read-records'], 1000, 1e8) ?? 1_000_000,
-      slowMegabytes: integerFlag('--slow-megabytes', values['slow-megabytes'], 0, 1e6) ?? 5000,
-      json: values.json,
-    };
-  } catch (error) {
-    console.error(
-      `${(error as Error).message}\nusage: pnpm bench client [--seconds N] [--rounds N] [--read-records N] [--slow-megabytes N] [--json]`,
-    );
-    process.exit(2);
-  }
 }

@@ -1,23 +1,18 @@
-import { ApiChannel, ApiError, type ChannelCredentials, logV1 } from '@commitlog/api';
+import { type ApiChannel, ApiError, logV1 } from '@commitlog/api';
 import { batches, encodeBatch, records } from '@commitlog/record';
-
-const value = Buffer.alloc(256, 'x');
+import { rateSince } from '../../../scripts/kit/load.js';
+import type { NodeProcess, ProcessCluster } from '../../cluster/process-cluster.js';
+import { value } from '../records.js';
 
 /** The same calls without the SDK: plain loops over streams, without any recovery. */
 export class RawLoops {
   readonly #leader: ApiChannel;
   readonly #followers: readonly ApiChannel[];
 
-  constructor(
-    addresses: { readonly leader: string; readonly followers: readonly string[] },
-    credentials: ChannelCredentials,
-  ) {
-    this.#leader = new ApiChannel({ target: addresses.leader }, { credentials });
-    this.#followers = addresses.followers.map((target) => new ApiChannel({ target }, { credentials }));
-  }
-
-  close(): void {
-    for (const channel of [this.#leader, ...this.#followers]) channel.close();
+  constructor(cluster: ProcessCluster, leader: NodeProcess) {
+    const channelOf = (node: NodeProcess): ApiChannel => cluster.channel(cluster.addressOf(node));
+    this.#leader = channelOf(leader);
+    this.#followers = cluster.nodes.filter((node) => node !== leader).map(channelOf);
   }
 
   /**
@@ -51,7 +46,7 @@ export class RawLoops {
       else open -= 1;
     }
     end();
-    return Math.round((done * 1000) / (performance.now() - beganMs));
+    return rateSince(beganMs, done);
   }
 
   /** Appends one batch with one record at a time. */
@@ -78,7 +73,7 @@ export class RawLoops {
       }
     }
     if (found < count || bytes < count) throw new Error(`read ${found} records, expected ${count}`);
-    return Math.round((found * 1000) / (performance.now() - beganMs));
+    return rateSince(beganMs, found);
   }
 
   async #stream(count: number) {

@@ -1,16 +1,18 @@
 import { type ChildProcess, fork } from 'node:child_process';
-import { once } from 'node:events';
-import { createHistogram } from 'node:perf_hooks';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import type { Commitlog } from '@commitlog/client';
+import { median, percentile } from '../../../scripts/kit/statistics.js';
+import { killProcess } from '../../cluster/child-process.js';
+import { until } from '../../cluster/waiting.js';
+import { value } from '../records.js';
 import type { MemberInit, Processed } from './member.js';
 
 const members = 4;
 /** Each log gets a record in this interval, in ms. */
 const everyMs = 10;
-/** Time for the members to share the logs, in ms. */
-const settledMsMax = 30_000;
+/** For the members to share the logs. */
+const patience = { timeoutMs: 30_000, pauseMs: 5 };
 
 interface LogState {
   /** The member that has processed the last record. */
@@ -44,7 +46,7 @@ export class Handovers {
   }
 
   async measure(kills: number): Promise<HandoverResult> {
-    const handovers = createHistogram();
+    const handovers: number[] = [];
     const pauses: number[] = [];
     const feeding = this.#feed();
     try {
@@ -52,18 +54,18 @@ export class Handovers {
       await this.#shared();
       for (let kill = 0; kill < kills; kill += 1) {
         const { took, pausesMs } = await this.#kill();
-        for (const ms of took) handovers.record(Math.max(1, Math.round(ms)));
+        handovers.push(...took.map(Math.round));
         pauses.push(...pausesMs);
         await this.#join();
       }
     } finally {
       this.#isOver = true;
       await feeding;
-      await Promise.all([...this.#members].map(ended));
+      await Promise.all([...this.#members].map(killProcess));
     }
     return {
-      handoverMs: { p50: handovers.percentile(50), p99: handovers.percentile(99) },
-      rebalancePauseMs: Math.max(0, Math.round(medianOf(pauses))),
+      handoverMs: { p50: percentile(handovers, 50), p99: percentile(handovers, 99) },
+      rebalancePauseMs: Math.max(0, Math.round(median(pauses))),
       longestGapMs: this.#longestGapMs,
     };
   }
@@ -82,9 +84,13 @@ export class Handovers {
     const usualMs = this.#gapsOf(kept, 'usual');
     this.#restartGaps();
     const beganMs = performance.now();
-    await ended(victim!);
+    await killProcess(victim!);
     this.#members.delete(victim!);
-    await until(() => lost.every(({ owner }) => owner !== victim), 'the logs of a killed member have new owners');
+    await until(
+      'the logs of a killed member have new owners',
+      () => lost.every(({ owner }) => owner !== victim),
+      patience,
+    );
     return {
       took: lost.map(({ sinceMs }) => sinceMs - beganMs),
       pausesMs: this.#gapsOf(kept, 'kill').map((gapMs, at) => gapMs - usualMs[at]!),
@@ -111,10 +117,11 @@ export class Handovers {
   /** Waits until each member has its share of the logs. */
   async #shared(): Promise<void> {
     const share = this.#logs.size / members;
-    await until(() => {
+    const isShared = (): boolean => {
       const owners = [...this.#logs.values()].map(({ owner }) => owner);
       return [...this.#members].every((member) => owners.filter((owner) => owner === member).length === share);
-    }, 'the members share the logs');
+    };
+    await until('the members share the logs', isShared, patience);
   }
 
   #restartGaps(): void {
@@ -138,31 +145,11 @@ export class Handovers {
   }
 
   async #feed(): Promise<void> {
-    const value = Buffer.alloc(256, 'x');
     const feed = async (name: string): Promise<void> => {
       const log = this.#client.log(name);
       // A failed append is not a failure of the group. The next one follows.
       while (!this.#isOver) await Promise.all([log.append(value).catch(() => undefined), sleep(everyMs)]);
     };
     await Promise.all(this.#init.logs.map(feed));
-  }
-}
-
-function medianOf(values: readonly number[]): number {
-  return values.toSorted((one, other) => one - other)[Math.floor(values.length / 2)]!;
-}
-
-async function ended(child: ChildProcess): Promise<void> {
-  if (child.exitCode !== null || child.signalCode !== null) return;
-  const exited = once(child, 'exit');
-  child.kill('SIGKILL');
-  await exited;
-}
-
-async function until(isDone: () => boolean, what: string): Promise<void> {
-  const endMs = performance.now() + settledMsMax;
-  while (!isDone()) {
-    if (performance.now() > endMs) throw new Error(`not within ${settledMsMax} ms: ${what}`);
-    await sleep(5);
   }
 }

@@ -17,71 +17,60 @@
  * - `saveCorePercent`: the load of all servers together by these members, in percent of one core.
  *   Each saves a cursor every second, and reads nothing. The load without members is subtracted.
  */
+
 import { setTimeout as sleep } from 'node:timers/promises';
-import { parseArgs } from 'node:util';
-import { ClientTls, pemFiles } from '@commitlog/api';
 import { type Commitlog, connect } from '@commitlog/client';
-import { integerFlag } from '../../../scripts/flags.mjs';
-import { BenchCluster } from '../client/cluster.js';
+import { integer, readFlags } from '../../../scripts/kit/flags.js';
+import { rateSince } from '../../../scripts/kit/load.js';
+import { printResult, stepPrinter } from '../../../scripts/kit/output.js';
+import { median, rounded } from '../../../scripts/kit/statistics.js';
+import { exitOnInterrupt } from '../../cluster/interrupt.js';
+import { ProcessCluster, withoutElections } from '../../cluster/process-cluster.js';
+import { coreMeter } from '../../cluster/process-use.js';
+import { sdkSettingsOf } from '../../cluster/sdk.js';
+import { fill } from '../records.js';
 import { Handovers } from './handover.js';
 import { Saves } from './saves.js';
 
-const value = Buffer.alloc(256, 'x');
 const logs = Array.from({ length: 8 }, (_, at) => `work/${at}`);
 const members = 4;
 /** Time for one measurement of saves, in ms. */
 const savesMs = 10_000;
 
-const flags = readFlags();
-const say = (text: string): void => {
-  if (!flags.json) console.log(text);
-  else if (process.stderr.isTTY) process.stderr.write(`${text}\n`);
+const flags = readFlags('pnpm bench groups', {
+  records: integer({ min: 1000, max: 1e8, default: 100_000 }),
+  rounds: integer({ min: 1, max: 100, default: 3 }),
+  kills: integer({ min: 0, max: 1000, default: 6 }),
+});
+const say = stepPrinter(flags);
+exitOnInterrupt();
+const cluster = await ProcessCluster.launch({ flags: withoutElections });
+await cluster.untilAllVote();
+const settings = sdkSettingsOf(cluster);
+const client = await connect({ ...settings, deadlineMs: 60_000 });
+for (const log of logs) await client.logs.create(log);
+say(`writing ${flags.records} records to each of ${logs.length} logs`);
+for (const log of logs) await fill(client.log(log), flags.records);
+
+const [plain, consumed] = [[], []] as [number[], number[]];
+for (let round = 0; round < flags.rounds; round += 1) {
+  plain.push(await readAll(client));
+  consumed.push(await consumeAll(client, `round-${round}`));
+  say(`round ${round + 1}: reading ${plain.at(-1)} records/s, as a group ${consumed.at(-1)}`);
+}
+const saves = await measureSaves();
+say(`1,000 members join in ${saves.joinMs} ms, and take ${saves.saveCorePercent} % of a core`);
+const init = { ...settings, group: 'handover', logs };
+const handover = flags.kills === 0 ? undefined : await new Handovers(init, client).measure(flags.kills);
+await client.close();
+const result = {
+  recordsPerSecond: median(consumed),
+  ratioToRead: rounded(median(consumed) / median(plain), 2),
+  ...handover,
+  ...saves,
 };
-
-const cluster = await BenchCluster.start();
-let failed = false;
-try {
-  // Wait until all nodes are voters.
-  await sleep(3000);
-  const client = await connect({ servers: cluster.servers, tls: cluster.tls, deadlineMs: 60_000 });
-  for (const log of logs) await client.logs.create(log);
-  say(`writing ${flags.records} records to each of ${logs.length} logs`);
-  for (const log of logs) await fill(client.log(log), flags.records);
-
-  const [plain, consumed] = [[], []] as [number[], number[]];
-  for (let round = 0; round < flags.rounds; round += 1) {
-    plain.push(await readAll(client));
-    consumed.push(await consumeAll(client, `round-${round}`));
-    say(`round ${round + 1}: reading ${plain.at(-1)} records/s, as a group ${consumed.at(-1)}`);
-  }
-  const saves = await measureSaves();
-  say(`1,000 members join in ${saves.joinMs} ms, and take ${saves.saveCorePercent} % of a core`);
-  const init = { servers: cluster.servers, tls: cluster.tls, group: 'handover', logs };
-  const handover = flags.kills === 0 ? undefined : await new Handovers(init, client).measure(flags.kills);
-  await client.close();
-  const result = {
-    recordsPerSecond: median(consumed),
-    ratioToRead: Math.round((median(consumed) / median(plain)) * 100) / 100,
-    ...handover,
-    ...saves,
-  };
-  console.log(flags.json ? JSON.stringify(result) : result);
-} catch (error) {
-  failed = true;
-  console.error(error);
-} finally {
-  await cluster.stop();
-}
-process.exit(failed ? 1 : 0);
-
-async function fill(log: Commitlog, count: number): Promise<void> {
-  const producer = log.producer();
-  for (let at = 0; at < count; at += 1) {
-    if (at % 256 === 0) await producer.ready;
-    void producer.append(value);
-  }
-  await producer.close();
-}
+printResult(flags, result);
+await cluster.stop();
 
 /** Reads all logs at the same time, without a group. */
 async function readAll(client: Commitlog): Promise<number> {
@@ -120,9 +109,8 @@ async function consumeAll(client: Commitlog, group: string): Promise<number> {
 }
 
 async function measureSaves() {
-  const tls = await ClientTls.open(pemFiles(cluster.tls), { reloadMs: 0 });
-  const init = { servers: cluster.servers, logs, processes: 50, members: 1000 };
-  const saves = await Saves.connect(init, tls);
+  const init = { servers: settings.servers, logs, processes: 50, members: 1000 };
+  const saves = await Saves.connect(init, cluster.credentials('writer'));
   try {
     const beganMs = performance.now();
     await saves.join(init);
@@ -130,51 +118,26 @@ async function measureSaves() {
     // First, so that the servers have compiled their code, as after a few minutes of normal use.
     const savesPerSecond = await saves.fastest(savesMs);
     await sleep(7000);
-    const busy = await loadOf(() => sleep(savesMs));
+    const busy = await coresDuring(savesMs);
     await saves.close();
     // Until the leases have ended.
     await sleep(5000);
-    const idle = await loadOf(() => sleep(savesMs));
+    const idle = await coresDuring(savesMs);
     return { joinMs, saveCorePercent: Math.round((busy - idle) * 1000) / 10, savesPerSecond };
   } finally {
     await saves.close();
-    tls.close();
   }
 }
 
 /** How many cores all servers together use meanwhile. */
-async function loadOf(work: () => Promise<void>): Promise<number> {
-  const [cpuMs, beganMs] = [await cluster.cpuMs(), performance.now()];
-  await work();
-  return ((await cluster.cpuMs()) - cpuMs) / (performance.now() - beganMs);
+async function coresDuring(ms: number): Promise<number> {
+  const usedCores = await coreMeter(cluster.nodes);
+  await sleep(ms);
+  return await usedCores();
 }
 
 function rateOf(found: number, beganMs: number): number {
   const expected = flags.records * logs.length;
   if (found !== expected) throw new Error(`read ${found} records, expected ${expected}`);
-  return Math.round((found * 1000) / (performance.now() - beganMs));
-}
-
-function median(values: readonly number[]): number {
-  return values.toSorted((one, other) => one - other)[Math.floor(values.length / 2)]!;
-}
-
-function readFlags() {
-  try {
-    const text = { type: 'string' } as const;
-    const { values } = parseArgs({
-      options: { records: text, rounds: text, kills: text, json: { type: 'boolean', default: false } },
-    });
-    return {
-      records: integerFlag('--records', values.records, 1000, 1e8) ?? 100_000,
-      rounds: integerFlag('--rounds', values.rounds, 1, 100) ?? 3,
-      kills: integerFlag('--kills', values.kills, 0, 1000) ?? 6,
-      json: values.json,
-    };
-  } catch (error) {
-    console.error(
-      `${(error as Error).message}\nusage: pnpm bench groups [--records N] [--rounds N] [--kills N] [--json]`,
-    );
-    process.exit(2);
-  }
+  return rateSince(beganMs, found);
 }

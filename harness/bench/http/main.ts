@@ -11,55 +11,49 @@
  * With --json the last line of standard output is `{ "commitlog", "reference", "ursula" }`; see
  * {@link HttpResult}. A server that was not measured is `null`.
  */
-import { mkdtemp } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { parseArgs } from 'node:util';
-import { cleanUpOf } from '../clean-up.js';
+
+import { fileURLToPath } from 'node:url';
+import { parsed, readFlags } from '../../../scripts/kit/flags.js';
+import { exitOnInterrupt } from '../../cluster/interrupt.js';
+import { ProcessCluster } from '../../cluster/process-cluster.js';
+import { eventually } from '../../cluster/waiting.js';
+import { launchHttp, urlsOf } from '../../http/nodes.js';
+import { installFromNpm } from '../../tools/cache.js';
 import { type HttpResult, measureServer } from './measure.js';
-import { type HttpServers, startCommitlog, startReference } from './servers.js';
 
-const { values: flags } = parseArgs({
-  options: {
-    seconds: { type: 'string', default: '4' },
-    ursula: { type: 'string' },
-    json: { type: 'boolean', default: false },
-  },
+const flags = readFlags('pnpm bench http', {
+  seconds: parsed('N', (text = '4') => {
+    if (Number(text) > 0) return Number(text);
+    throw new Error(`--seconds must be a positive number, got "${text}"`);
+  }),
+  ursula: parsed('URL,…', (list) => list?.split(',').map((address) => new URL(address))),
 });
-const measuredMs = Number(flags.seconds) * 1000;
-if (!(measuredMs > 0)) throw new Error(`--seconds must be a positive number, got "${flags.seconds}"`);
+exitOnInterrupt();
+const commitlog = await measureCluster('Commitlog, three nodes', await launchHttp(), '/streams/');
+const reference = await measureCluster('reference server, one process', await launchReference(), '/v1/stream/');
+const ursula = flags.ursula === undefined ? null : await measure('Ursula', flags.ursula);
+if (flags.json) console.log(JSON.stringify({ commitlog, reference, ursula }));
 
-const stopped = new AbortController();
-let current: HttpServers | undefined;
-const dir = await mkdtemp(join(tmpdir(), 'commitlog-http-'));
-const cleanUp = cleanUpOf({ stop: stopServers }, dir);
-try {
-  const commitlog = await measure('Commitlog, three nodes', () => startCommitlog(join(dir, 'commitlog')));
-  const reference = await measure('reference server, one process', () =>
-    startReference(join(dir, 'reference'), stopped.signal),
-  );
-  const addresses = flags.ursula?.split(',').map((address) => new URL(address));
-  const ursula =
-    addresses === undefined
-      ? null
-      : await measure('Ursula', async () => ({ bases: addresses, stop: () => Promise.resolve() }));
-  if (flags.json) console.log(JSON.stringify({ commitlog, reference, ursula }));
-} finally {
-  await cleanUp();
+/** @param path below which streams can be created */
+async function measureCluster(title: string, cluster: ProcessCluster, path: string): Promise<HttpResult> {
+  const bases = urlsOf(cluster).map((url) => new URL(path, url));
+  return await measure(title, bases).finally(() => cluster.stop());
 }
 
-async function stopServers(): Promise<void> {
-  stopped.abort();
-  await current?.stop();
+async function measure(title: string, bases: readonly URL[]): Promise<HttpResult> {
+  const result = await measureServer(bases, flags.seconds * 1000);
+  if (!flags.json) console.log(title, result);
+  return result;
 }
 
-async function measure(title: string, start: () => Promise<HttpServers>): Promise<HttpResult> {
-  current = await start();
-  try {
-    const result = await measureServer(current.bases, measuredMs);
-    if (!flags.json) console.log(title, result);
-    return result;
-  } finally {
-    await current.stop();
-  }
+/** The protocol's reference server, a single process that syncs each append. */
+async function launchReference(): Promise<ProcessCluster> {
+  const name = '@durable-streams/server';
+  const module = `${await installFromNpm(name, '0.3.7')}/node_modules/${name}/dist/index.js`;
+  const main = fileURLToPath(new URL('./reference-server.mjs', import.meta.url));
+  const cluster = await ProcessCluster.create({ nodes: 1 });
+  const node = cluster.node('n1');
+  cluster.run(node, [process.execPath, main, module, cluster.dir, `${node.httpPort}`]);
+  await eventually(() => fetch(urlsOf(cluster)[0]!, { method: 'HEAD' }), { check: cluster.checkRunning });
+  return cluster;
 }

@@ -1,14 +1,10 @@
-import { createHistogram, type RecordableHistogram } from 'node:perf_hooks';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { forEachNumber, rateSince } from '../../../scripts/kit/load.js';
+import { Latencies, type LatencySummary } from '../../../scripts/kit/statistics.js';
 import { HttpConnection, type HttpRequest } from './connection.js';
 import { listen } from './listen.js';
 
-export interface Latencies {
-  readonly p50Ms: number;
-  readonly p99Ms: number;
-}
-
-export interface Speed extends Latencies {
+export interface Speed extends LatencySummary {
   readonly perSecond: number;
 }
 
@@ -19,13 +15,13 @@ export interface HttpResult {
   /** One client appends to one stream, one record at a time. */
   readonly one: Speed;
   /** The first append to a stream, which may have to choose the nodes that store the stream. */
-  readonly firstAppend: Latencies;
+  readonly firstAppend: LatencySummary;
   /** The same for 64 new streams at a time. */
-  readonly firstAppends64: Latencies;
+  readonly firstAppends64: LatencySummary;
   /** 64 clients append to a stream each. */
   readonly streams64: Speed;
   /** From the start of an append until a reader has the record. */
-  readonly sse: Latencies & { readonly readers: number };
+  readonly sse: LatencySummary & { readonly readers: number };
   /** Reading a stream of 256-byte records from its start. */
   readonly readMbPerSecond: number;
 }
@@ -62,16 +58,16 @@ export async function measureServer(bases: readonly URL[], measuredMs: number): 
     // A new process spends half of its first seconds on compiling.
     for (const prefix of ['cold', 'warm']) await createAll(prefix);
     const createsPerSecond = await createAll('new');
-    const firsts = createHistogram();
+    const firsts = new Latencies();
     for (let at = 0; at < clients; at += 1) {
       await connections[at]!.send(create(`own-${at}`));
       const startMs = performance.now();
       await connections[at]!.send(append(`own-${at}`));
-      recordMs(firsts, performance.now() - startMs);
+      firsts.add(performance.now() - startMs);
     }
     return {
       createsPerSecond,
-      firstAppend: latenciesOf(firsts),
+      firstAppend: firsts.summary(),
       firstAppends64: await measureTogether(connections, (name) => [create(name), append(name)]),
       one: await run(connections.slice(0, 1), measuredMs, () => append('own-0')),
       streams64: await run(connections, measuredMs, (at) => append(`own-${at}`)),
@@ -89,8 +85,8 @@ const json = { 'content-type': 'application/json' };
 async function measureTogether(
   connections: readonly HttpConnection[],
   requestsOf: (name: string) => readonly [create: HttpRequest, append: HttpRequest],
-): Promise<Latencies> {
-  const latencies = createHistogram();
+): Promise<LatencySummary> {
+  const latencies = new Latencies();
   for (let round = 0; round < roundsTogether; round += 1) {
     const requests = connections.map((_, at) => requestsOf(`together-${round}-${at}`));
     await Promise.all(connections.map((connection, at) => connection.send(requests[at]![0])));
@@ -98,11 +94,11 @@ async function measureTogether(
     await Promise.all(
       connections.map(async (connection, at) => {
         await connection.send(requests[at]![1]);
-        recordMs(latencies, performance.now() - startMs);
+        latencies.add(performance.now() - startMs);
       }),
     );
   }
-  return latenciesOf(latencies);
+  return latencies.summary();
 }
 
 /** Sends a number of requests, one at a time on each connection. @returns requests per second */
@@ -111,15 +107,9 @@ async function rateOf(
   count: number,
   request: (at: number) => HttpRequest,
 ): Promise<number> {
-  // All connections take from the same iterator.
-  const rest = Array.from({ length: count }).keys();
   const beganMs = performance.now();
-  await Promise.all(
-    connections.map(async (connection) => {
-      for (const at of rest) await connection.send(request(at));
-    }),
-  );
-  return Math.round((count * 1000) / (performance.now() - beganMs));
+  await forEachNumber({ count, inFlight: connections.length }, (at, caller) => connections[caller]!.send(request(at)));
+  return rateSince(beganMs, count);
 }
 
 /** Sends requests on all connections, one at a time on each. */
@@ -130,21 +120,21 @@ async function run(
 ): Promise<Speed> {
   // The warm-up lasts as long as the measurement, so that the server's code is compiled.
   const beganMs = performance.now() + measuredMs;
-  const latencies = createHistogram();
+  const latencies = new Latencies();
   let answered = 0;
   const repeat = async (connection: HttpConnection, at: number): Promise<void> => {
     for (let startMs = performance.now(); startMs - beganMs < measuredMs; ) {
       await connection.send(request(at));
       const endMs = performance.now();
       if (startMs >= beganMs) {
-        recordMs(latencies, endMs - startMs);
+        latencies.add(endMs - startMs);
         answered += 1;
       }
       startMs = endMs;
     }
   };
   await Promise.all(connections.map(repeat));
-  return { perSecond: Math.round((answered * 1000) / (performance.now() - beganMs)), ...latenciesOf(latencies) };
+  return { perSecond: rateSince(beganMs, answered), ...latencies.summary() };
 }
 
 /** Appends the time to a stream at a fixed rate. Its readers compare it with theirs. */
@@ -158,7 +148,7 @@ async function measureEvents(
   await writer.send({ ...create, headers: text });
   // `firstAppend` shows how long the first one takes.
   const { headers } = await writer.send({ method: 'POST', path, headers: text, body: record });
-  const latencies = createHistogram();
+  let latencies = new Latencies();
   let received = 0;
   const timesIn = (): ((text: string) => void) => {
     let rest = '';
@@ -167,7 +157,7 @@ async function measureEvents(
       rest += text;
       const end = rest.lastIndexOf(';') + 1;
       for (const [, sentMs] of rest.slice(0, end).matchAll(/sent=([\d.]+);/g)) {
-        recordMs(latencies, endMs - Number(sentMs));
+        latencies.add(endMs - Number(sentMs));
         received += 1;
       }
       rest = rest.slice(end);
@@ -179,7 +169,7 @@ async function measureEvents(
   );
   const send = async (appends: number, pauseMs: number): Promise<void> => {
     received = 0;
-    latencies.reset();
+    latencies = new Latencies();
     for (let sent = 0; sent < appends; sent += 1) {
       const body = Buffer.from(`sent=${performance.now()};`.padEnd(record.length));
       await writer.send({ method: 'POST', path, headers: text, body });
@@ -195,7 +185,7 @@ async function measureEvents(
   } finally {
     for (const close of readers) close();
   }
-  return { readers: sseReaders, ...latenciesOf(latencies) };
+  return { readers: sseReaders, ...latencies.summary() };
 }
 
 async function measureReading(connection: HttpConnection, create: HttpRequest, path: string): Promise<number> {
@@ -213,13 +203,4 @@ async function measureReading(connection: HttpConnection, create: HttpRequest, p
   }
   if (bytes < recordsPerPost * posts * record.length) throw new Error(`the stream has only ${bytes} bytes`);
   return Math.round(bytes / 1000 / (performance.now() - startMs));
-}
-
-function recordMs(latencies: RecordableHistogram, ms: number): void {
-  latencies.record(Math.max(1, Math.round(ms * 1000)));
-}
-
-function latenciesOf(latencies: RecordableHistogram): Latencies {
-  const msAt = (percentile: number): number => Math.round(latencies.percentile(percentile) / 10) / 100;
-  return { p50Ms: msAt(50), p99Ms: msAt(99) };
 }

@@ -1,6 +1,7 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { logsV1, logV1 } from '@commitlog/api';
+import { forEachNumber } from '../../../scripts/kit/load.js';
 import type { NodeProcess, ProcessCluster } from '../../cluster/process-cluster.js';
+import { eventually } from '../../cluster/waiting.js';
 
 const smallValue = Buffer.alloc(256, 'x');
 /** Together more than the default of `small-log.max-bytes`. */
@@ -32,14 +33,8 @@ export function clientsOf(cluster: ProcessCluster, parallel: number): Clients {
   };
   const settings = { timeoutMs: attemptMs };
   const logOn = (node: NodeProcess) => cluster.client(node, logV1.LogDefinition);
-  const each = async (logs: readonly string[], work: (log: string) => Promise<void>): Promise<void> => {
-    // All clients take from the same iterator.
-    const rest = logs.values();
-    const client = async (): Promise<void> => {
-      for (const log of rest) await work(log);
-    };
-    await Promise.all(Array.from({ length: parallel }, client));
-  };
+  const each = (logs: readonly string[], work: (log: string) => Promise<void>): Promise<void> =>
+    forEachNumber({ count: logs.length, inFlight: parallel }, (at) => work(logs[at]!));
   const append = async (log: string, value = smallValue): Promise<void> => {
     await persist(() => logOn(next()).produce({ log, record: { value, offset: 0n, term: 0n, type: 0 } }, settings));
   };
@@ -77,14 +72,6 @@ export function clientsOf(cluster: ProcessCluster, parallel: number): Clients {
   };
 }
 
-async function persist<T>(call: () => Promise<T>): Promise<T> {
-  const endMs = performance.now() + patienceMs;
-  for (;;) {
-    try {
-      return await call();
-    } catch (error) {
-      if (performance.now() > endMs) throw error;
-      await sleep(retryMs);
-    }
-  }
+function persist<T>(call: () => Promise<T>): Promise<T> {
+  return eventually(call, { timeoutMs: patienceMs, pauseMs: retryMs });
 }

@@ -7,17 +7,16 @@
  * The short form is `--logs 100 --seconds 2`. With --json the last line of standard output is a
  * {@link Result}.
  */
-import { mkdtemp } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+
 import { setTimeout as sleep } from 'node:timers/promises';
-import { parseArgs } from 'node:util';
-import { integerFlag } from '../../../scripts/flags.mjs';
+import { integer, readFlags } from '../../../scripts/kit/flags.js';
+import { printResult, stepPrinter } from '../../../scripts/kit/output.js';
+import { percentile, rounded, sum } from '../../../scripts/kit/statistics.js';
+import { exitOnInterrupt } from '../../cluster/interrupt.js';
 import { type NodeProcess, ProcessCluster } from '../../cluster/process-cluster.js';
-import { cleanUpOf } from '../clean-up.js';
+import { coreMeter, descriptorsOf, rssBytesOf } from '../../cluster/process-use.js';
 import { measureAppends } from './appends.js';
 import { type Clients, clientsOf } from './clients.js';
-import { processUseOf } from './process-use.js';
 
 interface Result {
   /** Number of logs that were created. */
@@ -55,22 +54,18 @@ const activeLogs = [1, 100, 1000];
  */
 const [settleFactor, idleFactor] = [10, 12];
 
-const flags = readFlags();
-const say = flags.json ? console.error : console.log;
-const dir = await mkdtemp(join(tmpdir(), 'commitlog-logs-'));
-const cluster = await ProcessCluster.create(dir, ['n1', 'n2', 'n3', 'n4', 'n5']);
-const cleanUp = cleanUpOf(cluster, dir);
-try {
-  const result = await measure(flags.logs, flags.seconds * 1000);
-  console.log(flags.json ? JSON.stringify(result) : result);
-} finally {
-  await cleanUp();
-}
+const flags = readFlags('pnpm bench logs', {
+  logs: integer({ min: 1, max: 19_000, default: 1000 }),
+  seconds: integer({ min: 1, max: 600, default: 5 }),
+});
+const say = stepPrinter(flags);
+exitOnInterrupt();
+const cluster = await ProcessCluster.launch({ nodes: 5 });
+printResult(flags, await measure(flags.logs, flags.seconds * 1000));
+await cluster.stop();
 
 async function measure(count: number, measuredMs: number): Promise<Result> {
-  await cluster.start(...cluster.nodes);
-  await cluster.leader(3);
-  await untilComplete();
+  await cluster.untilAllAreMembers();
   const clients = clientsOf(cluster, parallel);
   // The first logs wait for the catalog, and use memory that later ones use again.
   await clients.create(namesOf('warm-up', 20));
@@ -83,8 +78,8 @@ async function measure(count: number, measuredMs: number): Promise<Result> {
   await sleep(settleFactor * measuredMs);
   const idle = await measureIdle(idleFactor * measuredMs);
   const perReplica = (total: number): number => total / (count * replicas);
-  const idleReplicaKb = round(perReplica(idle.memoryBytes - before.memoryBytes) / 1000, 1);
-  const idleDescriptorsPerReplica = round(perReplica(idle.descriptors - before.descriptors), 2);
+  const idleReplicaKb = rounded(perReplica(idle.memoryBytes - before.memoryBytes) / 1000, 1);
+  const idleDescriptorsPerReplica = rounded(perReplica(idle.descriptors - before.descriptors), 2);
   say(
     `idle: ${idle.cpuPercent} % of a core; ${idleReplicaKb} kB and ${idleDescriptorsPerReplica} descriptors per replica`,
   );
@@ -107,7 +102,7 @@ async function measure(count: number, measuredMs: number): Promise<Result> {
   for (const size of activeLogs.filter((each) => each <= count)) {
     const some = await clients.leadersOf(logs.slice(0, size));
     const recordsPerSecond = Math.round(await measureAppends(cluster, some, { inFlight, measuredMs }));
-    const ratioToOne = round(recordsPerSecond / (active[0]?.recordsPerSecond ?? recordsPerSecond), 2);
+    const ratioToOne = rounded(recordsPerSecond / (active[0]?.recordsPerSecond ?? recordsPerSecond), 2);
     active.push({ logs: size, recordsPerSecond, ratioToOne });
     say(`${recordsPerSecond} records per second over ${size} logs`);
   }
@@ -118,31 +113,15 @@ async function measure(count: number, measuredMs: number): Promise<Result> {
   };
 }
 
-/** Waits until logs can be placed on every node. */
-async function untilComplete(): Promise<void> {
-  for (;;) {
-    const { commitlog_raft_voters: voters = 0, commitlog_raft_learners: learners = 0 } = await cluster.gauges(
-      cluster.nodes[0]!,
-    );
-    if (voters + learners === cluster.nodes.length) return;
-    await sleep(100);
-  }
-}
-
 /** What all agents together use. */
-async function useOfAll(): Promise<Awaited<ReturnType<typeof processUseOf>>> {
-  const uses = await Promise.all(cluster.running.map(processUseOf));
-  const sum = (field: keyof (typeof uses)[number]): number => uses.reduce((total, use) => total + use[field], 0);
-  return { cpuMs: sum('cpuMs'), memoryBytes: sum('memoryBytes'), descriptors: sum('descriptors') };
+async function useOfAll(): Promise<{ readonly memoryBytes: number; readonly descriptors: number }> {
+  return { memoryBytes: sum(await rssBytesOf(cluster.nodes)), descriptors: sum(await descriptorsOf(cluster.nodes)) };
 }
 
 async function measureIdle(ms: number) {
-  const beganMs = performance.now();
-  const before = await useOfAll();
+  const usedCores = await coreMeter(cluster.nodes);
   await sleep(ms);
-  const after = await useOfAll();
-  const cpuPercent = round((100 * (after.cpuMs - before.cpuMs)) / (performance.now() - beganMs), 1);
-  return { cpuPercent, memoryBytes: after.memoryBytes, descriptors: after.descriptors };
+  return { cpuPercent: rounded(100 * (await usedCores()), 1), ...(await useOfAll()) };
 }
 
 async function measureFailover(clients: Clients, logs: readonly string[]) {
@@ -158,9 +137,7 @@ async function measureFailover(clients: Clients, logs: readonly string[]) {
       return Math.round(performance.now() - beganMs);
     }),
   );
-  tookMs.sort((one, other) => one - other);
-  const msAt = (part: number): number => tookMs[Math.ceil(tookMs.length * part) - 1]!;
-  return { killed: killed!, failoverMs: { p50: msAt(0.5), p99: msAt(0.99) } };
+  return { killed: killed!, failoverMs: { p50: percentile(tookMs, 50), p99: percentile(tookMs, 99) } };
 }
 
 function namesOf(prefix: string, count: number): readonly string[] {
@@ -171,24 +148,4 @@ async function timeOf(work: () => Promise<void>): Promise<number> {
   const beganMs = performance.now();
   await work();
   return Math.round(performance.now() - beganMs);
-}
-
-function round(value: number, digits: number): number {
-  return Number(value.toFixed(digits));
-}
-
-function readFlags(): { readonly logs: number; readonly seconds: number; readonly json: boolean } {
-  try {
-    const { values } = parseArgs({
-      options: { logs: { type: 'string' }, seconds: { type: 'string' }, json: { type: 'boolean', default: false } },
-    });
-    return {
-      logs: integerFlag('--logs', values.logs, 1, 19_000) ?? 1000,
-      seconds: integerFlag('--seconds', values.seconds, 1, 600) ?? 5,
-      json: values.json,
-    };
-  } catch (error) {
-    console.error(`${(error as Error).message}\nusage: pnpm bench logs [--logs N] [--seconds N] [--json]`);
-    process.exit(2);
-  }
 }

@@ -1,25 +1,27 @@
 import type { ProcessCluster } from '../../cluster/process-cluster.js';
-import { connectSdk, installedSdk } from '../../cluster/sdk.js';
-import { measureOf, type PeerClient, value } from './measure.js';
-import type { System } from './system.js';
+import { withoutElections } from '../../cluster/process-cluster.js';
+import { connectSdk } from '../../cluster/sdk.js';
+import { value } from '../records.js';
+import { measureOf, type PeerClient } from './measure.js';
+import type { Peer } from './system.js';
 
 const batchRecords = 1000;
 
-export const commitlog: System = {
+export const commitlog: Peer = {
   title: 'Commitlog',
   settings: 'defaults, in the cluster that `pnpm bench cluster` uses; `appendBatch` of 1,000 records for batches',
   sync: 'synced on a quorum before the acknowledgement',
+  nodes: { flags: withoutElections },
   prepare: async () => undefined,
   async start(cluster) {
-    await cluster.start(...cluster.nodes);
-    await cluster.leader(3);
+    await cluster.startAll();
     return measureOf(await connectCommitlog(cluster));
   },
 };
 
 /** The SDK, connected to a running cluster. */
-export async function connectCommitlog(cluster: ProcessCluster): Promise<PeerClient & { close(): Promise<void> }> {
-  const log = await connectSdk(installedSdk, cluster);
+async function connectCommitlog(cluster: ProcessCluster): Promise<PeerClient> {
+  const log = await connectSdk(cluster);
   const producer = log.producer();
   return {
     append: () => log.append(value),
@@ -34,6 +36,5 @@ export async function connectCommitlog(cluster: ProcessCluster): Promise<PeerCli
       if (found !== limit) throw new Error(`expected to read ${limit} records, got ${found}`);
     },
     clear: async () => log.logs.trim('default', { before: (await log.append(value)).offset }),
-    close: () => log.close(),
   };
 }

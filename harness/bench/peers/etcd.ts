@@ -3,10 +3,11 @@ import { fileURLToPath } from 'node:url';
 import { Client, credentials } from '@grpc/grpc-js';
 import { loadSync, type ServiceDefinition } from '@grpc/proto-loader';
 import type { NodeProcess, ProcessCluster } from '../../cluster/process-cluster.js';
-import { measureOf, value } from './measure.js';
-import { build, type GoProgram, pathOf } from './programs.js';
-import { whenServing } from './serving.js';
-import type { System } from './system.js';
+import { eventually } from '../../cluster/waiting.js';
+import { buildWithGo, builtPathOf, type GoProgram } from '../../tools/cache.js';
+import { value } from '../records.js';
+import { measureOf } from './measure.js';
+import type { Peer } from './system.js';
 
 const program: GoProgram = { name: 'etcd', module: 'go.etcd.io/etcd/server/v3', version: '3.7.4' };
 const api = loadSync(fileURLToPath(new URL('etcd.proto', import.meta.url)), { longs: String, keepCase: true });
@@ -16,17 +17,14 @@ const transactionPutsMax = 128;
 const pageRecords = 1000;
 const callMsMax = 30_000;
 
-export const etcd: System = {
+export const etcd: Peer = {
   title: `etcd ${program.version}`,
   settings:
     'heartbeats every 500 ms, elections after 5 s; batches are transactions of 128 puts, 32 in flight; a read is linearizable, in pages of 1,000 keys',
   sync: 'synced on a quorum before the acknowledgement',
-  async prepare(signal) {
-    await build(program, signal);
-    return undefined;
-  },
+  prepare: () => buildWithGo(program),
   async start(cluster) {
-    await Promise.all(cluster.nodes.map((node) => start(cluster, node)));
+    for (const node of cluster.nodes) start(cluster, node);
     const client = await connectToLeader(cluster);
     let keys = 0;
     const put = () => ({ key: keyOf(keys++), value });
@@ -58,12 +56,12 @@ function keyOf(number: number): Buffer {
   return key;
 }
 
-async function start(cluster: ProcessCluster, node: NodeProcess): Promise<void> {
+function start(cluster: ProcessCluster, node: NodeProcess): void {
   const { ca, cert, key } = cluster.tlsFiles(node.name);
   const peerUrl = ({ host, adminPort }: NodeProcess): string => `https://${host}:${adminPort}`;
   const clientUrl = `https://${cluster.addressOf(node)}`;
-  await cluster.run(node, [
-    pathOf(program),
+  cluster.run(node, [
+    builtPathOf(program),
     ...['--name', node.name, '--data-dir', cluster.dataDir(node.name), '--log-level', 'error'],
     ...['--listen-client-urls', clientUrl, '--advertise-client-urls', clientUrl],
     ...['--listen-peer-urls', peerUrl(node), '--initial-advertise-peer-urls', peerUrl(node)],
@@ -83,12 +81,15 @@ async function connectToLeader(cluster: ProcessCluster): Promise<Client> {
   const clients = cluster.nodes.map(
     (node) => new Client(cluster.addressOf(node), tls, { 'grpc.ssl_target_name_override': 'localhost' }),
   );
-  const leader = await whenServing(cluster, async () => {
-    const states = await Promise.all(clients.map((client) => call<Status>(client, 'Maintenance', 'Status', {})));
-    const leading = states.findIndex(({ leader, header }) => leader === header.member_id);
-    if (leading < 0) throw new Error('etcd has no leader');
-    return clients[leading]!;
-  });
+  const leader = await eventually(
+    async () => {
+      const states = await Promise.all(clients.map((client) => call<Status>(client, 'Maintenance', 'Status', {})));
+      const leading = states.findIndex(({ leader, header }) => leader === header.member_id);
+      if (leading < 0) throw new Error('etcd has no leader');
+      return clients[leading]!;
+    },
+    { check: cluster.checkRunning },
+  );
   for (const client of clients) if (client !== leader) client.close();
   return leader;
 }

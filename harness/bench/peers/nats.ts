@@ -2,10 +2,11 @@ import { writeFile } from 'node:fs/promises';
 import { AckPolicy, DeliverPolicy, type JetStreamManager, jetstream, jetstreamManager } from '@nats-io/jetstream';
 import { connect, createInbox, type NatsConnection, nanos } from '@nats-io/transport-node';
 import type { NodeProcess, ProcessCluster } from '../../cluster/process-cluster.js';
-import { measureOf, value } from './measure.js';
-import { build, type GoProgram, pathOf } from './programs.js';
-import { whenServing } from './serving.js';
-import type { System } from './system.js';
+import { eventually } from '../../cluster/waiting.js';
+import { buildWithGo, builtPathOf, type GoProgram } from '../../tools/cache.js';
+import { value } from '../records.js';
+import { measureOf } from './measure.js';
+import type { Peer } from './system.js';
 
 const program: GoProgram = { name: 'nats-server', module: 'github.com/nats-io/nats-server/v2', version: '2.15.3' };
 const stream = 'bench';
@@ -13,28 +14,25 @@ const timeoutMs = 30_000;
 const batchRecords = 1000;
 
 /** NATS with `sync_interval: always`. */
-export const natsSync: System = natsWith(
+export const natsSync: Peer = natsWith(
   'synced, with `sync_interval: always`',
   { sync_interval: 'always' },
   'synced on a quorum before the acknowledgement',
 );
 
-export const nats: System = natsWith(
+export const nats: Peer = natsWith(
   'with its default `sync_interval`',
   {},
   'in the memory of a quorum at the acknowledgement, and synced within two minutes',
 );
 
-function natsWith(variant: string, jetStream: object, sync: string): System {
+function natsWith(variant: string, jetStream: object, sync: string): Peer {
   return {
     title: `NATS ${program.version}, ${variant}`,
     settings:
       'a JetStream stream in files, with three replicas; atomic batches of 1,000 messages, 8 in flight; a push consumer without acknowledgements, and without TLS',
     sync,
-    async prepare(signal) {
-      await build(program, signal);
-      return undefined;
-    },
+    prepare: () => buildWithGo(program),
     async start(cluster) {
       await Promise.all(cluster.nodes.map((node) => start(cluster, node, jetStream)));
       const connection = await connectToLeader(cluster);
@@ -131,7 +129,7 @@ async function start(cluster: ProcessCluster, node: NodeProcess, jetStream: obje
   };
   const path = `${cluster.dir}/${node.name}.conf`;
   await writeFile(path, JSON.stringify(configuration));
-  await cluster.run(node, [pathOf(program), '--config', path]);
+  cluster.run(node, [builtPathOf(program), '--config', path]);
 }
 
 /** Creates the stream. Another node would have to forward all messages to the stream's leader. */
@@ -144,12 +142,13 @@ async function connectToLeader(cluster: ProcessCluster): Promise<NatsConnection>
       timeout: timeoutMs,
       noAsyncTraces: true,
     });
-  const first = await whenServing(cluster, () => connectTo(cluster.nodes[0]!));
-  const leader = await whenServing(cluster, async () => {
+  const patience = { check: cluster.checkRunning };
+  const first = await eventually(() => connectTo(cluster.nodes[0]!), patience);
+  const leader = await eventually(async () => {
     const manager = await jetstreamManager(first);
     const info = await manager.streams.add({ name: stream, subjects: [stream], num_replicas: 3, allow_atomic: true });
     return cluster.node(info.cluster!.leader!);
-  });
+  }, patience);
   await first.close();
   return await connectTo(leader);
 }

@@ -1,3 +1,4 @@
+import { medianBy, rounded } from '../../../scripts/kit/statistics.js';
 import { type CaseName, caseNames, type Speed, type Speeds, type SystemName } from './system.js';
 
 /** What was measured of a system: in each case the median of the rounds. */
@@ -10,12 +11,9 @@ export type SystemResult = Speeds & {
 export type Results = Readonly<Record<SystemName, SystemResult | null>>;
 
 /** Of each case the round with the median speed. */
-export function medianOf(rounds: readonly SystemResult[]): SystemResult {
-  const median = (name: CaseName): Speed =>
-    rounds.map((round) => round[name]).toSorted((one, other) => one.recordsPerSecond - other.recordsPerSecond)[
-      Math.floor(rounds.length / 2)
-    ]!;
-  const speeds = Object.fromEntries(caseNames.map((name) => [name, median(name)])) as Speeds;
+export function summaryOf(rounds: readonly SystemResult[]): SystemResult {
+  const middleOf = (name: CaseName): Speed => medianBy(rounds, (round) => round[name].recordsPerSecond)[name];
+  const speeds = Object.fromEntries(caseNames.map((name) => [name, middleOf(name)])) as Speeds;
   return { ...speeds, peakRssMb: Math.max(...rounds.map(({ peakRssMb }) => peakRssMb)) };
 }
 
@@ -23,7 +21,7 @@ export function medianOf(rounds: readonly SystemResult[]): SystemResult {
 export function ratiosOf({ commitlog, etcd, natsSync, nats, kafka }: Results) {
   const ratio = (other: SystemResult | null, figure: (result: SystemResult) => number | null): number | null => {
     const [ours, theirs] = [commitlog && figure(commitlog), other && figure(other)];
-    return ours === null || !theirs ? null : Math.round((ours / theirs) * 100) / 100;
+    return ours === null || !theirs ? null : rounded(ours / theirs, 2);
   };
   return {
     oneP50ToEtcd: ratio(etcd, ({ one }) => one.p50Ms),
@@ -33,9 +31,4 @@ export function ratiosOf({ commitlog, etcd, natsSync, nats, kafka }: Results) {
     mostToKafka: ratio(kafka, ({ most }) => most.recordsPerSecond),
     readToNats: ratio(nats, ({ read }) => read.recordsPerSecond),
   };
-}
-
-/** Prints progress to standard error, with the seconds since the start. */
-export function say(line: string): void {
-  console.error(`${process.uptime().toFixed(0).padStart(4)} s  ${line}`);
 }

@@ -1,4 +1,4 @@
-import type { ProcessCluster } from '../../cluster/process-cluster.js';
+import type { System } from '../comparison/system.js';
 
 export const systemNames = ['commitlog', 'etcd', 'natsSync', 'nats', 'kafka'] as const;
 export type SystemName = (typeof systemNames)[number];
@@ -36,7 +36,7 @@ export interface WarmUpLimits {
 }
 
 /** A system that the benchmark compares. */
-export interface System {
+export interface Peer extends System<Measure> {
   /** With the version. */
   readonly title: string;
   /** Settings that differ from the defaults, for people. */
@@ -45,16 +45,4 @@ export interface System {
   readonly sync: string;
   /** For a system that needs longer than the others. */
   readonly warmUp?: WarmUpLimits;
-  /**
-   * Downloads or builds the programs, if this did not happen before.
-   *
-   * @returns why this machine cannot run the system; `undefined` if it can
-   */
-  prepare(signal: AbortSignal): Promise<string | undefined>;
-  /**
-   * Starts the system and its client.
-   *
-   * @param cluster has certificates and ports for three nodes. The caller ends their processes
-   */
-  start(cluster: ProcessCluster, signal: AbortSignal): Promise<Measure>;
 }

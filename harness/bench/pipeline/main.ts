@@ -6,55 +6,37 @@
  * "commitlogByKafka", "kafka" }], "failures" }`; see {@link summaryOf}. `commitlogByKafka` is
  * Commitlog with Kafka's Java client. A system that was not measured is `null`.
  */
-import { readFlags } from '../peers/flags.js';
-import { say } from '../peers/report.js';
-import { Testbed } from '../peers/testbed.js';
-import { Comparison } from './comparison.js';
-import { type Case, parseFlags, type SystemName, usage } from './flags.js';
+import { readFlags } from '../../../scripts/kit/flags.js';
+import { runComparison } from '../comparison/program.js';
+import { startSystem } from '../comparison/system.js';
+import { Turns } from '../comparison/turns.js';
+import { type Case, chosenSystems, flagTable, type SystemName } from './flags.js';
 import { caseText, summaryOf } from './report.js';
 import { RunningSystem } from './running-system.js';
+import { Schedule } from './schedule.js';
 import { systemOf } from './systems.js';
 
-const flags = readFlags(parseFlags, usage);
-const signal = Testbed.stopWithProcess();
-try {
-  const systems: SystemName[] = [];
-  for (const name of flags.systems) {
-    const problem = await systemOf(name, flags.baseline).prepare(signal);
-    if (problem === undefined) systems.push(name);
-    else say(`${name} is left out: ${problem}`);
-  }
-  const start = (name: SystemName): Promise<RunningSystem> => RunningSystem.start(systemOf(name, flags.baseline));
-  const comparison = new Comparison({ ...flags, systems }, { start, say, signal });
-  // An interrupted run prints the rounds that it has.
-  process.on('exit', () => print(comparison));
-  await comparison.run();
-  process.exitCode = comparison.failures.length === 0 ? 0 : 1;
-} catch (error) {
-  if (!signal.aborted) console.error((error as Error).message);
-  process.exitCode = 1;
-}
-await Testbed.stopAll();
-process.exit();
+const flags = readFlags('pnpm bench pipeline', flagTable, chosenSystems);
+const names = chosenSystems(flags);
+const turns = new Turns(
+  async (name: SystemName) => new RunningSystem(await startSystem(systemOf(name, flags.baseline))),
+);
+const schedule = new Schedule(flags, turns);
+const unmeasured = { commitlog: null, commitlogByKafka: null, kafka: null };
+await runComparison(flags, {
+  names,
+  turns,
+  systemOf: (name) => systemOf(name, flags.baseline),
+  run: (systems) => schedule.run(systems),
+  result: () => ({ cases: flags.cases.map((load) => ({ ...load, ...unmeasured, ...summariesOf(load) })) }),
+  printTables() {
+    for (const load of flags.cases) {
+      console.log(`\n${caseText(load)}`);
+      console.table(summariesOf(load));
+    }
+  },
+});
 
-function print(comparison: Comparison): void {
-  const { failures } = comparison;
-  const summariesOf = (load: Case): object =>
-    Object.fromEntries(flags.systems.map((name) => [name, summaryOf(comparison.roundsOf(name, load))]));
-  if (flags.json) {
-    const cases = flags.cases.map((load) => ({
-      ...load,
-      commitlog: null,
-      commitlogByKafka: null,
-      kafka: null,
-      ...summariesOf(load),
-    }));
-    console.log(JSON.stringify({ cases, failures }));
-    return;
-  }
-  for (const load of flags.cases) {
-    console.log(`\n${caseText(load)}`);
-    console.table(summariesOf(load));
-  }
-  for (const failure of failures) console.log(`FAILED: ${failure}`);
+function summariesOf(load: Case): object {
+  return Object.fromEntries(names.map((name) => [name, summaryOf(schedule.roundsOf(name, load))]));
 }

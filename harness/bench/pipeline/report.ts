@@ -1,4 +1,5 @@
-import type { Usage } from '../peers/testbed.js';
+import { median } from '../../../scripts/kit/statistics.js';
+import type { Usage } from '../comparison/meter.js';
 import type { Case } from './flags.js';
 
 /** What a driver measures. Latency is from the time when an append was due to the handler. */
@@ -15,13 +16,12 @@ export type Round = Delivery & Usage;
 /** The median of each figure, but the highest memory. `null` without a round. */
 export function summaryOf(rounds: readonly Round[]): Omit<Round, 'repeated' | 'waitingCores'> | null {
   if (rounds.length === 0) return null;
-  const median = (name: keyof Round): number =>
-    rounds.map((round) => round[name]).toSorted((one, other) => one - other)[Math.floor(rounds.length / 2)]!;
+  const figure = (name: keyof Round): number => median(rounds.map((round) => round[name]));
   return {
-    recordsPerSecond: median('recordsPerSecond'),
-    p50Ms: median('p50Ms'),
-    p99Ms: median('p99Ms'),
-    serverCores: median('serverCores'),
+    recordsPerSecond: figure('recordsPerSecond'),
+    p50Ms: figure('p50Ms'),
+    p99Ms: figure('p99Ms'),
+    serverCores: figure('serverCores'),
     peakRssMb: Math.max(...rounds.map(({ peakRssMb }) => peakRssMb)),
   };
 }

@@ -1,33 +1,23 @@
-import { Driver } from '../peers/driver.js';
-import { within } from '../peers/serving.js';
-import { Testbed } from '../peers/testbed.js';
+import type { ProcessCluster } from '../../cluster/process-cluster.js';
+import type { Driver } from '../comparison/driver.js';
+import { settle, startMeter } from '../comparison/meter.js';
+import type { Started } from '../comparison/system.js';
 import type { Case } from './flags.js';
 import type { Delivery, Round } from './report.js';
-import type { PipelineSystem } from './systems.js';
 
-const startMsMax = 180_000;
+const openMsMax = 180_000;
 const answerMsMax = 60_000;
 
 /** The nodes and the driver of one system, with at most one log. */
 export class RunningSystem {
-  readonly #testbed: Testbed;
+  readonly #cluster: ProcessCluster;
   readonly #driver: Driver;
   #logsCreated = 0;
   #partitions: number | undefined;
 
-  private constructor(testbed: Testbed, command: readonly string[]) {
-    this.#testbed = testbed;
-    this.#driver = new Driver(command, testbed.signal);
-  }
-
-  static async start(system: PipelineSystem): Promise<RunningSystem> {
-    const testbed = await Testbed.create(system.nodes);
-    try {
-      return new RunningSystem(testbed, await within(startMsMax, 'the start', system.start(testbed)));
-    } catch (error) {
-      await testbed.stop();
-      throw error;
-    }
+  constructor({ cluster, client }: Started<Driver>) {
+    this.#cluster = cluster;
+    this.#driver = client;
   }
 
   /** Consecutive cases with the same number of partitions use the same log. */
@@ -36,12 +26,12 @@ export class RunningSystem {
       await this.deleteLog();
       this.#partitions = partitions;
       const startMs = performance.now();
-      await this.#driver.ask(`open pipeline-${++this.#logsCreated} ${partitions}`, startMsMax);
+      await this.#driver.ask(`open pipeline-${++this.#logsCreated} ${partitions}`, openMsMax);
       console.error(`${partitions} new partitions were in use after ${Math.round(performance.now() - startMs)} ms`);
-      await this.#testbed.settle();
+      await settle(this.#cluster);
     }
     await this.#driver.ask(`run ${rate} ${leadInMs} ${measuredMs}`, leadInMs + answerMsMax);
-    const readMeter = await this.#testbed.meter();
+    const readMeter = await startMeter(this.#cluster);
     await this.#driver.nextAnswer(measuredMs + answerMsMax);
     const usage = await readMeter();
     return { ...(await this.#driver.nextAnswer<Delivery>(answerMsMax)), ...usage };
@@ -51,12 +41,12 @@ export class RunningSystem {
   async deleteLog(): Promise<void> {
     if (this.#partitions === undefined) return;
     this.#partitions = undefined;
-    this.#testbed.checkNodes();
+    this.#cluster.checkRunning();
     await this.#driver.ask('close', answerMsMax);
-    await this.#testbed.settle();
+    await settle(this.#cluster);
   }
 
   stop(): Promise<void> {
-    return this.#testbed.stop();
+    return this.#cluster.stop();
   }
 }

@@ -7,25 +7,17 @@
  *   time, and with the figures when every record is acknowledged and has arrived.
  * - `close` deletes the log, and purges its replicas.
  */
+
 import { randomBytes } from 'node:crypto';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Commitlog, Consumer, PartitionedLog } from '@commitlog/client';
+import { percentile, rounded } from '../../../scripts/kit/statistics.js';
+import { loadSdk } from '../../cluster/sdk.js';
 import { Arrivals, keyCount } from './arrivals.js';
 import type { Delivery } from './report.js';
 
 type Batch = { readonly records: readonly { readonly value: Uint8Array }[] };
-
-/** The part of the SDK that the driver uses. */
-interface Client {
-  readonly logs: { delete(name: string): Promise<unknown>; purge(name: string): Promise<unknown> };
-  partitioned(name: string, count: number): Promise<{ append(value: Uint8Array, options: object): Promise<unknown> }>;
-  consumer(settings: object): {
-    readonly logs: readonly unknown[];
-    runBatches(handler: (batch: Batch) => void): Promise<void>;
-    close(): Promise<void>;
-  };
-  close(): Promise<void>;
-}
 
 /** Records that are appended and have not arrived. */
 const inFlightMax = 20_000;
@@ -35,17 +27,17 @@ const drainMsMax = 45_000;
 const noise = randomBytes(256);
 
 const [sdkUrl, settings] = process.argv.slice(2) as [string, string];
-const sdk = (await import(sdkUrl)) as { connect(settings: unknown): Promise<Client> };
+const sdk = await loadSdk(sdkUrl);
 
 /** A value starts with the time at which its record was due, and the record's number. */
 class Pipeline {
   readonly #name: string;
   readonly #partitions: number;
   readonly #arrivals = new Arrivals();
-  #writer!: Client;
-  #reader!: Client;
-  #log!: Awaited<ReturnType<Client['partitioned']>>;
-  #group!: ReturnType<Client['consumer']>;
+  #writer!: Commitlog;
+  #reader!: Commitlog;
+  #log!: PartitionedLog<Uint8Array>;
+  #group!: Consumer<Uint8Array>;
   #sent = 0;
   #acknowledged = 0;
   #failure: Error | undefined;
@@ -87,12 +79,11 @@ class Pipeline {
       }
       await this.#pause(10);
     }
-    const sorted = Float64Array.from(this.#window.latenciesMs).toSorted();
-    const msAt = (share: number): number => Math.round((sorted[Math.floor(sorted.length * share)] ?? 0) * 100) / 100;
+    const msAt = (percent: number): number => rounded(percentile(this.#window.latenciesMs, percent), 2);
     return {
       recordsPerSecond: Math.round((this.#window.records * 1000) / measuredMs),
-      p50Ms: msAt(0.5),
-      p99Ms: msAt(0.99),
+      p50Ms: msAt(50),
+      p99Ms: msAt(99),
       repeated: this.#arrivals.repeated - repeatedBefore,
     };
   }

@@ -1,19 +1,15 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { freePorts } from '@commitlog/runtime/node';
-import type { ProcessSettings } from '../../cluster/process-cluster.js';
-import { javaClientArgs, kafka, startKafka } from '../peers/kafka.js';
-import type { System } from '../peers/system.js';
-import type { Testbed } from '../peers/testbed.js';
+import type { ProcessCluster } from '../../cluster/process-cluster.js';
+import { sdkSettingsOf } from '../../cluster/sdk.js';
+import { javaClientCommand, prepareKafka, startKafka } from '../../tools/kafka.js';
+import { Driver } from '../comparison/driver.js';
+import type { System } from '../comparison/system.js';
 import type { SystemName } from './flags.js';
 
 /** Servers, and a driver with the commands of sdk-driver.ts. */
-export interface PipelineSystem extends Pick<System, 'prepare'> {
-  readonly nodes: ProcessSettings;
-  /** Starts the servers, and returns the command line of the driver. */
-  start(testbed: Testbed): Promise<readonly string[]>;
-}
+type PipelineSystem = System<Driver>;
 
 const pathOf = (relative: string): string => fileURLToPath(new URL(relative, import.meta.url));
 
@@ -28,11 +24,10 @@ export function systemOf(name: SystemName, baseline: string | undefined): Pipeli
       return commitlogOf(baseline!);
     case 'kafka':
       return {
-        nodes: {},
-        prepare: (signal) => kafka.prepare(signal),
-        async start({ cluster, signal }) {
-          await startKafka(cluster, signal);
-          return ['java', ...(await javaClientArgs(cluster, pathOf('KafkaPipeline.java')))];
+        prepare: prepareKafka,
+        async start(cluster) {
+          await startKafka(cluster);
+          return await javaDriver(cluster);
         },
       };
   }
@@ -49,12 +44,11 @@ function commitlogOf(checkout: string): PipelineSystem {
       if (existsSync(program)) return undefined;
       throw new Error(`expected a build at ${program}: run \`npm run prepare\` in that checkout`);
     },
-    async start({ cluster }) {
-      await cluster.start(...cluster.nodes);
-      await cluster.leader(3);
-      const servers = cluster.nodes.map((node) => cluster.addressOf(node));
-      const settings = { servers, tls: cluster.tlsFiles('writer'), deadlineMs: 180_000 };
-      return [process.execPath, ...process.execArgv, pathOf('sdk-driver.ts'), sdk, JSON.stringify(settings)];
+    async start(cluster) {
+      await cluster.startAll();
+      const settings = { ...sdkSettingsOf(cluster), deadlineMs: 180_000 };
+      const command = [process.execPath, ...process.execArgv, pathOf('sdk-driver.ts'), sdk, JSON.stringify(settings)];
+      return new Driver(command, cluster.stopped);
     },
   };
 }
@@ -62,16 +56,15 @@ function commitlogOf(checkout: string): PipelineSystem {
 /** The same nodes with their listener for Kafka's clients, and the driver that Kafka gets. */
 function byKafka(commitlog: PipelineSystem): PipelineSystem {
   return {
-    nodes: commitlog.nodes,
-    prepare: async (signal) => (await commitlog.prepare(signal)) ?? (await kafka.prepare(signal)),
-    async start(testbed) {
-      const { cluster } = testbed;
-      const ports = await freePorts(cluster.nodes.length);
-      const brokers = cluster.nodes.map(({ host }, at) => `${host}:${ports[at]}`);
-      for (const [at, node] of cluster.nodes.entries())
-        node.program = [...node.program, '--kafka-listen', brokers[at]!];
-      await commitlog.start(testbed);
-      return ['java', ...(await javaClientArgs(cluster, pathOf('KafkaPipeline.java'), brokers))];
+    nodes: { ...commitlog.nodes, hasKafka: true },
+    prepare: async () => (await commitlog.prepare()) ?? (await prepareKafka()),
+    async start(cluster) {
+      await cluster.startAll();
+      return await javaDriver(cluster);
     },
   };
+}
+
+async function javaDriver(cluster: ProcessCluster): Promise<Driver> {
+  return new Driver(await javaClientCommand(cluster, pathOf('KafkaPipeline.java')), cluster.stopped);
 }

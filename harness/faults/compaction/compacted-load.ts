@@ -1,10 +1,11 @@
 import { randomBytes, randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { logsV1, logV1 } from '@commitlog/api';
+import type { Commitlog, NewRecord, Tombstone } from '@commitlog/client';
 import { batchBytesMaxLargest, batches, isTombstone, records } from '@commitlog/record';
 import type { NodeProcess, ProcessCluster } from '../../cluster/process-cluster.js';
-import { connectSdk, installedSdk, type SdkConnection, type SdkRecord, sdkSettingsOf } from '../../cluster/sdk.js';
-import { until } from '../../cluster/until.js';
+import { connectSdk, sdkSettingsOf } from '../../cluster/sdk.js';
+import { until } from '../../cluster/waiting.js';
 import { responsesOf } from '../stored-log.js';
 import { type KeyedRecord, type KeyFault, KeyHistory, labelOf } from './key-history.js';
 import { TableProcess } from './table-process.js';
@@ -40,22 +41,22 @@ const shownMax = 20;
 /** A compacted log with a writer and a table. All that they write and read is judged by key. */
 export class CompactedLoad {
   readonly #cluster: ProcessCluster;
-  readonly #sdk: SdkConnection;
-  readonly #log: ReturnType<SdkConnection['log']>;
+  readonly #sdk: Commitlog;
+  readonly #log: Commitlog;
   readonly #history = new KeyHistory();
   readonly #faults: KeyFault[] = [];
   #table: TableProcess | undefined;
   #writer: { readonly abort: AbortController; readonly done: Promise<void> } | undefined;
   #steps = 0;
 
-  private constructor(cluster: ProcessCluster, sdk: SdkConnection) {
+  private constructor(cluster: ProcessCluster, sdk: Commitlog) {
     this.#cluster = cluster;
     this.#sdk = sdk;
     this.#log = sdk.log(log);
   }
 
   static async create(cluster: ProcessCluster): Promise<CompactedLoad> {
-    return new CompactedLoad(cluster, await connectSdk(installedSdk, cluster, { deadlineMs }));
+    return new CompactedLoad(cluster, await connectSdk(cluster, { deadlineMs }));
   }
 
   get acknowledged(): number {
@@ -212,7 +213,7 @@ export class CompactedLoad {
     const labelled = changes.map(([kind, key], at) => {
       return { key, label: kind === 'set' ? `value-${this.acknowledged + at}` : undefined };
     });
-    const batch = labelled.map(({ key, label }): SdkRecord => {
+    const batch = labelled.map(({ key, label }): NewRecord<Uint8Array> | Tombstone => {
       if (label === undefined) return { key, tombstone: true };
       return { key, value: Buffer.concat([Buffer.from(`${label} `), randomBytes(paddingBytes)]) };
     });

@@ -1,49 +1,29 @@
 import { type ChildProcess, spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { logV1 } from '@commitlog/api';
-import { writeClientProperties } from '../../bench/peers/kafka.js';
+import { isRunning, killProcess } from '../../cluster/child-process.js';
 import { diesWithParent } from '../../cluster/isolation.js';
+import { librdkafkaSettingsOf, writeJavaSettings } from '../../cluster/kafka-access.js';
 import type { NodeProcess, ProcessCluster } from '../../cluster/process-cluster.js';
-import { connectSdk, installedSdk } from '../../cluster/sdk.js';
-import { until } from '../../cluster/until.js';
+import { connectSdk } from '../../cluster/sdk.js';
+import { until } from '../../cluster/waiting.js';
 import { javaProgram, pythonProgram } from '../../kafka-clients/installers.js';
 import type { HistoryEvent } from '../history.js';
 import { storedOn } from '../stored-log.js';
 
-/** Each node has an address of its own, so all can use the same port. */
-export const kafkaPort = 9092;
 const topic = 'orders';
 const logs = [0, 1, 2].map((partition) => `${topic}/${partition}`);
 
 /** Installs the clients, unless they are in the cache. Returns the commands that start them. */
 export async function installKafkaClients(): Promise<Record<'java' | 'librdkafka', string[]>> {
-  const { signal } = new AbortController();
   const pathOf = (name: string): string => fileURLToPath(new URL(name, import.meta.url));
   return {
-    java: await javaProgram(pathOf('FaultClient.java'), signal),
-    librdkafka: await pythonProgram(pathOf('fault_client.py'), signal),
+    java: await javaProgram(pathOf('FaultClient.java')),
+    librdkafka: await pythonProgram(pathOf('fault_client.py')),
   };
-}
-
-export type LibrdkafkaSettings = Readonly<
-  Record<'bootstrap.servers' | 'security.protocol' | `ssl.${'ca' | 'certificate' | 'key'}.location`, string>
->;
-
-/** How clients connect to a cluster: a file for Java, and settings for librdkafka. */
-export async function kafkaSettingsOf(
-  cluster: ProcessCluster,
-): Promise<{ readonly propertiesPath: string; readonly settings: LibrdkafkaSettings }> {
-  const servers = cluster.nodes.map(({ host }) => `${host}:${kafkaPort}`);
-  const { ca, cert, key } = cluster.tlsFiles('writer');
-  const settings = {
-    ...{ 'bootstrap.servers': servers.join(','), 'security.protocol': 'SSL' },
-    ...{ 'ssl.ca.location': ca, 'ssl.certificate.location': cert, 'ssl.key.location': key },
-  };
-  return { propertiesPath: await writeClientProperties(cluster, servers), settings };
 }
 
 /** A process with a producer and a consumer group, which have its name. */
@@ -80,15 +60,15 @@ export class KafkaLoad {
   /** Creates the topic, and resolves when all clients work. */
   async start(): Promise<void> {
     const cluster = this.#cluster;
-    const sdk = await connectSdk(installedSdk, cluster);
+    const sdk = await connectSdk(cluster);
     try {
       await sdk.partitioned(topic, logs.length, { replicas: 3 });
     } finally {
       await sdk.close();
     }
-    const { propertiesPath, settings } = await kafkaSettingsOf(cluster);
+    const settings = librdkafkaSettingsOf(cluster);
     const { java, librdkafka } = await installKafkaClients();
-    await this.#run('java', [...java, propertiesPath]);
+    await this.#run('java', [...java, await writeJavaSettings(cluster)]);
     await this.#run('librdkafka', [...librdkafka, JSON.stringify(settings)]);
     await this.progress();
   }
@@ -137,8 +117,7 @@ export class KafkaLoad {
   }
 
   async kill(): Promise<void> {
-    const running = this.#clients.map(({ process }) => process).filter(isRunning);
-    await Promise.all(running.filter((process) => process.kill('SIGKILL')).map((process) => once(process, 'exit')));
+    await Promise.all(this.#clients.map(({ process }) => killProcess(process)));
   }
 
   /** Adds to the history of each partition what the nodes store. */
@@ -188,19 +167,14 @@ export class KafkaLoad {
 
   /** @throws Error if a client has ended, or takes too long */
   async #untilAll(what: string, holds: (client: Client) => boolean): Promise<void> {
-    const ended = (): Client | undefined => this.#clients.find(({ process }) => !isRunning(process));
-    for (const client of this.#clients) {
-      await until(`${client.name} ${what}`, async () => ended() !== undefined || holds(client));
-    }
-    const { name } = ended() ?? {};
-    if (name !== undefined) throw new Error(`${name} has failed: see ${this.#logPathOf(name)}`);
+    const check = (): void => {
+      const { name } = this.#clients.find(({ process }) => !isRunning(process)) ?? {};
+      if (name !== undefined) throw new Error(`${name} has failed: see ${this.#logPathOf(name)}`);
+    };
+    for (const client of this.#clients) await until(`${client.name} ${what}`, () => holds(client), { check });
   }
 
   #logPathOf(name: string): string {
     return join(this.#cluster.dir, `${name}.log`);
   }
-}
-
-function isRunning({ exitCode, signalCode }: ChildProcess): boolean {
-  return exitCode === null && signalCode === null;
 }

@@ -1,7 +1,8 @@
 /** The default producer of kafkajs. It has no buffer, so each call is awaited. */
+
 import { readFileSync } from 'node:fs';
 import kafkajs from 'kafkajs';
-import type { LibrdkafkaSettings } from '../kafka/kafka-load.js';
+import type { LibrdkafkaSettings } from '../../cluster/kafka-access.js';
 import { recordValue, settings, shape, topics } from './node-producer.js';
 
 const recordsPerCall = 3000;

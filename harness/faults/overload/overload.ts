@@ -1,12 +1,12 @@
 import { readFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
-import { peakRssMbOf } from '../../bench/peak-rss.js';
-import { within } from '../../bench/peers/serving.js';
+import { sum } from '../../../scripts/kit/statistics.js';
+import { librdkafkaSettingsOf, writeJavaSettings } from '../../cluster/kafka-access.js';
 import type { ProcessCluster } from '../../cluster/process-cluster.js';
-import { connectSdk, installedSdk, sdkSettingsOf } from '../../cluster/sdk.js';
-import { until } from '../../cluster/until.js';
+import { peakRssMbOf } from '../../cluster/process-use.js';
+import { connectSdk, sdkSettingsOf } from '../../cluster/sdk.js';
+import { until, within } from '../../cluster/waiting.js';
 import { javaProgram, pythonProgram } from '../../kafka-clients/installers.js';
-import { kafkaSettingsOf } from '../kafka/kafka-load.js';
 import { ProducerProcess } from './producer-process.js';
 import { type Counts, sumOf } from './tally.js';
 
@@ -25,10 +25,9 @@ const finishMsMax = 10 * 60_000;
 
 /** Installs the clients, unless they are in the cache. Returns the commands that start them. */
 export async function installOverloadClients(): Promise<Record<'java' | 'librdkafka', string[]>> {
-  const { signal } = new AbortController();
   return {
-    java: await javaProgram(pathOf('OverloadClient.java'), signal),
-    librdkafka: await pythonProgram(pathOf('overload_client.py'), signal),
+    java: await javaProgram(pathOf('OverloadClient.java')),
+    librdkafka: await pythonProgram(pathOf('overload_client.py')),
   };
 }
 
@@ -43,12 +42,9 @@ export async function runOverload(
   durationMs: number,
   cleanups: (() => Promise<void>)[],
 ): Promise<OverloadOutcome> {
-  await until('the catalog has three voters', async () => {
-    const gauges = await cluster.gauges(await cluster.leader());
-    return gauges.commitlog_store_voters === 3;
-  });
+  await cluster.untilAllVote();
   const commands = await commandsOf(cluster);
-  const sdk = await connectSdk(installedSdk, cluster);
+  const sdk = await connectSdk(cluster);
   cleanups.push(() => sdk.close());
   const electionsBefore = await electionsOf(cluster);
   const producers = Object.entries(commands).map(
@@ -67,7 +63,7 @@ export async function runOverload(
     // The clients also count timeouts. The nodes also count errors that a client hides.
     refused: ofSdk + Math.max(sum(ofKafka), await kafkaErrorsOf(cluster)),
     elections: (await electionsOf(cluster)) - electionsBefore,
-    peakRssMb: Math.max(...(await Promise.all(cluster.nodes.map(peakRssMbOf)))),
+    peakRssMb: Math.max(...(await peakRssMbOf(cluster.nodes))),
   };
   await requireCountedElection(cluster);
   const { lost, duplicated, reordered, refused, elections } = total;
@@ -77,13 +73,13 @@ export async function runOverload(
 /** By the client's name. The SDK is the first. */
 async function commandsOf(cluster: ProcessCluster): Promise<Record<string, readonly string[]>> {
   const { java, librdkafka } = await installOverloadClients();
-  const { propertiesPath, settings } = await kafkaSettingsOf(cluster);
+  const settings = librdkafkaSettingsOf(cluster);
   const node = [process.execPath, ...process.execArgv];
   return {
     sdk: [...node, pathOf('sdk-main.ts'), JSON.stringify(sdkSettingsOf(cluster))],
     librdkafka: [...librdkafka, JSON.stringify(settings)],
     kafkajs: [...node, pathOf('kafkajs-main.ts'), JSON.stringify(settings)],
-    java: [...java, propertiesPath],
+    java: [...java, await writeJavaSettings(cluster)],
   };
 }
 
@@ -129,10 +125,6 @@ async function requireCountedElection(cluster: ProcessCluster): Promise<void> {
   const before = await electionsOf(cluster);
   await cluster.signal(await cluster.leader(), 'SIGKILL');
   await until('the election after a kill is counted', async () => (await electionsOf(cluster)) > before);
-}
-
-function sum(values: readonly number[]): number {
-  return values.reduce((total, value) => total + value, 0);
 }
 
 function pathOf(name: string): string {

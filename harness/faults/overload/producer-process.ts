@@ -1,11 +1,11 @@
 import { type ChildProcess, spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { closeSync, openSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import type { Commitlog } from '@commitlog/client';
+import { killProcess } from '../../cluster/child-process.js';
 import { diesWithParent } from '../../cluster/isolation.js';
 import type { ProcessCluster } from '../../cluster/process-cluster.js';
-import type { SdkConnection } from '../../cluster/sdk.js';
 import { shape, Topic } from './topic.js';
 
 /** Limits the use of the disks: a producer waits while this many of its full topics are unread. */
@@ -26,16 +26,15 @@ export class ProducerProcess {
   readonly name: string;
   /** Those that it was given, by name. */
   readonly topics = new Map<string, Topic>();
-  readonly #with: { readonly cluster: ProcessCluster; readonly sdk: SdkConnection };
+  readonly #with: { readonly cluster: ProcessCluster; readonly sdk: Commitlog };
   readonly #child: ChildProcess;
-  readonly #exited: Promise<unknown>;
   /** For each full topic: resolves when it was read and trimmed. */
   readonly #reads: Promise<void>[] = [];
 
   constructor(
     name: string,
     command: readonly string[],
-    components: { readonly cluster: ProcessCluster; readonly sdk: SdkConnection },
+    components: { readonly cluster: ProcessCluster; readonly sdk: Commitlog },
   ) {
     this.name = name;
     this.#with = components;
@@ -44,7 +43,6 @@ export class ProducerProcess {
     const sizes = [shape.partitions, shape.records, shape.valueBytes].map(String);
     this.#child = spawn(program!, [...args, ...sizes], { stdio: ['pipe', 'pipe', log] });
     closeSync(log);
-    this.#exited = once(this.#child, 'exit');
     // `run` reports that the process has ended.
     this.#child.stdin!.on('error', () => {});
   }
@@ -80,8 +78,7 @@ export class ProducerProcess {
   }
 
   async kill(): Promise<void> {
-    this.#child.kill('SIGKILL');
-    await this.#exited;
+    await killProcess(this.#child);
   }
 
   /** Ahead of time, so that the client need not wait. Only its first append activates the topic. */

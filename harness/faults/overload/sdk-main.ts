@@ -1,8 +1,8 @@
 /** The SDK's producers with default settings, one for each partition. */
-import { installedSdk, type Sdk } from '../../cluster/sdk.js';
+import { loadSdk, type sdkSettingsOf } from '../../cluster/sdk.js';
 import { recordValue, settings, shape, topics } from './node-producer.js';
 
-const client = await ((await import(installedSdk)) as Sdk).connect(settings as object);
+const client = await (await loadSdk()).connect(settings as ReturnType<typeof sdkSettingsOf>);
 let refused = 0;
 for await (const topic of topics()) {
   await Promise.all(Array.from({ length: shape.partitions }, (_, partition) => fill(topic, partition)));

@@ -1,6 +1,6 @@
+import type { Commitlog } from '@commitlog/client';
 import type { NodeProcess, ProcessCluster } from '../../cluster/process-cluster.js';
-import type { SdkConnection } from '../../cluster/sdk.js';
-import { until } from '../../cluster/until.js';
+import { until } from '../../cluster/waiting.js';
 import { recordsIn, responsesOf } from '../stored-log.js';
 import { Tally, type TopicShape } from './tally.js';
 
@@ -12,11 +12,11 @@ export class Topic {
   readonly name: string;
   readonly tally = new Tally(shape);
   readonly #cluster: ProcessCluster;
-  readonly #sdk: SdkConnection;
+  readonly #sdk: Commitlog;
   /** By partition: the offset after the last record that was read. */
   readonly #ends = Array.from({ length: shape.partitions }, () => 0);
 
-  constructor(name: string, { cluster, sdk }: { readonly cluster: ProcessCluster; readonly sdk: SdkConnection }) {
+  constructor(name: string, { cluster, sdk }: { readonly cluster: ProcessCluster; readonly sdk: Commitlog }) {
     this.name = name;
     this.#cluster = cluster;
     this.#sdk = sdk;

@@ -1,5 +1,5 @@
 import { adminV1 } from '@commitlog/api';
-import { until } from '../../cluster/until.js';
+import { until } from '../../cluster/waiting.js';
 import { isCaughtUp, type Scenario } from '../stage.js';
 
 /** A fourth node replaces one that is removed, and is then removed itself. */

@@ -1,5 +1,5 @@
 import { adminV1 } from '@commitlog/api';
-import { until } from '../../cluster/until.js';
+import { until } from '../../cluster/waiting.js';
 import type { Scenario } from '../stage.js';
 
 /** The node that leads most logs gives all of its replicas away, and may then store logs again. */

@@ -1,4 +1,4 @@
-import { until } from '../../cluster/until.js';
+import { until } from '../../cluster/waiting.js';
 import { flipByte, isRepaired } from '../damage.js';
 import { followerOf, isCaughtUp, type Scenario } from '../stage.js';
 

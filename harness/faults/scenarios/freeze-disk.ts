@@ -1,4 +1,4 @@
-import { until } from '../../cluster/until.js';
+import { until } from '../../cluster/waiting.js';
 import { isCaughtUp, pause, type Scenario } from '../stage.js';
 
 /** hashicorp/raft 503: leadership must move when the leader's disk hangs. */

@@ -1,5 +1,5 @@
 import type { NodeProcess, ProcessCluster } from '../../cluster/process-cluster.js';
-import { until } from '../../cluster/until.js';
+import { until } from '../../cluster/waiting.js';
 import { followerOf, isCaughtUp, type Scenario, type Stage } from '../stage.js';
 
 /**

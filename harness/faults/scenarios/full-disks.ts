@@ -1,5 +1,5 @@
 import { adminV1 } from '@commitlog/api';
-import { until } from '../../cluster/until.js';
+import { until } from '../../cluster/waiting.js';
 import { isCaughtUp, type Scenario } from '../stage.js';
 
 /** More than the node wants free before it accepts records, in sealed segments of 1 MiB. */

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { until } from '../../cluster/until.js';
+import { until } from '../../cluster/waiting.js';
 import { isCaughtUp, type Scenario } from '../stage.js';
 
 /** Long enough for TCP to repeat lost packets only every 30 s. */

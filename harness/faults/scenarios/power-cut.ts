@@ -2,7 +2,7 @@ import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { directBlockBytes } from '@commitlog/runtime';
 import type { NodeProcess } from '../../cluster/process-cluster.js';
-import { until } from '../../cluster/until.js';
+import { until } from '../../cluster/waiting.js';
 import { logOf } from '../damage.js';
 import type { Scenario, Stage } from '../stage.js';
 

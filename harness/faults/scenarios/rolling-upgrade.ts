@@ -1,7 +1,7 @@
 import { adminV1 } from '@commitlog/api';
 import { peerProtocol } from '@commitlog/api/peer';
 import { installedProgram } from '../../cluster/process-cluster.js';
-import { until } from '../../cluster/until.js';
+import { until } from '../../cluster/waiting.js';
 import type { Scenario } from '../stage.js';
 
 /**

@@ -1,7 +1,7 @@
 import { rm } from 'node:fs/promises';
 import { adminV1 } from '@commitlog/api';
 import type { ProcessCluster } from '../../cluster/process-cluster.js';
-import { until } from '../../cluster/until.js';
+import { until } from '../../cluster/waiting.js';
 import { membersOf, type Scenario } from '../stage.js';
 
 /**

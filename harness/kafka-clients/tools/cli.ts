@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { runCommand } from '../../cluster/command-line.js';
 import { javaCommand } from '../installers.js';
-import { commitlog } from '../target.js';
 import { administer } from '../topics.js';
 import type { Trial } from '../trial.js';
 
@@ -45,7 +45,7 @@ export async function checkCli(trial: Trial, classPath: string): Promise<void> {
   // The columns are group, topic, partition, committed offset, end and lag.
   assert.match(await kafka('consumer-groups', '--describe --group cli'), /^cli\s+cli\s+0\s+3\s+4\s+1\s/m);
   assert.match(await kafka('consumer-groups', '--list --state'), /^cli\s+Empty/m);
-  assert.match(await commitlog(target.testbed.cluster, 'group', 'list'), /^\s*cli\s/m);
+  assert.match(await runCommand(target.cluster, ['group', 'list']), /^\s*cli\s/m);
   await kafka('consumer-groups', '--reset-offsets --group cli --topic cli:0 --to-offset 1 --execute');
   assert.equal(await consume('--max-messages 3'), '1\n2\n3');
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { KafkaMessage } from 'kafkajs';
-import { startKafka } from '../../bench/peers/kafka.js';
-import { Testbed } from '../../bench/peers/testbed.js';
+import { ProcessCluster } from '../../cluster/process-cluster.js';
+import { startKafka } from '../../tools/kafka.js';
 import { javaCommand, javaFlags } from '../installers.js';
 import { type Target, targetOf } from '../target.js';
 import { administer, committedOffsets, createTopic, recordsOf, send } from '../topics.js';
@@ -17,14 +17,13 @@ const deletedEach = 10;
 
 /** MirrorMaker brings a topic and the offsets of a group from a real Kafka. */
 export async function checkMirrorMaker(trial: Trial, classPath: string): Promise<void> {
-  const testbed = await Testbed.create({}, ['kafka']);
+  const cluster = await ProcessCluster.create({ nodes: 1 });
   try {
-    const { cluster, signal } = testbed;
     const properties = { 'offsets.topic.replication.factor': 1, 'offsets.topic.num.partitions': 1 };
-    await startKafka(cluster, signal, { properties, javaFlags });
-    await mirror(await targetOf(testbed, [cluster.addressOf(cluster.node('kafka'))]), trial, classPath);
+    await startKafka(cluster, { properties, javaFlags });
+    await mirror(await targetOf(cluster), trial, classPath);
   } finally {
-    await testbed.stop();
+    await cluster.stop();
   }
 }
 

@@ -19,7 +19,7 @@ export async function checkStreams(trial: Trial, classPath: string): Promise<voi
     // Streams does not leave its group, so its successor waits for this time.
     'session.timeout.ms': 10_000,
   });
-  const wordCount = await javaProgram(pathOf('programs/WordCount.java'), target.testbed.signal, classPath);
+  const wordCount = await javaProgram(pathOf('programs/WordCount.java'), classPath);
   await Promise.all([createTopic(target, 'sentences', 3), createTopic(target, 'counts', 3)]);
 
   /** Sends a sentence 100 times, and returns the number of records that Streams has restored. */

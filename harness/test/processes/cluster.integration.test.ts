@@ -1,6 +1,6 @@
 import { once } from 'node:events';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { constants, tmpdir } from 'node:os';
+import { readFile, writeFile } from 'node:fs/promises';
+import { constants } from 'node:os';
 import { join } from 'node:path';
 import { adminV1, fromStatus, logsV1, logV1, manyLogsV1 } from '@commitlog/api';
 import { membershipV1, raftV1 } from '@commitlog/api/peer';
@@ -17,23 +17,19 @@ const recordOf = (value: string) => ({ value: Buffer.from(value), offset: 0n, te
  * Three agents as processes, with mutual TLS. The tests share them, and run one after the other.
  */
 describe('three processes with certificates', () => {
-  let dir: string;
   let cluster: ProcessCluster;
   let recorder: TraceRecorder;
   const log = (node: NodeProcess, subject?: string) => cluster.client(node, logV1.LogDefinition, subject);
 
   beforeAll(async () => {
-    dir = await mkdtemp(join(tmpdir(), 'commitlog-processes-'));
-    cluster = await ProcessCluster.create(dir, ['n1', 'n2', 'n3']);
+    cluster = await ProcessCluster.create();
     recorder = new TraceRecorder(cluster.nodes);
-    await cluster.start(...cluster.nodes);
-    await cluster.leader(3);
+    await cluster.startAll();
   });
   beforeEach(({ onTestFailed, task }) => onTestFailed(() => leaveTimeline(recorder, task.name)));
   afterAll(async () => {
     recorder.stop();
     await cluster.stop();
-    await rm(dir, { recursive: true, force: true });
   });
 
   /** No record may be lost, doubled, reordered or different on two nodes. */
@@ -111,7 +107,7 @@ describe('three processes with certificates', () => {
           expect(names.map((_, at) => states.get(`${name} ${at}`))).toEqual(expected);
       }, 20_000);
     await untilStates('open', 'open', 'open');
-    await writeFile(join(dir, 'policy.csv'), 'p, reader, idle/*, consume, deny\n', { flag: 'a' });
+    await writeFile(join(cluster.dir, 'policy.csv'), 'p, reader, idle/*, consume, deny\n', { flag: 'a' });
     await untilStates('open', 'PERMISSION_DENIED', 'PERMISSION_DENIED');
     for (const stream of streams) stream.cancel();
   });
@@ -120,7 +116,7 @@ describe('three processes with certificates', () => {
     const node = await cluster.leader();
     const many = cluster.client(node, manyLogsV1.ManyLogsDefinition, 'stranger');
     await vi.waitFor(() => many.locateLogs({ logs: ['payroll'], forAppend: true }), 60_000);
-    await writeFile(join(dir, 'policy.csv'), 'p, writer, billing, join, deny\n', { flag: 'a' });
+    await writeFile(join(cluster.dir, 'policy.csv'), 'p, writer, billing, join, deny\n', { flag: 'a' });
     await vi.waitFor(async () => {
       const stream = log(node).append();
       await stream.write({ log: '', batch: Buffer.alloc(0), group: 'billing' });
@@ -202,7 +198,7 @@ describe('three processes with certificates', () => {
   });
 
   it('a timeline of a failed test would show these events', async () => {
-    const file = join(dir, 'timelines', 'all.html');
+    const file = join(cluster.dir, 'timelines', 'all.html');
     expect(await recorder.leave('all', file)).toContain(file);
     const page = await readFile(file, 'utf8');
     const seen = [...page.matchAll(/"node":"(n\d)@\w+".*"event":"(crash|role)"(?:.*"role":"(leader)")?/g)];

@@ -1,7 +1,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
@@ -53,20 +52,17 @@ interface Server {
 
 /** A client built from that contract with grpc-js and certificates, without our code. */
 describe('a client of the earlier service, against three processes', () => {
-  let dir: string;
   let cluster: ProcessCluster;
   let recorder: TraceRecorder;
   const clients = new Map<string, LogClient>();
 
   beforeAll(async () => {
-    dir = await mkdtemp(join(tmpdir(), 'commitlog-contract-'));
-    cluster = await ProcessCluster.create(dir, ['n1', 'n2', 'n3']);
+    cluster = await ProcessCluster.create();
     recorder = new TraceRecorder(cluster.nodes);
-    await cluster.start(...cluster.nodes);
-    await cluster.leader(3);
+    await cluster.startAll();
     for (const subject of ['writer', 'stranger']) {
       const [ca, key, cert] = await Promise.all(
-        ['ca/ca.crt', `${subject}.key`, `${subject}.crt`].map((name) => readFile(join(dir, name))),
+        ['ca/ca.crt', `${subject}.key`, `${subject}.crt`].map((name) => readFile(join(cluster.dir, name))),
       );
       for (const { port } of cluster.nodes) {
         const address = `127.0.0.1:${port}`;
@@ -82,7 +78,6 @@ describe('a client of the earlier service, against three processes', () => {
     recorder.stop();
     for (const client of clients.values()) client.close();
     await cluster.stop();
-    await rm(dir, { recursive: true, force: true });
   });
 
   const clientOf = ({ rpcAddr }: Pick<Server, 'rpcAddr'>, subject = 'writer') => clients.get(`${subject} ${rpcAddr}`)!;
@@ -165,7 +160,7 @@ describe('a client of the earlier service, against three processes', () => {
       .offset;
     const example = fileURLToPath(new URL('../../../apps/agent/examples/plain-client.mjs', import.meta.url));
     const servers = cluster.nodes.map((node) => cluster.addressOf(node)).join(',');
-    const tls = ['ca/ca.crt', 'writer.crt', 'writer.key'].map((name) => join(dir, name));
+    const tls = ['ca/ca.crt', 'writer.crt', 'writer.key'].map((name) => join(cluster.dir, name));
     const child = spawn(process.execPath, [example, servers, '400', ...tls], { stdio: ['ignore', 'pipe', 'inherit'] });
     const exited = once(child, 'exit');
     const lines = createInterface(child.stdout);

@@ -1,29 +1,25 @@
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { adminV1 } from '@commitlog/api';
+import type { Commitlog } from '@commitlog/client';
 import { expect, it, onTestFinished } from 'vitest';
 import { ProcessCluster } from '../../cluster/process-cluster.js';
-import { connectSdk, type SdkLog, sdkOfThisTree } from '../../cluster/sdk.js';
-import { until } from '../../cluster/until.js';
+import { connectSdk } from '../../cluster/sdk.js';
+import { until } from '../../cluster/waiting.js';
 
-async function valuesOf(log: SdkLog): Promise<string[]> {
+async function valuesOf(log: Commitlog): Promise<string[]> {
   const values: string[] = [];
   for await (const { value } of log.read({ from: 'start' })) values.push(Buffer.from(value).toString());
   return values;
 }
 
 it('a single node names its damaged snapshot, and serves all logs once that is removed', async () => {
-  const dir = await mkdtemp(join(tmpdir(), 'commitlog-snapshot-'));
-  const cluster = await ProcessCluster.create(dir, ['n1']);
-  onTestFinished(async () => {
-    await cluster.stop();
-    await rm(dir, { recursive: true, force: true });
-  });
+  const cluster = await ProcessCluster.create({ nodes: 1 });
+  onTestFinished(() => cluster.stop());
   const node = cluster.node('n1');
   const logged = (): Promise<string> => readFile(cluster.logPath(node), 'utf8');
   await cluster.start(node);
-  const before = await connectSdk(sdkOfThisTree, cluster, { deadlineMs: 30_000 });
+  const before = await connectSdk(cluster, { deadlineMs: 30_000 });
   await before.logs.create('orders', {});
   await before.log('orders').append(Buffer.from('order'));
   for (const value of ['tea', 'milk']) await before.append(Buffer.from(value));
@@ -40,7 +36,7 @@ it('a single node names its damaged snapshot, and serves all logs once that is r
 
   await rm(path);
   await cluster.start(node);
-  const after = await connectSdk(sdkOfThisTree, cluster, { deadlineMs: 30_000 });
+  const after = await connectSdk(cluster, { deadlineMs: 30_000 });
   onTestFinished(() => after.close());
   for (const log of [after, after.log('orders')]) await log.append(Buffer.from('next'));
   expect(await valuesOf(after)).toEqual(['milk', 'next']);

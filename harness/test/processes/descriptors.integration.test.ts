@@ -1,17 +1,14 @@
 import { once } from 'node:events';
-import { mkdtemp, rm } from 'node:fs/promises';
 import { connect, type Socket } from 'node:net';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { adminV1, logV1 } from '@commitlog/api';
 import { freePorts } from '@commitlog/runtime/node';
 import { expect, it, onTestFinished } from 'vitest';
 import { ProcessCluster } from '../../cluster/process-cluster.js';
 
 it('a node begins new segments although idle connections use all file descriptors that it allows', async () => {
-  const dir = await mkdtemp(join(tmpdir(), 'commitlog-descriptors-'));
   const [httpPort] = await freePorts(1);
-  const cluster = await ProcessCluster.create(dir, ['n1'], {
+  const cluster = await ProcessCluster.create({
+    nodes: 1,
     flags: ['--segment-max-bytes', '1 MiB', '--http-addr', `127.0.0.1:${httpPort}`],
     placeOf: async () => ({ host: '127.0.0.1', command: ['sh', '-c', 'ulimit -n 256 && exec "$@"', 'sh'] }),
   });
@@ -19,7 +16,6 @@ it('a node begins new segments although idle connections use all file descriptor
   onTestFinished(async () => {
     for (const socket of idle) socket.destroy();
     await cluster.stop();
-    await rm(dir, { recursive: true, force: true });
   });
   const [node] = cluster.nodes;
   await cluster.start(node!);

@@ -1,12 +1,10 @@
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { readFile } from 'node:fs/promises';
 import { logV1 } from '@commitlog/api';
 import { expect, it, onTestFinished } from 'vitest';
 import { type NodeProcess, ProcessCluster } from '../../cluster/process-cluster.js';
-import { until } from '../../cluster/until.js';
+import { until } from '../../cluster/waiting.js';
 
 /**
  * Runs in each agent before its program. Once the FIFO exists, each sync of the log `default` opens
@@ -16,23 +14,15 @@ import { until } from '../../cluster/until.js';
 const hangingSync = `
   import fs from 'node:fs';
   const { fdatasync } = fs;
-  const { HANGING: fifo } = process.env;
+  const { FAULT_PATH: fifo } = process.env;
   const hangs = (descriptor) =>
     fs.existsSync(fifo) && fs.readlinkSync('/proc/self/fd/' + descriptor).includes('/logs/default/');
   fs.fdatasync = (descriptor, done) => hangs(descriptor) ? fs.open(fifo, 'r', done) : fdatasync(descriptor, done);
 `;
 
 async function start(...names: readonly string[]) {
-  const dir = await mkdtemp(join(tmpdir(), 'commitlog-hanging-'));
-  const fifoOf = (name: string): string => join(dir, `${name}.fifo`);
-  const nodeOptions = `NODE_OPTIONS=--import=data:text/javascript,${encodeURIComponent(hangingSync)}`;
-  const cluster = await ProcessCluster.create(dir, names, {
-    placeOf: async (name) => ({ host: '127.0.0.1', command: ['env', `HANGING=${fifoOf(name)}`, nodeOptions] }),
-  });
-  onTestFinished(async () => {
-    await cluster.stop();
-    await rm(dir, { recursive: true, force: true });
-  });
+  const cluster = await ProcessCluster.create({ nodes: names.length, preload: hangingSync });
+  onTestFinished(() => cluster.stop());
   await cluster.start(...cluster.nodes);
   const leader = await cluster.leader(names.length);
   const produce = (node: NodeProcess) =>
@@ -40,7 +30,7 @@ async function start(...names: readonly string[]) {
       .client(node, logV1.LogDefinition)
       .produce({ log: '', record: { value: Buffer.from('hello'), offset: 0n, term: 0n, type: 0 } });
   await produce(leader);
-  return { cluster, leader, produce, hang: () => execFileSync('mkfifo', [fifoOf(leader.name)]) };
+  return { cluster, leader, produce, hang: () => execFileSync('mkfifo', [cluster.faultPath(leader)]) };
 }
 
 it.runIf(process.platform === 'linux')(

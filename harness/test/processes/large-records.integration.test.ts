@@ -1,7 +1,5 @@
 import { existsSync } from 'node:fs';
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { readFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ApiError, logV1 } from '@commitlog/api';
 import { afterAll, beforeAll, expect, it } from 'vitest';
@@ -17,19 +15,13 @@ const residentMebibytesMax = 512;
  */
 const expected: readonly string[] = ['OVERLOADED', 'NOT_LEADER', 'NO_LEADER', 'UNAVAILABLE'];
 
-let dir: string;
 let cluster: ProcessCluster;
 
 beforeAll(async () => {
-  dir = await mkdtemp(join(tmpdir(), 'commitlog-large-'));
-  cluster = await ProcessCluster.create(dir, ['n1', 'n2', 'n3']);
-  await cluster.start(...cluster.nodes);
-  await cluster.leader(3);
+  cluster = await ProcessCluster.create();
+  await cluster.startAll();
 });
-afterAll(async () => {
-  await cluster.stop();
-  await rm(dir, { recursive: true, force: true });
-});
+afterAll(() => cluster.stop());
 
 /** Peak resident memory of a process, from Linux. */
 async function residentMebibytes(pid: number): Promise<number> {

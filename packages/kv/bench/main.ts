@@ -16,13 +16,16 @@
  * - `watchersPerSecond`: notifications of 100 watches of the same key.
  * - `snapshotPauseMs`: the time of the slowest put while members wrote snapshots of 100 MB.
  */
+
 import { mkdtemp, open, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { parseArgs } from 'node:util';
 import { KvStore } from '@commitlog/kv';
 import { MemoryNetwork, memberId, RaftHost } from '@commitlog/raft';
 import { nodeClock as clock, nodeFiles as files, nodeRandom as random } from '@commitlog/runtime/node';
-import { integerFlag } from '../../../scripts/flags.mjs';
+import { integer, readFlags } from '../../../scripts/kit/flags.js';
+import { keepInFlight, rateSince } from '../../../scripts/kit/load.js';
+import { printResult } from '../../../scripts/kit/output.js';
+import { median, rounded } from '../../../scripts/kit/statistics.js';
 
 const nodes = ['a', 'b', 'c'];
 const value = Buffer.alloc(256, 'x');
@@ -34,7 +37,7 @@ const writeRounds = 5;
 /** V8 optimizes a function after thousands of calls, and most functions run once for each entry. */
 const warmUpPuts = 20_000;
 const coldPuts = 1000;
-const flags = readFlags();
+const flags = readFlags('pnpm bench kv', { seconds: integer({ min: 1, max: 600, default: 2 }) });
 
 // The clock's timers do not keep the process running.
 const alive = setInterval(() => {}, 1000);
@@ -55,24 +58,25 @@ try {
       quorumSyncMs: median(await syncs(nodes.length)),
     });
   }
-  const medianOf = (field: keyof (typeof rounds)[number]): number => median(rounds.map((round) => round[field]));
+  const figure = (field: keyof (typeof rounds)[number]): number =>
+    rounded(median(rounds.map((round) => round[field])), 3);
   const linearizableGetsPerSecond = await rate(() => leader.get('key'));
   const serializableGetsPerSecond = await rate(() => leader.get('key', { consistency: 'serializable' }));
   const watchersPerSecond = await notifications(leader);
   await Promise.all(stores.map((store) => store.close()));
   const snapshotPauseMs = await snapshotPause();
   const report = {
-    putsPerSecond: medianOf('rate'),
-    putP50Ms: medianOf('putMs'),
-    coldPutP50Ms: median(warmUpMs.slice(0, coldPuts)),
-    syncP50Ms: medianOf('syncMs'),
-    quorumSyncP50Ms: medianOf('quorumSyncMs'),
+    putsPerSecond: figure('rate'),
+    putP50Ms: figure('putMs'),
+    coldPutP50Ms: rounded(median(warmUpMs.slice(0, coldPuts)), 3),
+    syncP50Ms: figure('syncMs'),
+    quorumSyncP50Ms: figure('quorumSyncMs'),
     linearizableGetsPerSecond,
     serializableGetsPerSecond,
     watchersPerSecond,
     snapshotPauseMs,
   };
-  console.log(flags.json ? JSON.stringify(report) : report);
+  printResult(flags, report);
 } finally {
   clearInterval(alive);
   await rm(base, { recursive: true });
@@ -101,17 +105,7 @@ function leaderOf(stores: readonly KvStore[]): KvStore {
 
 /** Calls per second of many callers that each wait for their answer. */
 async function rate(call: (caller: number, round: number) => Promise<unknown>): Promise<number> {
-  const endMs = performance.now() + flags.seconds * 1000;
-  const startedMs = performance.now();
-  let calls = 0;
-  const run = async (caller: number): Promise<void> => {
-    for (let round = 0; performance.now() < endMs; round += 1) {
-      await call(caller, round);
-      calls += 1;
-    }
-  };
-  await Promise.all(Array.from({ length: callers }, (_, caller) => run(caller)));
-  return Math.round((calls * 1000) / (performance.now() - startedMs));
+  return Math.round((await keepInFlight({ inFlight: callers, ms: flags.seconds * 1000 }, call)).perSecond);
 }
 
 /** Latencies of calls that are made one after the other. */
@@ -148,7 +142,7 @@ async function notifications(store: KvStore): Promise<number> {
   const watching = stops.map((stop) => watch(stop).catch(() => {}));
   const startedMs = performance.now();
   await rate(() => store.put('watched', value));
-  const perSecond = Math.round((count * 1000) / (performance.now() - startedMs));
+  const perSecond = rateSince(startedMs, count);
   for (const stop of stops) stop.abort();
   await Promise.all(watching);
   return perSecond;
@@ -195,25 +189,5 @@ async function snapshotPause(): Promise<number> {
   await Promise.all([load(), probe()]);
   await Promise.all(stores.map((store) => store.close()));
   if (tookMs.length === 0) throw new Error('expected puts while the snapshots were written, found none');
-  return rounded(Math.max(...tookMs));
-}
-
-function median(values: readonly number[]): number {
-  return rounded(values.toSorted((one, other) => one - other)[Math.floor(values.length / 2)]!);
-}
-
-function rounded(ms: number): number {
-  return Number(ms.toFixed(3));
-}
-
-function readFlags(): { readonly seconds: number; readonly json: boolean } {
-  try {
-    const { values } = parseArgs({
-      options: { seconds: { type: 'string' }, json: { type: 'boolean', default: false } },
-    });
-    return { seconds: integerFlag('--seconds', values.seconds, 1, 600) ?? 2, json: values.json };
-  } catch (error) {
-    console.error(`${(error as Error).message}\nusage: bench [--seconds N] [--json]`);
-    process.exit(2);
-  }
+  return rounded(Math.max(...tookMs), 3);
 }

@@ -1,8 +1,8 @@
 import { openLog } from '@commitlog/log';
 import { encodeBatch, headerBytes } from '@commitlog/record';
 import { nodeClock, nodeFiles } from '@commitlog/runtime/node';
+import { median } from '../../../scripts/kit/statistics.js';
 import { inFreshDirectory } from './directory.js';
-import { median } from './median.js';
 
 export interface LargeLogResult {
   readonly open: { readonly segments: number; readonly bytes: number; readonly ms: number };

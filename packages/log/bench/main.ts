@@ -10,14 +10,14 @@
  * "segments", "bytes", "ms" }, "indexBytesPerGb", "memory": { "settledMb", "peakMb" } }`. It needs
  * --large-gb of disk space (default: 10) below --dir (default: the system's temporary directory).
  */
+
 import { tmpdir } from 'node:os';
-import { parseArgs } from 'node:util';
-import { integerFlag } from '../../../scripts/flags.mjs';
+import { integer, parsed, readFlags } from '../../../scripts/kit/flags.js';
+import { showProgress } from '../../../scripts/kit/output.js';
+import { median } from '../../../scripts/kit/statistics.js';
 import { type AppendCase, appendCases } from './append.js';
 import { runCase } from './case.js';
-import { median } from './median.js';
 
-const usage = 'usage: bench [--rounds N] [--round-ms N] [--large-gb N] [--dir DIR] [--json]';
 const readBytes = 1e9;
 
 /**
@@ -26,7 +26,12 @@ const readBytes = 1e9;
  */
 const processes = 3;
 
-const flags = readFlags();
+const flags = readFlags('pnpm bench log', {
+  rounds: integer({ min: 1, max: 1000, default: 9 }),
+  roundMs: integer({ min: 10, max: 60_000, default: 1000 }),
+  largeGb: integer({ min: 1, max: 1000, default: 10 }),
+  dir: parsed('DIR', (dir = tmpdir()) => dir),
+});
 const place = { ...flags, rounds: Math.ceil(flags.rounds / processes) };
 const append: (AppendCase & { recordsPerSecond: number; ratioToRaw: number })[] = [];
 for (const [at, testCase] of appendCases.entries()) {
@@ -41,11 +46,11 @@ const { rate: bytesPerSecond, ratioToRaw } = compared(
 );
 const read = { bytesPerSecond, ratioToRaw };
 const large = await runCase('large', { bytes: flags.largeGb * 1e9 }, flags, (done) =>
-  show(`log of ${flags.largeGb} GB: ${Math.round(done * 100)} %`),
+  showProgress(`log of ${flags.largeGb} GB: ${Math.round(done * 100)} %`),
 );
-show('');
+showProgress('');
 
-if (flags.isJson) console.log(JSON.stringify({ append, read, ...large }));
+if (flags.json) console.log(JSON.stringify({ append, read, ...large }));
 else {
   for (const { writers, recordsPerBatch, recordsPerSecond, ratioToRaw } of append) {
     console.log(
@@ -70,7 +75,7 @@ interface Rates {
 async function inProcesses(what: string, run: () => Promise<Rates>): Promise<Rates> {
   const all: Rates[] = [];
   while (all.length < processes) {
-    show(`${what}, process ${all.length + 1} of ${processes}`);
+    showProgress(`${what}, process ${all.length + 1} of ${processes}`);
     all.push(await run());
   }
   return { ours: all.flatMap(({ ours }) => ours), raw: all.flatMap(({ raw }) => raw) };
@@ -78,32 +83,4 @@ async function inProcesses(what: string, run: () => Promise<Rates>): Promise<Rat
 
 function compared({ ours, raw }: Rates): { rate: number; ratioToRaw: number } {
   return { rate: Math.round(median(ours)), ratioToRaw: median(ours) / median(raw) };
-}
-
-function readFlags() {
-  try {
-    const { values } = parseArgs({
-      options: {
-        rounds: { type: 'string' },
-        'round-ms': { type: 'string' },
-        'large-gb': { type: 'string' },
-        dir: { type: 'string', default: tmpdir() },
-        json: { type: 'boolean', default: false },
-      },
-    });
-    return {
-      rounds: integerFlag('--rounds', values.rounds, 1, 1000) ?? 9,
-      roundMs: integerFlag('--round-ms', values['round-ms'], 10, 60_000) ?? 1000,
-      largeGb: integerFlag('--large-gb', values['large-gb'], 1, 1000) ?? 10,
-      dir: values.dir,
-      isJson: values.json,
-    };
-  } catch (error) {
-    console.error(`${(error as Error).message}\n${usage}`);
-    process.exit(2);
-  }
-}
-
-function show(what: string): void {
-  if (process.stderr.isTTY) process.stderr.write(`\r\u001b[K${what}`);
 }

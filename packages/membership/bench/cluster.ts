@@ -1,4 +1,5 @@
 import { type ChildProcess, fork } from 'node:child_process';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import type { Library, Order, Sighting } from './protocol.js';
 
@@ -79,15 +80,11 @@ export class BenchCluster {
       });
       if (found.length === observers.length) return found;
       if (performance.now() > untilMs) return undefined;
-      await pause(20);
+      await sleep(20);
     }
   }
 
   #order(host: ChildProcess, order: Order): void {
     host.send(order);
   }
-}
-
-export function pause(ms: number): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, ms));
 }

@@ -11,13 +11,15 @@
  * all rounds and observers, but for the 99th percentile. Exits 1 when something was not noticed at
  * all.
  */
-import { parseArgs } from 'node:util';
-import { integerFlag } from '../../../scripts/flags.mjs';
-import { BenchCluster, pause } from './cluster.js';
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import { integer, readFlags } from '../../../scripts/kit/flags.js';
+import { showProgress } from '../../../scripts/kit/output.js';
+import { percentile } from '../../../scripts/kit/statistics.js';
+import { BenchCluster } from './cluster.js';
 import { type Library, nowMs } from './protocol.js';
 import { isSwimInstalled } from './swim-member.js';
 
-const usage = 'usage: bench [--rounds N] [--json]';
 const withinMs = 60_000;
 const overloadMs = 20_000;
 let nextPort = 21_000 + (process.pid % 400) * 20;
@@ -33,7 +35,7 @@ interface Comparison {
   readonly falsePositives: number;
 }
 
-const flags = readFlags();
+const flags = readFlags('pnpm bench membership', { rounds: integer({ min: 1, max: 1000, default: 8 }) });
 const five = await fiveMembers(flags.rounds);
 const ours = { ...five, compared: await comparisons('ours') };
 const swim = isSwimInstalled() ? { compared: await comparisons('swim') } : null;
@@ -42,7 +44,7 @@ if (swim === null) {
     'swim-js is not installed (npm install --prefix packages/membership/compare/swim): measuring this package alone',
   );
 }
-console.log(flags.isJson ? JSON.stringify({ ours, swim }) : JSON.stringify({ ours, swim }, undefined, 2));
+console.log(flags.json ? JSON.stringify({ ours, swim }) : JSON.stringify({ ours, swim }, undefined, 2));
 
 /** Four members stay. A fifth one joins and leaves, then joins and is killed. */
 async function fiveMembers(rounds: number) {
@@ -71,9 +73,9 @@ async function fiveMembers(rounds: number) {
     cluster.end();
   }
   return {
-    joinMs: percentile(joinMs, 1),
-    killNoticedP99Ms: percentile(killMs, 0.99),
-    leaveKnownMs: percentile(leaveMs, 1),
+    joinMs: wholeMsAt(joinMs, 100),
+    killNoticedP99Ms: wholeMsAt(killMs, 99),
+    leaveKnownMs: wholeMsAt(leaveMs, 100),
   };
 }
 
@@ -111,7 +113,7 @@ async function compare(library: Library, members: number): Promise<Comparison> {
     for (const [at, port] of ports.entries()) {
       const host = port === victim ? victimHost! : port === slow ? slowHost! : hosts[at % hosts.length]!;
       cluster.start(host, port, port === first ? undefined : first);
-      if (port === first) await pause(500);
+      if (port === first) await sleep(500);
     }
     const joined = await Promise.all(
       ports.map((port) =>
@@ -127,7 +129,7 @@ async function compare(library: Library, members: number): Promise<Comparison> {
     showProgress(`${library}, ${members} members: one is overloaded`);
     const slowMs = nowMs();
     cluster.overload(slow, { busyMs: 1_500, idleMs: 100, forMs: overloadMs });
-    await pause(overloadMs + 10_000);
+    await sleep(overloadMs + 10_000);
     const falsePositives = cluster.sightings.filter(({ kind, atMs }) => kind === 'failed' && atMs > slowMs).length;
     showProgress(`${library}, ${members} members: one is killed`);
     const killedMs = nowMs();
@@ -135,8 +137,8 @@ async function compare(library: Library, members: number): Promise<Comparison> {
     const noticed = await cluster.seenBy(cluster.ports, 'failed', victim, { sinceMs: killedMs, withinMs });
     return {
       members,
-      joinMs: isJoined ? percentile(joined.flat() as number[], 1) : null,
-      killNoticedMs: noticed === undefined ? null : percentile(noticed, 1),
+      joinMs: isJoined ? wholeMsAt(joined.flat() as number[], 100) : null,
+      killNoticedMs: noticed === undefined ? null : wholeMsAt(noticed, 100),
       falsePositives,
     };
   } finally {
@@ -149,23 +151,6 @@ function must<T>(value: T | undefined, what: string): T {
   throw new Error(`${what} was not known to all members within ${withinMs} ms`);
 }
 
-function percentile(values: readonly number[], share: number): number {
-  const sorted = values.toSorted((one, other) => one - other);
-  return Math.round(sorted[Math.ceil(sorted.length * share) - 1]!);
-}
-
-function showProgress(text: string): void {
-  if (process.stderr.isTTY) process.stderr.write(`\r\x1b[K${text}`);
-}
-
-function readFlags() {
-  try {
-    const { values } = parseArgs({
-      options: { rounds: { type: 'string' }, json: { type: 'boolean', default: false } },
-    });
-    return { rounds: integerFlag('--rounds', values.rounds, 1, 1_000) ?? 8, isJson: values.json };
-  } catch (error) {
-    console.error(`${(error as Error).message}\n${usage}`);
-    process.exit(2);
-  }
+function wholeMsAt(timesMs: readonly number[], percent: number): number {
+  return Math.round(percentile(timesMs, percent));
 }

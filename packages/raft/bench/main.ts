@@ -8,9 +8,10 @@
  * "appliedOnThree", "heapMbFirst", "heapMbLast", "coreNsPerEntryInBatchesOf256",
  * "coreNsPerEntryAlone", "coreNsPerMessage" }`.
  */
-import { parseArgs } from 'node:util';
+
 import { nodeClock as clock, nodeRandom as random } from '@commitlog/runtime/node';
-import { integerFlag } from '../../../scripts/flags.mjs';
+import { integer, readFlags } from '../../../scripts/kit/flags.js';
+import { printResult } from '../../../scripts/kit/output.js';
 import {
   defaultSettings,
   type Effect,
@@ -24,8 +25,7 @@ import { MemoryNetwork, MemoryStorage, RaftHost } from '../src/index.js';
 
 const inFlight = 256;
 const payload = new Uint8Array(256);
-const usage = 'usage: bench [--entries N] [--json]';
-const flags = readFlags();
+const flags = readFlags('pnpm bench raft', { entries: integer({ min: 10, max: 1e9, default: 3_000_000 }) });
 
 async function proposals(count: number): Promise<Record<string, number>> {
   const network = new MemoryNetwork({ clock });
@@ -141,20 +141,5 @@ function coreCosts(): Record<string, number> {
 // The clock's timers do not keep a process alive; this one does.
 const alive = setInterval(() => {}, 1000);
 const report = { ...(await proposals(flags.entries)), ...coreCosts() };
-console.log(flags.isJson ? JSON.stringify(report) : report);
+printResult(flags, report);
 clearInterval(alive);
-
-function readFlags() {
-  try {
-    const { values } = parseArgs({
-      options: { entries: { type: 'string' }, json: { type: 'boolean', default: false } },
-    });
-    return {
-      entries: integerFlag('--entries', values.entries, 10, 1_000_000_000) ?? 3_000_000,
-      isJson: values.json,
-    };
-  } catch (error) {
-    console.error(`${(error as Error).message}\n${usage}`);
-    process.exit(2);
-  }
-}

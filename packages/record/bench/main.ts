@@ -10,11 +10,14 @@
  * The last line of standard output with --json is `{ "encodeRecordsPerSecond",
  * "decodeRecordsPerSecond" }`.
  */
+
 import { Buffer } from 'node:buffer';
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
-import { parseArgs } from 'node:util';
+import { integer, readFlags } from '../../../scripts/kit/flags.js';
+import { showProgress } from '../../../scripts/kit/output.js';
+import { median } from '../../../scripts/kit/statistics.js';
 import {
   admitBatch,
   BatchBuilder,
@@ -83,10 +86,10 @@ else {
 }
 
 async function main(): Promise<void> {
-  const { isJson, rounds } = readFlags();
-  const subjects = isJson ? [encode, decode] : all;
+  const { json, rounds } = readFlags('pnpm bench record', { rounds: integer({ min: 1, max: 1e6, default: 25 }) });
+  const subjects = json ? [encode, decode] : all;
   const rates = await measureInProcesses(subjects, rounds);
-  if (isJson) {
+  if (json) {
     const [encodeRecordsPerSecond, decodeRecordsPerSecond] = rates.map(Math.round);
     console.log(JSON.stringify({ encodeRecordsPerSecond, decodeRecordsPerSecond }));
     return;
@@ -125,21 +128,6 @@ function ended([code]: unknown[]): never {
   throw new Error(`a process that measures ended with exit code ${code} before it had a result`);
 }
 
-function readFlags(): { isJson: boolean; rounds: number } {
-  try {
-    const { values } = parseArgs({
-      options: { json: { type: 'boolean', default: false }, rounds: { type: 'string', default: '25' } },
-    });
-    const rounds = Number(values.rounds);
-    if (!Number.isSafeInteger(rounds) || rounds < 1)
-      throw new Error(`--rounds must be 1 or more, got "${values.rounds}"`);
-    return { isJson: values.json, rounds };
-  } catch (error) {
-    console.error(`${(error as Error).message}\nusage: bench [--json] [--rounds N]`);
-    process.exit(2);
-  }
-}
-
 function makeRecords(count: number, keyBytes: number): RecordInput[] {
   const time = Date.UTC(2026, 0, 1);
   return Array.from({ length: count }, (_, i) => ({
@@ -175,14 +163,4 @@ function runRound({ name, run, records = recordsPerBatch }: Subject): number {
   const seconds = (performance.now() - started) / 1000;
   if (sum <= 0) throw new Error(`${name} did nothing`);
   return recordsPerRound / seconds;
-}
-
-function median(values: readonly number[]): number {
-  const sorted = values.toSorted((a, b) => a - b);
-  const middle = sorted.length >> 1;
-  return sorted.length % 2 === 1 ? sorted[middle]! : (sorted[middle - 1]! + sorted[middle]!) / 2;
-}
-
-function showProgress(text: string): void {
-  if (process.stderr.isTTY) process.stderr.write(`\r\x1b[K${text}`);
 }

@@ -10,20 +10,23 @@
  * "cpuMsPerAppend" }, "sharedGroup": { … } }, "producers": { "producers", "batchesEach", "heldMb",
  * "checkpointMb", "encodeMs", "decodeMs", "cloneMs" } }`.
  */
+
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { parseArgs } from 'node:util';
 import { MemoryNetwork, memberId, RaftHost } from '@commitlog/raft';
 import { encodeBatch } from '@commitlog/record';
 import { nodeClock as clock, nodeFiles as files, nodeRandom as random } from '@commitlog/runtime/node';
-import { integerFlag } from '../../../scripts/flags.mjs';
+import { integer, readFlags } from '../../../scripts/kit/flags.js';
+import { keepInFlight } from '../../../scripts/kit/load.js';
+import { printResult } from '../../../scripts/kit/output.js';
+import { Latencies, medianBy, rounded } from '../../../scripts/kit/statistics.js';
 import { ReplicatedLog } from '../src/index.js';
 import { decodeProducers, encodeProducers } from '../src/producers/producer-codec.js';
 import { ProducerTable } from '../src/producers/producer-table.js';
 
 const record = { value: Buffer.alloc(256, 'x') };
 const roundsPerCase = 5;
-const flags = readFlags();
+const flags = readFlags('pnpm bench replicated-log', { seconds: integer({ min: 1, max: 600, default: 2 }) });
 
 // The clock's timers do not keep the process running.
 const alive = setInterval(() => {}, 1000);
@@ -39,14 +42,13 @@ for (const [recordsPerBatch, inFlight] of [
 const manyLogs = { ownGroups: await appendsToMany('own'), sharedGroup: await appendsToMany('shared') };
 const report = { cases, manyLogs, producers: fullTable(100_000, 64) };
 clearInterval(alive);
-console.log(flags.json ? JSON.stringify(report) : report);
+printResult(flags, report);
 
 /** Returns the median of several rounds, each on a new cluster. */
 async function appends(recordsPerBatch: number, inFlight: number) {
   const rounds = [];
   for (let round = 0; round < roundsPerCase; round += 1) rounds.push(await appendRound(recordsPerBatch, inFlight));
-  rounds.sort((one, other) => one.recordsPerSecond - other.recordsPerSecond);
-  return { recordsPerBatch, inFlight, ...rounds[Math.floor(rounds.length / 2)]! };
+  return { recordsPerBatch, inFlight, ...medianBy(rounds, ({ recordsPerSecond }) => recordsPerSecond) };
 }
 
 async function appendRound(recordsPerBatch: number, inFlight: number) {
@@ -54,28 +56,14 @@ async function appendRound(recordsPerBatch: number, inFlight: number) {
   const [logs] = (await cluster(base, ['bench'])) as [ReplicatedLog[]];
   const leader = logs.find((log) => log.member.isLeader)!;
   const records = Array.from({ length: recordsPerBatch }, () => record);
-  const latencies: number[] = [];
+  const latencies = new Latencies();
   const producers = await Promise.all(Array.from({ length: inFlight }, () => leader.openProducer()));
-  const run = async (ms: number): Promise<number> => {
-    const startedMs = performance.now();
-    let appended = 0;
-    const client = async (producer: (typeof producers)[number]): Promise<void> => {
-      for (let baseSequence = 0; performance.now() - startedMs < ms; baseSequence += recordsPerBatch) {
-        const sentMs = performance.now();
-        await leader.append(encodeBatch(records, { ...producer, baseSequence }));
-        latencies.push(performance.now() - sentMs);
-        appended += recordsPerBatch;
-      }
-    };
-    await Promise.all(producers.map(client));
-    return (appended * 1000) / (performance.now() - startedMs);
-  };
-  const recordsPerSecond = Math.round(await run(flags.seconds * 1000));
+  const append = (caller: number, turn: number): Promise<unknown> =>
+    leader.append(encodeBatch(records, { ...producers[caller]!, baseSequence: turn * recordsPerBatch }));
+  const { perSecond } = await keepInFlight({ inFlight, ms: flags.seconds * 1000 }, append, latencies);
   await Promise.all(logs.map((log) => log.close()));
   await rm(base, { recursive: true });
-  latencies.sort((one, other) => one - other);
-  const at = (share: number): number => Number(latencies[Math.floor(latencies.length * share)]!.toFixed(3));
-  return { recordsPerSecond, p50Ms: at(0.5), p99Ms: at(0.99) };
+  return { recordsPerSecond: Math.round(perSecond * recordsPerBatch), ...latencies.summary(3) };
 }
 
 /** Appends one record at a time to each of 64 logs. */
@@ -86,17 +74,11 @@ async function appendsToMany(groups: 'own' | 'shared') {
   const leaders = members.map((logs) => logs.find((log) => log.member.isLeader)!);
   const targets = groups === 'own' ? leaders : names.map((name) => leaders[0]!.carried(name));
   const run = async (ms: number) => {
-    const [startedMs, startedCpu] = [performance.now(), process.cpuUsage()];
-    let appended = 0;
-    const client = async (log: (typeof targets)[number]): Promise<void> => {
-      for (; performance.now() - startedMs < ms; appended += 1) await log.append(encodeBatch([record]));
-    };
-    await Promise.all(targets.map(client));
+    const startedCpu = process.cpuUsage();
+    const append = (caller: number): Promise<unknown> => targets[caller]!.append(encodeBatch([record]));
+    const { calls, perSecond } = await keepInFlight({ inFlight: targets.length, ms }, append);
     const { user, system } = process.cpuUsage(startedCpu);
-    return {
-      appendsPerSecond: Math.round((appended * 1000) / (performance.now() - startedMs)),
-      cpuMsPerAppend: Number(((user + system) / 1000 / appended).toFixed(3)),
-    };
+    return { appendsPerSecond: Math.round(perSecond), cpuMsPerAppend: rounded((user + system) / 1000 / calls, 3) };
   };
   // V8 compiles the code in the first seconds.
   await run(flags.seconds * 1000);
@@ -142,10 +124,10 @@ function fullTable(count: number, batchesEach: number) {
   const [, decodeMs] = timed(() => decodeProducers(bytes));
   const [, cloneMs] = timed(() => table.clone());
   const checkpointMb = bytes.length / 2 ** 20;
-  const rounded = Object.entries({ heldMb, checkpointMb, encodeMs, decodeMs, cloneMs }).map(
+  const figures = Object.entries({ heldMb, checkpointMb, encodeMs, decodeMs, cloneMs }).map(
     ([name, value]) => [name, Math.round(value)] as const,
   );
-  return { producers: count, batchesEach, ...Object.fromEntries(rounded) };
+  return { producers: count, batchesEach, ...Object.fromEntries(figures) };
 }
 
 function heldBytes(): number {
@@ -156,16 +138,4 @@ function heldBytes(): number {
 function timed<T>(run: () => T): readonly [T, number] {
   const startedMs = performance.now();
   return [run(), performance.now() - startedMs];
-}
-
-function readFlags(): { readonly seconds: number; readonly json: boolean } {
-  try {
-    const { values } = parseArgs({
-      options: { seconds: { type: 'string' }, json: { type: 'boolean', default: false } },
-    });
-    return { seconds: integerFlag('--seconds', values.seconds, 1, 600) ?? 2, json: values.json };
-  } catch (error) {
-    console.error(`${(error as Error).message}\nusage: bench [--seconds N] [--json]`);
-    process.exit(2);
-  }
 }

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { medianOf, ratiosOf, type SystemResult } from '../../../bench/peers/report.js';
+import { ratiosOf, type SystemResult, summaryOf } from '../../../bench/peers/report.js';
 
 /** The same speed in all cases. */
 function result(recordsPerSecond: number, p50Ms: number, peakRssMb = 100): SystemResult {
@@ -8,9 +8,9 @@ function result(recordsPerSecond: number, p50Ms: number, peakRssMb = 100): Syste
   return { one: speed, inFlight64: speed, inFlight1000: speed, most: speed, read, peakRssMb };
 }
 
-describe('medianOf', () => {
+describe('summaryOf', () => {
   it('takes the round with the median speed, and the highest memory', () => {
-    expect(medianOf([result(300, 1, 120), result(100, 3, 150), result(200, 2, 110)])).toEqual(result(200, 2, 150));
+    expect(summaryOf([result(300, 1, 120), result(100, 3, 150), result(200, 2, 110)])).toEqual(result(200, 2, 150));
   });
 });
 

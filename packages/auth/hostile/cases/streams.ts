@@ -1,5 +1,6 @@
 import { strict as assert } from 'node:assert';
 import { constants } from 'node:http2';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { always, type Case } from '../case.js';
 import type { Ground } from '../ground.js';
 import { framed, RawConnection } from '../raw.js';
@@ -16,7 +17,6 @@ async function withRaw(ground: Ground, act: (raw: RawConnection) => Promise<unkn
 
 /** An empty request. */
 const fromTheStart = framed(Buffer.alloc(0));
-const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
 /** Authenticated clients that waste resources. */
 export const streamCases: readonly Case[] = [
@@ -38,7 +38,7 @@ export const streamCases: readonly Case[] = [
         for (let at = 0; at < 100 && !raw.session.destroyed; at += 1) {
           raw.open('/log.v1.Log/ProduceStream').close(constants.NGHTTP2_CANCEL);
         }
-        await pause(1);
+        await sleep(1);
       }
       await ground.callAsAlice();
     }),
@@ -53,7 +53,7 @@ export const streamCases: readonly Case[] = [
       await ground.eventually('the streams are open', ({ openCalls }) => openCalls >= 20);
       for (let time = 0; time < 20; time += 1) {
         await ground.callAsAlice();
-        await pause(50);
+        await sleep(50);
       }
     }),
   ),
@@ -72,7 +72,7 @@ export const streamCases: readonly Case[] = [
       await new Promise((resolve) => raw.session.once('remoteSettings', resolve));
       for (let round = 0; round < 500 && !raw.session.destroyed; round += 1) {
         for (let at = 0; at < 10 && !raw.session.destroyed; at += 1) raw.session.ping(() => {});
-        await pause(1);
+        await sleep(1);
       }
     }),
   ),

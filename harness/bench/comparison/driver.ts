@@ -1,7 +1,7 @@
 import { type ChildProcessByStdio, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
-import { within } from './serving.js';
+import { within } from '../../cluster/waiting.js';
 
 /**
  * A client in a process of its own, which stays for all rounds so that its code stays compiled. It

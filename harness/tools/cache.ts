@@ -1,19 +1,36 @@
 /**
- * The programs of other systems, in a cache directory outside of the source tree. Each is built or
- * downloaded once.
+ * The programs of other systems and of earlier releases, in a cache directory outside of the source
+ * tree. Each is built or downloaded once.
  */
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { existsSync } from 'node:fs';
-import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { existsSync, rmSync } from 'node:fs';
+import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { basename, join } from 'node:path';
 import { promisify } from 'node:util';
 
-const run = promisify(execFile);
-const cacheDirectory = join(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'commitlog', 'tools');
+const cacheDirectory = join(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'commitlog');
 const buildMsMax = 30 * 60_000;
 const downloadMsMax = 5 * 60_000;
+
+const exiting = new AbortController();
+process.on('exit', () => exiting.abort());
+
+/** Runs a program such as a compiler, which ends with this process. Returns its output. */
+export async function runTool([command, ...args]: readonly string[], cwd?: string): Promise<string> {
+  const options = {
+    cwd,
+    signal: exiting.signal,
+    timeout: buildMsMax,
+    maxBuffer: 2 ** 26,
+    killSignal: 'SIGINT',
+  } as const;
+  const { stdout } = await promisify(execFile)(command!, args, options).catch((error: NodeJS.ErrnoException) => {
+    throw error.code === 'ENOENT' ? new Error(`expected the command \`${command}\` on PATH: install it`) : error;
+  });
+  return stdout;
+}
 
 /** A program in Go, such as `{ name: 'etcd', module: 'go.etcd.io/etcd/server/v3', version }`. */
 export interface GoProgram {
@@ -22,8 +39,8 @@ export interface GoProgram {
   readonly version: string;
 }
 
-export function pathOf({ name, version }: GoProgram): string {
-  return join(cacheDirectory, `${name}-${version}`, name);
+export function builtPathOf({ name, version }: GoProgram): string {
+  return join(cacheDirectory, 'tools', `${name}-${version}`, name);
 }
 
 /**
@@ -32,21 +49,11 @@ export function pathOf({ name, version }: GoProgram): string {
  *
  * @throws Error without Go
  */
-export async function build(program: GoProgram, signal: AbortSignal): Promise<void> {
-  const { name, module, version } = program;
-  await once(`${name}-${version}`, `building ${name} ${version} with Go`, async (cwd) => {
-    const options = { cwd, signal, timeout: buildMsMax, maxBuffer: 2 ** 26, killSignal: 'SIGINT' } as const;
-    const go = async (...args: readonly string[]): Promise<void> => {
-      await run('go', args, options).catch((error: NodeJS.ErrnoException) => {
-        if (error.code !== 'ENOENT') throw error;
-        throw new Error(
-          `${name} is built with Go, but there is no command \`go\`: install Go, or leave it out with --systems`,
-        );
-      });
-    };
-    await go('mod', 'init', 'peer');
-    await go('get', `${module}@v${version}`);
-    await go('build', '-o', name, module);
+export async function buildWithGo({ name, module, version }: GoProgram): Promise<undefined> {
+  await cached(`tools/${name}-${version}`, `building ${name} ${version} with Go`, async (cwd) => {
+    await runTool(['go', 'mod', 'init', 'peer'], cwd);
+    await runTool(['go', 'get', `${module}@v${version}`], cwd);
+    await runTool(['go', 'build', '-o', name, module], cwd);
   });
 }
 
@@ -55,20 +62,16 @@ export async function build(program: GoProgram, signal: AbortSignal): Promise<vo
  *
  * @returns the directory with its `node_modules`
  */
-export async function install(name: string, version: string, signal: AbortSignal): Promise<string> {
-  return await once(`${name.replace(/\W+/g, '-')}-${version}`, `installing ${name} ${version}`, async (cwd) => {
-    await run('npm', ['install', '--prefix', cwd, '--no-audit', '--no-fund', `${name}@${version}`], {
-      cwd,
-      signal,
-      timeout: downloadMsMax,
-    });
+export async function installFromNpm(name: string, version: string): Promise<string> {
+  return await cached(`tools/${name.replace(/\W+/g, '-')}-${version}`, `installing ${name} ${version}`, async (cwd) => {
+    await runTool(['npm', 'install', '--prefix', cwd, '--no-audit', '--no-fund', `${name}@${version}`], cwd);
   });
 }
 
 /** Whether {@link download} can return that directory. */
 export async function canDownload(name: string): Promise<boolean> {
-  if (existsSync(join(cacheDirectory, name)) || process.env.MAVEN_REPOSITORY) return true;
-  return await run('mvn', ['--version']).then(
+  if (existsSync(join(cacheDirectory, 'tools', name)) || process.env.MAVEN_REPOSITORY) return true;
+  return await runTool(['mvn', '--version']).then(
     () => true,
     () => false,
   );
@@ -80,14 +83,14 @@ export async function canDownload(name: string): Promise<boolean> {
  * @param list lines with a SHA-256 checksum and a path, as `sha256sum` prints them
  * @returns the directory with the files
  */
-export async function download(name: string, list: string, signal: AbortSignal): Promise<string> {
+export async function download(name: string, list: string): Promise<string> {
   const jars = list
     .trim()
     .split('\n')
     .map((line) => line.split(/\s+/) as [checksum: string, path: string]);
-  return await once(name, `downloading ${name}`, async (directory) => {
+  return await cached(`tools/${name}`, `downloading ${name}`, async (directory) => {
     const paths = jars.map(([, path]) => path);
-    await (process.env.MAVEN_REPOSITORY ? fetchJars : copyJarsWithMaven)(paths, directory, signal);
+    await (process.env.MAVEN_REPOSITORY ? fetchJars : copyJarsWithMaven)(paths, directory);
     for (const [checksum, path] of jars) {
       const bytes = await readFile(join(directory, basename(path)));
       const got = createHash('sha256').update(bytes).digest('hex');
@@ -96,17 +99,17 @@ export async function download(name: string, list: string, signal: AbortSignal):
   });
 }
 
-async function fetchJars(paths: readonly string[], directory: string, signal: AbortSignal): Promise<void> {
+async function fetchJars(paths: readonly string[], directory: string): Promise<void> {
   for (const path of paths) {
     const response = await fetch(`${process.env.MAVEN_REPOSITORY}/${path}`, {
-      signal: AbortSignal.any([signal, AbortSignal.timeout(downloadMsMax)]),
+      signal: AbortSignal.timeout(downloadMsMax),
     });
     if (!response.ok) throw new Error(`${response.url}: expected a file, got the status ${response.status}`);
     await writeFile(join(directory, basename(path)), Buffer.from(await response.arrayBuffer()));
   }
 }
 
-async function copyJarsWithMaven(paths: readonly string[], cwd: string, signal: AbortSignal): Promise<void> {
+async function copyJarsWithMaven(paths: readonly string[], cwd: string): Promise<void> {
   const dependencies = paths.map((path) => {
     const [, group, artifact, version] = /^(.+)\/([^/]+)\/([^/]+)\/[^/]+$/.exec(path)!;
     return `<dependency>
@@ -120,7 +123,7 @@ async function copyJarsWithMaven(paths: readonly string[], cwd: string, signal: 
   </project>`;
   await writeFile(join(cwd, 'pom.xml'), project);
   const args = ['--batch-mode', '--quiet', 'dependency:copy-dependencies', `-DoutputDirectory=${cwd}`];
-  await run('mvn', args, { cwd, signal, timeout: buildMsMax }).catch((error: Error & { stdout?: string }) => {
+  await runTool(['mvn', ...args], cwd).catch((error: Error & { stdout?: string }) => {
     throw new Error(`expected MAVEN_REPOSITORY or a working \`mvn\`, got: ${error.stdout || error.message}`);
   });
 }
@@ -130,11 +133,13 @@ async function copyJarsWithMaven(paths: readonly string[], cwd: string, signal: 
  *
  * @returns its path
  */
-export async function once(name: string, what: string, fill: (directory: string) => Promise<void>): Promise<string> {
+export async function cached(name: string, what: string, fill: (directory: string) => Promise<void>): Promise<string> {
   const directory = join(cacheDirectory, name);
   if (existsSync(directory)) return directory;
   console.error(`${what}, once, into ${directory}`);
   const draft = `${directory}.${process.pid}`;
+  const removeDraft = (): void => rmSync(draft, { recursive: true, force: true });
+  process.on('exit', removeDraft);
   try {
     await mkdir(draft, { recursive: true });
     await fill(draft);
@@ -144,6 +149,7 @@ export async function once(name: string, what: string, fill: (directory: string)
     });
     return directory;
   } finally {
-    await rm(draft, { recursive: true, force: true });
+    process.off('exit', removeDraft);
+    removeDraft();
   }
 }

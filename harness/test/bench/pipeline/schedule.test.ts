@@ -1,14 +1,17 @@
 import { expect, it } from 'vitest';
-import { Comparison } from '../../../bench/pipeline/comparison.js';
-import { type Case, parseFlags } from '../../../bench/pipeline/flags.js';
+import { parseFlags } from '../../../../scripts/kit/flags.js';
+import { Turns } from '../../../bench/comparison/turns.js';
+import { type Case, flagTable, type SystemName } from '../../../bench/pipeline/flags.js';
+import { Schedule } from '../../../bench/pipeline/schedule.js';
 
 const round = { recordsPerSecond: 1, p50Ms: 1, p99Ms: 1, repeated: 0, serverCores: 1, waitingCores: 0, peakRssMb: 1 };
 
 /** The step `fatal` breaks its system until that starts again. */
 async function compare(args: string, fatal?: string) {
-  const flags = parseFlags(['--systems', 'commitlog,kafka', ...args.split(' ')]);
+  const flags = parseFlags(flagTable, args.split(' '));
+  const systems = ['commitlog', 'kafka'] as const;
   const steps: string[] = [];
-  const start = async (name: string) => {
+  const start = async (name: SystemName) => {
     let isBroken = false;
     return {
       async run({ partitions }: Case) {
@@ -23,10 +26,11 @@ async function compare(args: string, fatal?: string) {
       stop: async () => undefined,
     };
   };
-  const comparison = new Comparison(flags, { start, say: () => undefined, signal: new AbortController().signal });
-  await comparison.run();
-  const rounds = flags.systems.map((name) => flags.cases.map((load) => comparison.roundsOf(name, load).length));
-  return { steps: steps.join(', '), rounds, failures: comparison.failures };
+  const turns = new Turns(start, () => undefined);
+  const schedule = new Schedule(flags, turns);
+  await schedule.run(systems);
+  const rounds = systems.map((name) => flags.cases.map((load) => schedule.roundsOf(name, load).length));
+  return { steps: steps.join(', '), rounds, failures: turns.failures };
 }
 
 it('warms each system once, alternates, and measures large logs last', async () => {

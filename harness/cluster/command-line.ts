@@ -1,0 +1,28 @@
+import { execFile } from 'node:child_process';
+import { promisify } from 'node:util';
+import type { ProcessCluster } from './process-cluster.js';
+import { installedProgram } from './process-cluster.js';
+
+const execute = promisify(execFile);
+
+/**
+ * Runs the command line as `writer` against a cluster, in the cluster's directory.
+ *
+ * @param main default: that of the installed command
+ * @returns its standard output
+ * @throws Error unless it exits with 0
+ */
+export async function runCommand(
+  cluster: ProcessCluster,
+  args: readonly string[],
+  { main = installedProgram[0]!, input = '' }: { readonly main?: string; readonly input?: string | undefined } = {},
+): Promise<string> {
+  const { ca, cert, key } = cluster.tlsFiles('writer');
+  const env = {
+    ...{ COMMITLOG_TLS_CA: ca, COMMITLOG_TLS_CERT: cert, COMMITLOG_TLS_KEY: key, COMMITLOG_DEADLINE: '2min' },
+    COMMITLOG_SERVERS: cluster.nodes.map((node) => cluster.addressOf(node)).join(','),
+  };
+  const running = execute(process.execPath, [main, ...args], { cwd: cluster.dir, env });
+  running.child.stdin!.end(input);
+  return (await running).stdout;
+}
