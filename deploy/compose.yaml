@@ -95,7 +95,7 @@ services:
       - source: prometheus
         target: /etc/prometheus/prometheus.yml
     volumes:
-      - ./monitoring/alerts.yaml:/etc/prometheus/alerts.yaml:ro
+      - ./helm/commitlog/files/alerts.yaml:/etc/prometheus/alerts.yaml:ro
       - prometheus:/prometheus
 
   grafana:
@@ -110,7 +110,7 @@ services:
       - source: grafana-dashboards
         target: /etc/grafana/provisioning/dashboards/commitlog.yaml
     volumes:
-      - ./monitoring/dashboard.json:/etc/dashboards/commitlog.json:ro
+      - ./helm/commitlog/files/dashboard.json:/etc/dashboards/commitlog.json:ro
 
 configs:
   prometheus:

@@ -59,7 +59,7 @@ if (process.env.KAFKA_COMMANDS !== undefined) await useKafka(process.env.KAFKA_C
 await succeeds('certificates');
 
 mkdirSync(join(dir, 'prometheus'));
-copyFileSync(join(repository, 'deploy/monitoring/alerts.yaml'), join(dir, 'prometheus/alerts.yaml'));
+copyFileSync(join(repository, 'deploy/helm/commitlog/files/alerts.yaml'), join(dir, 'prometheus/alerts.yaml'));
 const prometheus = await Prometheus.start(join(dir, 'prometheus'), configs.prometheus!.content, 9090);
 const reachesAll = async (): Promise<boolean> => (await prometheus.count('up == 1')) >= node.size;
 await until('Prometheus reaches all nodes', reachesAll, { timeoutMs: targetsMs, pauseMs: 200 });

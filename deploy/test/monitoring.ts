@@ -12,7 +12,9 @@ import { Prometheus } from './prometheus.js';
 import { toolPath } from './tools.js';
 
 const run = promisify(execFile);
-const folder = join(repository, 'deploy/monitoring');
+const alertTests = join(repository, 'deploy/test/alerts.test.yaml');
+/** Helm reads only files inside the chart, so all other ways to deploy use these, too. */
+const folder = join(repository, 'deploy/helm/commitlog/files');
 
 /** Time that a busy machine may take until all panels have data. */
 const dataMs = 60_000;
@@ -37,18 +39,11 @@ interface AlertTests {
  */
 export async function checkMonitoring(): Promise<Readonly<Record<string, number>>> {
   const read = (name: string): Promise<string> => readFile(join(folder, name), 'utf8');
-  // Helm reads only files inside the chart, and npm packs no symbolic links.
-  for (const name of ['alerts.yaml', 'dashboard.json']) {
-    const copy = `deploy/helm/commitlog/files/${name}`;
-    if ((await readFile(join(repository, copy), 'utf8')) !== (await read(name))) {
-      throw new Error(`the chart's copy differs: cp deploy/monitoring/${name} ${copy}`);
-    }
-  }
   const dashboard = JSON.parse(await read('dashboard.json')) as Dashboard;
   const alerts = (parse(await read('alerts.yaml')) as Alerts).groups.flatMap(({ rules }) => rules);
   await testAlerts(
     alerts.map(({ alert }) => alert),
-    parse(await read('alerts.test.yaml')) as AlertTests,
+    parse(await readFile(alertTests, 'utf8')) as AlertTests,
   );
   const queries = dashboard.panels.flatMap(({ title, targets = [] }) => targets.map(({ expr }) => ({ title, expr })));
   const expressions = [...alerts, ...queries].map(({ expr }) => expr);
@@ -83,7 +78,7 @@ export async function checkMonitoring(): Promise<Readonly<Record<string, number>
 
 /** Runs the tests of the alerts, and checks that each alert has one in which it fires. */
 async function testAlerts(names: readonly string[], { tests }: AlertTests): Promise<void> {
-  await run(await toolPath('promtool'), ['test', 'rules', 'alerts.test.yaml'], { cwd: folder });
+  await run(await toolPath('promtool'), ['test', 'rules', alertTests]);
   const cases = tests.flatMap((test) => test.alert_rule_test);
   const firing = new Set(cases.filter((each) => each.exp_alerts.length > 0).map(({ alertname }) => alertname));
   const untested = names.filter((name) => !firing.has(name));

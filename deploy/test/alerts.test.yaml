@@ -1,5 +1,5 @@
 # Tests of alerts.yaml, run by `promtool test rules`. Values are one minute apart.
-rule_files: [alerts.yaml]
+rule_files: [../helm/commitlog/files/alerts.yaml]
 evaluation_interval: 30s
 tests:
   - name: no node knows a leader
