@@ -179,9 +179,6 @@ importers:
       '@platformatic/kafka':
         specifier: 1.35.0
         version: 1.35.0
-      fast-check:
-        specifier: 'catalog:'
-        version: 4.10.2
       kafkajs:
         specifier: 2.2.4
         version: 2.2.4
@@ -266,9 +263,6 @@ importers:
       '@commitlog/agent':
         specifier: workspace:^
         version: link:../agent
-      '@commitlog/auth':
-        specifier: workspace:^
-        version: link:../../packages/auth
       '@commitlog/kv':
         specifier: workspace:^
         version: link:../../packages/kv

@@ -1,6 +1,6 @@
 import { ProcessCluster, type ProcessSettings } from '../cluster/process-cluster.js';
 
-/** Three nodes that serve plain HTTP without access control. Resolves when one of them can fail. */
+/** Three nodes that serve plain HTTP without access control. Resolves when one can fail. */
 export async function launchHttp({ flags = [], ...settings }: ProcessSettings = {}): Promise<ProcessCluster> {
   const http = { isInsecure: true, hasHttp: true, flags: ['--http-origins', '*', ...flags] };
   const cluster = await ProcessCluster.launch({ ...settings, ...http });
