@@ -14,6 +14,8 @@ export interface TurnsSettings {
   readonly growthMax: number;
   /** Number of requests that never wait. */
   readonly placesMin: number;
+  /** By how much each running request may delay the first answer. Default: 0. */
+  readonly workMs?: number;
 }
 
 const placesMax = 4096;
@@ -60,7 +62,9 @@ export class Turns implements RoundMember {
 
   /** After this time without any answer, the running requests no longer hold up the others. */
   get stallMs(): number {
-    return this.#isStalled ? stallMs : this.answerTime.overdueMs(stallMs);
+    if (this.#isStalled) return stallMs;
+    const { workMs = 0, placesMin } = this.#settings;
+    return Math.max(this.answerTime.overdueMs(stallMs), workMs * Math.min(this.#running.size, placesMin));
   }
 
   get isStarved(): boolean {
@@ -144,9 +148,9 @@ export class Turns implements RoundMember {
       if (this.#waiting.size === 0) return;
       // A server that has answered everything is not silent. Its logs wait for the next round.
       const silent = this.#hasAnswer || this.#running.size === 0 ? 0 : silentBefore + 1;
-      this.#watch(silent % checksMax);
       if (silent === checksMax) this.#passStuck();
-      else this.#advance();
+      this.#watch(silent % checksMax);
+      this.#advance();
     });
   }
 
@@ -156,15 +160,15 @@ export class Turns implements RoundMember {
     this.#places = Math.min(placesMax, wanted, this.#places * this.#settings.growthMax);
     this.#isStalled = true;
     this.#running.clear();
-    this.#advance();
   }
 }
 
 /**
  * Openings that begin together share a lookup, a transaction of the catalog, its confirmation, and
- * the writes of a carrier. They get more places, and may wait longer in the server.
+ * the writes of a carrier. They get more places, and may wait longer in the server. While it
+ * creates their logs, further openings and lookups would only delay its first answer.
  */
-const ofOpens: TurnsSettings = { queueMs: 200, growthMax: 2, placesMin: 128 };
+const ofOpens: TurnsSettings = { queueMs: 200, growthMax: 2, placesMin: 128, workMs: 50 };
 /** All logs of a silent leader must send: only an unanswered batch makes a log seek a new one. */
 const ofAppends: TurnsSettings = { queueMs: 20, growthMax: Number.POSITIVE_INFINITY, placesMin: 8 };
 /** Number of leaders that are remembered. Servers may get a new address with each restart. */

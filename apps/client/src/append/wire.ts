@@ -329,13 +329,14 @@ export class ProducerWire implements Wire {
   }
 
   /** Asks for a new leader when an answer is overdue: the connection to a paused one stays open. */
-  #watchStall(delayMs?: number): void {
+  #watchStall(delayMs = Number.POSITIVE_INFINITY): void {
     const { clock } = this.#with;
-    this.#stallTimer ??= clock.after(delayMs ?? this.#turnsFor('send').stallMs, () => {
+    this.#stallTimer ??= clock.after(Math.min(delayMs, this.#turnsFor('send').stallMs), () => {
       this.#stallTimer = undefined;
       const [sentAtMs] = this.#unanswered;
       if (sentAtMs === undefined) return;
-      const leftMs = Math.max(sentAtMs, this.#answeredAtMs) + this.#turnsFor('send').stallMs - clock.monotonicMs();
+      const stallMs = Math.max(this.#turnsFor('send').stallMs, this.#turn?.of.stallMs ?? 0);
+      const leftMs = Math.max(sentAtMs, this.#answeredAtMs) + stallMs - clock.monotonicMs();
       if (leftMs >= 1) return this.#watchStall(leftMs);
       this.#findLeader();
       this.#watchStall();

@@ -56,6 +56,20 @@ test('the producers of a hundred partitions are opened together', () => {
   expect(opens.delays(() => {})).toBe(false);
 });
 
+test('slow openings get time before more begin, and all begin within the default deadline', async () => {
+  const clock = new VirtualClock();
+  const { opens } = new ClientTurns(clock);
+  const begun: Turn[] = [];
+  for (let log = 0; log < 1000; log += 1) {
+    const request = () => opens.delays(request) || begun.push(opens.begin());
+    request();
+  }
+  await clock.pass(5000);
+  expect(begun).toHaveLength(128);
+  await clock.pass(4000);
+  expect(begun).toHaveLength(1000);
+});
+
 /** Gives a server many waiting logs. Returns their turns, as they begin. */
 function crowd(turns: Turns, answerMs: number, logs = 100) {
   turns.end(turns.begin(), true);
