@@ -14,8 +14,6 @@ export interface TurnsSettings {
   readonly growthMax: number;
   /** Number of requests that never wait. */
   readonly placesMin: number;
-  /** By how much each running request may delay the first answer. Default: 0. */
-  readonly workMs?: number;
 }
 
 const placesMax = 4096;
@@ -27,6 +25,8 @@ const stallMs = 1000;
 const checksMax = 4;
 /** A starved server's mean answer takes twice as long as its fastest one, and this much more. */
 const starvedMs = 300;
+/** After a lookup, new logs get twice its time to become ready, but at most this. */
+const preparingMsMax = 4000;
 
 /**
  * Limits how many logs have a request under way, once the answers become slow. The others wait in
@@ -50,6 +50,8 @@ export class Turns implements RoundMember {
   /** The server has had its extra time, and has not answered since. */
   #isStalled = false;
   #timer: Timer | undefined;
+  #lookups = 0;
+  #preparingUntilMs = Number.NEGATIVE_INFINITY;
 
   /** @param rounds give out the places while the server is starved */
   constructor(settings: TurnsSettings, clock: Clock, rounds?: Rounds) {
@@ -62,9 +64,7 @@ export class Turns implements RoundMember {
 
   /** After this time without any answer, the running requests no longer hold up the others. */
   get stallMs(): number {
-    if (this.#isStalled) return stallMs;
-    const { workMs = 0, placesMin } = this.#settings;
-    return Math.max(this.answerTime.overdueMs(stallMs), workMs * Math.min(this.#running.size, placesMin));
+    return this.#isStalled ? stallMs : this.answerTime.overdueMs(stallMs);
   }
 
   get isStarved(): boolean {
@@ -75,6 +75,22 @@ export class Turns implements RoundMember {
   get unanswered(): number {
     const sinceMs = this.#clock.monotonicMs() - this.stallMs;
     return [...this.#running].filter(({ beganMs }) => beganMs > sinceMs).length;
+  }
+
+  /** Whether the servers seem to create logs. Further requests would only delay their answers. */
+  get #isPreparing(): boolean {
+    return this.#lookups > 0 || this.#clock.monotonicMs() < this.#preparingUntilMs;
+  }
+
+  /** Waits for the first lookup of a log. It is slow if a busy cluster must place the log. */
+  async awaitLookup(lookup: Promise<unknown>): Promise<void> {
+    const sinceMs = this.#clock.monotonicMs();
+    this.#lookups += 1;
+    await lookup.finally(() => {
+      this.#lookups -= 1;
+    });
+    const nowMs = this.#clock.monotonicMs();
+    this.#preparingUntilMs = Math.max(this.#preparingUntilMs, nowMs + Math.min(2 * (nowMs - sinceMs), preparingMsMax));
   }
 
   /** Whether a request must wait. Then `resume` is called once, when it may begin. */
@@ -147,10 +163,10 @@ export class Turns implements RoundMember {
       this.#timer = undefined;
       if (this.#waiting.size === 0) return;
       // A server that has answered everything is not silent. Its logs wait for the next round.
-      const silent = this.#hasAnswer || this.#running.size === 0 ? 0 : silentBefore + 1;
-      if (silent === checksMax) this.#passStuck();
+      const silent = this.#hasAnswer || this.#running.size === 0 || this.#isPreparing ? 0 : silentBefore + 1;
       this.#watch(silent % checksMax);
-      this.#advance();
+      if (silent === checksMax) this.#passStuck();
+      else this.#advance();
     });
   }
 
@@ -160,15 +176,15 @@ export class Turns implements RoundMember {
     this.#places = Math.min(placesMax, wanted, this.#places * this.#settings.growthMax);
     this.#isStalled = true;
     this.#running.clear();
+    this.#advance();
   }
 }
 
 /**
  * Openings that begin together share a lookup, a transaction of the catalog, its confirmation, and
- * the writes of a carrier. They get more places, and may wait longer in the server. While it
- * creates their logs, further openings and lookups would only delay its first answer.
+ * the writes of a carrier. They get more places, and may wait longer in the server.
  */
-const ofOpens: TurnsSettings = { queueMs: 200, growthMax: 2, placesMin: 128, workMs: 50 };
+const ofOpens: TurnsSettings = { queueMs: 200, growthMax: 2, placesMin: 128 };
 /** All logs of a silent leader must send: only an unanswered batch makes a log seek a new one. */
 const ofAppends: TurnsSettings = { queueMs: 20, growthMax: Number.POSITIVE_INFINITY, placesMin: 8 };
 /** Number of leaders that are remembered. Servers may get a new address with each restart. */

@@ -127,9 +127,9 @@ export class ProducerWire implements Wire {
     this.#hasLeaderChanged = false;
     this.#watchStall();
     const settings = { signal: attempt.abort.signal, timeoutMs: deadlineMs };
-    const { client, directory } = this.#with;
+    const { client, directory, turns, clock } = this.#with;
     // A lazy client has asked no server about the cluster yet.
-    const known = directory.term === 0 ? directory.refresh() : undefined;
+    const known = directory.term === 0 ? turns.opens.awaitLookup(directory.refresh()) : undefined;
     const opened = client.openProducer(request, settings).then((response) => {
       this.#partitioning ??= directory.partitioning;
       // A group checks the id of its output instead.
@@ -138,7 +138,10 @@ export class ProducerWire implements Wire {
     });
     Promise.all([opened, known]).then(
       ([{ producerId, epoch, inFlightMax, lastOffset, logId }]) => {
-        if (this.#attempt === attempt) this.#endTurn(true);
+        if (this.#attempt === attempt) {
+          turns.opens.answerTime.note(clock.monotonicMs() - this.#unanswered[0]!);
+          this.#endTurn(true);
+        }
         if (!this.#over(attempt)) return;
         const last = lastOffset === undefined ? undefined : Number(lastOffset);
         this.#sender!.opened({
@@ -329,14 +332,13 @@ export class ProducerWire implements Wire {
   }
 
   /** Asks for a new leader when an answer is overdue: the connection to a paused one stays open. */
-  #watchStall(delayMs = Number.POSITIVE_INFINITY): void {
+  #watchStall(delayMs?: number): void {
     const { clock } = this.#with;
-    this.#stallTimer ??= clock.after(Math.min(delayMs, this.#turnsFor('send').stallMs), () => {
+    this.#stallTimer ??= clock.after(delayMs ?? this.#turnsFor('send').stallMs, () => {
       this.#stallTimer = undefined;
       const [sentAtMs] = this.#unanswered;
       if (sentAtMs === undefined) return;
-      const stallMs = Math.max(this.#turnsFor('send').stallMs, this.#turn?.of.stallMs ?? 0);
-      const leftMs = Math.max(sentAtMs, this.#answeredAtMs) + stallMs - clock.monotonicMs();
+      const leftMs = Math.max(sentAtMs, this.#answeredAtMs) + this.#turnsFor('send').stallMs - clock.monotonicMs();
       if (leftMs >= 1) return this.#watchStall(leftMs);
       this.#findLeader();
       this.#watchStall();

@@ -56,7 +56,7 @@ test('the producers of a hundred partitions are opened together', () => {
   expect(opens.delays(() => {})).toBe(false);
 });
 
-test('slow openings get time before more begin, and all begin within the default deadline', async () => {
+test('no further openings begin while a slow cluster places the first logs', async () => {
   const clock = new VirtualClock();
   const { opens } = new ClientTurns(clock);
   const begun: Turn[] = [];
@@ -64,9 +64,10 @@ test('slow openings get time before more begin, and all begin within the default
     const request = () => opens.delays(request) || begun.push(opens.begin());
     request();
   }
-  await clock.pass(5000);
+  void opens.awaitLookup(new Promise<void>((resolve) => clock.after(2000, resolve)));
+  await clock.pass(6000);
   expect(begun).toHaveLength(128);
-  await clock.pass(4000);
+  await clock.pass(3500);
   expect(begun).toHaveLength(1000);
 });
 
