@@ -4,6 +4,7 @@ import type { Caller } from './calls/call.js';
 import type { SessionOptions } from './calls/permissions.js';
 import { LogReader, type LogReaderComponents } from './reads/log-reader.js';
 import { StrayKeys } from './reads/stray-keys.js';
+import { Admission } from './requests/admission.js';
 import { LogRequests } from './requests/log-requests.js';
 import { OpenAttempts } from './requests/open-attempts.js';
 import { StreamUses, type StreamUsesComponents } from './requests/stream-uses.js';
@@ -33,8 +34,10 @@ export class Broker {
   constructor(components: BrokerComponents) {
     const routed = { ...components, router: new LogRouter(components) };
     this.#uses = new StreamUses({ clock: components.clock, report: components.reportUse });
+    const admission = new Admission({ ...routed, uses: this.#uses });
     this.#parts = {
       ...routed,
+      admission,
       uses: this.#uses,
       unansweredBytes: { sdk: 0, others: 0 },
       attempts: new OpenAttempts(),
@@ -42,7 +45,7 @@ export class Broker {
       locations: new LogLocations(routed),
       reader: new LogReader(routed),
       strayKeys: new StrayKeys(routed),
-      requests: new LogRequests(routed),
+      requests: new LogRequests({ ...routed, admission }),
     };
   }
 

@@ -1,9 +1,8 @@
 import { ApiError, requireLogName } from '@commitlog/api';
 import type { ServedLog } from '@commitlog/replicated-log';
 import type { Call, Caller } from './calls/call.js';
-import { readReplica } from './reads/replica-reads.js';
+import { confirmedBounds, readReplica } from './reads/replica-reads.js';
 import type { StallWatch } from './reads/stall-watch.js';
-import { confirmedBounds } from './requests/log-requests.js';
 import { appendToReplica, batchOf, openOnReplica, ownerOf } from './requests/replica-appends.js';
 import type { LogLeaders } from './routing/log-leaders.js';
 import type { Session } from './session.js';

@@ -30,6 +30,7 @@ export class Session {
   readonly #permissions: Permissions;
   #openedAppends: Appends | undefined;
 
+  /** @internal */
   constructor(caller: Caller, options: SessionOptions | undefined, components: SessionComponents) {
     this.#caller = caller;
     this.#permissions = new Permissions(caller, options);
@@ -113,7 +114,7 @@ export class Session {
 
   /** The bounds of a log, as its leader confirms them. Waits while a leader is elected. */
   async bounds(call: Call): Promise<LogBounds> {
-    return await this.#with.requests.bounds(this.#permissions.require('consume', call.log), this.#caller, call);
+    return await this.#with.reader.bounds(this.#permissions.require('consume', call.log), this.#caller, call);
   }
 
   /**
@@ -125,7 +126,7 @@ export class Session {
    */
   read(call: Call, options: ReadOptions): AsyncIterable<Slice> {
     const log = this.#permissions.require('consume', call.log);
-    return this.#with.reader.read({ ...call, log }, options, this.#caller);
+    return this.#with.reader.read({ ...call, log }, withoutAliases(options), this.#caller);
   }
 
   /** Searches a partition for keys whose hash selects another one, so that they can be deleted. */
@@ -145,4 +146,15 @@ export class Session {
     this.#openedAppends ??= new Appends(this.#caller, this.#permissions, this.#with);
     return this.#openedAppends;
   }
+}
+
+function withoutAliases(options: ReadOptions): ReadOptions {
+  // oxlint-disable-next-line typescript/no-deprecated -- released programs pass them
+  const { inherited, resumes, isRepeated, acceptsGaps = false } = options;
+  return {
+    ...options,
+    ...(inherited === false && { scope: 'stored', acceptsGaps }),
+    ...(isRepeated && { failover: 'client' }),
+    ...(resumes && { failover: 'node' }),
+  };
 }

@@ -329,7 +329,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'a leader that is cut off from the catalog accepts appends to a deleted log',
     patches: [
       {
-        file: 'packages/broker/src/routing/log-router.ts',
+        file: 'packages/broker/src/requests/admission.ts',
         find: 'if (isSealed(log, expectedMetadata))',
         replace: 'if (false)',
       },
@@ -362,7 +362,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'a node loses the stream to the leader, and tells its client that nothing was appended',
     patches: [
       {
-        file: 'packages/broker/src/requests/forwarded-appends.ts',
+        file: 'packages/broker/src/requests/forwarder.ts',
         find: "new ApiError('OUTCOME_UNKNOWN', message)",
         replace: "new ApiError('NO_LEADER', message)",
       },
@@ -382,16 +382,14 @@ export const mutants: readonly Mutant[] = [
   {
     name: 'refused-when-busy',
     trap: 'a log without room refuses a batch, and later ones pass',
-    patches: [
-      { file: 'packages/broker/src/requests/hold.ts', find: "forRoom && code === 'OVERLOADED'", replace: 'false' },
-    ],
+    patches: [{ file: 'packages/broker/src/routing/hold.ts', find: 'forRoom && needsTurn', replace: 'false' }],
   },
   {
     name: 'refused-during-a-move',
     trap: 'a log that moves or changes its leader refuses a batch, and later ones pass',
     patches: [
       {
-        file: 'packages/broker/src/requests/hold.ts',
+        file: 'packages/broker/src/routing/hold.ts',
         find: 'needsLeader ? forLeader :',
         replace: 'needsLeader ? false :',
       },

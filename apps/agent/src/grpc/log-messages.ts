@@ -79,11 +79,11 @@ export function readOptionsOf(
     maxBytes: Math.min(responseBytesMax || batchBytesMaxDefault, batchBytesMaxDefault),
     decompresses: !acceptsLz4,
     hasForksOnly: forkSource,
-    acceptsGaps: request.acceptsGaps,
+    acceptsGaps: request.acceptsGaps ?? false,
     withStubs: request.withStubs,
     // Backups and other nodes read each log by itself. A client may continue on any node, so all
     // must answer alike.
-    inherited: !forkSource && timesForwarded === 0 && features.has('forkReads'),
+    scope: !forkSource && timesForwarded === 0 && features.has('forkReads') ? 'whole' : 'stored',
   };
 }
 

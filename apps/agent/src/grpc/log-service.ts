@@ -39,6 +39,9 @@ export interface LogHandlersComponents extends Pick<Listener, 'addressOf' | 'fea
 /** Maximum number of unanswered appends on one stream. */
 const inFlightMax = 1024;
 
+/** The clients of `Consume` and `ConsumeStream` know neither forks nor gaps. */
+const byOffset = { scope: 'stored', acceptsGaps: false } as const;
+
 /** gRPC status of the older service for an offset outside the log. */
 const legacyOutOfRange = 404;
 
@@ -93,7 +96,7 @@ export class LogHandlers implements Handlers<typeof logV1.LogDefinition> {
     const [call, offset] = [callOf(request.log), requireOffset(request.offset)];
     try {
       let last: Slice | undefined;
-      for await (last of session.read(call, { from: { offset }, maxBytes: 1, inherited: false })) {
+      for await (last of session.read(call, { from: { offset }, maxBytes: 1, ...byOffset })) {
         for (const record of recordsFrom(last.bytes, offset)) return this.#responseOf(record);
       }
       const start = last?.startOffset ?? (await session.bounds(call)).startOffset;
@@ -114,11 +117,11 @@ export class LogHandlers implements Handlers<typeof logV1.LogDefinition> {
     try {
       // The older service lets a stream that starts beyond the end wait for its offset.
       if (this.#with.legacyClients) {
-        for await (const { nextOffset } of session.read(call, { from: 'end', inherited: false })) {
+        for await (const { nextOffset } of session.read(call, { from: 'end', ...byOffset })) {
           from.offset = Math.min(offset, nextOffset);
         }
       }
-      for await (const { bytes } of session.read(call, { from, follow: true, inherited: false })) {
+      for await (const { bytes } of session.read(call, { from, follow: true, ...byOffset })) {
         for (const record of recordsFrom(bytes, offset)) await responses.write(this.#responseOf(record));
       }
     } catch (error) {
@@ -161,7 +164,7 @@ export class LogHandlers implements Handlers<typeof logV1.LogDefinition> {
     { isRepeated = false }: { readonly isRepeated?: boolean } = {},
   ): Promise<void> {
     const { sessionOf, features } = this.#with;
-    const options = { ...readOptionsOf(request, context, features), isRepeated };
+    const options = { ...readOptionsOf(request, context, features), failover: isRepeated ? 'client' : 'none' } as const;
     for await (const slice of sessionOf(context).read(callOf(request.log, request.logId), options)) {
       await responses.write(readResponseOf(slice));
     }

@@ -179,7 +179,7 @@ export class ManyLogsService implements Handlers<typeof manyLogsV1.ManyLogsDefin
         const { responseBytesMax } = request;
         const shareBytes = Math.floor(preparedBytesMax / reads.size);
         const shared = { ...request, responseBytesMax: Math.min(responseBytesMax || shareBytes, shareBytes) };
-        const options = { ...readOptionsOf(shared, context, features), isRepeated: true };
+        const options = { ...readOptionsOf(shared, context, features), failover: 'client' } as const;
         for await (const slice of session.read(callOf(request.log, request.logId), options)) {
           await read.accepted();
           session.require('consume', request.log);

@@ -22,6 +22,8 @@ export interface PageRequest {
 
 /** A live read leaves a replica that gets no new records for this time. An election takes less. */
 const stallTimeoutMs = 2000;
+/** An HTTP client does not know the other nodes. */
+const failover = 'node' as const;
 
 /**
  * Clients and caches expect that the bytes at an offset never change, and responses have no keys.
@@ -42,7 +44,7 @@ export async function readPage(
   { linearizable }: { readonly linearizable: boolean },
 ): Promise<Values> {
   const call = { log: entry.log.name, logId: entry.log.id, entry };
-  const options = { from: positionOf(from, before), maxBytes: bytesMax, linearizable, resumes: true };
+  const options = { from: positionOf(from, before), maxBytes: bytesMax, linearizable, failover };
   const page = new PageValues(from, bytesMax);
   for await (const { bytes, nextOffset, endOffset, lineage } of session.read(call, options)) {
     page.lineage = lineage;
@@ -61,7 +63,7 @@ export async function lineageAt(
   if (from.offset === 0) return undefined;
   const call = { log: entry.log.name, logId: entry.log.id, entry };
   // Without `follow`, the leader would confirm the end once more.
-  for await (const { lineage } of session.read(call, { from, follow: true, resumes: true })) return lineage;
+  for await (const { lineage } of session.read(call, { from, follow: true, failover })) return lineage;
   return undefined;
 }
 
@@ -72,7 +74,7 @@ export async function* followPages(
   { from, bytesMax, lineage: before }: PageRequest,
 ): AsyncGenerator<Values & { readonly endOffset: number; readonly isClosed: boolean }, void, undefined> {
   const call = { log: entry.log.name, logId: entry.log.id, entry };
-  const options = { from: positionOf(from, before), maxBytes: bytesMax, follow: true, stallTimeoutMs, resumes: true };
+  const options = { from: positionOf(from, before), maxBytes: bytesMax, follow: true, stallTimeoutMs, failover };
   let next = from;
   for await (const { bytes, nextOffset, endOffset, lineage, isClosed = false } of session.read(call, options)) {
     if (bytes.length === 0 && isClosed) yield { values: [], next: nextOffset, lineage, endOffset, isClosed };

@@ -9,9 +9,8 @@ const stallTimeoutMs = 3000;
 export const readOptions: Omit<ReadOptions, 'from'> = {
   follow: true,
   decompresses: true,
-  acceptsGaps: true,
-  inherited: false,
-  resumes: true,
+  scope: 'stored',
+  failover: 'node',
   stallTimeoutMs,
 };
 export const readClosed: ApiError = new ApiError('CANCELLED', 'the client reads elsewhere');

@@ -66,7 +66,7 @@ async function positionOf(topic: Topic | KafkaError, index: number, time: number
   }
   if (time < 0) throw new ApiError('INVALID_REQUEST', `expected a time, ${latest} or ${earliest}, found ${time}`);
   // The only index of times is that of the appends.
-  const options = { from: { time }, linearizable: true, inherited: false, maxBytes: 1, acceptsGaps: true };
+  const options = { from: { time }, linearizable: true, scope: 'stored', maxBytes: 1 } as const;
   for await (const { bytes } of session.read({ log }, options)) {
     if (bytes.length > 0) return { offset: baseOffsetOf(bytes), timestamp: appendTimeOf(bytes) };
   }

@@ -14,25 +14,30 @@ export interface ReadOptions {
   readonly maxBytes?: number;
   /** Whether compressed batches are returned decompressed. Default: false. */
   readonly decompresses?: boolean;
-  /** Whether the caller can read a compacted log, whose offsets have gaps. Default: false. */
+  /** Whether the caller can read a compacted log, whose offsets have gaps. Default: by `scope`. */
   readonly acceptsGaps?: boolean | undefined;
   /** Whether a compacted log includes the stubs of replaced records. Default: false. */
   readonly withStubs?: boolean | undefined;
-  /** Whether a fork begins with the records that it has from its source. Default: true. */
-  readonly inherited?: boolean;
+  /**
+   * `whole`, the default: one record for each offset, so a fork begins with those of its source.
+   * `stored`: the records that the log stores itself, with the gaps of compaction.
+   */
+  readonly scope?: 'whole' | 'stored';
   /** Whether a deleted log that forks still need can be read. Default: false. */
   readonly hasForksOnly?: boolean;
   /** With `follow`: leave a replica that cannot get new records for this time. Default: stay. */
   readonly stallTimeoutMs?: number | undefined;
   /**
-   * Whether another replica continues if one fails after its first slice. Default: false, for
-   * clients that choose the next node themselves. They get `UNAVAILABLE`.
+   * Who continues if a replica fails after its first slice. `node`: this node, on another replica.
+   * Otherwise the read fails with `UNAVAILABLE`. A `client` repeats it on a node that stores the
+   * log, so it also gets that error when other nodes get a log's first record. Default: `none`.
    */
+  readonly failover?: 'none' | 'node' | 'client';
+  /** @deprecated For `false`, use `scope: 'stored'`. */
+  readonly inherited?: boolean;
+  /** @deprecated Use `failover: 'node'`. */
   readonly resumes?: boolean;
-  /**
-   * Whether the client repeats a failed read on a node that stores the log. Then the read of an
-   * empty log ends with `UNAVAILABLE` if other nodes get the first record. Default: false.
-   */
+  /** @deprecated Use `failover: 'client'`. */
   readonly isRepeated?: boolean;
 }
 
@@ -56,6 +61,8 @@ export interface Slice {
   readonly logId?: string | undefined;
   /** Only for a compacted log. There may be gaps before and between its batches. */
   readonly compaction?: CompactionView | undefined;
+  /** The log whose dead letters these are, if a policy applies. Its denials hold for them, too. */
+  readonly deadLetterSource?: string | undefined;
 }
 
 /** The slices of a read. Leave the loop to end the read. */

@@ -3,29 +3,28 @@ import type { Features } from '@commitlog/api/peer';
 import type { CatalogLog, LogFork } from '@commitlog/catalog';
 import { startOf } from '@commitlog/catalog/internal';
 import type { ReadFrom, ServedLog } from '@commitlog/replicated-log';
-import type { Clock } from '@commitlog/runtime';
 import type { Call, Caller } from '../calls/call.js';
 import { withCatalog } from '../calls/catalog-errors.js';
 import { ReadScope } from '../calls/read-scope.js';
-import type { ReadOptions, Slice, Slices } from '../calls/read-types.js';
+import type { LogBounds, ReadOptions, Slice, Slices } from '../calls/read-types.js';
 import { deadLetterSourceOf, mayHaveDeadLetters, requireSource } from '../calls/source-denials.js';
-import { gapsRefused, isNoAnswer, unstored } from '../routing/errors.js';
+import { gapsRefused, isNoAnswer, needsUpgrade, unstored } from '../routing/errors.js';
+import { type HoldComponents, repeatUntilDeadline } from '../routing/hold.js';
 import type { LogPeer } from '../routing/log-peer.js';
 import type { LogRouter } from '../routing/log-router.js';
-import type { LocatedLog, Logs } from '../routing/routes.js';
+import type { LocatedLog, Logs, WantedLog } from '../routing/routes.js';
 import { ForkRead } from './fork-reads.js';
-import { readReplica } from './replica-reads.js';
+import { confirmedBounds, readReplica } from './replica-reads.js';
 import { type Replica, StallWatch } from './stall-watch.js';
 
-export interface LogReaderComponents {
+export interface LogReaderComponents extends HoldComponents {
   /** The id of this node. */
   readonly self: string;
   readonly router: LogRouter;
   readonly features: Features;
-  readonly logs: () => Pick<Logs, 'catalog'> | undefined;
+  readonly logs: () => Pick<Logs, 'catalog' | 'changes'> | undefined;
   /** This node's replica of the catalog. Called only after a log was found there. */
   readonly catalogReplica: () => Replica;
-  readonly clock: Clock;
   /** For the denials that dead letters have from their source. Default: `insecure`. */
   readonly security?: Security;
 }
@@ -43,23 +42,75 @@ export class LogReader {
   read(call: Call, options: ReadOptions, caller: Caller): Slices {
     const known = call.elsewhere === 'redirect' ? this.#with.router.known(call.log) : undefined;
     return known === undefined
-      ? this.#read(call, options, caller)
+      ? this.#read(call, { ...options, acceptsGaps: options.acceptsGaps ?? options.scope === 'stored' }, caller)
       : this.#here(known.replica, known.log, options, caller);
   }
 
-  /** Finds the log, and asks its replicas in turn. Each continues after the last slice. */
+  /** The bounds of a log, as its leader confirms them after the call. */
+  async bounds(log: string, caller: Caller, options: WantedLog = {}): Promise<LogBounds> {
+    const { router, features } = this.#with;
+    if (!features.has('requests')) throw needsUpgrade('HTTP requests to logs');
+    let { entry } = options;
+    return await repeatUntilDeadline(log, caller, this.#with, (limited) => {
+      const wanted = { ...options, entry };
+      // The log may have moved before the next attempt.
+      entry = undefined;
+      return router.read<LogBounds>(log, limited, {
+        ...wanted,
+        here: confirmedBounds,
+        there: (peer) => peer.bounds({ log, logId: options.logId }),
+        empty: (found) => ({ startOffset: startOf(found), endOffset: startOf(found), isClosed: false }),
+      });
+    });
+  }
+
+  /**
+   * Finds the log, and decides what the caller may see of it. Every read passes here, on each node:
+   * also that of a fork's source, or one that was passed on.
+   */
   async *#read(call: Call, options: ReadOptions, caller: Caller): Slices {
-    const { self, router } = this.#with;
-    const { inherited = true, hasForksOnly = false, resumes = false } = options;
+    const { router, logs, security = 'insecure' } = this.#with;
+    const { hasForksOnly = false } = options;
     const found = await router.locateForRead(call.log, caller, { ...call, hasForksOnly });
+    const { log } = found;
+    const mayBeDenied = security !== 'insecure' && mayHaveDeadLetters(log);
+    const deadLetterSource = mayBeDenied ? await deadLetterSourceOf(log, logs()!.catalog) : undefined;
+    const requireVisible = (slice?: Slice): void => {
+      if (deadLetterSource !== undefined) requireSource(security, caller.principal, log.name, deadLetterSource);
+      if (!options.acceptsGaps) this.#requireNoGaps(log, slice);
+    };
+    requireVisible();
+    for await (const slice of this.#slicesOf(found, call, options, caller)) {
+      // The policy or the protocol number may have changed.
+      requireVisible(slice);
+      yield deadLetterSource === undefined ? slice : { ...slice, deadLetterSource };
+    }
+  }
+
+  /**
+   * Earlier SDKs would report a gap as damage, perhaps days later. During an upgrade no log has
+   * gaps, and older nodes pass on reads without `acceptsGaps`. A read from that time ends here.
+   */
+  #requireNoGaps({ name, settings }: CatalogLog, slice?: Slice): void {
+    if (settings.compaction === undefined) return;
+    if (this.#with.features.has('compaction') || slice?.compaction?.generation) throw gapsRefused(name);
+  }
+
+  #slicesOf(found: LocatedLog, call: Call, options: ReadOptions, caller: Caller): Slices {
+    const { log } = found;
+    const fork = options.scope === 'stored' ? undefined : log.stream?.fork;
+    if (fork !== undefined) return this.#readFork(log, fork, options, caller);
+    if (log.state === 'created') return this.#readEmpty(log, options, caller);
+    return this.#readReplicas(found, call, options, caller);
+  }
+
+  /** Asks the replicas in turn. Each continues after the last slice. */
+  async *#readReplicas(found: LocatedLog, call: Call, options: ReadOptions, caller: Caller): Slices {
+    const { self, router } = this.#with;
     const { log, replica } = found;
-    const requirePermitted = mayHaveDeadLetters(log) ? await this.#sourceCheckOf(log, caller) : undefined;
-    requirePermitted?.();
-    this.#requireReadable(log, options);
-    const fork = inherited ? log.stream?.fork : undefined;
-    if (fork !== undefined) return yield* this.#readFork(log, fork, options, caller);
-    if (log.state === 'created') return yield* this.#readEmpty(log, options, caller);
-    let [{ from }, { logId }] = [options, call];
+    const resumes = options.failover === 'node';
+    let { from } = options;
+    let { logId } = call;
     let failure: ApiError | undefined;
     /** The nodes that have failed since the last records. */
     let failed: string[] = [];
@@ -74,9 +125,6 @@ export class LogReader {
       let hasBegun = false;
       try {
         for await (const slice of slices) {
-          // The policy may have changed.
-          requirePermitted?.();
-          this.#requireReadable(log, options, slice);
           hasBegun = true;
           if (failed.length > 0 && slice.bytes.length > 0) failed = [];
           from = continuation(from, slice);
@@ -91,22 +139,6 @@ export class LogReader {
         failed.push(node);
       }
     }
-  }
-
-  /**
-   * Earlier SDKs would report a gap as damage, perhaps days later. During an upgrade no log has
-   * gaps, and older nodes pass on reads without `acceptsGaps`. A read from that time ends here.
-   */
-  #requireReadable({ name, settings }: CatalogLog, { acceptsGaps }: ReadOptions, slice?: Slice): void {
-    if (acceptsGaps || settings.compaction === undefined) return;
-    if (this.#with.features.has('compaction') || slice?.compaction?.generation) throw gapsRefused(name);
-  }
-
-  /** Every read passes this check, on each node: also that of a fork, or one that was passed on. */
-  async #sourceCheckOf(log: CatalogLog, { principal }: Caller): Promise<(() => void) | undefined> {
-    const { logs, security = 'insecure' } = this.#with;
-    const source = security === 'insecure' ? undefined : await deadLetterSourceOf(log, logs()!.catalog);
-    return source === undefined ? undefined : () => requireSource(security, principal, log.name, source);
   }
 
   #here(replica: ServedLog, log: CatalogLog, options: ReadOptions, { signal }: Caller): Slices {
@@ -124,7 +156,8 @@ export class LogReader {
   ): Slices {
     const { router } = this.#with;
     // A node that gets a resumed read after the deletion would take it for the read of a fork.
-    const name = options.resumes && options.follow ? router.names.watch(log, options.hasForksOnly) : undefined;
+    const name =
+      options.failover === 'node' && options.follow ? router.names.watch(log, options.hasForksOnly) : undefined;
     const scope = new ReadScope(caller.signal, name);
     let peer: LogPeer | undefined;
     try {
@@ -142,7 +175,7 @@ export class LogReader {
   async *#readFork(log: CatalogLog, fork: LogFork, options: ReadOptions, caller: Caller): Slices {
     const { router, logs } = this.#with;
     // The slices of a fork cannot tell of gaps in its source.
-    const own = { ...options, inherited: false, acceptsGaps: false };
+    const own: ReadOptions = { ...options, scope: 'stored', acceptsGaps: false };
     const scope = new ReadScope(caller.signal, router.names.watch(log));
     const forkRead = new ForkRead(log, own, {
       logOf: async (id) => (await withCatalog(() => logs()!.catalog.findById(id)))?.log,
@@ -163,7 +196,7 @@ export class LogReader {
   /** No node stores a log before its first append. The catalog tells when that happens. */
   async *#readEmpty(log: CatalogLog, options: ReadOptions, caller: Caller): Slices {
     const { router, catalogReplica } = this.#with;
-    const { from, follow, stallTimeoutMs, isRepeated } = options;
+    const { from, follow, stallTimeoutMs, failover } = options;
     const { id: logId, name } = log;
     const start = startOf(log);
     if (typeof from === 'object' && 'offset' in from && from.offset !== start) {
@@ -176,7 +209,7 @@ export class LogReader {
     if (!follow) return;
     const scope = new ReadScope(caller.signal, this.#stalls.watch(catalogReplica, stallTimeoutMs));
     await router.names.untilAppended(log, scope).finally(() => scope.close());
-    if (isRepeated && (await router.locate(name, caller)).replica === undefined) {
+    if (failover === 'client' && (await router.locate(name, caller)).replica === undefined) {
       throw new ApiError('UNAVAILABLE', `log "${name}" has its first record, on other nodes: read it there`);
     }
     yield* this.#read({ log: name, logId }, { ...options, from: continuation(from, slice) }, caller);

@@ -4,8 +4,8 @@ import { startOf } from '@commitlog/catalog/internal';
 import { batchBytesMaxDefault } from '@commitlog/record';
 import type { ServedLog } from '@commitlog/replicated-log';
 import { ReadScope } from '../calls/read-scope.js';
-import type { ReadOptions, Slices } from '../calls/read-types.js';
-import { toApiError } from '../routing/errors.js';
+import type { LogBounds, ReadOptions, Slices } from '../calls/read-types.js';
+import { toApiError, withApiErrors } from '../routing/errors.js';
 import type { NameWatch } from '../routing/name-watch.js';
 import { plainSlices } from './plain-slices.js';
 import type { StallWatch } from './stall-watch.js';
@@ -69,6 +69,13 @@ export async function* readReplica(
   } finally {
     scope.close();
   }
+}
+
+/** The bounds of a replica, once it has everything that was committed before the call. */
+export async function confirmedBounds(replica: ServedLog): Promise<LogBounds> {
+  await withApiErrors(replica.confirm());
+  const { firstOffset: startOffset, endOffset, isClosed } = replica;
+  return { startOffset, endOffset, isClosed };
 }
 
 function wentBack(offset: number, { firstOffset: start, endOffset: end }: ServedLog): ApiError {

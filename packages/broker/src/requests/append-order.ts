@@ -3,16 +3,18 @@ import type { Features } from '@commitlog/api/peer';
 import type { Forwarding } from '@commitlog/cluster';
 import type { Appended } from '../calls/append-types.js';
 import type { Caller } from '../calls/call.js';
+import { Hold, type HoldComponents } from '../routing/hold.js';
 import type { LogRouter } from '../routing/log-router.js';
-import type { Appender, Target, WantedLog } from '../routing/routes.js';
+import type { Appender, WantedLog } from '../routing/routes.js';
+import type { Admission } from './admission.js';
 import { AppendQueue, type QueuedAppend, type Ways } from './append-queue.js';
 import { AppendWindow } from './append-window.js';
-import { ForwardedAppends, type ForwardedOptions } from './forwarded-appends.js';
-import { Hold, type HoldComponents } from './hold.js';
-import { hasProducer } from './replica-appends.js';
+import { batchWire, type ForwardedBatch, orderedBatchWire } from './append-wires.js';
+import { Forwarder } from './forwarder.js';
 
 export interface AppendOrderComponents extends HoldComponents {
   readonly router: LogRouter;
+  readonly admission: Admission;
   readonly forwarding: Pick<Forwarding, 'open'>;
   readonly features: Features;
 }
@@ -22,10 +24,10 @@ const failedLogsMax = 4096;
 
 /** The appends of one session: a queue for each log, and a stream to each node that gets some. */
 export class AppendOrder {
+  /** For `send` of an append. */
+  readonly forwarder: Forwarder<ForwardedBatch, Appended>;
   readonly #with: AppendOrderComponents;
   readonly #caller: Caller;
-  /** By node. */
-  readonly #streams = new Map<string, ForwardedAppends>();
   /** By the log's name. A queue is removed when it is idle, unless its last append has failed. */
   readonly #queues = new Map<string, AppendQueue>();
   /** The names of those idle queues, the oldest first. */
@@ -35,6 +37,11 @@ export class AppendOrder {
   constructor(caller: Caller, components: AppendOrderComponents) {
     this.#caller = caller;
     this.#with = components;
+    const { router, forwarding, features } = components;
+    this.forwarder = new Forwarder(router, (node) => {
+      const call = forwarding.open(node, caller);
+      return features.has('manyLogs') ? batchWire(call) : orderedBatchWire(call);
+    });
   }
 
   /**
@@ -51,18 +58,6 @@ export class AppendOrder {
     return Promise.reject(error);
   }
 
-  /** Sends an append to another node. Call this from `send`. @throws ApiError `OVERLOADED` */
-  passOn(log: string, batch: Buffer, options: ForwardedOptions, target: Target): Promise<Appended> {
-    const { router } = this.#with;
-    const sent = this.#streamTo(target.node).append(log, batch, options);
-    const awaited = hasProducer(batch) ? router.unlessSilent(target, sent) : sent;
-    return awaited.catch((error: unknown) => {
-      const translated = router.translated(error);
-      // A retry would create a log with another id.
-      throw options.logId === undefined ? router.appendError(translated, log, this.#caller) : translated;
-    });
-  }
-
   /** Fails the appends to a log that still wait for their turn. */
   giveUp(log: string, error: ApiError): void {
     this.#queues.get(log)?.giveUp(error);
@@ -72,7 +67,7 @@ export class AppendOrder {
   close(): void {
     this.#isClosed = true;
     for (const queue of [...this.#queues.values()]) if (!queue.isIdle) queue.giveUp(closed());
-    for (const stream of this.#streams.values()) stream.end();
+    this.forwarder.close();
   }
 
   #queueOf(log: string): AppendQueue {
@@ -107,7 +102,7 @@ export class AppendOrder {
   async #search(log: string, wanted: WantedLog): Promise<Appender> {
     const { signal } = this.#caller;
     signal.throwIfAborted();
-    const appender = await this.#with.router.appenderOf(log, this.#caller, wanted);
+    const appender = await this.#with.admission.appenderOf(log, this.#caller, wanted);
     // The search may have waited long for the catalog. After the end of the call, the client may
     // have read the log, and sent the missing records again.
     signal.throwIfAborted();
@@ -117,22 +112,12 @@ export class AppendOrder {
   /** An append that takes another way could overtake the unanswered ones. */
   #behind({ replica, node }: Appender): (found: Appender) => Appender | undefined {
     if (replica !== undefined) return (found) => (found.replica === replica ? found : undefined);
-    const stream = this.#streams.get(node);
+    const stream = this.forwarder.streamTo(node);
     return (found) => {
       if (found.replica !== undefined || stream?.isOver || this.#with.router.isSilent(node)) return undefined;
       // A node without a replica knows no leader, and finds each node of the log in turn.
       return found.node === node || found.follower === undefined ? { ...found, node } : undefined;
     };
-  }
-
-  #streamTo(node: string): ForwardedAppends {
-    const { router, forwarding, features } = this.#with;
-    const open = this.#streams.get(node);
-    if (open !== undefined && !open.isOver) return open;
-    router.requireForwardable(this.#caller);
-    const stream = new ForwardedAppends(forwarding.open(node, this.#caller), { isNumbered: features.has('manyLogs') });
-    this.#streams.set(node, stream);
-    return stream;
   }
 }
 

@@ -6,15 +6,14 @@ import type { AppendCall, Appended, AppendOptions, ProducerAnswer, ProducerReque
 import type { Caller } from '../calls/call.js';
 import type { Permissions } from '../calls/permissions.js';
 import { ledBy, needsUpgrade } from '../routing/errors.js';
+import { Hold, type Waits } from '../routing/hold.js';
 import type { LogLeaders } from '../routing/log-leaders.js';
 import type { LogPeer } from '../routing/log-peer.js';
 import type { Appender, LocalAppender, Target } from '../routing/routes.js';
 import { AppendOrder, type AppendOrderComponents } from './append-order.js';
 import type { Attempt } from './append-queue.js';
 import { EarlyBatch, type EarlyBatchComponents } from './early-batch.js';
-import { Hold, type Waits } from './hold.js';
 import type { OpenAttempts } from './open-attempts.js';
-import { requireContentType, requireKeys } from './record-rules.js';
 import {
   appendToReplica,
   batchOf,
@@ -24,11 +23,8 @@ import {
   ownerOf,
   unstamped,
 } from './replica-appends.js';
-import type { StreamUses } from './stream-uses.js';
 
-export interface AppendsComponents extends AppendOrderComponents, EarlyBatchComponents {
-  /** An append starts the time to live of a log again. */
-  readonly uses: Pick<StreamUses, 'use'>;
+export interface AppendsComponents extends Omit<AppendOrderComponents, 'logs'>, EarlyBatchComponents {
   readonly attempts: OpenAttempts;
   readonly leaders: Pick<LogLeaders, 'successorOf'>;
   /** Whether this node gives up its leaderships, because it stops. */
@@ -46,10 +42,7 @@ type Sender = 'sdk' | 'others';
  */
 const waitingBytesMax: Readonly<Record<Sender, number>> = { sdk: 64 * 2 ** 20, others: 512 * 2 ** 20 };
 
-/**
- * The appends of one session. Each passes the same checks, in this order: permission, protocol
- * number, lookup (deleted, expired, sealed), route, content type, keys, time to live.
- */
+/** The batches and single records that one session appends, and its producers. */
 export class Appends {
   readonly #with: AppendsComponents;
   readonly #caller: Caller;
@@ -65,7 +58,7 @@ export class Appends {
   }
 
   async append(call: AppendCall, batch: Buffer, options: AppendOptions = {}): Promise<Appended> {
-    const log = this.#admit(call, options.group);
+    const log = this.#permitted(call, options.group);
     const unknown = this.#unknownKind(batch, options);
     if (unknown !== undefined) return await this.#order.refuse(log, unknown);
     const { registersProducer = false, needsPrevious = false } = options;
@@ -81,8 +74,15 @@ export class Appends {
       const sent = isClean ? unstamped(batch) : batch;
       if (appender.replica === undefined) {
         this.#requireStaying(appender, followsLeaders);
-        const passed = { ...options, needsPrevious: attempt.needsPrevious, logId: call.logId };
-        return this.#order.passOn(log, sent, passed, appender);
+        const passed = {
+          ...options,
+          log,
+          logId: call.logId,
+          batch: sent,
+          needsPrevious: attempt.needsPrevious,
+          isRepeatable: isNumbered,
+        };
+        return this.#order.forwarder.passOn(appender, passed, this.#caller);
       }
       const here = (beginsAnywhere?: boolean): Promise<Appended> =>
         this.#appendHere(appender, sent, options, { chain: attempt.chain, beginsAnywhere });
@@ -100,26 +100,22 @@ export class Appends {
   }
 
   async appendValue(call: AppendCall, value: Uint8Array): Promise<number> {
-    const log = this.#admit(call);
+    const log = this.#permitted(call);
     const { unansweredBytes } = this.#with;
-    const hold = new Hold(log, this.#caller, this.#with);
-    for (;;) {
-      unansweredBytes.others += value.length;
-      try {
-        return await this.#appendValueOnce(log, call, value);
-      } catch (error) {
-        if (!(await hold.wait(error, this.#waitsOf('others', call, log === defaultLog)))) throw error;
-      } finally {
-        unansweredBytes.others -= value.length;
-      }
+    const waits = (): Waits => this.#waitsOf('others', call, log === defaultLog);
+    unansweredBytes.others += value.length;
+    try {
+      return await new Hold(log, this.#caller, this.#with).repeat(() => this.#appendValueOnce(log, call, value), waits);
+    } finally {
+      unansweredBytes.others -= value.length;
     }
   }
 
   async openProducer(call: AppendCall, request: ProducerRequest): Promise<ProducerAnswer> {
-    const { router, attempts } = this.#with;
-    const log = this.#admit(call, request.group);
+    const { admission, attempts } = this.#with;
+    const log = this.#permitted(call, request.group);
     // The id of the producer is valid in one log only. It must not be a deleted log with this name.
-    const appender = await router.appenderOf(log, this.#caller, { ...call, isCurrent: true });
+    const appender = await admission.appenderOf(log, this.#caller, { ...call, isCurrent: true });
     if (appender.replica === undefined) {
       return await this.#passOn(log, appender, (peer) => peer.openProducer(log, request));
     }
@@ -140,9 +136,9 @@ export class Appends {
   }
 
   async #appendValueOnce(log: string, call: AppendCall, value: Uint8Array): Promise<number> {
-    const { router } = this.#with;
+    const { router, admission } = this.#with;
     const caller = this.#caller;
-    const appender = router.knownAppender(log, caller, call) ?? (await router.appenderOf(log, caller, call));
+    const appender = router.knownAppender(log, caller, call) ?? (await admission.appenderOf(log, caller, call));
     if (appender.replica !== undefined) {
       return (await this.#appendHere(appender, batchOf(value), {}, { signal: caller.signal })).baseOffset;
     }
@@ -165,7 +161,7 @@ export class Appends {
    *
    * @returns the name of the log
    */
-  #admit(call: AppendCall, group?: string): string {
+  #permitted(call: AppendCall, group?: string): string {
     const log = this.#permissions.require('produce', call.log);
     if (group === undefined) return log;
     if (!this.#with.features.has('requests')) throw needsUpgrade('consumer groups');
@@ -200,10 +196,8 @@ export class Appends {
     { group, expectedOffset, registersProducer }: AppendOptions,
     { signal, chain, beginsAnywhere }: Pick<ReplicaOptions, 'signal' | 'chain' | 'beginsAnywhere'>,
   ): Promise<Appended> {
-    const { uses, leaders, features } = this.#with;
-    requireContentType(log, batch, features);
-    requireKeys(log, batch);
-    uses.use(log);
+    const { admission, leaders } = this.#with;
+    admission.admit(log, batch, 'batch');
     const subject = ownerOf(this.#caller.principal, group);
     const options = { subject, expectedOffset, expectedMetadata, registersProducer, beginsAnywhere, chain, signal };
     return appendToReplica(replica, batch, options, leaders);

@@ -230,7 +230,7 @@ export class Streams {
   }
 
   #bounds({ name, id }: CatalogLog, entry: CatalogEntry | undefined): Promise<LogBounds> {
-    return this.#with.requests.bounds(name, this.#caller, { logId: id, entry, hasForksOnly: true });
+    return this.#with.reader.bounds(name, this.#caller, { logId: id, entry, hasForksOnly: true });
   }
 
   /**
@@ -241,7 +241,7 @@ export class Streams {
     const { reader, features } = this.#with;
     if (!features.has('seals')) return false;
     const call = { log: entry.log.name, logId: entry.log.id, entry };
-    const options = { from: 'end', linearizable: true, inherited: false, acceptsGaps: true } as const;
+    const options = { from: 'end', linearizable: true, scope: 'stored' } as const;
     try {
       for await (const _ of reader.read(call, options, this.#caller)) return true;
     } catch (error) {

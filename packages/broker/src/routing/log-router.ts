@@ -1,6 +1,6 @@
 import { ApiError, defaultLog } from '@commitlog/api';
 import type { CatalogEntry, CatalogLog, CatalogReplica } from '@commitlog/catalog';
-import { isSealed, mayLackSeal, memberOf } from '@commitlog/catalog/internal';
+import { memberOf } from '@commitlog/catalog/internal';
 import type { Forwarding } from '@commitlog/cluster';
 import { isReplaced, PendingAnswers } from '@commitlog/cluster/internal';
 import { membersOf, nodeOf } from '@commitlog/raft';
@@ -40,11 +40,6 @@ export interface LogRouterComponents {
 const forwardsMax = 2;
 
 const retryAfterMs = 100;
-/** How long an append to a new log waits for the first leader. An election takes less. */
-const firstLeaderMsMax = 2000;
-/** How long appends wait for a log that moves out of a shared group. Then they are refused. */
-const moveMsMax = 2000;
-const moveCheckMs = 20;
 
 /** As much of `default` as requests need. It is found without the catalog. */
 const defaultRecord: CatalogLog = {
@@ -60,8 +55,6 @@ export class LogRouter {
   /** Tells readers that wait when a name no longer means their log. */
   readonly names: NameWatch;
   readonly #with: LogRouterComponents;
-  /** When an append first found that a log moves. */
-  readonly #movingSinceMs: WeakMap<ServedLog, number> = new WeakMap();
   readonly #pending: PendingAnswers;
   readonly #default: LocalAppender;
   #turn = 0;
@@ -78,7 +71,7 @@ export class LogRouter {
     return name === defaultLog ? this.#default : undefined;
   }
 
-  /** As {@link appenderOf}, for a log that needs no lookup. */
+  /** As {@link appenderAt}, for a log that needs no lookup. */
   knownAppender(name: string, caller: Caller, { elsewhere }: WantedLog = {}): Appender | undefined {
     const known = this.known(name);
     // A follower refuses the append, and names the leader.
@@ -140,48 +133,32 @@ export class LogRouter {
     return new ApiError('NO_LEADER', `the log "${name}" was deleted during the call: try again`, { retryAfterMs });
   }
 
-  /**
-   * Finds out who appends to a log. The first append chooses the nodes that store the log, and
-   * waits for its leader.
-   */
-  async appenderOf(name: string, caller: Caller, wanted?: WantedLog): Promise<Appender> {
-    const known = this.knownAppender(name, caller, wanted);
-    if (known !== undefined) return known;
+  /** As {@link locate}. The first append chooses the nodes that store a log, and may create it. */
+  async locateForAppend(name: string, caller: Caller, wanted?: WantedLog): Promise<LocatedLog> {
+    const { logs } = this.#with;
+    let found: LocatedLog;
     try {
-      const isCatchingUp = this.#with.logs()?.isCatchingUp === true;
-      const appender = await this.#findAppender(name, caller, wanted);
-      // The next node checks the name itself. This one may never catch up, if its disk is full.
-      if (appender.replica === undefined || wanted?.isCurrent === true) return appender;
-      const { log, replica, expectedMetadata = '' } = appender;
-      if (isSealed(log, expectedMetadata)) await this.names.catchUp(name);
-      else if (!isCatchingUp && !mayLackSeal(log, replica)) return appender;
-      // Otherwise, a deleted log could acknowledge the append.
-      return await this.#findAppender(name, caller, { ...wanted, isCurrent: true });
+      found = await this.locate(name, caller, wanted);
     } catch (error) {
-      throw wanted?.logId === undefined ? this.appendError(error, name, caller) : error;
-    }
-  }
-
-  async #findAppender(name: string, caller: Caller, wanted?: WantedLog): Promise<Appender> {
-    let found = await this.locate(name, caller, wanted).catch(async (error: unknown) => {
       // A new log would not have the wanted id.
       if (!isMissing(error) || wanted?.logId !== undefined || !this.wouldCreate(name, caller)) throw error;
-      await withCatalog(() => this.#with.logs()!.catalog.create(name, {}, {}, { signal: caller.signal }), name);
-      return await this.locate(name, caller, wanted);
-    });
-    if (found.log.state === 'created') {
-      const logs = this.#with.logs()!;
-      const { id } = found.log;
-      found = await withCatalog(async () => await this.#located(await logs.catalog.activate(id), logs));
-    }
-    while (isOnTheMove(found) && this.#mayWaitFor(found.replica!) && !caller.signal.aborted) {
-      await this.#with.logs()!.changes.next(found.log.id, moveCheckMs, caller.signal);
+      await withCatalog(() => logs()!.catalog.create(name, {}, {}, { signal: caller.signal }), name);
       found = await this.locate(name, caller, wanted);
     }
-    if (found.replica !== undefined && !isOnTheMove(found)) this.#movingSinceMs.delete(found.replica);
-    // The first append may have come through another node, a moment ago.
-    if (found.replica?.member.appliedIndex === 0) await this.#firstLeader(found.replica, caller.signal);
-    return this.#appender(found, caller, wanted);
+    if (found.log.state !== 'created') return found;
+    return await withCatalog(async () => await this.#located(await logs()!.catalog.activate(found.log.id), logs()!));
+  }
+
+  /** The leader, if this node knows it; otherwise a node that may know it. */
+  appenderAt({ log, replica, nodes }: LocatedLog, caller: Caller, { elsewhere }: WantedLog = {}): Appender {
+    if (replica !== undefined) {
+      const target = elsewhere === 'redirect' ? undefined : leaderElsewhere(replica, nodes, caller);
+      return target ?? { replica, log, expectedMetadata: replica.metadata };
+    }
+    const [node] = this.#inTurn(nodes);
+    if (node === undefined) throw unstored(log.name);
+    if (elsewhere === 'redirect') throw ledBy(node);
+    return { node, nodes };
   }
 
   /** Answers a request that every replica can answer. */
@@ -229,7 +206,7 @@ export class LogRouter {
     const { here, there, empty, logId } = answers;
     const found = await this.locate(name, caller, { logId, isCurrent: true });
     if (found.log.state === 'created') return await empty(found.log);
-    const { replica, node } = this.knownAppender(name, caller, answers) ?? this.#appender(found, caller, answers);
+    const { replica, node } = this.knownAppender(name, caller, answers) ?? this.appenderAt(found, caller, answers);
     return await (replica === undefined ? this.passOn(node, caller, there) : here(replica, found.log));
   }
 
@@ -350,18 +327,6 @@ export class LogRouter {
     return [...nodes].filter((node) => node !== this.#with.self);
   }
 
-  /** The leader, if this node knows it; otherwise a node that may know it. */
-  #appender({ log, replica, nodes }: LocatedLog, caller: Caller, { elsewhere }: WantedLog = {}): Appender {
-    if (replica !== undefined) {
-      const target = elsewhere === 'redirect' ? undefined : leaderElsewhere(replica, nodes, caller);
-      return target ?? { replica, log, expectedMetadata: replica.metadata };
-    }
-    const [node] = this.#inTurn(nodes);
-    if (node === undefined) throw unstored(log.name);
-    if (elsewhere === 'redirect') throw ledBy(node);
-    return { node, nodes };
-  }
-
   /** Nodes that respond come first, beginning with another one at each call. */
   #inTurn(nodes: readonly string[]): readonly string[] {
     this.#turn = (this.#turn + 1) % Number.MAX_SAFE_INTEGER;
@@ -369,20 +334,6 @@ export class LogRouter {
     const rotated = [...nodes.slice(start), ...nodes.slice(0, start)];
     const { isDown } = this.#with;
     return [...rotated.filter((node) => !isDown(node)), ...rotated.filter(isDown)];
-  }
-
-  #mayWaitFor(moving: ServedLog): boolean {
-    const nowMs = this.#with.clock.monotonicMs();
-    if (!this.#movingSinceMs.has(moving)) this.#movingSinceMs.set(moving, nowMs);
-    return nowMs - this.#movingSinceMs.get(moving)! < moveMsMax;
-  }
-
-  /** Returns after a while, also without a leader: then the append fails, and is retried. */
-  async #firstLeader({ member }: ServedLog, signal: AbortSignal): Promise<void> {
-    const { wakeup } = this.#with;
-    for (let waitedMs = 0; member.leader === null && waitedMs < firstLeaderMsMax && !signal.aborted; waitedMs += 10) {
-      await wakeup.next(10, signal);
-    }
   }
 }
 
@@ -395,11 +346,6 @@ function leaderElsewhere({ member }: ServedLog, nodes: readonly string[], caller
 
 function isKept(state: CatalogReplica['state']): boolean {
   return state === 'wanted' || state === 'leaving';
-}
-
-/** Whether a log leaves a shared group, or may have just arrived in its own. */
-function isOnTheMove({ log, replica }: LocatedLog): boolean {
-  return replica !== undefined && (replica.isMoving || (log.founders?.length === 0 && replica.member.leader === null));
 }
 
 /** Whether a recovery has ended the group of a replica. This node is about to close it. */

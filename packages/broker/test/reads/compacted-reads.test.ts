@@ -36,6 +36,12 @@ it('ends such a read at the first run, also on a node that has not heard of the 
   await read(sessionUnder(before, [0, 7]), { acceptsGaps: true });
 });
 
+it('gives gaps to a reader of the stored records, but not by the earlier name of that option', async () => {
+  const session = sessionUnder(protocolNumbers.compaction);
+  await read(session, { scope: 'stored' });
+  await expect(read(session, { inherited: false })).rejects.toMatchObject(refusal);
+});
+
 it('refuses to compact until all nodes know compaction', async () => {
   await expect(sessionUnder(before).logs.compact({ log: 'state' })).rejects.toThrow('need all nodes');
 });

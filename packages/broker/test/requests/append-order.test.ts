@@ -5,6 +5,7 @@ import { featuresOf, protocolNumbers } from '@commitlog/api/peer';
 import { SimulatedClock } from '@commitlog/simulation';
 import { expect, it } from 'vitest';
 import { AppendOrder, type AppendOrderComponents } from '../../src/requests/append-order.js';
+import { caller } from '../test-broker.js';
 
 interface Numbered {
   readonly number: bigint;
@@ -30,12 +31,14 @@ class Node {
     const replica = {};
     const appender = () => (this.leader === 'n1' ? { replica, log: {} } : { node: this.leader });
     const components = {
-      router: {
+      admission: {
         appenderOf: async () => {
           this.searches += 1;
           await this.confirmation;
           return appender();
         },
+      },
+      router: {
         knownAppender: () => (this.isKnown ? appender() : undefined),
         requireForwardable() {},
         isSilent: () => false,
@@ -58,7 +61,7 @@ class Node {
       bytes: batch.length,
       send: async (appender) =>
         appender.replica === undefined
-          ? this.#appends.passOn(log, batch, {}, appender)
+          ? this.#appends.forwarder.passOn(appender, { log, logId: undefined, batch, isRepeatable: false }, caller)
           : (this.#store({ log, batch }) as never),
     });
     appended.catch((error: unknown) => {

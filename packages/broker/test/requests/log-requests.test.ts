@@ -19,15 +19,15 @@ const log = { ...chat, settings: { replicas: 3, retention: {} } } as CatalogLog;
 const request = { records: [{ value: Buffer.from('hi') }] };
 
 /** @param replica leads the log */
-function requestsTo(replica: ReplicatedLog): LogRequests {
+function requestsTo(replica: ReplicatedLog | Promise<never>): LogRequests {
+  const admission = { appenderOf: async () => ({ log, replica: await replica }), admit() {} };
   return new LogRequests({
-    ...{
-      router: { appenderOf: async () => ({ log, replica }) } as never,
-      forwarding: {} as never,
-      features: featuresOf(() => 4),
-    },
-    ...{ wakeup: new Wakeup({ clock }), clock, random },
-  });
+    admission,
+    features: featuresOf(() => 4),
+    wakeup: new Wakeup({ clock }),
+    clock,
+    random,
+  } as never);
 }
 
 /** Appends a request without a producer. @returns the result, and the producers that the log saw */
@@ -88,14 +88,7 @@ it('does not continue a producer in a new log with the same name', async () => {
 });
 
 it('answers at the deadline, although the replicas of a new log are not open yet', async () => {
-  const requests = new LogRequests({
-    ...{
-      router: { appenderOf: () => new Promise(() => {}) } as never,
-      forwarding: {} as never,
-      features: featuresOf(() => 4),
-    },
-    ...{ wakeup: new Wakeup({ clock }), clock, random },
-  });
+  const requests = requestsTo(new Promise<never>(() => {}));
   const late = requests.append(chat, { records: [{ value: Buffer.from('hi') }] }, { ...context, deadlineMs: 0 });
   await expect(late).rejects.toMatchObject({ code: 'DEADLINE_EXCEEDED' });
 });

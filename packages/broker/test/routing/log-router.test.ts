@@ -7,6 +7,7 @@ import { Wakeup } from '@commitlog/runtime';
 import { SimulatedClock } from '@commitlog/simulation';
 import { expect, it } from 'vitest';
 import { ReadScope } from '../../src/calls/read-scope.js';
+import { Admission } from '../../src/requests/admission.js';
 import { LogLocations } from '../../src/routing/log-locations.js';
 import { LogRouter } from '../../src/routing/log-router.js';
 
@@ -14,17 +15,19 @@ function routerOf(catalog: MemoryCatalog, replica?: ServedLog, createsLogs = fal
   const clock = new SimulatedClock();
   const changes = new LogChanges({ clock });
   const replicas = { replicaOf: async () => replica, openReplicaOf: () => replica, leaderOf: () => replica };
-  const router = new LogRouter({
+  const parts = {
     ...{ self: 'n1', createsLogs, clock, wakeup: new Wakeup({ clock }) },
     logs: () => ({ catalog, replicas, changes, isCatchingUp }),
     forwarding: { open: () => expect.unreachable() },
     ...{ main: {} as ServedLog, isDown: () => false, isSilent: () => false },
-  });
+  };
+  const router = new LogRouter(parts);
+  const admission = new Admission({ ...parts, router } as never);
   const pass = async (ms: number): Promise<void> => {
     clock.advance(ms);
     for (let turn = 0; turn < 50; turn += 1) await Promise.resolve();
   };
-  return { router, changes, pass };
+  return { router, admission, changes, pass };
 }
 
 const context = {
@@ -87,8 +90,8 @@ it('after a start, an append to a deleted log fails, also if this node still kno
   catalog.find = async (name: string, options?: { readonly isCurrent?: boolean }) =>
     options?.isCurrent ? await find(name) : old;
   const leader = { metadata: '', member: { self: 'n1@a', leader: 'n1@a' } } as unknown as ServedLog;
-  const { router } = routerOf(catalog, leader, false, true);
-  await expect(router.appenderOf('orders', context)).rejects.toMatchObject({ code: 'LOG_NOT_FOUND' });
+  const { admission } = routerOf(catalog, leader, false, true);
+  await expect(admission.appenderOf('orders', context)).rejects.toMatchObject({ code: 'LOG_NOT_FOUND' });
 });
 
 it('a node that cannot catch up with the catalog passes appends on to the leader', async () => {
@@ -99,18 +102,18 @@ it('a node that cannot catch up with the catalog passes appends on to the leader
     return known;
   };
   const follower = { metadata: '', member: { self: 'n1@a', leader: 'n2@b' } } as unknown as ServedLog;
-  const { router } = routerOf(catalog, follower, false, true);
-  expect(await router.appenderOf('orders', context)).toMatchObject({ node: 'n2' });
+  const { admission } = routerOf(catalog, follower, false, true);
+  expect(await admission.appenderOf('orders', context)).toMatchObject({ node: 'n2' });
 });
 
 it('an append waits for a move, also long after an earlier attempt to move has failed', async () => {
   const catalog = new MemoryCatalog(['n1']);
   await catalog.activate((await catalog.create('orders', {})).id);
   const replica = { metadata: '', isMoving: false, member: { leader: 'n1@disk', self: 'n1@disk', appliedIndex: 1 } };
-  const { router, pass } = routerOf(catalog, replica as unknown as ServedLog);
+  const { admission, pass } = routerOf(catalog, replica as unknown as ServedLog);
   for (const attempt of ['first', 'second']) {
     replica.isMoving = true;
-    const wasMoving = router.appenderOf('orders', context).then(() => replica.isMoving);
+    const wasMoving = admission.appenderOf('orders', context).then(() => replica.isMoving);
     await pass(0);
     await pass(100);
     replica.isMoving = false;
@@ -173,9 +176,9 @@ async function deletedBeforeActivation(): Promise<MemoryCatalog> {
 }
 
 it('with auto-create, an append that races a deletion can be retried', async () => {
-  const { router } = routerOf(await deletedBeforeActivation(), undefined, true);
-  await expect(router.appenderOf('orders', context)).rejects.toMatchObject({ retry: 'yes' });
-  expect(await router.appenderOf('orders', context)).toMatchObject({ node: 'n2' });
+  const { admission } = routerOf(await deletedBeforeActivation(), undefined, true);
+  await expect(admission.appenderOf('orders', context)).rejects.toMatchObject({ retry: 'yes' });
+  expect(await admission.appenderOf('orders', context)).toMatchObject({ node: 'n2' });
 });
 
 it('with auto-create, a lookup for an append that races a deletion can be retried', async () => {
@@ -186,16 +189,16 @@ it('with auto-create, a lookup for an append that races a deletion can be retrie
 });
 
 it('without auto-create, an append that races a deletion fails', async () => {
-  const { router } = routerOf(await deletedBeforeActivation());
-  await expect(router.appenderOf('orders', context)).rejects.toMatchObject({ code: 'LOG_NOT_FOUND' });
+  const { admission } = routerOf(await deletedBeforeActivation());
+  await expect(admission.appenderOf('orders', context)).rejects.toMatchObject({ code: 'LOG_NOT_FOUND' });
 });
 
 it('with auto-create, an append to the id of a deleted log creates no log', async () => {
   const catalog = new MemoryCatalog(['n2']);
   const { id: logId } = await catalog.create('orders', {});
   await catalog.delete('orders');
-  const { router } = routerOf(catalog, undefined, true);
-  await expect(router.appenderOf('orders', context, { logId })).rejects.toMatchObject({ code: 'LOG_NOT_FOUND' });
+  const { admission } = routerOf(catalog, undefined, true);
+  await expect(admission.appenderOf('orders', context, { logId })).rejects.toMatchObject({ code: 'LOG_NOT_FOUND' });
   expect(await catalog.find('orders')).toBeUndefined();
 });
 

@@ -9,6 +9,7 @@ import { nodeOf } from '@commitlog/raft';
 import { encodeBatch } from '@commitlog/record';
 import { Wakeup } from '@commitlog/runtime';
 import type { Broker, ReadOptions, Session } from '../../src/index.js';
+import { Admission } from '../../src/requests/admission.js';
 import { LogRequests } from '../../src/requests/log-requests.js';
 import { LogRouter } from '../../src/routing/log-router.js';
 import { brokerWith, caller, readAll } from '../test-broker.js';
@@ -45,7 +46,7 @@ export class SealingNode {
 interface Services {
   readonly broker: Broker;
   readonly session: Session;
-  readonly router: LogRouter;
+  readonly admission: Admission;
   /** Appends HTTP requests without confirming the name first. */
   readonly requests: LogRequests;
 }
@@ -68,8 +69,9 @@ export async function servicesOfLeader(nodes: LogNodes, log: CatalogLog, store: 
   };
   const broker = brokerWith(parts);
   const router = new LogRouter({ ...parts, isDown: () => false } as never);
-  const requests = new LogRequests({ ...parts, router } as never);
-  return { broker, session: broker.session(caller), router, requests };
+  const admission = new Admission({ ...parts, router, uses: { use() {} } });
+  const requests = new LogRequests({ ...parts, router, admission } as never);
+  return { broker, session: broker.session(caller), admission, requests };
 }
 
 const value = Buffer.from('late');

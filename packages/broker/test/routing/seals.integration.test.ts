@@ -6,7 +6,7 @@ import { nodeOf } from '@commitlog/raft';
 import { encodeBatch } from '@commitlog/record';
 import type { CarriedLog } from '@commitlog/replicated-log';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { LogRouter } from '../../src/routing/log-router.js';
+import { Admission } from '../../src/requests/admission.js';
 import { caller, readAll } from '../test-broker.js';
 import { readFrom, routes, SealingNode, servicesOfLeader } from './sealing-node.js';
 
@@ -163,9 +163,9 @@ it.each(['produce', 'append', 'request'])(
   async (route) => {
     const log = await start(small);
     const services = await servicesOfLeader(nodes, log, nodes.system.store);
-    const found = await result(services.router.appenderOf('tea', caller));
+    const found = await result(services.admission.appenderOf('tea', caller));
     await deleteAndSeal();
-    vi.spyOn(LogRouter.prototype, 'appenderOf').mockResolvedValueOnce(found);
+    vi.spyOn(Admission.prototype, 'appenderOf').mockResolvedValueOnce(found);
     expect(await outcome(routes[route]!(services, 'tea'))).toBe('LOG_NOT_FOUND');
     expect(await nodes.valuesOf(log)).toEqual(['first']);
   },

@@ -103,7 +103,7 @@ export class RoutedPositions implements LogPositions {
     const timer = this.#with.clock.after(timeoutMs, () => abort.abort(late));
     try {
       // A group reads only the records that a fork stores itself.
-      const options = { from, linearizable: true, maxBytes: 1, inherited: false, acceptsGaps: true };
+      const options = { from, linearizable: true, maxBytes: 1, scope: 'stored' } as const;
       for await (const slice of this.#session(abort.signal).read({ log: name, logId }, options)) {
         if (accept(slice)) return slice;
       }

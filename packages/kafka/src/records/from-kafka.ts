@@ -34,7 +34,7 @@ export interface DecompressionQuota {
 export interface FromKafkaOptions {
   /** The largest batch without compression, in bytes. Default 1 MiB. */
   readonly batchBytesMax?: number | undefined;
-  /** Refuse records without a key, as a compacted topic does. Default false. */
+  /** @deprecated Refuses records without a key. The broker does that for a compacted log. */
   readonly requiresKeys?: boolean | undefined;
   /** Compress the result with LZ4 if the producer used any compression. Default true. */
   readonly allowsLz4?: boolean | undefined;
@@ -55,6 +55,7 @@ const spentBytesMin = 4096;
  * @throws KafkaError with the code for the partition's answer
  */
 export function fromKafkaBatch(kafka: Buffer | null, options: FromKafkaOptions = {}): Buffer {
+  // oxlint-disable-next-line typescript/no-deprecated -- released programs pass it
   const { batchBytesMax = batchBytesMaxDefault, requiresKeys = false, allowsLz4 = true, quota } = options;
   requireLimit('batchBytesMax', batchBytesMax);
   checkHeader(kafka);

@@ -2,7 +2,7 @@ import { featuresOf, protocolNumbers } from '@commitlog/api/peer';
 import type { CatalogLog } from '@commitlog/catalog';
 import { encodeBatch, nullHeader } from '@commitlog/record';
 import { expect, it } from 'vitest';
-import { requireContentType } from '../../src/requests/record-rules.js';
+import { requireContentType } from '../../src/requests/admission.js';
 
 it('refuses a tombstone in a JSON log until all nodes return it as null', () => {
   const log = { name: 'orders', stream: { contentType: 'application/json' } } as CatalogLog;

@@ -1,7 +1,9 @@
 import { ApiError, toStatus } from '@commitlog/api';
 import type { ForwardedCall } from '@commitlog/cluster';
 import { expect, it } from 'vitest';
-import { ForwardedAppends } from '../../src/requests/forwarded-appends.js';
+import { batchWire, orderedBatchWire } from '../../src/requests/append-wires.js';
+import { Forwarder } from '../../src/requests/forwarder.js';
+import { caller } from '../test-broker.js';
 
 /** A call to another node. The test sends the responses. */
 function callWith(written: unknown[], responses: AsyncIterable<unknown>): ForwardedCall {
@@ -16,6 +18,14 @@ function callWith(written: unknown[], responses: AsyncIterable<unknown>): Forwar
 }
 
 const batch = Buffer.alloc(0);
+
+function appendsOver(connect: () => ReturnType<typeof batchWire>) {
+  const router = { requireForwardable() {}, translated: (error: unknown) => error };
+  const forwarder = new Forwarder(router as never, connect);
+  return (log: string) =>
+    forwarder.passOn({ node: 'n2', nodes: [] }, { log, logId: 'id', batch, isRepeatable: false }, caller);
+}
+
 const refusedWith = (message: string) => ({
   $case: 'error' as const,
   value: toStatus(new ApiError('UNAVAILABLE', message)),
@@ -28,9 +38,9 @@ it('a log without a response does not hold up the others', async () => {
     yield { number: 2n, result: refusedWith('second') };
     await new Promise(() => {});
   }
-  const appends = new ForwardedAppends(callWith(written, responses()), { isNumbered: true });
-  void appends.append('stuck', batch);
-  expect(await messageOf(appends.append('other', batch))).toBe('second');
+  const append = appendsOver(() => batchWire(callWith(written, responses())));
+  void append('stuck');
+  expect(await messageOf(append('other'))).toBe('second');
   expect(written.map(({ number }) => number)).toEqual([1n, 2n]);
 });
 
@@ -40,13 +50,12 @@ it('a node of an earlier release answers in the order of the requests', async ()
     yield { result: refusedWith('first') };
     yield { result: refusedWith('second') };
   }
-  const appends = new ForwardedAppends(callWith(written, responses()), { isNumbered: false });
-  const both = [appends.append('one', batch), appends.append('two', batch)];
-  expect(await Promise.all(both.map(messageOf))).toEqual(['first', 'second']);
-  expect(written).toEqual([
-    { log: 'one', batch },
-    { log: 'two', batch },
-  ]);
-  // The stream has ended.
-  await expect(appends.append('one', batch)).rejects.toMatchObject({ code: 'OUTCOME_UNKNOWN' });
+  const append = appendsOver(() => orderedBatchWire(callWith(written, responses())));
+  const logs = ['one', 'two', 'unanswered'];
+  const sent = logs.map(append);
+  expect(await Promise.all(sent.map(messageOf))).toEqual(['first', 'second', expect.stringContaining('ended')]);
+  expect(written).toEqual(logs.map((log) => ({ log, logId: 'id', batch })));
+  await expect(sent[2]).rejects.toMatchObject({ code: 'OUTCOME_UNKNOWN' });
+  // The next append opens another stream.
+  expect(await messageOf(append('one'))).toBe('first');
 });

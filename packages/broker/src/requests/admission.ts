@@ -1,0 +1,108 @@
+import { ApiError } from '@commitlog/api';
+import type { Features } from '@commitlog/api/peer';
+import type { CatalogLog } from '@commitlog/catalog';
+import { isSealed, mayLackSeal } from '@commitlog/catalog/internal';
+import { BatchError, isTombstone, type RecordView, records } from '@commitlog/record';
+import { isJson } from '@commitlog/runtime';
+import type { Caller } from '../calls/call.js';
+import { type HoldComponents, settled } from '../routing/hold.js';
+import type { LogRouter } from '../routing/log-router.js';
+import type { Appender, Logs, WantedLog } from '../routing/routes.js';
+import type { StreamUses } from './stream-uses.js';
+
+export interface AdmissionComponents extends HoldComponents {
+  readonly logs: () => Logs | undefined;
+  readonly router: LogRouter;
+  readonly features: Features;
+  readonly uses: Pick<StreamUses, 'use'>;
+}
+
+/**
+ * What every append passes between its permission check and its replica, as a batch or as an HTTP
+ * request: lookup (deleted, expired, sealed) and route on each node, and then content type, keys and
+ * time to live on the leader.
+ */
+export class Admission {
+  readonly #with: AdmissionComponents;
+
+  constructor(components: AdmissionComponents) {
+    this.#with = components;
+  }
+
+  /** Finds the replica on this node, or the other node, that gets an append. */
+  async appenderOf(name: string, caller: Caller, wanted?: WantedLog): Promise<Appender> {
+    const { router, logs } = this.#with;
+    const known = router.knownAppender(name, caller, wanted);
+    if (known !== undefined) return known;
+    try {
+      const isCatchingUp = logs()?.isCatchingUp === true;
+      const located = await router.locateForAppend(name, caller, wanted);
+      const found = await settled(located, () => router.locate(name, caller, wanted), caller, this.#with);
+      const appender = router.appenderAt(found, caller, wanted);
+      // The next node checks the name itself. This one may never catch up, if its disk is full.
+      if (appender.replica === undefined || wanted?.isCurrent === true) return appender;
+      const { log, replica, expectedMetadata = '' } = appender;
+      if (isSealed(log, expectedMetadata)) await router.names.catchUp(name);
+      else if (!isCatchingUp && !mayLackSeal(log, replica)) return appender;
+    } catch (error) {
+      throw wanted?.logId === undefined ? router.appendError(error, name, caller) : error;
+    }
+    // Otherwise, a deleted log could acknowledge the append.
+    return await this.appenderOf(name, caller, { ...wanted, isCurrent: true });
+  }
+
+  /** Call this directly before the replica gets the batch. @throws ApiError `INVALID_REQUEST` */
+  admit(log: CatalogLog, batch: Buffer, kind: 'batch' | 'request'): void {
+    const { features, uses } = this.#with;
+    // A request has named its type, and its body was parsed to cut it into records.
+    if (kind === 'batch') requireContentType(log, batch, features);
+    requireKeys(log, batch);
+    uses.use(log);
+  }
+}
+
+/**
+ * A compacted log keeps the newest record of each key, and could never remove one without a key.
+ *
+ * @throws ApiError `INVALID_REQUEST` if the log is compacted, and a record has no key
+ */
+function requireKeys({ name, settings }: CatalogLog, batch: Buffer): void {
+  if (settings.compaction === undefined) return;
+  for (const { key } of recordsOf(batch)) {
+    if (key !== undefined) continue;
+    const message = `log "${name}" takes only records with a key, because it is compacted: found one without. No record of this batch was appended`;
+    throw new ApiError('INVALID_REQUEST', message, { metadata: { field: 'batch', problem: 'no-key' } });
+  }
+}
+
+/**
+ * HTTP clients get the records of such a log as one JSON array, which a single other record would
+ * break. They get a tombstone as `null`, but not from the nodes of earlier releases.
+ *
+ * @throws ApiError `INVALID_REQUEST` if the log takes only JSON, and a value is something else
+ */
+export function requireContentType({ name, stream }: CatalogLog, batch: Buffer, features: Features): void {
+  if (stream === undefined || !isJson(stream.contentType)) return;
+  for (const record of recordsOf(batch)) {
+    if (isTombstone(record) && features.has('compaction')) continue;
+    try {
+      JSON.parse(decoder.decode(record.value));
+    } catch (cause) {
+      // Earlier SDKs recognize this error by the start of its message.
+      const message = `log "${name}" takes only JSON, because it has the type ${stream.contentType}: ${(cause as Error).message}. No record of this batch was appended`;
+      throw new ApiError('INVALID_REQUEST', message, { metadata: { field: 'batch', problem: 'not-json' }, cause });
+    }
+  }
+}
+
+/** A byte-order mark may stand before JSON, but not within the array. */
+const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
+
+/** The records in a batch. A batch that cannot be read has none: the log refuses it. */
+function* recordsOf(batch: Buffer): Generator<RecordView> {
+  try {
+    yield* records(batch);
+  } catch (error) {
+    if (!(error instanceof BatchError)) throw error;
+  }
+}

@@ -1,0 +1,94 @@
+import { logV1, manyLogsV1, type rpc } from '@commitlog/api';
+import { requestsV1 } from '@commitlog/api/peer';
+import type { ForwardedCall } from '@commitlog/cluster';
+import type { RequestResult } from '@commitlog/replicated-log';
+import type { Appended, AppendOptions } from '../calls/append-types.js';
+
+/* The three RPCs by which released nodes accept appends. They differ only in their encoding. */
+
+export interface ForwardedAppend {
+  readonly log: string;
+  readonly logId: string | undefined;
+  readonly batch: Buffer;
+  /** Whether it takes effect once even if it is also sent to another node. */
+  readonly isRepeatable: boolean;
+}
+
+export type ForwardedBatch = ForwardedAppend & AppendOptions;
+export type ForwardedRequest = ForwardedAppend & { readonly timesForwarded: number };
+
+interface Outcome<Answer> {
+  readonly answer?: Answer;
+  readonly error?: rpc.Status | undefined;
+}
+
+/** A stream of appends to another node. They are numbered from 1. */
+export interface AppendWire<Append, Answer> {
+  readonly stream: { readonly unsentBytes: number; end(): void };
+  readonly write: (number: number, append: Append) => Promise<unknown>;
+  /** Returns or throws when the stream has ended. */
+  readonly receive: (onOutcome: (number: number, outcome: Outcome<Answer>) => void) => Promise<void>;
+  readonly release: () => void;
+}
+
+/** Different logs answer in any order, so one without a quorum does not hold up the others. */
+export function batchWire({ channel, settings, release }: ForwardedCall): AppendWire<ForwardedBatch, Appended> {
+  const stream = channel.client(manyLogsV1.ManyLogsDefinition).appendMany(settings);
+  return {
+    stream,
+    release,
+    write: (number, append) =>
+      stream.write({ number: BigInt(number), action: { $case: 'append', value: requestOf(append) } }),
+    async receive(onOutcome) {
+      for await (const { number, result } of stream) onOutcome(Number(number), outcomeOf(result));
+    },
+  };
+}
+
+/** For nodes of earlier releases, which answer in the order of the requests. */
+export function orderedBatchWire({ channel, settings, release }: ForwardedCall): AppendWire<ForwardedBatch, Appended> {
+  const stream = channel.client(logV1.LogDefinition).append(settings);
+  return {
+    stream,
+    release,
+    write: (_number, append) => stream.write(requestOf(append)),
+    async receive(onOutcome) {
+      let number = 0;
+      for await (const { result } of stream) onOutcome(++number, outcomeOf(result));
+    },
+  };
+}
+
+/** HTTP requests are answered in any order. */
+export function requestWire({
+  channel,
+  settings,
+  release,
+}: ForwardedCall): AppendWire<ForwardedRequest, RequestResult> {
+  const stream = channel.client(requestsV1.RequestServiceDefinition).append(settings);
+  return {
+    stream,
+    release,
+    write: (number, { log, logId, batch, timesForwarded }) =>
+      stream.write({ number, log, logId, batch, timesForwarded }),
+    async receive(onOutcome) {
+      for await (const { number, outcome } of stream) {
+        if (outcome?.$case === 'result') onOutcome(number, { answer: outcome.value as RequestResult });
+        else onOutcome(number, { error: outcome?.value });
+      }
+    },
+  };
+}
+
+function requestOf(append: ForwardedBatch): logV1.AppendRequest {
+  const { log, logId, batch, group, registersProducer, needsPrevious } = append;
+  const expectedOffset = append.expectedOffset === undefined ? undefined : BigInt(append.expectedOffset);
+  return { log, logId, batch, group, registersProducer, needsPrevious, expectedOffset };
+}
+
+function outcomeOf(result: manyLogsV1.AppendManyResponse['result']): Outcome<Appended> {
+  if (result?.$case !== 'appended') return { error: result?.$case === 'error' ? result.value : undefined };
+  const { baseOffset, term, appendTimeMs, isDuplicate } = result.value;
+  const answer = { baseOffset: Number(baseOffset), term: Number(term), appendTime: Number(appendTimeMs), isDuplicate };
+  return { answer };
+}

@@ -1,0 +1,106 @@
+import { ApiError, fromStatus } from '@commitlog/api';
+import type { Caller } from '../calls/call.js';
+import type { LogRouter } from '../routing/log-router.js';
+import type { Target } from '../routing/routes.js';
+import type { AppendWire, ForwardedAppend } from './append-wires.js';
+
+interface Waiting<Answer> {
+  readonly resolve: (answer: Answer) => void;
+  readonly reject: (error: unknown) => void;
+}
+
+/** Maximum size of the batches that wait to be sent to another node, in bytes. */
+const unsentBytesMax = 16 * 1024 * 1024;
+
+/** Passes appends on to other nodes. The appends to all logs share one stream to each node. */
+export class Forwarder<Append extends ForwardedAppend, Answer> {
+  readonly #router: LogRouter;
+  readonly #connect: (node: string) => AppendWire<Append, Answer>;
+  /** By node. */
+  readonly #streams = new Map<string, NodeStream<Append, Answer>>();
+
+  constructor(router: LogRouter, connect: (node: string) => AppendWire<Append, Answer>) {
+    this.#router = router;
+    this.#connect = connect;
+  }
+
+  /**
+   * @returns rejects with the error of the other node, or `OUTCOME_UNKNOWN` if the stream breaks
+   * @throws ApiError `OVERLOADED` or `NO_LEADER` at once, so that the caller sends no later append
+   */
+  passOn(target: Target, append: Append, caller: Caller): Promise<Answer> {
+    const router = this.#router;
+    router.requireForwardable(caller);
+    let stream = this.#streams.get(target.node);
+    if (stream === undefined || stream.isOver) {
+      stream = new NodeStream(this.#connect(target.node));
+      this.#streams.set(target.node, stream);
+    }
+    const { log, logId, isRepeatable } = append;
+    const sent = stream.send(append);
+    return (isRepeatable ? router.unlessSilent(target, sent) : sent).catch((error: unknown) => {
+      const translated = router.translated(error);
+      // A retry would create a log with another id.
+      throw logId === undefined ? router.appendError(translated, log, caller) : translated;
+    });
+  }
+
+  /** The stream that has taken the last append to a node. */
+  streamTo(node: string): { readonly isOver: boolean } | undefined {
+    return this.#streams.get(node);
+  }
+
+  /** Each stream ends once its appends are answered. */
+  close(): void {
+    for (const stream of this.#streams.values()) stream.end();
+  }
+}
+
+class NodeStream<Append, Answer> {
+  isOver = false;
+  readonly #wire: AppendWire<Append, Answer>;
+  /** By the numbers of the appends. */
+  readonly #waiting = new Map<number, Waiting<Answer>>();
+  #last = 0;
+
+  constructor(wire: AppendWire<Append, Answer>) {
+    this.#wire = wire;
+    void this.#receive().finally(wire.release);
+  }
+
+  send(append: Append): Promise<Answer> {
+    if (this.#wire.stream.unsentBytes > unsentBytesMax) {
+      throw new ApiError('OVERLOADED', 'too many appends wait for the node that leads the log', { retryAfterMs: 100 });
+    }
+    return new Promise((resolve, reject) => {
+      this.#last += 1;
+      this.#waiting.set(this.#last, { resolve, reject });
+      // Not awaited: `unsentBytes` limits what waits, and a failure ends the responses.
+      void this.#wire.write(this.#last, append);
+    });
+  }
+
+  end(): void {
+    if (!this.isOver) this.#wire.stream.end();
+  }
+
+  /** Never throws. */
+  async #receive(): Promise<void> {
+    let why = 'it has ended the stream';
+    try {
+      await this.#wire.receive((number, { answer, error }) => {
+        const waiting = this.#waiting.get(number);
+        this.#waiting.delete(number);
+        if (answer !== undefined) waiting?.resolve(answer);
+        else waiting?.reject(error ? fromStatus(error) : new ApiError('UNKNOWN', 'a node sent no result'));
+      });
+    } catch (error) {
+      why = error instanceof Error ? error.message : String(error);
+    }
+    this.isOver = true;
+    const message = `lost the connection to the node that appends to the log: ${why}`;
+    const failure = new ApiError('OUTCOME_UNKNOWN', message);
+    for (const { reject } of this.#waiting.values()) reject(failure);
+    this.#waiting.clear();
+  }
+}
