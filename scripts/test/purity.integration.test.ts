@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { root } from '../workspace.mjs';
 import { type PlantedTree, plantTree } from './planted-tree.js';
 
@@ -187,6 +187,31 @@ describe('the purity rules', () => {
   it('fail the run', () => {
     expect(result.exitCode).toBe(1);
   });
+});
+
+it('keeps each front end from the catalog and the policy', () => {
+  const tree = plantTree();
+  onTestFinished(() => tree.remove());
+  const sources = [
+    `import type { Catalog } from '@commitlog/catalog';`,
+    `export { startOf } from '@commitlog/catalog/internal';`,
+    `node.logs.catalog.find('orders');`,
+    `caller.mayUse('orders');`,
+    `broker.session({ ...caller, mayUse: () => true });`,
+    `broker.session(caller, { isAuthorized: true });`,
+    `const { authorizer } = security;`,
+  ];
+  const plant = (folder: string): string[] =>
+    sources.map((source, at) => {
+      const path = `apps/agent/src/${folder}/${at}.ts`;
+      tree.write(path, `${source}\n`);
+      return path;
+    });
+  const refused = ['grpc', 'http', 'kafka', 'console'].flatMap(plant);
+  plant('security');
+  tree.write('apps/agent/src/kafka/right.ts', `session.names.find('orders');\n`);
+  const found = lint(tree).findings.filter(({ code }) => code === 'front-ends(only-the-session)');
+  expect(new Set(found.map(({ filename }) => filename))).toEqual(new Set(refused));
 });
 
 describe('a tree without violations', () => {

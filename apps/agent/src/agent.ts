@@ -10,7 +10,6 @@ import { kafkaSides } from './configuration/kafka-sides.js';
 import type { Configuration } from './configuration/settings.js';
 import { type DescriptorShares, descriptorSharesOf } from './connection-limits.js';
 import { consoleRoutes } from './console/routes.js';
-import { HttpAccess } from './http/access.js';
 import { HttpGateway } from './http/http-gateway.js';
 import type { KafkaListener } from './kafka/listener.js';
 import type { KafkaSockets } from './kafka/sockets.js';
@@ -18,6 +17,7 @@ import { type EndpointAnswer, type EndpointRequest, Endpoints } from './observab
 import { LogActivity } from './observability/log-activity.js';
 import { Metrics } from './observability/metrics.js';
 import { TraceStreams } from './observability/trace-streams.js';
+import { HttpAccess } from './security/http-access.js';
 import { type NodeSecurity, openSecurity } from './security/node-security.js';
 
 /** A listening server. */
@@ -326,8 +326,6 @@ export class Agent {
       routes: consoleRoutes({
         ...{ access, broker: node.broker, services: node, clock },
         hasLeader: () => node.view.leader !== undefined,
-        findLog: (name, options) => node.logs.catalog.find(name, options),
-        findDeadLetters: (source) => node.logs.catalog.findDeadLetters(source),
         riskOf: (log) => node.logs.riskOf(log),
         searchNames: (search) => searchNames(search, { store: node.system.store, clock }),
         cursorsIn: (logs) => cursorsIn(logs, { store: node.system.store, clock }),

@@ -9,7 +9,6 @@ import { LogRequests } from './requests/log-requests.js';
 import { OpenAttempts } from './requests/open-attempts.js';
 import { StreamUses, type StreamUsesComponents } from './requests/stream-uses.js';
 import { LogLeaders } from './routing/log-leaders.js';
-import { LogLocations } from './routing/log-locations.js';
 import type { LogRouterComponents } from './routing/log-router.js';
 import { LogRouter } from './routing/log-router.js';
 import { Session, type SessionComponents } from './session.js';
@@ -42,7 +41,6 @@ export class Broker {
       unansweredBytes: { sdk: 0, others: 0 },
       attempts: new OpenAttempts(),
       leaders: new LogLeaders(routed),
-      locations: new LogLocations(routed),
       reader: new LogReader(routed),
       strayKeys: new StrayKeys(routed),
       requests: new LogRequests({ ...routed, admission }),

@@ -4,11 +4,19 @@
  * @internal
  */
 
+export {
+  contentTypeOf,
+  defaultSettings,
+  isForksOnly,
+  logsMax,
+  partitionedNameOf,
+  startOf,
+} from '@commitlog/catalog/internal';
 export { toStoreError, withCatalog } from './calls/catalog-errors.js';
-export { anyAction, groupPermissionsText, mayUseGroup } from './calls/permissions.js';
-export { deadLetterSourceOf, isSourceDenied } from './calls/source-denials.js';
+export { traitsOf } from './calls/log-traits.js';
+export { anyAction, groupPermissionsText, partitionPermissionsText } from './calls/permissions.js';
+export { isSourceDenied } from './calls/source-denials.js';
 export { localSession, type RecordSession } from './local-session.js';
-export { partitionPermissionsText } from './partitioned-administration.js';
 export { StallWatch } from './reads/stall-watch.js';
 export { batchOf } from './requests/replica-appends.js';
 export { gapsRefused, needsUpgrade, toApiError } from './routing/errors.js';

@@ -1,5 +1,6 @@
-import { ApiError, defaultLog, type logsV1, offsetOutOfRange, requireLogName, type Security } from '@commitlog/api';
+import { ApiError, type logsV1, offsetOutOfRange, requireLogName } from '@commitlog/api';
 import type { Features } from '@commitlog/api/peer';
+import type { PartitionedEntry, PartitionedLog } from '@commitlog/catalog';
 import {
   type Catalog,
   type CatalogEntry,
@@ -9,19 +10,37 @@ import {
   type DeletedLog,
   type LogPurpose,
   type LogSettings,
-  type NameOptions,
 } from '@commitlog/catalog';
 import { startOf } from '@commitlog/catalog/internal';
+import type {
+  Condition,
+  Deletion,
+  ListOptions,
+  MeantLog,
+  Naming,
+  Page,
+  PageOptions,
+  PartitionedAdministration,
+} from './calls/administration-types.js';
 import type { Call, Caller } from './calls/call.js';
-import { withCatalog } from './calls/catalog-errors.js';
-import { lastDeleted, namesWithDeadLetters, placeOf } from './calls/deleted-logs.js';
-import { anyAction, type Permissions } from './calls/permissions.js';
+import { requireCatalog, withCatalog } from './calls/catalog-errors.js';
+import {
+  deletedPartitioned,
+  deletedPartitions,
+  lastDeleted,
+  listedLogs,
+  namesWithDeadLetters,
+  placeOf,
+} from './calls/deleted-logs.js';
+import { traitsOf } from './calls/log-traits.js';
+import type { Permissions } from './calls/permissions.js';
+import { namesIn } from './calls/permissions.js';
 import type { Compacting, CompactOptions, LogInfo } from './calls/read-types.js';
-import { deadLetterSourceOf, requireSource } from './calls/source-denials.js';
-import { type PageOptions, PartitionedAdministration, pageLogs } from './partitioned-administration.js';
+import type { LogReader } from './reads/log-reader.js';
 import { needsUpgrade, withApiErrors } from './routing/errors.js';
 import type { LogRouter } from './routing/log-router.js';
-import { missingLog } from './routing/missing-log.js';
+import { missingLog, missingPartitioned } from './routing/missing-log.js';
+import { isPartitioned, type NameOwner } from './routing/name-resolver.js';
 import type { Logs } from './routing/routes.js';
 
 export interface LogAdministrationComponents {
@@ -29,17 +48,13 @@ export interface LogAdministrationComponents {
   readonly logs: () => Pick<Logs, 'catalog'> | undefined;
   readonly features: Features;
   readonly router: Pick<LogRouter, 'read' | 'lead'>;
-  readonly security?: Security | undefined;
+  readonly reader: Pick<LogReader, 'bounds'>;
 }
 
-export interface ListOptions extends PageOptions {
-  /** Also lists the deleted logs that forks still read. */
-  readonly hasForksOnly: boolean;
-}
-
-type Naming = Pick<NameOptions, 'isForced'>;
-type Condition = Pick<ChangeOptions, 'unchangedSince'>;
-
+/** Number of logs on a page, by default and at most. */
+const pageLogs = { default: 100, max: 1000 } as const;
+/** Attempts at a change that other changes of the log disturb. */
+const attemptsMax = 100;
 /** Number of forks that a description names. */
 const forksMax = 100;
 const idPattern = /^[\w-]{1,64}$/;
@@ -47,21 +62,94 @@ const idPattern = /^[\w-]{1,64}$/;
 /**
  * Creates, describes, changes and deletes logs for one caller. A change needs the permission
  * `admin`, and a description any permission. The catalog checks the values. Throws ApiError.
+ *
+ * `update` and `remove` take a log of any kind. The other methods refuse the name of a partitioned
+ * log, as released clients expect.
  */
 export class LogAdministration {
   readonly #with: LogAdministrationComponents;
   readonly #caller: Caller;
   readonly #permissions: Permissions;
 
+  /** @internal */
   constructor(caller: Caller, permissions: Permissions, components: LogAdministrationComponents) {
     this.#caller = caller;
     this.#permissions = permissions;
     this.#with = components;
   }
 
-  /** The same for partitioned logs. The other methods act on one log, and refuse their names. */
+  /** Changes the settings that `edit` returns. After a concurrent change, it is called again. */
+  async update(log: MeantLog, edit: (settings: LogSettings) => Partial<LogSettings> | undefined): Promise<void> {
+    await this.#whileUnchanged(log, async (owner, options) => {
+      const settings = edit(owner.settings);
+      if (settings === undefined) return;
+      if (isPartitioned(owner)) await this.#catalog.partitioned.change(owner.id, settings, options);
+      else await this.#catalog.change(owner.name, settings, options);
+    });
+  }
+
+  /** Deletes a log, and never a later one with its name. */
+  remove(log: MeantLog): Promise<Deletion> {
+    return this.#whileUnchanged<Deletion>(log, (owner, options) =>
+      isPartitioned(owner)
+        ? this.#catalog.partitioned.delete(owner.id, options)
+        : this.#catalog.delete(owner.name, options),
+    );
+  }
+
+  /** The calls that take only partitioned logs. */
   get partitioned(): PartitionedAdministration {
-    return new PartitionedAdministration(this.#caller, this.#permissions, this.#catalog);
+    const { partitioned } = this.#catalog;
+    const { signal } = this.#caller;
+    const permissions = this.#permissions;
+    const withName = <T>(log: string, work: (name: string) => Promise<T>): Promise<T> =>
+      withCatalog(() => work(requireLogName(log)), log);
+    const administeredId = async (name: string): Promise<string> => {
+      const { partitioned: found } = await this.#partitionsOf(name);
+      permissions.requireAll('admin', found);
+      return found.id;
+    };
+    return {
+      find: (name, options) => withCatalog(() => partitioned.find(name, options)),
+      require: (action, log) => permissions.requireAll(action, log),
+      open: (log, wanted, naming) =>
+        withName(log, (name) => {
+          const all = { name, count: wanted.count };
+          // First, so that the answer does not tell whether the logs exist.
+          if (!namesIn(all).some((each) => permissions.may('any', each))) throw permissions.unusable(name);
+          return partitioned.open(name, wanted, {
+            ...naming,
+            signal,
+            onCreate: () => permissions.requireAll('admin', all),
+          });
+        }),
+      adopt: (log, wanted) =>
+        withName(log, (name) => {
+          permissions.requireAll('admin', { name, count: wanted.count });
+          return partitioned.adopt(name, wanted, { signal });
+        }),
+      describe: (log) =>
+        withName(log, async (name) => {
+          const revision = BigInt(await this.#catalog.revision());
+          return { ...(await this.#partitionsOf(name)), revision };
+        }),
+      list: (options) => this.#page(partitioned.list(options), options),
+      change: (log, settings, condition) =>
+        withName(log, async (name) =>
+          partitioned.change(await administeredId(name), settings, { ...condition, signal }),
+        ),
+      delete: (log, condition) =>
+        withName(log, async (name) => partitioned.delete(await administeredId(name), { ...condition, signal })),
+      undelete: (log, newName, naming) =>
+        withName(newName ?? log, async (name) => {
+          const deleted = await this.#deletedPartitioned(requireLogName(log));
+          permissions.requireAll('admin', { name, count: deleted.count });
+          if (name !== deleted.name) await this.#requireRenaming(deleted);
+          return await partitioned.undelete(deleted.id, name, { ...naming, signal });
+        }),
+      purge: (log, id) =>
+        withName(log, async (name) => partitioned.purge((await this.#deletedPartitioned(name, id)).id, { signal })),
+    };
   }
 
   /** Creates a log, or returns the one that has this name and these settings. */
@@ -80,29 +168,9 @@ export class LogAdministration {
     return await withCatalog(() => this.#catalog.create(name, settings, purpose, options), name);
   }
 
-  /** One page of the logs that the caller may use. `next` is empty on the last page. */
-  async list({
-    after,
-    limit,
-    ...filter
-  }: ListOptions): Promise<{ readonly logs: readonly CatalogLog[]; readonly next: string }> {
-    const { mayUse, signal } = this.#caller;
-    const wanted = limit === 0 ? pageLogs.default : Math.min(limit, pageLogs.max);
-    const logs: CatalogLog[] = [];
-    // Without the logs that the caller may not know, a page of the catalog can be too short.
-    for (let last = after, hasMore = true; hasMore; ) {
-      signal.throwIfAborted();
-      const options = { ...filter, limit: pageLogs.default, ...(last !== '' && { after: last }) };
-      const page = await withCatalog(() => this.#catalog.list(options));
-      for (const log of page.logs) {
-        if (!mayUse(log.name, anyAction)) continue;
-        logs.push(log);
-        if (logs.length === wanted) return { logs, next: placeOf(log) };
-      }
-      hasMore = page.hasMore && page.logs.length > 0;
-      if (hasMore) last = placeOf(page.logs.at(-1)!);
-    }
-    return { logs, next: '' };
+  /** One page of the logs that the caller may use. */
+  async list(options: ListOptions): Promise<Page<CatalogLog>> {
+    return await this.#page(listedLogs({ ...options, limit: pageLogs.default }, this.#catalog), options);
   }
 
   /** A log as the current catalog has it. Pass `revision` to a change as `unchangedSince`. */
@@ -110,7 +178,7 @@ export class LogAdministration {
     const name = this.#permissions.requireAny(log);
     return await this.#withLog(name, async (catalog) => {
       // First, so that the description has all changes up to this revision.
-      const revision = name === defaultLog ? undefined : BigInt(await catalog.revision());
+      const revision = traitsOf(name).fixed ? undefined : BigInt(await catalog.revision());
       const entry = await catalog.find(name, { isCurrent: true });
       if (entry === undefined) throw await missingLog(name, this.#caller, catalog);
       return { ...entry, revision };
@@ -125,8 +193,8 @@ export class LogAdministration {
     logs: readonly (CatalogLog | undefined)[],
     limit: number = forksMax,
   ): Promise<logsV1.LogForks | undefined> {
-    const { mayUse } = this.#caller;
-    const ids = logs.flatMap((log) => (log && log.name !== defaultLog && mayUse(log.name, ['admin']) ? log.id : []));
+    const sources = logs.flatMap((log) => (log && !traitsOf(log.name).fixed ? log : []));
+    const ids = this.#permissions.filter('admin', sources).map(({ id }) => id);
     const forks = ids.length === 0 ? [] : await withCatalog(() => this.#catalog.findForks(ids, limit + 1));
     const names = forks.slice(0, limit).map(({ name }) => name);
     return names.length === 0 ? undefined : { names: names.sort(), hasMore: forks.length > limit };
@@ -140,7 +208,7 @@ export class LogAdministration {
       here: async (replica, { id, settings }) => ({
         ...replica.describe(),
         ...(settings.compaction && { isCompacted: true }),
-        logId: name === defaultLog ? undefined : id,
+        logId: traitsOf(name).fixed ? undefined : id,
         firstAppendTimeMs: await withApiErrors(replica.firstAppendTimeMs()),
         startOffset: replica.firstOffset,
         endOffset: replica.endOffset,
@@ -162,12 +230,13 @@ export class LogAdministration {
   /**
    * Removes the oldest records of a log, through the node that leads it.
    *
-   * @param before offset of the first record to keep
+   * @param to offset of the first record to keep, or the present end
    * @returns offset of the first record that is left
    * @throws ApiError `OFFSET_OUT_OF_RANGE` if the log ends before this offset; `LOG_NOT_FOUND`
    */
-  async trim(call: Omit<Call, 'entry'>, before: number): Promise<number> {
+  async trim(call: Omit<Call, 'entry'>, to: number | 'end'): Promise<number> {
     const log = this.#permissions.require('admin', call.log);
+    const before = to === 'end' ? (await this.#with.reader.bounds(log, this.#caller, call)).endOffset : to;
     return await this.#with.router.lead(log, this.#caller, {
       ...call,
       here: (replica) => {
@@ -244,21 +313,73 @@ export class LogAdministration {
     return await withCatalog(() => this.#catalog.purge({ id, name }, { signal: this.#caller.signal }), name);
   }
 
-  async #requireRenaming(log: CatalogLog): Promise<void> {
-    const { security = 'insecure' } = this.#with;
-    this.#permissions.requireRenaming(await namesWithDeadLetters([log], this.#catalog));
-    const source = await deadLetterSourceOf(log, this.#catalog);
-    if (source !== undefined) requireSource(security, this.#caller.principal, log.name, source);
+  #page<Log extends NameOwner>(all: AsyncIterable<Log>, { limit, isDeleted }: PageOptions): Promise<Page<Log>> {
+    const wanted = limit === 0 ? pageLogs.default : Math.min(limit, pageLogs.max);
+    return withCatalog(async () => {
+      const logs: Log[] = [];
+      for await (const log of all) {
+        this.#caller.signal.throwIfAborted();
+        if (this.#permissions.may('any', log)) logs.push(log);
+        if (logs.length === wanted) return { logs, next: placeOf(log, isDeleted) };
+      }
+      return { logs, next: '' };
+    });
   }
 
-  /** @throws ApiError `FAILED_PRECONDITION` */
+  /** Repeats a conditional call after a conflict, so that it undoes no concurrent change. */
+  async #whileUnchanged<T>(log: MeantLog, call: (owner: NameOwner, options: ChangeOptions) => Promise<T>): Promise<T> {
+    const { signal } = this.#caller;
+    const { name, count } = log;
+    this.#permissions.requireAll('admin', log);
+    let id = traitsOf(name).fixed?.id ?? log.id;
+    for (let attempt = 1; ; attempt += 1) {
+      signal.throwIfAborted();
+      const found = await (count === undefined ? this : this.partitioned).describe(name);
+      const owner = 'log' in found ? found.log : found.partitioned;
+      id ??= owner.id;
+      if (owner.id !== id) {
+        const message = `the log "${name}" has another id, because it was created again: look it up again`;
+        throw new ApiError('LOG_NOT_FOUND', message, { metadata: { log: name } });
+      }
+      // It may have more partitions than the caller has named.
+      this.#permissions.requireAll('admin', owner);
+      try {
+        return await withCatalog(() => call(owner, { unchangedSince: found.revision, signal }), name);
+      } catch (error) {
+        if (!(error instanceof ApiError && error.code === 'ABORTED') || attempt === attemptsMax) throw error;
+      }
+    }
+  }
+
+  async #partitionsOf(name: string): Promise<PartitionedEntry> {
+    const entry = await this.#catalog.partitioned.resolve(name, { signal: this.#caller.signal });
+    this.#permissions.requireKnown(name, entry?.partitioned);
+    if (entry === undefined) throw await missingPartitioned(name, this.#caller, this.#catalog);
+    return { partitioned: entry.partitioned, logs: entry.logs };
+  }
+
+  /** A deleted log that the caller may change. Default of `id`: the one that was deleted last. */
+  async #deletedPartitioned(name: string, id?: string): Promise<PartitionedLog> {
+    const found = await deletedPartitioned(name, id, this.#catalog);
+    this.#permissions.requireKnown(name, found);
+    if (found === undefined) {
+      const which = id === undefined ? '' : ` with the id ${JSON.stringify(id.slice(0, 64))}`;
+      const message = `no partitioned log "${name}"${which} was deleted within the last 24 hours, or it is purged`;
+      throw new ApiError('LOG_NOT_FOUND', message, { metadata: { log: name } });
+    }
+    this.#permissions.requireAll('admin', found);
+    return found;
+  }
+
+  async #requireRenaming(deleted: NameOwner): Promise<void> {
+    this.#permissions.requireRenaming(namesIn(deleted));
+    const logs = isPartitioned(deleted) ? await deletedPartitions(deleted, this.#catalog) : [deleted];
+    this.#permissions.requireRenaming(await namesWithDeadLetters(logs, this.#catalog));
+    for (const log of logs) await this.#permissions.requireSourceOf(log, this.#catalog);
+  }
+
   get #catalog(): Catalog {
-    const logs = this.#with.logs();
-    if (logs !== undefined) return logs.catalog;
-    throw new ApiError(
-      'FAILED_PRECONDITION',
-      `this cluster has only the log "${defaultLog}" until all nodes run a release that knows others: \`commitlog cluster status\` names the older ones`,
-    );
+    return requireCatalog(this.#with.logs());
   }
 
   /** Runs an operation on an existing log. Without one, the error names similar logs. */

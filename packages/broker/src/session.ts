@@ -2,20 +2,20 @@ import { type ApiError, defaultLog, requireLogName } from '@commitlog/api';
 import type { RequestResult } from '@commitlog/replicated-log';
 import type { AppendCall, Appended, AppendOptions, ProducerAnswer, ProducerRequest } from './calls/append-types.js';
 import type { Call, Caller } from './calls/call.js';
-import { type Action, Permissions, type SessionOptions } from './calls/permissions.js';
+import { type Action, type LogName, namesIn, Permissions, type SessionOptions } from './calls/permissions.js';
 import type { FoundStrayKeys, LogBounds, LogLocation, ReadOptions, Slice, StrayKeySearch } from './calls/read-types.js';
 import { LogAdministration } from './log-administration.js';
 import { Appends, type AppendsComponents } from './requests/appends.js';
 import { Streams, type StreamsComponents } from './requests/streams.js';
 import type { LogLeaders } from './routing/log-leaders.js';
-import type { LogLocations } from './routing/log-locations.js';
+import { locateLogs } from './routing/log-locations.js';
 import { refusePartitioned } from './routing/missing-log.js';
+import { NameResolver } from './routing/name-resolver.js';
 
 /** The parts of the broker, which all sessions share. */
 export type SessionComponents = AppendsComponents &
   StreamsComponents & {
     readonly leaders: LogLeaders;
-    readonly locations: LogLocations;
     readonly strayKeys: { find(log: string, search: StrayKeySearch, caller: Caller): Promise<FoundStrayKeys> };
   };
 
@@ -25,31 +25,37 @@ export type SessionComponents = AppendsComponents &
  * `withAddress`.
  */
 export class Session {
+  /** Each call checks its own. Ask these for what a page offers, and for consumer groups. */
+  readonly permissions: Permissions;
   readonly #with: SessionComponents;
   readonly #caller: Caller;
-  readonly #permissions: Permissions;
   #openedAppends: Appends | undefined;
 
   /** @internal */
   constructor(caller: Caller, options: SessionOptions | undefined, components: SessionComponents) {
     this.#caller = caller;
-    this.#permissions = new Permissions(caller, options);
+    this.permissions = new Permissions(caller, options, components.security);
     this.#with = components;
+  }
+
+  /** What names stand for: plain logs, partitioned logs and `default`. */
+  get names(): NameResolver {
+    return new NameResolver(this.permissions, this.#with.logs);
   }
 
   /** Creates, describes, lists, changes, trims, compacts and deletes logs. */
   get logs(): LogAdministration {
-    return new LogAdministration(this.#caller, this.#permissions, this.#with);
+    return new LogAdministration(this.#caller, this.permissions, this.#with);
   }
 
   /** Logs for clients that keep no state between requests, and name their producers themselves. */
   get streams(): Streams {
-    return new Streams(this.#caller, this.#permissions, this.#with);
+    return new Streams(this.#caller, this.permissions, this.#with);
   }
 
   /** Checks a permission again, for a long read. @throws ApiError `PERMISSION_DENIED` */
   require(action: Action, log: string): void {
-    this.#permissions.require(action, log);
+    this.permissions.require(action, log);
   }
 
   /**
@@ -62,7 +68,19 @@ export class Session {
     logs: readonly string[],
     options: { readonly isForAppend: boolean },
   ): Promise<readonly (LogLocation | ApiError)[]> {
-    return this.#with.locations.locate(logs, this.#caller, options);
+    return locateLogs(logs, this.#caller, options, this.#with);
+  }
+
+  /** As {@link locate}, for all partitions of a log. Any permission for one of them is enough. */
+  async locateAll(
+    log: LogName,
+    options: { readonly isForAppend: boolean },
+  ): Promise<readonly (LogLocation | ApiError)[]> {
+    const logs = namesIn(log);
+    if (!this.permissions.may('any', log)) return logs.map(() => this.permissions.unusable(log.name));
+    const isForAppend = options.isForAppend && this.permissions.may('produce', logs[0]!);
+    const mayUse = (name: string): boolean => name === log.name || name.startsWith(`${log.name}/`);
+    return await locateLogs(logs, { ...this.#caller, mayUse }, { isForAppend }, this.#with);
   }
 
   /**
@@ -75,7 +93,7 @@ export class Session {
     if (log !== undefined && !this.#caller.mayUse(requireLogName(log))) {
       await refusePartitioned(log, this.#caller, () => this.#with.logs()?.catalog);
     }
-    const name = log === undefined ? defaultLog : this.#permissions.requireUser(log);
+    const name = log === undefined ? defaultLog : this.permissions.requireUser(log);
     return await this.#with.leaders.find(name, this.#caller, termMin);
   }
 
@@ -108,13 +126,13 @@ export class Session {
 
   /** Makes one attempt at a request that another node has encoded in `streams.append`. */
   async appendRequest({ log, logId: id }: Call, batch: Buffer): Promise<RequestResult> {
-    const name = this.#permissions.require('produce', log);
+    const name = this.permissions.require('produce', log);
     return await this.#with.requests.appendOnce({ name, id }, batch, this.#caller);
   }
 
   /** The bounds of a log, as its leader confirms them. Waits while a leader is elected. */
   async bounds(call: Call): Promise<LogBounds> {
-    return await this.#with.reader.bounds(this.#permissions.require('consume', call.log), this.#caller, call);
+    return await this.#with.reader.bounds(this.permissions.require('consume', call.log), this.#caller, call);
   }
 
   /**
@@ -125,16 +143,16 @@ export class Session {
    *   `FAILED_PRECONDITION` for a compacted log without `acceptsGaps`
    */
   read(call: Call, options: ReadOptions): AsyncIterable<Slice> {
-    const log = this.#permissions.require('consume', call.log);
+    const log = this.permissions.require('consume', call.log);
     return this.#with.reader.read({ ...call, log }, withoutAliases(options), this.#caller);
   }
 
   /** Searches a partition for keys whose hash selects another one, so that they can be deleted. */
   async findStrayKeys(log: string, search: StrayKeySearch): Promise<FoundStrayKeys> {
-    const answer = await this.#with.strayKeys.find(this.#permissions.require('produce', log), search, this.#caller);
+    const answer = await this.#with.strayKeys.find(this.permissions.require('produce', log), search, this.#caller);
     // Only a consumer may learn which keys exist, so a denial does not depend on the wanted keys.
-    if (answer.hasStrays) this.#permissions.require('consume', log);
-    return this.#caller.mayUse(log, ['consume']) ? answer : { ...answer, deleted: [] };
+    if (answer.hasStrays) this.permissions.require('consume', log);
+    return this.permissions.may('consume', log) ? answer : { ...answer, deleted: [] };
   }
 
   /** Ends the streams that `append` has opened to other nodes. Call this after the last answer. */
@@ -143,7 +161,7 @@ export class Session {
   }
 
   get #appends(): Appends {
-    this.#openedAppends ??= new Appends(this.#caller, this.#permissions, this.#with);
+    this.#openedAppends ??= new Appends(this.#caller, this.permissions, this.#with);
     return this.#openedAppends;
   }
 }

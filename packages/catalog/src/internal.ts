@@ -7,11 +7,10 @@
 export { contentTypeOf } from './logs/deletion.js';
 export { logsMax } from './logs/log-count.js';
 export { defaultSettings } from './logs/log-settings.js';
-export { type NameSearch, searchNames } from './logs/name-search.js';
+export { searchNames } from './logs/name-search.js';
 export { partitionNames } from './logs/partitions.js';
 export { RestoredReplicas } from './offline/restored-replicas.js';
 export { logsIn } from './offline/stored-logs.js';
-export { examplesMax, type LogRisk } from './placement/logs-health.js';
 export { preferredLeader } from './placement/preferred-leader.js';
 export {
   decodeLog,

@@ -117,7 +117,7 @@ export class StreamRoutes {
     atEnd(() => visitor.done());
     const { '*': name } = request.params as { '*': string };
     if (name === '') throw new HttpError(404, `the name of the stream is missing: use ${streamPaths[0]}<name>`);
-    const caller = { subject: visitor.subject, signal: gone.signal };
+    const caller = { subject: visitor.subject, signal: gone.signal, visitor };
     const key = method === 'POST' ? keyOf(headers) : undefined;
     const partition = key && (await this.#store.partitionsOf?.(name, { isCurrent: true }, caller))?.of(key);
     const call = { name, partition, request, reply, visitor, caller, atEnd };

@@ -1,3 +1,5 @@
+import type { Visitor } from './access.js';
+
 /**
  * What the gateway needs from the logs below it. A stream is a log: its offsets are the numbers of
  * its records, from 0 without gaps, and a request never splits a record.
@@ -64,6 +66,8 @@ export interface Caller {
   readonly subject: string;
   /** Aborted when no client waits for the result any more. */
   readonly signal: AbortSignal;
+  /** As `authorize` has returned it, for a store that checks permissions, too. */
+  readonly visitor?: Visitor;
 }
 
 /** Settings that a stream keeps. */

@@ -133,7 +133,7 @@ class Tail {
     const follow = { from, bytesMax, after: { id, lineage } };
     const { signal } = this.#stopping;
     try {
-      for await (const page of store.follow(name, follow, { subject: caller.subject, signal })) {
+      for await (const page of store.follow(name, follow, { ...caller, signal })) {
         // The stream may have been deleted and created again since the reader has seen its end.
         if (page.id !== id) return;
         // For offset 0, a store begins with the first record that is left.

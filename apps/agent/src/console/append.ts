@@ -1,5 +1,5 @@
 import { Buffer } from 'node:buffer';
-import { partitionName, partitionOf } from '@commitlog/api';
+import { partitionOf } from '@commitlog/api';
 import type { Call } from '@commitlog/broker';
 import type { ActionResults } from '@commitlog/console';
 import { batchBytesMaxLargest, encodeBatch } from '@commitlog/record';
@@ -10,25 +10,20 @@ import type { ConsoleRequest } from './request.js';
 
 /** Appends one record with the parameters `key` and `value`. It is never retried. */
 export async function appendRecord(request: ConsoleRequest): Promise<ActionResults['append-log']> {
-  const { parameters, broker, context } = request;
+  const { parameters, session, context } = request;
   const { key, value } = parameters;
   const call = await destinationOf(request);
   if (value === undefined) throw invalid('value', 'expected the text of the record');
   const record = { value: Buffer.from(value), ...(key !== undefined && { key: Buffer.from(key) }) };
   const batch = encodeBatch([record], { batchBytesMax: batchBytesMaxLargest });
-  const session = broker.session(context);
-  try {
-    const { baseOffset } = await untilAborted(session.append(call, batch), context.signal);
-    return { log: call.log, offset: baseOffset };
-  } finally {
-    session.close();
-  }
+  const { baseOffset } = await untilAborted(session.append(call, batch), context.signal);
+  return { log: call.log, offset: baseOffset };
 }
 
 async function destinationOf(request: ConsoleRequest): Promise<Call> {
-  const { key, 'log-id': logId } = request.parameters;
-  const { name, partitioned } = await namedLog(request, 'produce');
-  if (partitioned === undefined) return { log: name, logId };
-  if (key === undefined) throw invalid('key', `expected a key, which chooses one of the partitions of "${name}"`);
-  return await partitionCall(partitionName(name, partitionOf(key, partitioned)), partitioned, request);
+  const { key } = request.parameters;
+  const log = await namedLog(request, 'produce');
+  if (log.partitioned === undefined) return await partitionCall(log, 0, request);
+  if (key === undefined) throw invalid('key', `expected a key, which chooses one of the partitions of "${log.name}"`);
+  return await partitionCall(log, partitionOf(key, log.partitioned), request);
 }

@@ -1,4 +1,4 @@
-import type { CatalogLog } from '@commitlog/catalog';
+import type { CatalogLog } from '@commitlog/broker';
 import type { ShownCompaction } from '@commitlog/console';
 import { exactText, timeUnits, untilAborted } from '@commitlog/runtime';
 import type { LogRow } from './log-figures.js';
@@ -12,11 +12,9 @@ export async function compactionOf(
   request: ConsoleRequest,
 ): Promise<{ readonly compaction?: ShownCompaction }> {
   if (compaction === undefined) return {};
-  const { broker, context } = request;
+  const { session, context } = request;
   const statuses = await inTurns(logs, request, ({ name: log }) =>
-    untilAborted(broker.session(context).logs.compact({ log }, { onlyStatus: true }), context.signal).catch(
-      () => undefined,
-    ),
+    untilAborted(session.logs.compact({ log }, { onlyStatus: true }), context.signal).catch(() => undefined),
   );
   const runs = statuses.flatMap((status) => status?.last ?? []);
   const sum = (field: keyof (typeof runs)[number]): number => runs.reduce((total, run) => total + run[field], 0);

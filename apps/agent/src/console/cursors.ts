@@ -1,9 +1,7 @@
-import { ApiError, type groupsV1 } from '@commitlog/api';
-import { anyAction } from '@commitlog/broker/internal';
+import type { groupsV1 } from '@commitlog/api';
 import type { ActionResults } from '@commitlog/console';
-import { findPartitioned } from './named-log.js';
 import { invalid, type Parameters, wholeNumber } from './parameters.js';
-import { type ConsoleRequest, requireGroupAdmin } from './request.js';
+import type { ConsoleRequest } from './request.js';
 
 /*
  * A group may read logs that its token does not name. So the token must cover each log whose cursor
@@ -14,11 +12,12 @@ import { type ConsoleRequest, requireGroupAdmin } from './request.js';
 const pageLogs = 1000;
 
 export async function resetGroup(request: ConsoleRequest): Promise<ActionResults['reset-group']> {
-  const { parameters, context, services } = request;
+  const { parameters, context, services, session } = request;
   const { group = '', log } = parameters;
-  requireGroupAdmin(request, group);
+  session.permissions.requireGroup('admin', group);
   // The dry run would tell whether the log exists.
-  if (log !== undefined && !log.endsWith('*') && !(await findPartitioned(log, request))) requireLog(log, request);
+  if (log !== undefined && !log.endsWith('*') && !(await session.names.find(log))?.partitioned)
+    requireLog(log, request);
   const wanted = { group, logs: log === undefined ? [] : [log], to: placeOf(parameters) };
   const planned = await services.groupsService.resetGroup({ ...wanted, isDryRun: true }, context);
   const only = { ids: checkedIds(planned.logs, request) };
@@ -34,9 +33,9 @@ export async function resetGroup(request: ConsoleRequest): Promise<ActionResults
 }
 
 export async function deleteGroup(request: ConsoleRequest): Promise<ActionResults['delete-group']> {
-  const { parameters, context, services } = request;
+  const { parameters, context, services, session } = request;
   const { group = '' } = parameters;
-  requireGroupAdmin(request, group);
+  session.permissions.requireGroup('admin', group);
   const ids: string[] = [];
   let after = '';
   do {
@@ -54,12 +53,9 @@ function checkedIds(logs: readonly Pick<groupsV1.GroupLog, 'log' | 'logId'>[], r
 }
 
 /** @throws ApiError `PERMISSION_DENIED` */
-function requireLog(log: string, { visitor, parameters: { group = '' } }: ConsoleRequest): void {
+function requireLog(log: string, { session: { permissions }, parameters: { group = '' } }: ConsoleRequest): void {
   // With `admin` for a name without `group:`, any permission for the log is enough.
-  if (visitor.mayUse(group, ['admin']) && visitor.mayUse(log, anyAction)) return;
-  if (visitor.may('consume', log)) return;
-  const message = `${visitor.subject} has no permission for the log "${log}": use a token for the group that may consume each log whose cursor changes`;
-  throw new ApiError('PERMISSION_DENIED', message);
+  if (!permissions.may('admin', group) || !permissions.may('any', log)) permissions.require('consume', log);
 }
 
 function placeOf(parameters: Parameters): groupsV1.ResetGroupRequest['to'] {

@@ -1,7 +1,6 @@
-import { ApiError, type groupsV1, partitionsMax } from '@commitlog/api';
-import { groupPermissionsText, mayUseGroup } from '@commitlog/broker/internal';
+import { type groupsV1, partitionsMax } from '@commitlog/api';
 import type { GroupAnswer, GroupsAnswer, ShownCursor, ShownGroup } from '@commitlog/console';
-import { inTurns, partitionedNameOf } from './named-log.js';
+import { inTurns } from './named-log.js';
 import type { ConsoleRequest } from './request.js';
 
 const pageGroups = 20;
@@ -12,7 +11,7 @@ const pageLogs = 50;
 
 /** One page of the consumer groups that the visitor may use. */
 export async function groupsOf(request: ConsoleRequest): Promise<GroupsAnswer> {
-  const { parameters, context, services } = request;
+  const { parameters, context, services, session } = request;
   const { prefix = '', after: first = '' } = parameters;
   const found: ShownGroup[] = [];
   let after = first;
@@ -20,7 +19,7 @@ export async function groupsOf(request: ConsoleRequest): Promise<GroupsAnswer> {
     context.signal.throwIfAborted();
     const { groups, next } = await services.groupsService.listGroups({ prefix, after, limit: pageGroups }, context);
     // The service knows what the subject may do. The visitor's token may allow less.
-    const usable = groups.filter(({ group }) => mayUseGroup(context, group, ['join', 'admin']));
+    const usable = groups.filter(({ group }) => session.permissions.mayUseGroup('any', group));
     const room = pageGroups - found.length;
     for (const { group: name, members, logs } of usable.slice(0, room)) found.push({ name, members, logs });
     after = usable.length > room ? usable[room - 1]!.group : next;
@@ -37,14 +36,9 @@ export async function groupsOf(request: ConsoleRequest): Promise<GroupsAnswer> {
 
 /** A consumer group with one page of its logs. @throws ApiError `PERMISSION_DENIED`, `GROUP_NOT_FOUND` */
 export async function groupOf(request: ConsoleRequest): Promise<GroupAnswer> {
-  const { parameters, context } = request;
+  const { parameters, session } = request;
   const { group: name = '', after = '' } = parameters;
-  if (!mayUseGroup(context, name, ['join', 'admin'])) {
-    throw new ApiError(
-      'PERMISSION_DENIED',
-      `you may not use the consumer group "${name}": ${groupPermissionsText(name)}`,
-    );
-  }
+  session.permissions.requireGroup('any', name);
   const { logs, members, next } = await pageOf(name, after, request);
   const wholes = await inTurns(logs, request, ({ log }) => partitionedOf(log, request));
   const hosts = new Map(members.map(({ memberId, host }) => [memberId, host]));
@@ -68,7 +62,7 @@ export async function groupOf(request: ConsoleRequest): Promise<GroupAnswer> {
     members: members.map(({ host, subject, assigned }) => ({ host, subject, logs: assigned })),
     logs: shown,
     next,
-    isAdmin: mayUseGroup(context, name, ['admin']),
+    isAdmin: session.permissions.mayUseGroup('admin', name),
   };
 }
 
@@ -94,9 +88,8 @@ async function pageOf(
 }
 
 /** The name of the partitioned log that a log belongs to, as far as this node knows. */
-async function partitionedOf(log: string, { findLog }: ConsoleRequest): Promise<string | undefined> {
-  const entry = await findLog(log).catch(() => undefined);
-  return entry && partitionedNameOf(entry.log);
+function partitionedOf(log: string, { session }: ConsoleRequest): Promise<string | undefined> {
+  return session.names.parentOf(log).catch(() => undefined);
 }
 
 function obstaclesOf(

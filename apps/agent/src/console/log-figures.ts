@@ -1,5 +1,4 @@
-import { anyAction, mayUseGroup } from '@commitlog/broker/internal';
-import type { CatalogEntry, CatalogLog, PartitionedLog } from '@commitlog/catalog';
+import type { CatalogEntry, CatalogLog, PartitionedLog } from '@commitlog/broker';
 import type { LogAnswer, ShownLog } from '@commitlog/console';
 import type { GroupCursor } from '@commitlog/groups/internal';
 import { untilAborted } from '@commitlog/runtime';
@@ -83,9 +82,9 @@ function highestLag(groups: Figures['groups']): Pick<ShownLog, 'lag'> {
 }
 
 /** Offsets and size of a log; nothing if no node with the log answers. */
-async function stateOf(log: string, { broker, context }: ConsoleRequest): Promise<State> {
+async function stateOf(log: string, { session, context }: ConsoleRequest): Promise<State> {
   try {
-    const info = await untilAborted(broker.session(context).logs.info({ log }), context.signal);
+    const info = await untilAborted(session.logs.info({ log }), context.signal);
     const { startOffset: start, endOffset: end, bytes, lastAppendTimeMs: lastAppendMs } = info;
     return { start, end, bytes, ...(lastAppendMs !== undefined && { lastAppendMs }) };
   } catch {
@@ -94,29 +93,27 @@ async function stateOf(log: string, { broker, context }: ConsoleRequest): Promis
 }
 
 async function deadLettersOf(
-  { id }: CatalogLog,
+  source: CatalogLog,
   request: ConsoleRequest,
 ): Promise<NonNullable<ShownLog['deadLetters']>> {
-  const logs = await request.findDeadLetters(id).catch(() => []);
-  const counted = logs
-    .filter(({ name }) => request.context.mayUse(name, anyAction))
-    .map(async ({ name: log }) => {
-      const { start = 0, end } = await stateOf(log, request);
-      return { log, ...(end !== undefined && { count: end - start }) };
-    });
+  const logs = await request.session.names.deadLettersOf(source).catch(() => []);
+  const counted = logs.map(async ({ name: log }) => {
+    const { start = 0, end } = await stateOf(log, request);
+    return { log, ...(end !== undefined && { count: end - start }) };
+  });
   return await Promise.all(counted);
 }
 
 /** The cursors of groups that the visitor may use, by the ids of the logs. */
 async function cursorsOf(
   rows: readonly LogRow[],
-  { context, cursorsIn }: ConsoleRequest,
+  { session, cursorsIn }: ConsoleRequest,
 ): Promise<ReadonlyMap<string, readonly GroupCursor[]>> {
   const ids = rows.flatMap(({ logs }) => logs.flatMap(({ entry }) => entry?.log.id ?? []));
   const found = new Map(ids.map((id): [string, GroupCursor[]] => [id, []]));
   // This node may have no copy of the store yet.
   for (const cursor of await cursorsIn(new Set(ids)).catch(() => [])) {
-    if (mayUseGroup(context, cursor.group, ['join', 'admin'])) found.get(cursor.log)!.push(cursor);
+    if (session.permissions.mayUseGroup('any', cursor.group)) found.get(cursor.log)!.push(cursor);
   }
   return found;
 }

@@ -1,13 +1,12 @@
-import { ApiError, defaultLog, requireLogName } from '@commitlog/api';
+import { ApiError, requireLogName } from '@commitlog/api';
 import { formerSourceOf } from '@commitlog/auth/server';
-import { anyAction, withCatalog } from '@commitlog/broker/internal';
-import type { CatalogEntry, CatalogLog, PartitionedLog } from '@commitlog/catalog';
-import { contentTypeOf } from '@commitlog/catalog/internal';
+import type { Action, CatalogEntry, CatalogLog, NamedLogs } from '@commitlog/broker';
+import { contentTypeOf, partitionedNameOf, traitsOf, withCatalog } from '@commitlog/broker/internal';
 import type { LogAnswer, LogsAnswer, ShownSettings } from '@commitlog/console';
 import { byteUnits, defaultContentType, exactText, timeUnits, untilAborted } from '@commitlog/runtime';
 import { compactionOf } from './compaction.js';
 import { figuresOf, type LogRow } from './log-figures.js';
-import { findPartition, findPartitioned, inTurns, namesIn, partitionedNameOf } from './named-log.js';
+import { inTurns } from './named-log.js';
 import type { ConsoleRequest } from './request.js';
 
 /** A page ends with the row that reaches one of these limits. */
@@ -29,7 +28,7 @@ export async function logsOf(request: ConsoleRequest): Promise<LogsAnswer> {
       last = place;
     }
   });
-  const mayCreate = ['*', ...names].some((name) => request.context.mayUse(name, ['admin']));
+  const mayCreate = ['*', ...names].some((name) => request.session.permissions.may('admin', name));
   return { logs: (await figuresOf(rows, request)).map(({ shown }) => shown), next, mayCreate };
 }
 
@@ -38,10 +37,10 @@ export async function logsOf(request: ConsoleRequest): Promise<LogsAnswer> {
  * Partitions and dead letters have rows of their own only if the search does not find their log.
  */
 async function* rowsOf(request: ConsoleRequest): AsyncGenerator<{ readonly place: string; readonly row: LogRow }> {
-  const { parameters, context, findLog, searchNames } = request;
+  const { parameters, session, searchNames } = request;
   const { contains: text = '', after: first = '' } = parameters;
   const folded = new Set<string>();
-  const isWanted = (name: string): boolean => !folded.has(name) && context.mayUse(name, anyAction);
+  const isWanted = (name: string): boolean => !folded.has(name) && session.permissions.may('any', name);
   // One more, which shows whether there is another page.
   const limit = page.rows + 1;
   for (let after: string | undefined = first; after !== undefined; ) {
@@ -49,11 +48,11 @@ async function* rowsOf(request: ConsoleRequest): AsyncGenerator<{ readonly place
     after = names[limit - 1];
     for (const name of names) {
       // A log may have been deleted since, and keep its name for its forks.
-      const entry = folded.has(name) ? undefined : await findLog(name);
+      const entry = folded.has(name) ? undefined : await session.names.entryOf(name);
       if (entry === undefined || (await standsWithSource(entry.log, text, request))) continue;
       const whole = partitionedNameOf(entry.log);
-      const partitioned = whole?.includes(text) ? await findPartitioned(whole, request) : undefined;
-      const row = partitioned ? await partitionsOf(partitioned, request) : { logs: [{ name, entry }] };
+      const named = whole?.includes(text) ? await session.names.find(whole) : undefined;
+      const row = named?.partitioned ? await rowOf(named, request) : { logs: [{ name, entry }] };
       for (const log of row.logs) folded.add(log.name);
       const isOnEarlierPage = row.logs.some((log) => log.entry !== undefined && log.name <= first);
       if (!isOnEarlierPage) yield { place: name, row };
@@ -64,22 +63,20 @@ async function* rowsOf(request: ConsoleRequest): AsyncGenerator<{ readonly place
 async function standsWithSource(
   { name, deadLettersOf }: CatalogLog,
   text: string,
-  { context, findLog }: ConsoleRequest,
+  { session }: ConsoleRequest,
 ): Promise<boolean> {
   if (deadLettersOf === undefined) return false;
   const source = formerSourceOf(name);
-  return (
-    source.includes(text) && context.mayUse(source, anyAction) && (await findLog(source))?.log.id === deadLettersOf
-  );
+  return source.includes(text) && (await session.names.entryOf(source))?.log.id === deadLettersOf;
 }
 
-async function partitionsOf(partitioned: PartitionedLog, request: ConsoleRequest): Promise<LogRow> {
-  const usable = namesIn(partitioned).filter((name) => request.context.mayUse(name, anyAction));
-  const logs = await inTurns(usable, request, async (name) => ({
+async function rowOf({ logs: all, partitioned }: NamedLogs, request: ConsoleRequest): Promise<LogRow> {
+  const { names, permissions } = request.session;
+  const logs = await inTurns(permissions.filter('any', all), request, async (name) => ({
     name,
-    entry: await findPartition(name, partitioned, request),
+    entry: await names.entryOf(name, partitioned),
   }));
-  return { partitioned, logs };
+  return { logs, ...(partitioned && { partitioned }) };
 }
 
 /**
@@ -88,52 +85,39 @@ async function partitionsOf(partitioned: PartitionedLog, request: ConsoleRequest
  * @throws ApiError `PERMISSION_DENIED`, `LOG_NOT_FOUND`
  */
 export async function logOf(request: ConsoleRequest): Promise<LogAnswer> {
-  const { parameters, context, findLog } = request;
-  const name = requireLogName(parameters.log ?? '');
-  const partitioned = await findPartitioned(name, request);
-  const names = partitioned === undefined ? [name] : namesIn(partitioned);
-  // Before the lookup, so that the answer does not tell whether the log exists.
-  if (!names.some((each) => context.mayUse(each, anyAction))) {
-    throw new ApiError('PERMISSION_DENIED', `you may not use the log "${name}${partitioned ? '/*' : ''}"`);
-  }
-  const may = (action: string): boolean => names.every((each) => context.mayUse(each, [action]));
-  const answerOf = async (row: LogRow): Promise<LogAnswer> => {
-    const { shown, groups } = (await figuresOf([row], request))[0]!;
-    const forks = await request.broker.session(context).logs.forksOf(row.logs.map(({ entry }) => entry?.log));
-    return { ...shown, groups, ...(forks && { forks }), mayAppend: may('produce'), mayRead: may('consume') };
-  };
-  if (partitioned !== undefined) {
-    const row = await partitionsOf(partitioned, request);
-    const { id: logId, hash, contentType = defaultContentType } = partitioned;
-    const settings = {
-      ...settingsOf(
-        partitioned,
-        row.logs.flatMap(({ entry }) => entry?.replicas ?? []),
-      ),
-      hash,
-      contentType,
-    };
-    const [answer, compaction] = await Promise.all([
-      answerOf(row),
-      may('admin') && compactionOf(partitioned.settings, row, request),
-    ]);
-    return { ...answer, logId, ...compaction, ...(may('admin') && { settings }) };
-  }
-  const known = await withCatalog(() => findLog(name));
-  const described = descriptionOf(name, known, request);
-  const row = { logs: [{ name, entry: known ?? (await described) }] };
-  const [{ log, replicas }, answer, compaction] = await Promise.all([
-    described,
-    answerOf(row),
-    may('admin') && compactionOf(row.logs[0]!.entry.log.settings, row, request),
+  const { names, permissions, logs } = request.session;
+  const name = requireLogName(request.parameters.log ?? '');
+  const named = await names.find(name);
+  if (named !== undefined) permissions.requireKnown(name, named);
+  const may = (action: Action): boolean => permissions.may(action, named ?? name);
+  // The description fails for a log that is missing or denied.
+  const row: LogRow = named
+    ? await rowOf(named, request)
+    : { logs: [{ name, entry: await descriptionOf(name, undefined, request) }] };
+  const { partitioned } = row;
+  const entries = row.logs.flatMap(({ entry }) => entry ?? []);
+  const [described, [figures], forks, compaction] = await Promise.all([
+    partitioned ? undefined : descriptionOf(name, entries[0], request),
+    figuresOf([row], request),
+    logs.forksOf(entries.map(({ log }) => log)),
+    may('admin') && compactionOf((named ?? entries[0]!.log).settings, row, request),
   ]);
-  const partitionOf = partitionedNameOf(log);
+  const settings = partitioned
+    ? {
+        ...settingsOf(partitioned, entries),
+        hash: partitioned.hash,
+        contentType: partitioned.contentType ?? defaultContentType,
+      }
+    : { ...settingsOf(described!.log, [described!]), contentType: contentTypeOf(described!.log) };
+  const partitionOf = described && partitionedNameOf(described.log);
   return {
-    ...answer,
+    ...figures!.shown,
+    ...{ groups: figures!.groups, mayAppend: may('produce'), mayRead: may('consume') },
+    ...(forks && { forks }),
     ...compaction,
-    ...(name !== defaultLog && { logId: log.id }),
+    ...(!settings.isFixed && { logId: settings.logId }),
     ...(partitionOf !== undefined && { partitionOf }),
-    ...(may('admin') && { settings: { ...settingsOf(log, replicas), contentType: contentTypeOf(log) } }),
+    ...(may('admin') && { settings }),
   };
 }
 
@@ -141,10 +125,10 @@ export async function logOf(request: ConsoleRequest): Promise<LogAnswer> {
 async function descriptionOf(
   name: string,
   known: CatalogEntry | undefined,
-  { broker, context }: ConsoleRequest,
+  { session, context }: ConsoleRequest,
 ): Promise<CatalogEntry> {
   try {
-    return await untilAborted(broker.session(context).logs.describe(name), context.signal);
+    return await untilAborted(session.logs.describe(name), context.signal);
   } catch (error) {
     const isPassing = error instanceof ApiError && error.retry !== 'no';
     if (known === undefined || !isPassing) throw error;
@@ -154,13 +138,14 @@ async function descriptionOf(
 
 function settingsOf(
   log: Pick<CatalogLog, 'id' | 'name' | 'settings' | 'stream'>,
-  replicas: CatalogEntry['replicas'],
+  entries: readonly CatalogEntry[],
 ): Omit<ShownSettings, 'contentType'> {
   const { maxAgeMs, maxBytes } = log.settings.retention;
+  const replicas = entries.flatMap((entry) => entry.replicas);
   const ttlSeconds = log.stream?.ttlSeconds;
   return {
     logId: log.id,
-    isFixed: log.name === 'default',
+    isFixed: traitsOf(log.name).fixed !== undefined,
     replicas: log.settings.replicas,
     nodes: [...new Set(replicas.filter(({ state }) => state !== 'left').map(({ node }) => node))].sort(),
     ...(maxAgeMs !== undefined && { retention: exactText(maxAgeMs, timeUnits) }),

@@ -1,4 +1,4 @@
-import { ApiError, adminV1, healthName, surveyCluster } from '@commitlog/api';
+import { adminV1, healthName, surveyCluster } from '@commitlog/api';
 import { addressText } from '@commitlog/cluster/internal';
 import type { NodesAnswer, ShownNode } from '@commitlog/console';
 import { isLoopback, isWildcard } from '@commitlog/membership/core';
@@ -21,10 +21,8 @@ const roles: Partial<Record<adminV1.Role, ShownNode['role']>> = {
  * @throws ApiError `PERMISSION_DENIED`
  */
 export async function nodesOf(request: ConsoleRequest): Promise<NodesAnswer> {
-  const { visitor, context, host, services, askStatus, timeline, clock } = request;
-  if (!visitor.may('admin', '*')) {
-    throw new ApiError('PERMISSION_DENIED', 'the nodes are shown to visitors with the permission admin for *');
-  }
+  const { session, context, host, services, askStatus, timeline, clock } = request;
+  session.permissions.requireClusterAdmin();
   const { adminService } = services;
   const healthOfLogs = async () => await adminService.getLogsHealth({}, context);
   const [status, { members }, logs] = await Promise.all([

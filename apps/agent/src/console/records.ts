@@ -19,10 +19,10 @@ const sharesMax = 16;
  * @throws ApiError `PERMISSION_DENIED`, `INVALID_REQUEST`
  */
 export async function recordsOf(request: ConsoleRequest): Promise<RecordsAnswer> {
-  const { parameters, context, broker } = request;
+  const { parameters, session } = request;
   const log = await namedLog(request, 'consume');
   const { partitioned } = log;
-  const count = partitioned?.count ?? 1;
+  const count = log.logs.length;
   const places = placesOf(parameters, count);
   const last = parameters.last === undefined ? undefined : wholeNumber(parameters, 'last');
   if (places === undefined && last === undefined) throw invalid('offset', 'expected offset, last or timeMs');
@@ -32,7 +32,6 @@ export async function recordsOf(request: ConsoleRequest): Promise<RecordsAnswer>
     const place = places?.[partition];
     const from = last === undefined ? place! : { last: shareOf(last) };
     const first = typeof place === 'object' && 'offset' in place ? place.offset : 0;
-    const session = broker.session(context);
     if (last !== undefined && place !== undefined) await requireNotGoneBack(session, call, place);
     const { records, next, bytes: _, ...rest } = await readSome(session, call, { from }, share);
     const shown = records

@@ -1,6 +1,6 @@
 import { ApiError } from '@commitlog/api';
 import type { ActionResults } from '@commitlog/console';
-import { type ConsoleRequest, requireGroupAdmin, requirePermission } from './request.js';
+import type { ConsoleRequest } from './request.js';
 
 const pageLogs = 1000;
 
@@ -9,9 +9,9 @@ const pageLogs = 1000;
  * of the log before it, and then a space and the coordinator's `next` if the log is unfinished.
  */
 export async function replayGroup(request: ConsoleRequest): Promise<ActionResults['replay-group']> {
-  const { parameters, context, services } = request;
+  const { parameters, context, services, session } = request;
   const { group = '', after: continuation = '' } = parameters;
-  requireGroupAdmin(request, group);
+  session.permissions.requireGroup('admin', group);
   const [after = '', ...within] = continuation.split(' ');
   const page = await services.groupsService.describeGroup({ group, after, limit: pageLogs, omitsLag: true }, context);
   const at = page.logs.findIndex(({ deadLetterLog }) => deadLetterLog !== undefined);
@@ -22,8 +22,8 @@ export async function replayGroup(request: ConsoleRequest): Promise<ActionResult
   if (at === -1) return { replayed: 0, ...(page.next !== '' && { next: page.next }) };
   const { log, deadLetterLog } = page.logs[at]!;
   // The coordinator knows what the subject may do. The visitor's token may allow less.
-  requirePermission(request, 'consume', deadLetterLog!);
-  requirePermission(request, 'produce', log);
+  session.require('consume', deadLetterLog!);
+  session.require('produce', log);
   const wanted = { group, log, isToSource: parameters['to-source'] === 'true', after: within.join(' ') };
   const {
     replayed,

@@ -1,9 +1,11 @@
 import { setMaxListeners } from 'node:events';
 import { ApiError, type CallContext } from '@commitlog/api';
+import type { Broker } from '@commitlog/broker';
 import { consolePage } from '@commitlog/console';
 import { type Body, BodyMemory, type GatewayComponents, readBody, StreamError } from '@commitlog/http';
 import { TaskLimit } from '@commitlog/runtime';
-import type { HttpAccess } from '../http/access.js';
+import type { HttpAccess } from '../security/http-access.js';
+import { httpCaller } from '../security/http-access.js';
 import { actions } from './actions.js';
 import { groupOf, groupsOf } from './groups.js';
 import { logOf, logsOf } from './logs.js';
@@ -14,7 +16,8 @@ import type { Answer, ConsoleRequest } from './request.js';
 import { downloadOf, searchOf } from './search.js';
 
 export interface ConsoleComponents
-  extends Omit<ConsoleRequest, 'parameters' | 'visitor' | 'context' | 'host' | 'searches'> {
+  extends Omit<ConsoleRequest, 'parameters' | 'session' | 'context' | 'host' | 'searches'> {
+  readonly broker: Pick<Broker, 'session'>;
   readonly access: Pick<HttpAccess, 'authorize'>;
   /** Whether this node knows a leader of the cluster. */
   readonly hasLeader: () => boolean;
@@ -42,6 +45,7 @@ const searchesMax = 4;
 
 /** Serves the console at `/console`, the data that it shows, and its actions. */
 export function consoleRoutes({
+  broker,
   access,
   hasLeader,
   ...components
@@ -79,27 +83,25 @@ export function consoleRoutes({
             ended.abort(new ApiError('DEADLINE_EXCEEDED', 'no answer in time')),
           );
           reply.raw.once('close', () => ended.abort(new ApiError('CANCELLED', 'the visitor has left')));
+          const caller = httpCaller(
+            { subject: visitor.subject, signal: ended.signal, visitor },
+            clock.wallMs() + timeoutMs,
+          );
+          const context: CallContext = { ...caller, method: `HTTP ${what}`, peer: remoteAddress };
+          const session = broker.session(caller);
           let body: Body | undefined;
           try {
             if (method === 'POST' && headers['content-type'] === 'application/json')
               body = await readBody(request.raw, bodyLimits);
-            const context: CallContext = {
-              method: `HTTP ${what}`,
-              principal: { kind: 'client', subject: visitor.subject },
-              peer: remoteAddress,
-              deadlineMs: clock.wallMs() + timeoutMs,
-              signal: ended.signal,
-              mayUse: visitor.mayUse,
-              timesForwarded: 0,
-            };
             const sent = Object.entries({ ...(request.query as object), ...(body && parametersIn(`${body.bytes}`)) });
             // A repeated parameter is a list.
             const parameters = Object.fromEntries(sent.map(([name, value]) => [name, String(value)]));
             const host = String(headers['x-forwarded-host'] ?? headers.host ?? headers[':authority']);
-            return await answer({ ...components, parameters, visitor, context, host, searches });
+            return await answer({ ...components, parameters, session, context, host, searches });
           } catch (error) {
             throw error instanceof ApiError ? refusalOf(error) : error;
           } finally {
+            session.close();
             body?.release();
             timer.cancel();
             visitor.done();

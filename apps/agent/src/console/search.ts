@@ -42,15 +42,15 @@ async function search<Found extends object>(
   request: ConsoleRequest,
   { recordsMax, isShared, formOf }: Purpose<Found>,
 ): Promise<SearchAnswer<Found>> {
-  const { parameters, context, broker, clock } = request;
+  const { parameters, context, session, clock } = request;
   context.signal.throwIfAborted();
   const log = await namedLog(request, 'consume');
-  const count = log.partitioned?.count ?? 1;
+  const count = log.logs.length;
   const matches = matcherOf(parameters.text ?? '');
   const [places, ends] = [placesOf(parameters, count), offsetsOf(parameters, 'before', count)];
   const parts = await eachPartition(log, request, async (call, partition) => {
     const options = { from: places?.[partition], before: ends?.[partition] };
-    return { partition, scan: await LogScan.open(call, options, broker.session(context)), found: [] as Found[] };
+    return { partition, scan: await LogScan.open(call, options, session), found: [] as Found[] };
   });
   const endMs = clock.monotonicMs() + budget.ms;
   const spent = { records: 0, readBytes: 0, foundBytes: 0 };

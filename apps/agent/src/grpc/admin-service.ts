@@ -9,10 +9,9 @@ import {
 import { protocolNumbers } from '@commitlog/api/peer';
 import { type Broker, type NodeLogs, withAddress } from '@commitlog/broker';
 import { needsUpgrade, toApiError, withCatalog } from '@commitlog/broker/internal';
-import { examplesMax } from '@commitlog/catalog/internal';
 import { decodeClusterState, MemberService, type MemberServiceComponents } from '@commitlog/cluster/internal';
 import type { DiskGauge } from '../observability/disk-gauge.js';
-import { callOf, guarded } from './listener.js';
+import { callOf } from './listener.js';
 
 type Definition = typeof adminV1.AdminServiceDefinition;
 
@@ -26,6 +25,9 @@ export interface AdminServiceComponents extends MemberServiceComponents {
   /** Asks another node, for a client whose permission this node has checked. */
   readonly statusOf: (node: string, context: CallContext) => Promise<adminV1.DecodedGetClusterStatusResponse>;
 }
+
+/** Number of logs that the answer to a removal names. */
+const examplesMax = 20;
 
 /**
  * The admin API. Every node answers. If only the leader can do something, the others refuse, and
@@ -130,7 +132,7 @@ export class AdminService extends MemberService implements CompleteHandlers<Defi
 
   async getLogInfo(request: adminV1.GetLogInfoRequest, context: CallContext): Promise<adminV1.GetLogInfoResponse> {
     const log = requireLogName(request.log);
-    const info = await this.#with.broker.session(context, guarded).logs.info(callOf(log));
+    const info = await this.#with.broker.session(context).logs.info(callOf(log));
     const { firstIndex, commitIndex, lastIndex, bytes, segments, producers, firstAppendTimeMs, lastAppendTimeMs } =
       info;
     return {
@@ -151,7 +153,7 @@ export class AdminService extends MemberService implements CompleteHandlers<Defi
   }
 
   async trimLog(request: adminV1.TrimLogRequest, context: CallContext): Promise<adminV1.TrimLogResponse> {
-    const { logs } = this.#with.broker.session(context, guarded);
+    const { logs } = this.#with.broker.session(context);
     const call = callOf(request.log, request.logId);
     const before = requireInteger('before_offset', request.beforeOffset);
     const trim = () => logs.trim(call, before);

@@ -7,9 +7,9 @@ import type { Clock } from '@commitlog/runtime';
 import type { AppendObserver } from '../observability/request-metrics.js';
 import { AdminService, type AdminServiceComponents } from './admin-service.js';
 import { GroupsService, type GroupsServiceComponents } from './groups-service.js';
-import { type AddressOf, guarded, type Listener, serversOf } from './listener.js';
+import { type AddressOf, type Listener, serversOf } from './listener.js';
 import { LogHandlers } from './log-service.js';
-import { LogsService } from './logs-service.js';
+import { logsService } from './logs-service.js';
 import { ManyLogsService } from './many-logs-service.js';
 
 /** Services for clients. They name the addresses that these clients can reach. */
@@ -40,12 +40,12 @@ export function clientServices(addressOf: AddressOf, components: ClientServicesC
   return {
     logService: new LogHandlers({
       ...listener,
-      sessionOf: (context) => broker.session(context, guarded),
+      sessionOf: (context) => broker.session(context),
       serversOf: async (context, log, termMin) =>
         serversOf(await broker.session(context).leaderOf(log, termMin), listener),
     }),
     manyLogsService: new ManyLogsService(listener),
-    logsService: new LogsService(listener),
+    logsService: logsService(listener),
     groupsService: new GroupsService({ ...groups, addressOf }),
     adminService: new AdminService({ ...admin, broker, view }),
   };

@@ -1,8 +1,7 @@
 import { ApiError, type CallContext, type logsV1 } from '@commitlog/api';
 import { AuthError, subjectOf, type Tokens } from '@commitlog/auth/server';
-import type { Broker } from '@commitlog/broker';
-import { groupPermissionsText, mayUseGroup } from '@commitlog/broker/internal';
-import { partitionNames } from '@commitlog/catalog/internal';
+import type { Action, Broker, Session } from '@commitlog/broker';
+import { groupPermissionsText } from '@commitlog/broker/internal';
 import { type Clock, untilAborted } from '@commitlog/runtime';
 
 export interface CreateTokenComponents {
@@ -31,8 +30,9 @@ export async function createToken(
   context: CallContext,
   components: CreateTokenComponents,
 ): Promise<logsV1.DecodedCreateTokenResponse> {
-  const { principal, mayUse } = context;
-  const subject = subjectOf(principal);
+  const session = components.broker.session(context);
+  const { permissions } = session;
+  const subject = subjectOf(context.principal);
   const rights = { allow: actions, join: unlessEmpty(groups), adminGroups: unlessEmpty(adminGroups) };
   const create = (logs: readonly string[]) =>
     components.tokens
@@ -40,27 +40,32 @@ export async function createToken(
       .catch((error: unknown) => Promise.reject(asRefusal(error)));
   // First, because it checks the request, and so limits the lookups.
   const asNamed = await create(names);
-  const scopes = await Promise.all(names.map((name) => scopeOf(name, context, components)));
+  const scopes = await Promise.all(names.map((name) => scopeOf(name, session, components)));
   const logs = scopes.map(({ pattern }) => pattern);
   // The policy decides again about each use of the token.
   for (const { pattern: log, partitions } of scopes) {
-    const isAllowed = (action: string): boolean =>
-      mayUse(log, [action]) && (partitions?.some((each) => mayUse(each, [action])) ?? true);
-    const action = actions.find((each) => !isAllowed(each));
+    const isGranted = (action: Action): boolean =>
+      permissions.may(action, log) && (partitions === undefined || permissions.filter(action, partitions).length > 0);
+    const action = (actions as Action[]).find((each) => !isGranted(each));
     if (action === undefined) continue;
     const message = `"${subject}" may not ${action} on log "${log}", so its tokens cannot allow it`;
     throw new ApiError('PERMISSION_DENIED', message, { metadata: { action, log } });
   }
-  requireGroups(context, 'join', groups);
-  requireGroups(context, 'admin', adminGroups);
+  requireGroups(session, subject, 'join', groups);
+  requireGroups(session, subject, 'admin', adminGroups);
   const created = logs.every((log, at) => log === names[at]) ? asNamed : await create(logs);
   return { token: created.token, expireTimeMs: BigInt(created.expiresAtMs), logs };
 }
 
-function requireGroups(context: CallContext, action: string, groups: readonly string[]): void {
-  const group = groups.find((each) => !mayUseGroup(context, each, [action]));
+function requireGroups(
+  { permissions }: Session,
+  subject: string,
+  action: 'join' | 'admin',
+  groups: readonly string[],
+): void {
+  const group = groups.find((each) => !permissions.mayUseGroup(action, each));
   if (group === undefined) return;
-  const message = `"${subjectOf(context.principal)}" may not ${action} the consumer group "${group}", so its tokens cannot allow it: ${groupPermissionsText(group)}`;
+  const message = `"${subject}" may not ${action} the consumer group "${group}", so its tokens cannot allow it: ${groupPermissionsText(group)}`;
   throw new ApiError('PERMISSION_DENIED', message, { metadata: { group } });
 }
 
@@ -69,23 +74,22 @@ function unlessEmpty(values: readonly string[]): readonly string[] | undefined {
 }
 
 /** The permissions of a partitioned log are those of its partitions. */
-async function scopeOf(name: string, context: CallContext, { broker, clock }: CreateTokenComponents): Promise<Scope> {
+async function scopeOf(
+  name: string,
+  { names, permissions }: Session,
+  { clock }: CreateTokenComponents,
+): Promise<Scope> {
   const pattern = `${name}/*`;
   // A denial must not tell a stranger that the log exists.
-  const mayKnow = (log: string): boolean => context.mayUse(log, ['consume', 'produce', 'admin']);
-  if (name.endsWith('*') || ![name, pattern].some(mayKnow)) return { pattern: name };
-  const find = async (isCurrent: boolean) => await broker.session(context).logs.partitioned.find(name, { isCurrent });
+  if (name.endsWith('*') || permissions.filter('any', [name, pattern]).length === 0) return { pattern: name };
   const late = new AbortController();
   const timer = clock.after(lookupMsMax, () => late.abort());
   // Tokens are also needed while the catalog has no leader, and in a cluster without a catalog.
-  const found = await untilAborted(find(true), late.signal)
-    .catch(() => find(false))
+  const found = await untilAborted(names.find(name, 'current'), late.signal)
+    .catch(() => names.find(name))
     .catch(() => undefined);
   timer.cancel();
-  if (found === undefined) return { pattern: name };
-  const partitions = partitionNames(name, found.count);
-  // A denial of the name covers the partitions, although a rule may match their prefix.
-  return mayKnow(name) || partitions.some(mayKnow) ? { pattern, partitions } : { pattern: name };
+  return found?.partitioned === undefined ? { pattern: name } : { pattern, partitions: found.logs };
 }
 
 function asRefusal(error: unknown): unknown {

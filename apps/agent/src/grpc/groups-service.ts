@@ -9,7 +9,7 @@ import {
   type ServiceClient,
 } from '@commitlog/api';
 import { withAddress } from '@commitlog/broker';
-import { type Logs, toStoreError } from '@commitlog/broker/internal';
+import { toStoreError } from '@commitlog/broker/internal';
 import type { Forwarding } from '@commitlog/cluster';
 import type { Group } from '@commitlog/cluster/internal';
 import type { DeadLetters, GroupCoordinator } from '@commitlog/groups';
@@ -24,7 +24,7 @@ export interface GroupsServiceComponents {
   /** The group `system`, once this node has opened it. */
   readonly system: () => Group | undefined;
   /** `undefined` until every node knows consumer groups. */
-  readonly logs: () => Pick<Logs, 'catalog'> | undefined;
+  readonly logs: () => object | undefined;
   readonly coordinator: GroupCoordinator;
   readonly deadLetters: DeadLetters;
   readonly forwarding: Pick<Forwarding, 'open'>;

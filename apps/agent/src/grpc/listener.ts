@@ -1,6 +1,7 @@
-import { defaultLog, type LeaderHint, type logV1 } from '@commitlog/api';
+import type { LeaderHint, logV1 } from '@commitlog/api';
 import type { Features } from '@commitlog/api/peer';
 import type { Call, LogLocation } from '@commitlog/broker';
+import { traitsOf } from '@commitlog/broker/internal';
 
 /** A server of the cluster, as `GetServers` returns it. */
 export interface ClusterServer extends LeaderHint {
@@ -19,12 +20,8 @@ export interface Listener {
   readonly batchBytesMax: () => number;
 }
 
-/** For RPCs whose messages name a log: the server's guard has checked the permission. */
-export const guarded = { isAuthorized: true } as const;
-
-/** Released SDKs choose the node for `default` themselves, and expect `NOT_LEADER` from others. */
 export function callOf(log: string, logId?: string): Call {
-  return { log, logId, elsewhere: log === '' || log === defaultLog ? 'redirect' : 'forward' };
+  return { log, logId, elsewhere: traitsOf(log).isRoutedByClients ? 'redirect' : 'forward' };
 }
 
 /** The nodes that clients can connect to: those whose address is known. */

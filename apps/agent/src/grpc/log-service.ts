@@ -13,6 +13,7 @@ import { batchOf, type RecordSession } from '@commitlog/broker/internal';
 import { type RecordView, recordsFrom } from '@commitlog/record';
 import { bufferOf, type Clock } from '@commitlog/runtime';
 import type { AppendObserver } from '../observability/request-metrics.js';
+import { checkedElsewhere } from '../security/grants.js';
 import { callOf, type Listener } from './listener.js';
 import {
   answerAppend,
@@ -190,7 +191,7 @@ export class LogHandlers implements Handlers<typeof logV1.LogDefinition> {
    * @throws ApiError if it is refused
    */
   async appendBatch(request: logV1.AppendRequest, context: CallContext): Promise<logV1.Appended> {
-    const session = this.#with.sessionOf(context);
+    const session = this.#with.sessionOf(checkedElsewhere(context, request.log));
     try {
       const { log, logId, batch } = request;
       return appendedOf(await session.append({ log, logId }, bufferOf(batch), appendOptionsOf(request)));

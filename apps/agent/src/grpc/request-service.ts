@@ -2,16 +2,15 @@ import { setMaxListeners } from 'node:events';
 import { ApiError, type CallContext, type CompleteHandlers, type Outgoing, toStatus } from '@commitlog/api';
 import type { requestsV1 } from '@commitlog/api/peer';
 import { type Broker, withAddress } from '@commitlog/broker';
-import type { SealDelivery } from '@commitlog/catalog/internal';
 import { bufferOf } from '@commitlog/runtime';
-import { guarded } from './listener.js';
+import { checkedElsewhere } from '../security/grants.js';
 
 type Definition = typeof requestsV1.RequestServiceDefinition;
 
 /** HTTP requests and seals that other nodes pass on. */
 export function requestService(
   broker: Pick<Broker, 'session'>,
-  seals: Pick<SealDelivery, 'deliver'>,
+  seals: { deliver(request: requestsV1.SealRequest): Promise<boolean> },
 ): CompleteHandlers<Definition> {
   return {
     append: async (messages, context, responses) => {
@@ -19,12 +18,12 @@ export function requestService(
       setMaxListeners(0, context.signal);
       const pending = new Set<Promise<void>>();
       for await (const message of messages) {
-        const answered = answer(message, context, { broker, responses }).finally(() => pending.delete(answered));
+        const answered = answer(message, context, broker, responses).finally(() => pending.delete(answered));
         pending.add(answered);
       }
       await Promise.all(pending);
     },
-    getBounds: ({ log, logId }, context) => broker.session(context, guarded).bounds({ log, logId }),
+    getBounds: ({ log, logId }, context) => broker.session(checkedElsewhere(context, log)).bounds({ log, logId }),
     seal: async (request) => ({ isSealed: await seals.deliver(request) }),
   };
 }
@@ -33,14 +32,12 @@ export function requestService(
 async function answer(
   { number, log, logId, batch: bytes, timesForwarded }: requestsV1.AppendRequest,
   context: CallContext,
-  {
-    broker,
-    responses,
-  }: { readonly broker: Pick<Broker, 'session'>; readonly responses: Outgoing<requestsV1.AppendResponse> },
+  broker: Pick<Broker, 'session'>,
+  responses: Outgoing<requestsV1.AppendResponse>,
 ): Promise<void> {
   // Nothing else uses the memory of the message.
   const batch = bufferOf(bytes);
-  const session = broker.session({ ...context, timesForwarded }, guarded);
+  const session = broker.session(checkedElsewhere({ ...context, timesForwarded }, log));
   const outcome = await session.appendRequest({ log, logId }, batch).then(
     (value) => ({ $case: 'result', value }) as const,
     (error: unknown) => ({ $case: 'error', value: toStatus(asApiError(error)) }) as const,

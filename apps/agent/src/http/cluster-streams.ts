@@ -1,8 +1,8 @@
-import { defaultLog, isLogName, partitionName, partitionOf } from '@commitlog/api';
+import { isLogName, partitionName, partitionOf } from '@commitlog/api';
 import type { Features } from '@commitlog/api/peer';
+import type { CatalogLog } from '@commitlog/broker';
 import { type Broker, type LogBounds, MissingStream, type Session } from '@commitlog/broker';
-import type { CatalogLog } from '@commitlog/catalog';
-import { contentTypeOf, startOf } from '@commitlog/catalog/internal';
+import { contentTypeOf, startOf, traitsOf } from '@commitlog/broker/internal';
 import {
   type Append,
   type AppendResult,
@@ -19,6 +19,7 @@ import {
   type StreamStore,
 } from '@commitlog/http';
 import type { Clock } from '@commitlog/runtime';
+import { httpCaller } from '../security/http-access.js';
 import { requireSame, wantedStream } from './new-stream.js';
 import { streamErrorOf, withStreamErrors } from './stream-errors.js';
 import { followPages, lineageAt, readPage, requireReadable, type Values } from './stream-pages.js';
@@ -43,7 +44,7 @@ export class ClusterStreams implements StreamStore {
 
   create(name: string, given: NewStream, caller: Caller): Promise<CreatedStream> {
     return withStreamErrors(async () => {
-      const session = this.#sessionOf(caller);
+      const session = this.#sessionOf(caller, [name, given.fork?.source ?? name]);
       const { stream, values } = await wantedStream(given, session);
       const content = { records: values.map((value) => ({ value, key: given.key })), close: given.isClosed === true };
       const { log, bounds, isNew } = await session.streams.create(name, stream, content, (found) =>
@@ -59,7 +60,7 @@ export class ClusterStreams implements StreamStore {
 
   describe(name: string, caller: Caller): Promise<StreamState> {
     return withStreamErrors(async () => {
-      const { streams } = this.#sessionOf(caller);
+      const { streams } = this.#sessionOf(caller, [name]);
       const entry = await streams.find(name, { isCurrent: true });
       return stateOf(entry.log, await streams.bounds(entry), this.#with.clusterId);
     });
@@ -71,7 +72,7 @@ export class ClusterStreams implements StreamStore {
     const request = { records, close, producer, streamSequence, contentType, routedBy: isRouted ? key : undefined };
     return withStreamErrors(async () => {
       try {
-        return await this.#sessionOf(caller).streams.append(name, request);
+        return await this.#sessionOf(caller, [name]).streams.append(name, request);
       } catch (error) {
         if (!(isRouted && error instanceof MissingStream)) throw error;
         throw new StreamError('not-found', `the partition "${name}" is missing: see \`commitlog log list --deleted\``);
@@ -86,7 +87,7 @@ export class ClusterStreams implements StreamStore {
   ): Promise<Partitions | undefined> {
     return withStreamErrors(async () => {
       if (!isLogName(name)) return undefined;
-      const log = await this.#sessionOf(caller).streams.findPartitioned(name, { isCurrent });
+      const log = await this.#sessionOf(caller, [name]).streams.findPartitioned(name, { isCurrent });
       return (
         log && {
           first: partitionName(name, 0),
@@ -99,7 +100,7 @@ export class ClusterStreams implements StreamStore {
 
   delete(name: string, caller: Caller): Promise<void> {
     return withStreamErrors(async () => {
-      const { streams, logs } = this.#sessionOf(caller);
+      const { streams, logs } = this.#sessionOf(caller, [name]);
       await streams.find(name, { isCurrent: true });
       await logs.delete(name);
     });
@@ -108,7 +109,7 @@ export class ClusterStreams implements StreamStore {
   read(name: string, request: Read, caller: Caller): Promise<Page> {
     return withStreamErrors(async () => {
       const { from, bytesMax } = request;
-      const session = this.#sessionOf(caller);
+      const session = this.#sessionOf(caller, [name]);
       const { streams } = session;
       const known = await streams.find(name, { isCurrent: false });
       streams.use(known.log);
@@ -145,7 +146,7 @@ export class ClusterStreams implements StreamStore {
   }
 
   async *follow(name: string, request: Follow, caller: Caller): AsyncGenerator<Page, void, undefined> {
-    const session = this.#sessionOf(caller, Number.POSITIVE_INFINITY);
+    const session = this.#sessionOf(caller, [name], Number.POSITIVE_INFINITY);
     const entry = await withStreamErrors(() => session.streams.find(name, { isCurrent: false }));
     const release = session.streams.hold(entry.log);
     try {
@@ -165,15 +166,9 @@ export class ClusterStreams implements StreamStore {
     return after !== undefined && after.id === settingsOf(log, this.#with.clusterId).id ? after.lineage : undefined;
   }
 
-  /** The gateway has checked the permission for the stream. Errors may name no other logs. */
-  #sessionOf({ subject, signal }: Caller, timeoutMs: number = requestMsMax): Session {
+  #sessionOf(caller: Caller, logs: string[], timeoutMs: number = requestMsMax): Session {
     const { broker, clock } = this.#with;
-    const principal = { kind: 'client', subject } as const;
-    const deadlineMs = clock.wallMs() + timeoutMs;
-    return broker.session(
-      { principal, signal, deadlineMs, timesForwarded: 0, mayUse: () => false },
-      { isAuthorized: true },
-    );
+    return broker.session(httpCaller(caller, clock.wallMs() + timeoutMs, logs));
   }
 }
 
@@ -181,7 +176,7 @@ function settingsOf(log: CatalogLog, clusterId: string): StreamSettings & { read
   const { ttlSeconds, expiresAtMs } = log.stream ?? {};
   return {
     // `default` has the same id in every cluster, and a new cluster may get this address.
-    id: log.id === defaultLog ? clusterId : log.id,
+    id: traitsOf(log.name).fixed ? clusterId : log.id,
     contentType: contentTypeOf(log),
     ...(ttlSeconds !== undefined && { ttlSeconds }),
     ...(expiresAtMs !== undefined && { expiresAtMs }),

@@ -1,6 +1,6 @@
+import type { CatalogEntry, CatalogLog, LogFork, LogStream } from '@commitlog/broker';
 import { MissingStream, type Session } from '@commitlog/broker';
-import type { CatalogEntry, CatalogLog, LogFork, LogStream } from '@commitlog/catalog';
-import { contentTypeOf, isForksOnly } from '@commitlog/catalog/internal';
+import { contentTypeOf, isForksOnly, traitsOf } from '@commitlog/broker/internal';
 import { type Fork, type NewStream, StreamError } from '@commitlog/http';
 import { defaultContentType, isJson, mediaTypeOf } from '@commitlog/runtime';
 import { readPage, requireReadable } from './stream-pages.js';
@@ -28,7 +28,7 @@ export async function wantedStream(
   }
   const entry = await ofSource(session.streams.find(fork.source, { isCurrent: true }));
   const source = entry.log;
-  if (source.createdMs === 0) {
+  if (traitsOf(source.name).fixed) {
     throw new StreamError('invalid', `"${source.name}" belongs to the cluster: fork another one`);
   }
   requireReadable(source);

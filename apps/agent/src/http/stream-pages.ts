@@ -1,5 +1,4 @@
-import type { ReadOptions, Session } from '@commitlog/broker';
-import type { CatalogEntry, CatalogLog } from '@commitlog/catalog';
+import type { CatalogEntry, CatalogLog, ReadOptions, Session } from '@commitlog/broker';
 import { StreamError } from '@commitlog/http';
 import { recordsFrom } from '@commitlog/record';
 

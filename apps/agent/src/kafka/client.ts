@@ -1,4 +1,3 @@
-import type { Security } from '@commitlog/api';
 import type { Caller, Session } from '@commitlog/broker';
 import type { Brokers } from './brokers.js';
 import type { Topics } from './topics.js';
@@ -7,8 +6,6 @@ import type { Topics } from './topics.js';
 export interface KafkaClient {
   /** Its permissions are those of the policy and the token together. Ends with the connection. */
   readonly caller: Caller;
-  /** For the denials of a log that also hold for its dead letters. */
-  readonly security: Security;
   /** Lives as long as the connection. */
   readonly session: Session;
   /** The client's IP address. */

@@ -50,3 +50,8 @@ export function readErrorOf(error: unknown): KafkaError {
   const isPassing = code === 'REQUEST_TIMED_OUT' || code === 'NOT_ENOUGH_REPLICAS';
   return new KafkaError(isPassing ? 'NOT_LEADER_OR_FOLLOWER' : code, message);
 }
+
+/** A denial concerns one topic. Other errors of a lookup stay ApiErrors, and end the request. */
+export function throwDenial(error: unknown): never {
+  throw error instanceof ApiError && error.code === 'PERMISSION_DENIED' ? kafkaErrorOf(error) : error;
+}

@@ -1,6 +1,4 @@
 import type { Broker } from '@commitlog/broker';
-import { deadLetterSourceOf, isSourceDenied, withCatalog } from '@commitlog/broker/internal';
-import type { Catalog } from '@commitlog/catalog';
 import {
   errorCodes,
   type Handlers,
@@ -21,7 +19,6 @@ import { logOf, type Topic } from './topics.js';
 
 export interface FetchComponents {
   readonly broker: Pick<Broker, 'session'>;
-  readonly node: { readonly logs: { readonly catalog: Pick<Catalog, 'find' | 'findById'> } };
   readonly clock: Clock;
   /** All connections share these two. */
   readonly memory: ReadMemory;
@@ -137,8 +134,7 @@ class Fetcher {
         if (known === undefined) memory.addFixed(readerBytes);
         known?.reader.close();
         const heldBytesMax = Math.min(Math.max(partitionMaxBytes, 1), partitionBytesMax);
-        const findSource = (name: string) => this.#findSource(name);
-        const components = { broker, watches, caller: this.#client.caller, owner: this.#readAhead, findSource };
+        const components = { broker, watches, caller: this.#client.caller, owner: this.#readAhead };
         const reader = new PartitionReader({ log, offset, heldBytesMax, usesLogAppendTime }, components);
         known = { reader, lastRequest: 0, lastFirst: known?.lastFirst ?? 0 };
         this.#readers.set(key, known);
@@ -185,9 +181,7 @@ class Fetcher {
       const { source: known, log } = each;
       if (known instanceof KafkaError) continue;
       const { reader } = known;
-      // The policy may have changed during the wait.
-      const isDenied = reader.heldBytes > 0 && !this.#mayConsume(log, reader);
-      const failure = isDenied ? new KafkaError('TOPIC_AUTHORIZATION_FAILED', log) : reader.failure;
+      const failure = this.#denialOf(log, reader) ?? reader.failure;
       if (failure !== undefined) {
         each.source = failure;
         reader.close();
@@ -202,17 +196,14 @@ class Fetcher {
     }
   }
 
-  #mayConsume(log: string, { deadLetterSource: source }: PartitionReader): boolean {
-    const { caller, security } = this.#client;
-    if (!caller.mayUse(log, ['consume'], true)) return false;
-    return source === undefined || !isSourceDenied(security, caller.principal, source);
-  }
-
-  async #findSource(log: string): Promise<string | undefined> {
-    if (this.#client.security === 'insecure') return undefined;
-    const { catalog } = this.#with.node.logs;
-    const entry = await withCatalog(() => catalog.find(log));
-    return entry && (await deadLetterSourceOf(entry.log, catalog));
+  /** The policy may have changed since the records were read. */
+  #denialOf(log: string, { heldBytes, deadLetterSource }: PartitionReader): KafkaError | undefined {
+    try {
+      if (heldBytes > 0) this.#client.session.permissions.requireReadable(log, deadLetterSource);
+      return undefined;
+    } catch (error) {
+      return readErrorOf(error);
+    }
   }
 
   #closeUnusedSince(request: number): void {

@@ -1,10 +1,9 @@
 import type { groupsV1 } from '@commitlog/api';
-import type { Caller } from '@commitlog/broker';
-import { mayUseGroup } from '@commitlog/broker/internal';
+import type { Permissions } from '@commitlog/broker';
 import { type KafkaCoordinator, metadataOf, type Phase, type Roster } from '@commitlog/groups/internal';
-import { errorCodes, type Handlers, KafkaError, type ResponseOf } from '@commitlog/kafka';
+import { errorCodes, type Handlers, type ResponseOf } from '@commitlog/kafka';
 import type { KafkaClient } from './client.js';
-import { GroupCalls, type GroupComponents, viewActions } from './group-calls.js';
+import { GroupCalls, type GroupComponents } from './group-calls.js';
 
 const states: Readonly<Record<Phase, string>> = {
   empty: 'Empty',
@@ -22,6 +21,7 @@ type Description = NonNullable<ResponseOf<'DescribeGroups'>['groups']>[number];
 export function groupAdministrationHandlers(client: KafkaClient, components: GroupComponents): Handlers {
   const calls = new GroupCalls(client, components);
   const { caller } = client;
+  const { permissions } = client.session;
   return {
     async ListGroups({ statesFilter }) {
       try {
@@ -32,7 +32,7 @@ export function groupAdministrationHandlers(client: KafkaClient, components: Gro
         }
         const rosters = await calls
           .coordinator()
-          .administration.rosters((name) => mayUseGroup(caller, name, viewActions));
+          .administration.rosters((name) => permissions.mayUseGroup('any', name));
         const wanted = new Set(statesFilter.map((state) => state.toLowerCase()));
         const groups = Array.from(rosters, ([groupId, { phase, protocolType }]) => {
           return { groupId, protocolType, groupState: states[phase] };
@@ -47,11 +47,13 @@ export function groupAdministrationHandlers(client: KafkaClient, components: Gro
     async DescribeGroups({ groups, includeAuthorizedOperations }) {
       const described = Array.from(new Set(groups), async (groupId) => ({
         groupId,
-        ...(await calls.run(groupId, viewActions, async ({ kafka }) => ({
+        ...(await calls.run(groupId, 'any', async ({ kafka }) => ({
           ...descriptionOf(await kafka.describe(groupId)),
           ...(includeAuthorizedOperations && {
             authorizedOperations:
-              operations.read | operations.describe | (mayUseGroup(caller, groupId, ['admin']) ? operations.delete : 0),
+              operations.read |
+              operations.describe |
+              (permissions.mayUseGroup('admin', groupId) ? operations.delete : 0),
           }),
         }))),
       }));
@@ -61,8 +63,8 @@ export function groupAdministrationHandlers(client: KafkaClient, components: Gro
     async DeleteGroups({ groupsNames }) {
       const results = Array.from(new Set(groupsNames), async (groupId) => ({
         groupId,
-        ...(await calls.run(groupId, ['admin'], async ({ kafka, administration }) => {
-          const only = await checkedLogs(groupId, caller, kafka);
+        ...(await calls.run(groupId, 'admin', async ({ kafka, administration }) => {
+          const only = await checkedLogs(groupId, permissions, kafka);
           return await administration.delete({ group: groupId, only }, caller.principal, caller.signal);
         })),
       }));
@@ -75,19 +77,17 @@ export function groupAdministrationHandlers(client: KafkaClient, components: Gro
  * The logs to which a deletion is limited. The coordinator knows only the subject, so this node
  * checks the token. `admin` for a name without `group:` needs no permission for the logs.
  *
- * @throws KafkaError `GROUP_AUTHORIZATION_FAILED`, which is audited
+ * @throws ApiError `PERMISSION_DENIED`, which is audited
  */
 async function checkedLogs(
   group: string,
-  caller: Caller,
+  permissions: Permissions,
   kafka: KafkaCoordinator['kafka'],
 ): Promise<groupsV1.LogIds | undefined> {
-  if (caller.mayUse(group, ['admin'])) return undefined;
+  if (permissions.may('admin', group)) return undefined;
   const logs = [...(await kafka.committed(group)).values()].flatMap(({ indexed }) => indexed ?? []);
-  const denied = logs.find(({ name }) => !caller.mayUse(name, ['consume'], true));
-  if (denied === undefined) return { ids: logs.map(({ id }) => id) };
-  const message = `expected the permission consume for "${denied.name}": add it to the policy, and to the token`;
-  throw new KafkaError('GROUP_AUTHORIZATION_FAILED', message);
+  for (const { name } of logs) permissions.require('consume', name);
+  return { ids: logs.map(({ id }) => id) };
 }
 
 function descriptionOf(roster: Roster | undefined): Description {

@@ -1,6 +1,5 @@
 import { ApiError, anyGroupNameProblem, isAnyGroupName } from '@commitlog/api';
-import { groupRuleName } from '@commitlog/auth/server';
-import { mayUseGroup } from '@commitlog/broker/internal';
+import type { GroupNeed } from '@commitlog/broker';
 import { GroupRefusal, type KafkaCoordinator, remoteKafkaCoordinator } from '@commitlog/groups/internal';
 import { errorCodes, KafkaError, type KafkaErrorCode } from '@commitlog/kafka';
 import { KvError } from '@commitlog/kv';
@@ -18,9 +17,6 @@ export interface GroupComponents {
   readonly clock: Clock;
   readonly logger: Logger;
 }
-
-/** One of these permissions lets a caller see a group. */
-export const viewActions: readonly string[] = ['join', 'admin'];
 
 /** Responses about groups have no message, and the code alone does not explain these errors. */
 const loggedCodes: ReadonlySet<KafkaErrorCode> = new Set([
@@ -65,19 +61,18 @@ export class GroupCalls {
   }
 
   /**
-   * Runs a request on a group, if the client has one of the permissions and has asked the right
-   * broker.
+   * Runs a request on a group, if the client has the permission and has asked the right broker.
    *
    * @returns the fields of the response: those of `call`, or the error
    */
   async run<Fields>(
     group: string,
-    actions: readonly string[],
+    need: GroupNeed,
     call: (coordinator: KafkaCoordinator) => Promise<Fields>,
   ): Promise<Partial<Fields> & { readonly errorCode?: number }> {
     try {
       const fields = await this.#pace.run(() => {
-        this.requireAccess(group, actions);
+        this.requireAccess(group, need);
         return call(this.coordinator());
       });
       return fields as Partial<Fields> & object;
@@ -86,14 +81,10 @@ export class GroupCalls {
     }
   }
 
-  /** Audits a denial. @throws KafkaError */
-  requireAccess(group: string, actions: readonly string[]): void {
+  /** Audits a denial. @throws an error for {@link errorOf} */
+  requireAccess(group: string, need: GroupNeed): void {
     if (!isAnyGroupName(group)) throw new KafkaError('INVALID_GROUP_ID', anyGroupNameProblem(group));
-    const { caller } = this.#client;
-    if (mayUseGroup(caller, group, actions) || mayUseGroup(caller, group, actions.slice(0, 1), { isRequired: true }))
-      return;
-    const message = `expected the permission ${actions.join(' or ')} for "${groupRuleName(group)}": add it to the policy, and to the token`;
-    throw new KafkaError('GROUP_AUTHORIZATION_FAILED', message);
+    this.#client.session.permissions.requireGroup(need, group);
   }
 
   /**

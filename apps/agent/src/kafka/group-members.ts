@@ -3,7 +3,7 @@ import { metadataOf, type Profile, type Share } from '@commitlog/groups/internal
 import { decodeAssignment, decodeSubscription, errorCodes, type Handlers, type RequestOf } from '@commitlog/kafka';
 import type { Random } from '@commitlog/runtime';
 import type { KafkaClient } from './client.js';
-import { GroupCalls, type GroupComponents, viewActions } from './group-calls.js';
+import { GroupCalls, type GroupComponents } from './group-calls.js';
 
 /** From this version on, clients understand MEMBER_ID_REQUIRED (KIP-394). */
 const confirmingVersion = 4;
@@ -19,7 +19,7 @@ export function groupMemberHandlers(
     FindCoordinator: ({ coordinatorKeys }) => ({
       coordinators: [...new Set(coordinatorKeys)].map((key) => {
         try {
-          calls.requireAccess(key, viewActions);
+          calls.requireAccess(key, 'any');
           return { key, ...calls.findCoordinator() };
         } catch (error) {
           return { key, nodeId: -1, port: -1, ...calls.errorOf(error, key).fields };
@@ -30,7 +30,7 @@ export function groupMemberHandlers(
     async JoinGroup(request, { version, clientId }) {
       const { groupId, memberId } = request;
       const newMemberId = Buffer.from(components.random.bytes(16)).toString('hex');
-      const response = await calls.run(groupId, ['join'], async ({ kafka }) => {
+      const response = await calls.run(groupId, 'join', async ({ kafka }) => {
         const profile = profileOf(request, clientId, client);
         const confirmsId = version >= confirmingVersion;
         const join = { memberId, newMemberId, confirmsId, profile };
@@ -48,7 +48,7 @@ export function groupMemberHandlers(
     },
 
     SyncGroup: ({ groupId, generationId, memberId, groupInstanceId, protocolType, protocolName, assignments }) =>
-      calls.run(groupId, ['join'], async ({ kafka }) => {
+      calls.run(groupId, 'join', async ({ kafka }) => {
         const sync = {
           ...{ memberId, instanceId: groupInstanceId || undefined, generation: generationId },
           ...{ protocolType: protocolType ?? undefined, protocol: protocolName ?? undefined },
@@ -60,7 +60,7 @@ export function groupMemberHandlers(
       }),
 
     Heartbeat: ({ groupId, generationId, memberId, groupInstanceId }) =>
-      calls.run(groupId, ['join'], async ({ kafka }) => {
+      calls.run(groupId, 'join', async ({ kafka }) => {
         await kafka.heartbeat(groupId, {
           memberId,
           instanceId: groupInstanceId || undefined,
@@ -71,7 +71,7 @@ export function groupMemberHandlers(
 
     // Administrators remove static members with this request.
     LeaveGroup: ({ groupId, members }) =>
-      calls.run(groupId, viewActions, async ({ kafka }) => {
+      calls.run(groupId, 'any', async ({ kafka }) => {
         const names = members.map(({ memberId, groupInstanceId }) => ({
           memberId,
           instanceId: groupInstanceId || undefined,

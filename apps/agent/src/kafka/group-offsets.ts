@@ -1,8 +1,8 @@
-import { deadLetterSourceOf, isSourceDenied, withCatalog } from '@commitlog/broker/internal';
 import { type Commit, type Committed, kafkaLimits } from '@commitlog/groups/internal';
 import { errorCodes, type Handlers, KafkaError, type KafkaErrorCode, type RequestOf } from '@commitlog/kafka';
 import type { KafkaClient } from './client.js';
-import { GroupCalls, type GroupComponents, viewActions } from './group-calls.js';
+import { throwDenial } from './errors.js';
+import { GroupCalls, type GroupComponents } from './group-calls.js';
 import { Pace } from './pace.js';
 import { logOf, type Topic } from './topics.js';
 
@@ -25,11 +25,11 @@ export function groupOffsetHandlers(client: KafkaClient, components: GroupCompon
   const calls = new GroupCalls(client, components);
   const pace = new Pace({ clock: components.clock, signal: client.caller.signal });
   const locate = <Partition extends Indexed>(topics: readonly { name: string; partitions: readonly Partition[] }[]) =>
-    locatePartitions(topics, client, { ...components, pace, isCurrent: !calls.isCoordinator });
+    locatePartitions(topics, client, { pace, isCurrent: !calls.isCoordinator });
   return {
     async OffsetCommit({ groupId, generationIdOrMemberEpoch: generation, memberId, groupInstanceId, topics }) {
       // Kafka's tools reset a group by commits without a generation.
-      const result = await calls.run(groupId, generation < 0 ? viewActions : ['join'], async ({ kafka }) => {
+      const result = await calls.run(groupId, generation < 0 ? 'any' : 'join', async ({ kafka }) => {
         const located = (await locate(topics)).map((each) => ({ ...each, error: each.error ?? problemOf(each) }));
         const commits = located.filter(({ error }) => error === undefined).map(commitOf);
         const claim = { memberId, instanceId: groupInstanceId || undefined, generation };
@@ -50,7 +50,7 @@ export function groupOffsetHandlers(client: KafkaClient, components: GroupCompon
       const answers = Array.from(
         new Map(groups.map(({ groupId, topics }) => [groupId, topics])),
         async ([groupId, topics]) => {
-          const answer = await calls.run(groupId, viewActions, async ({ kafka }) => {
+          const answer = await calls.run(groupId, 'any', async ({ kafka }) => {
             const wanted = topics?.map(({ name, partitionIndexes }) => ({
               name,
               partitions: partitionIndexes.map((partitionIndex) => ({ partitionIndex })),
@@ -75,7 +75,7 @@ export function groupOffsetHandlers(client: KafkaClient, components: GroupCompon
     },
 
     OffsetDelete: ({ groupId, topics }) =>
-      calls.run(groupId, ['admin'], async ({ kafka }) => {
+      calls.run(groupId, 'admin', async ({ kafka }) => {
         const located = await locate(topics);
         const inUse = await kafka.deleteOffsets(
           groupId,
@@ -98,22 +98,16 @@ export function groupOffsetHandlers(client: KafkaClient, components: GroupCompon
  */
 async function locatePartitions<Partition extends Indexed>(
   wanted: readonly { readonly name: string; readonly partitions: readonly Partition[] }[],
-  { caller, security, topics }: KafkaClient,
-  { node, pace, isCurrent }: GroupComponents & { readonly pace: Pace; readonly isCurrent: boolean },
+  { session, topics }: KafkaClient,
+  { pace, isCurrent }: { readonly pace: Pace; readonly isCurrent: boolean },
 ): Promise<readonly Located<Partition>[]> {
-  const { catalog } = node.logs;
   const found = new Map<string, Promise<Topic>>();
   const idOf = async (topic: string, partition: number): Promise<string> => {
     if (!found.has(topic)) found.set(topic, topics.find(topic, { isCurrent }));
     const name = logOf(await found.get(topic)!, partition);
-    if (!caller.mayUse(name, ['consume'], true)) throw new KafkaError('TOPIC_AUTHORIZATION_FAILED', 'expected consume');
-    const entry = await withCatalog(async () => (await catalog.find(name)) ?? catalog.find(name, { isCurrent: true }));
-    if (entry === undefined) throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `there is no log "${name}"`);
-    const source = await deadLetterSourceOf(entry.log, catalog);
-    if (source !== undefined && isSourceDenied(security, caller.principal, source)) {
-      throw new KafkaError('TOPIC_AUTHORIZATION_FAILED', `the policy denies the source of "${name}"`);
-    }
-    return entry.log.id;
+    const id = await session.names.readableIdOf(name).catch(throwDenial);
+    if (id === undefined) throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `there is no log "${name}"`);
+    return id;
   };
   const located = wanted.flatMap(({ name: topic, partitions }) =>
     partitions.map(async (partition): Promise<Located<Partition>> => {
@@ -129,9 +123,12 @@ async function locatePartitions<Partition extends Indexed>(
 }
 
 /** The logs with a cursor that are partitions of topics, and that the client may consume. */
-function partitionsIn(committed: ReadonlyMap<string, Committed>, { caller }: KafkaClient): readonly Located<Indexed>[] {
+function partitionsIn(
+  committed: ReadonlyMap<string, Committed>,
+  { session }: KafkaClient,
+): readonly Located<Indexed>[] {
   return [...committed.values()].flatMap(({ log, indexed }) => {
-    if (indexed === undefined || !caller.mayUse(indexed.name, ['consume'])) return [];
+    if (indexed === undefined || !session.permissions.may('consume', indexed.name)) return [];
     const { name, partitioned } = indexed;
     const topic = partitioned ?? name;
     const partitionIndex = partitioned === undefined ? 0 : Number(name.slice(partitioned.length + 1));

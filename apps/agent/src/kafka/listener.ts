@@ -1,18 +1,19 @@
 import { setMaxListeners } from 'node:events';
 import { ApiError } from '@commitlog/api';
 import type { ServerTls } from '@commitlog/auth/server';
-import { logsMax } from '@commitlog/catalog/internal';
+import { logsMax } from '@commitlog/broker/internal';
 import { AgentError } from '@commitlog/cluster';
 import { addressText } from '@commitlog/cluster/internal';
 import { type Handlers, type KafkaConnection, KafkaError, MemoryBudget, serveStream } from '@commitlog/kafka';
 import { type Address, type Logger, type Random, type Timer, Wakeup } from '@commitlog/runtime';
 import type { ClusterNode } from '../assembly/cluster-node.js';
+import { brokerIdOf } from '../assembly/kafka-id.js';
 import { kafkaAddressOf, kafkaSides, type Side } from '../configuration/kafka-sides.js';
 import type { Configuration } from '../configuration/settings.js';
 import type { Metrics } from '../observability/metrics.js';
-import { grantsOf, type Identity } from '../security/grants.js';
+import { connectedCaller, type Identity } from '../security/grants.js';
 import { type AuthenticationComponents, auditedMethod, authenticationOf } from './authentication.js';
-import { Brokers, brokerIdOf, brokerTags } from './brokers.js';
+import { Brokers, brokerTags } from './brokers.js';
 import { EndWatches } from './end-watches.js';
 import { type HandlersComponents, handlersOf } from './handlers.js';
 import { registerKafkaMetrics } from './metrics.js';
@@ -172,16 +173,12 @@ export class KafkaListener {
     setMaxListeners(0, ended.signal);
     const close = (reason: unknown): void => connection.close(reason);
     const handlersFor = (identity: Identity | undefined): Handlers => {
-      const caller = {
-        principal: identity?.principal ?? { kind: 'client' as const, subject: '' },
-        mayUse: identity === undefined ? () => false : grantsOf(identity, security),
-        ...{ signal: ended.signal, deadlineMs: Number.POSITIVE_INFINITY, timesForwarded: 0 },
-      };
+      const caller = connectedCaller(identity, security, ended.signal);
       const session = node.broker.session(caller);
       ended.signal.addEventListener('abort', () => session.close());
-      const topics = new Topics(caller, { catalog: node.logs.catalog, clusterId: node.identity.clusterId, clock });
+      const topics = new Topics(session.names, { signal: ended.signal, clusterId: node.identity.clusterId, clock });
       return handlersOf(
-        { caller, security, session, topics, brokers, host: socket.from.host },
+        { caller, session, topics, brokers, host: socket.from.host },
         { ...this.#shared, onDefect: close },
       );
     };

@@ -1,5 +1,4 @@
 import { ApiError } from '@commitlog/api';
-import type { Broker } from '@commitlog/broker';
 import { errorCodes, type Handlers, KafkaError, type RequestOf, type ResponseOf } from '@commitlog/kafka';
 import type { Clock } from '@commitlog/runtime';
 import type { ClusterNode } from '../assembly/cluster-node.js';
@@ -14,7 +13,6 @@ export interface MetadataComponents {
   readonly self: string;
   readonly clusterId: string;
   readonly clock: Clock;
-  readonly broker: Pick<Broker, 'session'>;
   readonly node: Pick<ClusterNode, 'isMissing'>;
   /** Whether the first use of a name creates its log. */
   readonly createsLogs: boolean;
@@ -33,11 +31,8 @@ type Found = { readonly topic: Topic } | { readonly topic?: undefined; readonly 
  * a replica knows no term. Groups learn of a recovery in another way: see `rewindCursors`.
  */
 export function metadataHandlers(client: KafkaClient, components: MetadataComponents): Handlers {
-  const { self, clusterId, clock, broker, createsLogs, untilInformed } = components;
+  const { self, clusterId, clock, createsLogs, untilInformed } = components;
   const { caller, session, topics } = client;
-  // `topics` has checked the permissions, and an administrator needs no others to see leaders.
-  const locator = broker.session({ ...caller, mayUse: () => true });
-
   const pace = new Pace({ clock, signal: caller.signal });
 
   const find = async ({ name, topicId }: WantedTopic, mayCreate: boolean): Promise<Topic> => {
@@ -46,7 +41,7 @@ export function metadataHandlers(client: KafkaClient, components: MetadataCompon
       return await topics.find(name);
     } catch (error) {
       const isMissing = error instanceof KafkaError && error.code === 'UNKNOWN_TOPIC_OR_PARTITION';
-      if (!isMissing || !mayCreate || !caller.mayUse(name, ['produce'])) throw error;
+      if (!isMissing || !mayCreate || !session.permissions.may('produce', name)) throw error;
       await session.locate([name], { isForAppend: true });
       return await topics.find(name);
     }
@@ -71,8 +66,7 @@ export function metadataHandlers(client: KafkaClient, components: MetadataCompon
 
   /** @param isNamed an empty log then gets its nodes, so that producers start at its leader */
   const describe = async (topic: Topic, isNamed: boolean): Promise<TopicAnswer> => {
-    const isForAppend = isNamed && caller.mayUse(topic.logs[0]!, ['produce']);
-    const locations = await locator.locate(topic.logs, { isForAppend });
+    const locations = await session.locateAll(topic, { isForAppend: isNamed });
     const nodes = {
       brokers: client.brokers.all(),
       idOf: (node: string) => client.brokers.idOf(node),

@@ -31,8 +31,6 @@ export interface PartitionReaderComponents {
   readonly caller: Caller;
   readonly watches: EndWatches;
   readonly owner: ReaderOwner;
-  /** Finds the name of the log whose dead letters a log has. */
-  readonly findSource: (log: string) => Promise<string | undefined>;
 }
 
 /**
@@ -193,14 +191,10 @@ export class PartitionReader {
   }
 
   async #follow(signal: AbortSignal, linearizable: boolean): Promise<void> {
-    const { broker, caller, owner, findSource } = this.#with;
+    const { broker, caller, owner } = this.#with;
     const options = { ...readOptions, from: { offset: this.#nextOffset }, maxBytes: this.#sliceBytes, linearizable };
     const call = { log: this.#settings.log, logId: this.#logId };
-    let isFirst = true;
     for await (const slice of broker.session({ ...caller, signal }).read(call, options)) {
-      // Before the first slice, this node may not know the log.
-      if (isFirst) this.deadLetterSource = (await findSource(call.log)) ?? this.deadLetterSource;
-      isFirst = false;
       if (signal.aborted) return;
       this.#accept(slice);
       owner.onNews(this);
@@ -213,9 +207,10 @@ export class PartitionReader {
     }
   }
 
-  #accept({ bytes, logId, startOffset, nextOffset, endOffset }: Slice): void {
+  #accept({ bytes, logId, startOffset, nextOffset, endOffset, deadLetterSource }: Slice): void {
     const { owner } = this.#with;
     this.#logId ??= logId;
+    this.deadLetterSource = deadLetterSource;
     this.startOffset = startOffset ?? this.startOffset;
     this.endOffset = endOffset;
     this.#isAtEnd = nextOffset >= endOffset;

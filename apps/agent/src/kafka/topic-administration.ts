@@ -1,14 +1,13 @@
 import { partitionsMax } from '@commitlog/api';
-import type { Session } from '@commitlog/broker';
-import type { LogSettings } from '@commitlog/catalog';
-import { defaultSettings } from '@commitlog/catalog/internal';
+import type { LogSettings, Session } from '@commitlog/broker';
+import { defaultSettings } from '@commitlog/broker/internal';
 import { errorCodes, type Handlers, KafkaError, type RequestOf, type ResponseOf } from '@commitlog/kafka';
 import type { KafkaClient } from './client.js';
 import { withDeadline } from './deadline.js';
 import { kafkaErrorOf } from './errors.js';
 import { Pace } from './pace.js';
 import { type TopicConfigsComponents, topicEntries } from './topic-configs.js';
-import { changeTopic, outcomesOf, waitMsOf } from './topic-requests.js';
+import { outcomesOf, waitMsOf } from './topic-requests.js';
 import { checkedConfigs, configsOf, policiesIn, settingsOf } from './topic-settings.js';
 import { logOf, requireTopicName, type Topic } from './topics.js';
 
@@ -51,13 +50,15 @@ class TopicAdministration {
   }
 
   /** Creates a partitioned log, with the hash of Kafka's Java client. */
-  async create(wanted: NewTopic, isDryRun: boolean, { logs }: Session): Promise<CreatedTopic> {
+  async create(wanted: NewTopic, isDryRun: boolean, { logs, names }: Session): Promise<CreatedTopic> {
     const { name } = wanted;
     requireTopicName(name);
     const count = partitionsOf(wanted);
     logs.partitioned.require('admin', { name, count });
     const settings = { replicas: replicasOf(wanted), ...settingsOf(checkedConfigs(wanted.configs)) };
-    if (await this.#exists(name)) throw new KafkaError('TOPIC_ALREADY_EXISTS', `the topic "${name}" already exists`);
+    // The creation decides between racing callers.
+    const exists = (await names.find(name, 'current')) !== undefined;
+    if (exists) throw new KafkaError('TOPIC_ALREADY_EXISTS', `the topic "${name}" already exists`);
     const answer = {
       numPartitions: count,
       replicationFactor: settings.replicas,
@@ -71,7 +72,7 @@ class TopicAdministration {
   async delete({ name, topicId }: TopicToDelete, session: Session): Promise<TopicToDelete> {
     const { topics } = this.#client;
     const topic = await (name === null ? topics.findById(topicId) : topics.find(name, { isCurrent: true }));
-    await changeTopic(topic, session, ({ logs, condition }) => logs.delete(topic.name, condition));
+    await session.logs.remove(topic);
     return { name: topic.name, topicId: topic.id };
   }
 
@@ -80,8 +81,6 @@ class TopicAdministration {
     const { broker, clock } = this.#with;
     return withDeadline(this.#client.caller, waitMsOf(timeoutMs), clock, async (caller) => {
       const session = broker.session(caller);
-      // An administrator needs no other permission to learn where a log ends.
-      const reader = broker.session({ ...caller, mayUse: () => true });
       const names = wanted.map(({ name }) => name);
       const topics = await this.#client.topics.findEach(names, { isCurrent: true });
       const trim = async (topic: Topic | KafkaError, index: number, offset: number): Promise<number> => {
@@ -89,7 +88,7 @@ class TopicAdministration {
         const log = logOf(topic, index);
         session.require('admin', log);
         requireTrimmable(topic, offset);
-        return await session.logs.trim({ log }, offset === unset ? (await reader.bounds({ log })).endOffset : offset);
+        return await session.logs.trim({ log }, offset === unset ? 'end' : offset);
       };
       const pace = new Pace({ clock, signal: caller.signal }, trimsMax);
       const answers = wanted.map(async ({ name, partitions }) => {
@@ -107,17 +106,6 @@ class TopicAdministration {
       });
       return { topics: await Promise.all(answers) };
     });
-  }
-
-  /** For a caller that may create the topic. The creation decides between racing callers. */
-  async #exists(name: string): Promise<boolean> {
-    try {
-      await this.#client.topics.find(name, { isCurrent: true });
-      return true;
-    } catch (error) {
-      if (error instanceof KafkaError && error.code === 'UNKNOWN_TOPIC_OR_PARTITION') return false;
-      throw error;
-    }
   }
 }
 

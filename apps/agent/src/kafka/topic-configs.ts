@@ -1,11 +1,10 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { Session } from '@commitlog/broker';
-import type { LogSettings } from '@commitlog/catalog';
-import { defaultSettings } from '@commitlog/catalog/internal';
+import type { LogSettings, Session } from '@commitlog/broker';
+import { defaultSettings } from '@commitlog/broker/internal';
 import { type Handlers, KafkaError, type RequestOf } from '@commitlog/kafka';
 import type { KafkaClient } from './client.js';
 import { checkedValue, configTypes, shown, type TopicConfig, topicConfigs } from './topic-config-table.js';
-import { changeTopic, outcomesOf, type TopicRequestComponents } from './topic-requests.js';
+import { outcomesOf, type TopicRequestComponents } from './topic-requests.js';
 import {
   checkedConfigs,
   configsOf,
@@ -151,9 +150,9 @@ function alter(
   isDryRun: boolean,
   session: Session,
 ): Promise<void> {
-  return changeTopic(topic, session, async ({ settings, logs, condition }) => {
+  return session.logs.update(topic, (settings) => {
     const changed = differences(topic.name, settings, settingsOf(change(configsOf(settings))));
-    if (!isDryRun && Object.keys(changed).length > 0) await logs.change(topic.name, changed, condition);
+    return isDryRun || Object.keys(changed).length === 0 ? undefined : changed;
   });
 }
 

@@ -1,13 +1,10 @@
-import { ApiError, defaultLog } from '@commitlog/api';
-import type { Broker, LogAdministration, Session } from '@commitlog/broker';
-import type { LogSettings } from '@commitlog/catalog';
+import type { Broker, Session } from '@commitlog/broker';
 import { KafkaError } from '@commitlog/kafka';
 import type { Clock } from '@commitlog/runtime';
 import type { KafkaClient } from './client.js';
 import { withDeadline } from './deadline.js';
 import { kafkaErrorOf } from './errors.js';
 import { Pace } from './pace.js';
-import type { Topic } from './topics.js';
 
 export interface TopicRequestComponents {
   readonly broker: Pick<Broker, 'session'>;
@@ -24,18 +21,8 @@ export interface TopicRequest<Item, Result> {
   readonly handle: (item: Item, session: Session) => Promise<Result>;
 }
 
-/** A topic as the current catalog has it, and the calls that change it. */
-export interface CurrentTopic {
-  readonly settings: LogSettings;
-  readonly logs: LogAdministration | LogAdministration['partitioned'];
-  /** Pass this to a change. */
-  readonly condition: { readonly unchangedSince: bigint | undefined };
-}
-
 /** Bounds for the timeout of a request. Some clients send 0, and most wait for 30 s. */
 const waitMs = { min: 5000, default: 20_000, max: 120_000 };
-/** Attempts at a change that other changes of the log disturb. */
-const attemptsMax = 10;
 
 /** How long a request with this timeout may take. */
 export function waitMsOf(timeoutMs: number = waitMs.default): number {
@@ -66,34 +53,6 @@ export function outcomesOf<Item, Result>(
     }
     return outcomes;
   });
-}
-
-/**
- * Changes or deletes a topic, which needs `admin`. After a concurrent change, `work` runs again. It
- * never gets a later topic with the same name.
- */
-export async function changeTopic(
-  topic: Topic,
-  session: Session,
-  work: (current: CurrentTopic) => Promise<unknown>,
-): Promise<void> {
-  const { name, isPartitioned } = topic;
-  if (isPartitioned) session.logs.partitioned.require('admin', { name, count: topic.logs.length });
-  else session.require('admin', name);
-  const logs = isPartitioned ? session.logs.partitioned : session.logs;
-  for (let attempt = 1; ; attempt += 1) {
-    const found = await logs.describe(name);
-    const { id, settings } = 'partitioned' in found ? found.partitioned : found.log;
-    if (id !== topic.id && name !== defaultLog) {
-      throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `the topic "${name}" was deleted, and another has its name`);
-    }
-    try {
-      await work({ settings, logs, condition: { unchangedSince: found.revision } });
-      return;
-    } catch (error) {
-      if (!(error instanceof ApiError && error.code === 'ABORTED') || attempt === attemptsMax) throw error;
-    }
-  }
 }
 
 /** Clients expect the errors of partitions only for records. After a timeout, tools try again. */

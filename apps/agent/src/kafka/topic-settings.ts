@@ -1,4 +1,4 @@
-import type { LogSettings } from '@commitlog/catalog';
+import type { LogSettings } from '@commitlog/broker';
 import { KafkaError } from '@commitlog/kafka';
 import { checkedValue, shown } from './topic-config-table.js';
 

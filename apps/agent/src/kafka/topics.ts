@@ -1,26 +1,17 @@
-import { defaultLog, isLogName, partitionName } from '@commitlog/api';
-import type { Caller } from '@commitlog/broker';
-import { anyAction, partitionPermissionsText, withCatalog } from '@commitlog/broker/internal';
-import type { Catalog, CatalogLog, LogSettings, PartitionedLog } from '@commitlog/catalog';
-import { partitionNames } from '@commitlog/catalog/internal';
+import { defaultLog, isLogName } from '@commitlog/api';
+import type { NamedLogs, NameResolver } from '@commitlog/broker';
+import { traitsOf } from '@commitlog/broker/internal';
 import { KafkaError } from '@commitlog/kafka';
 import type { Clock } from '@commitlog/runtime';
-import { readErrorOf } from './errors.js';
+import { readErrorOf, throwDenial } from './errors.js';
 import { Pace } from './pace.js';
 
 /** A partitioned log, or a plain log as a topic with one partition. Its name has no slash. */
-export interface Topic {
-  readonly name: string;
-  /** 32 hexadecimal digits. A new topic with an old name has another id. */
-  readonly id: string;
-  readonly isPartitioned: boolean;
-  /** The name of the log of each partition. */
-  readonly logs: readonly string[];
-  readonly settings: LogSettings;
-}
+export type Topic = NamedLogs;
 
 export interface TopicsComponents {
-  readonly catalog: Pick<Catalog, 'find' | 'findById' | 'list' | 'partitioned'>;
+  /** Ends with the connection. */
+  readonly signal: AbortSignal;
   /** Also the id of the topic `default`. */
   readonly clusterId: string;
   readonly clock: Clock;
@@ -34,17 +25,13 @@ export function logOf({ name, logs }: Topic, partition: number): string {
   throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', message);
 }
 
-/**
- * The logs that one caller can use as topics. Only a caller with a permission for a topic's name or
- * one of its partitions learns whether it exists. Throws KafkaError, or ApiError if the catalog
- * cannot answer.
- */
+/** The topics of one client. Throws KafkaError, or ApiError if the catalog cannot answer. */
 export class Topics {
-  readonly #caller: Pick<Caller, 'mayUse' | 'signal'>;
+  readonly #names: NameResolver;
   readonly #with: TopicsComponents;
 
-  constructor(caller: Pick<Caller, 'mayUse' | 'signal'>, components: TopicsComponents) {
-    this.#caller = caller;
+  constructor(names: NameResolver, components: TopicsComponents) {
+    this.#names = names;
     this.#with = components;
   }
 
@@ -54,23 +41,16 @@ export class Topics {
    */
   async find(name: string, { isCurrent = false }: { readonly isCurrent?: boolean } = {}): Promise<Topic> {
     requireTopicName(name);
-    const mayAsk = this.#mayKnow([name, partitionName(name, 0)]);
-    const topic = await this.#lookUp((options) => this.#named(name, options), isCurrent);
-    if (topic === undefined && mayAsk)
-      throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `there is no topic "${name}"`);
-    if (topic !== undefined && this.#mayKnow(topic.logs)) return topic;
-    // For the audit log.
-    this.#caller.mayUse(name, ['consume'], true);
-    const message = `the policy does not allow the topic "${name}": ${partitionPermissionsText(name)}`;
-    throw new KafkaError('TOPIC_AUTHORIZATION_FAILED', message);
+    const found = await this.#names.resolve(name, isCurrent ? 'current' : 'confirmed').catch(throwDenial);
+    if (found !== undefined) return this.#topicOf(found);
+    throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `there is no topic "${name}"`);
   }
 
   async findById(id: string): Promise<Topic> {
-    const topic = await this.#lookUp((options) => this.#withId(id, options), false);
-    if (topic === undefined) throw new KafkaError('UNKNOWN_TOPIC_ID', `there is no topic with the id ${id}`);
-    if (this.#mayKnow(topic.logs)) return topic;
-    this.#caller.mayUse(topic.logs[0]!, ['consume'], true);
-    throw new KafkaError('TOPIC_AUTHORIZATION_FAILED', `the policy does not allow the topic with the id ${id}`);
+    if (id === this.#with.clusterId) return await this.find(defaultLog);
+    const found = await this.#names.resolveId(id).catch(throwDenial);
+    if (found !== undefined && isTopicName(found.name)) return found;
+    throw new KafkaError('UNKNOWN_TOPIC_ID', `there is no topic with the id ${id}`);
   }
 
   /**
@@ -83,7 +63,7 @@ export class Topics {
     { areIds = false, isCurrent = false }: { readonly areIds?: boolean; readonly isCurrent?: boolean } = {},
   ): Promise<ReadonlyMap<string, Topic | KafkaError>> {
     // Together, so that a catalog without a leader does not delay the request for each topic.
-    const pace = new Pace({ clock: this.#with.clock, signal: this.#caller.signal });
+    const pace = new Pace(this.#with);
     const found = Array.from(new Set(names), async (name) => {
       const topic = pace.run(() => (areIds ? this.findById(name) : this.find(name, { isCurrent })));
       return [name, await topic.catch(readErrorOf)] as const;
@@ -92,56 +72,13 @@ export class Topics {
   }
 
   /** All topics that the caller may use, as the current catalog has them. */
-  all(): Promise<readonly Topic[]> {
-    const { catalog } = this.#with;
-    return withCatalog(async () => {
-      const topics: Topic[] = [];
-      for await (const log of catalog.partitioned.list()) topics.push(ofPartitioned(log));
-      for (let from = {}, hasMore = true; hasMore; ) {
-        const page = await catalog.list(from);
-        topics.push(...page.logs.map((log) => this.#ofLog(log)));
-        const last = page.logs.at(-1)?.name;
-        hasMore = page.hasMore && last !== undefined;
-        // Skip the other names in the same folder, such as thousands of partitions.
-        from = { after: last?.replace(/\/.*/, '/\x7f') };
-      }
-      return topics.filter(({ name, logs }) => isTopicName(name) && this.#mayKnow(logs));
-    });
+  async all(): Promise<readonly Topic[]> {
+    return (await this.#names.topLevel()).filter(({ name }) => isTopicName(name)).map((each) => this.#topicOf(each));
   }
 
-  #lookUp(
-    find: (options: { readonly isCurrent: boolean }) => Promise<Topic | undefined>,
-    isCurrent: boolean,
-  ): Promise<Topic | undefined> {
-    return withCatalog(
-      async () => (isCurrent ? undefined : await find({ isCurrent })) ?? (await find({ isCurrent: true })),
-    );
-  }
-
-  async #named(name: string, options: { readonly isCurrent: boolean }): Promise<Topic | undefined> {
-    const { catalog } = this.#with;
-    const partitioned = name === defaultLog ? undefined : await catalog.partitioned.find(name, options);
-    if (partitioned !== undefined) return ofPartitioned(partitioned);
-    const entry = await catalog.find(name);
-    return entry && this.#ofLog(entry.log);
-  }
-
-  async #withId(id: string, options: { readonly isCurrent: boolean }): Promise<Topic | undefined> {
-    const { catalog, clusterId } = this.#with;
-    if (id === clusterId) return await this.#named(defaultLog, options);
-    const partitioned = await catalog.partitioned.findById(id, options);
-    if (partitioned !== undefined) return isTopicName(partitioned.name) ? ofPartitioned(partitioned) : undefined;
-    const name = (await catalog.findById(id))?.log.name;
-    const topic = name !== undefined && isTopicName(name) ? await this.#named(name, { isCurrent: false }) : undefined;
-    return topic?.id === id ? topic : undefined;
-  }
-
-  #ofLog({ id, name, settings }: CatalogLog): Topic {
-    return { name, id: name === defaultLog ? this.#with.clusterId : id, isPartitioned: false, logs: [name], settings };
-  }
-
-  #mayKnow(logs: readonly string[]): boolean {
-    return logs.some((log) => this.#caller.mayUse(log, anyAction));
+  /** The id of a topic has 32 hexadecimal digits. */
+  #topicOf(found: NamedLogs): Topic {
+    return traitsOf(found.name).fixed ? { ...found, id: this.#with.clusterId } : found;
   }
 }
 
@@ -155,8 +92,4 @@ export function requireTopicName(name: string): void {
 
 function isTopicName(name: string): boolean {
   return !name.includes('/') && isLogName(name);
-}
-
-function ofPartitioned({ id, name, count, settings }: PartitionedLog): Topic {
-  return { name, id, isPartitioned: true, logs: partitionNames(name, count), settings };
 }

@@ -1,4 +1,5 @@
-import type { Principal, Security } from '@commitlog/api';
+import type { CallContext, Principal, Security } from '@commitlog/api';
+import { defaultLog } from '@commitlog/api';
 import { groupRuleName, type VerifiedToken } from '@commitlog/auth/server';
 import type { Caller } from '@commitlog/broker';
 
@@ -29,4 +30,20 @@ export function grantsOf({ principal, token, method, peer }: Identity, security:
       return authorizer.isAnyAllowed(principal, included, log, kind);
     return included.some((action) => authorizer.isAllowed(principal, action, log, kind));
   };
+}
+
+/** The caller of a long connection. Without an identity, it may do nothing. */
+export function connectedCaller(identity: Identity | undefined, security: Security, signal: AbortSignal): Caller {
+  return {
+    principal: identity?.principal ?? { kind: 'client', subject: '' },
+    mayUse: identity === undefined ? () => false : grantsOf(identity, security),
+    ...{ signal, deadlineMs: Number.POSITIVE_INFINITY, timesForwarded: 0 },
+  };
+}
+
+/** For a log whose permission another node has checked, or the program that embeds this one. */
+export function checkedElsewhere(caller: CallContext, log: string): CallContext {
+  const mayUse: Caller['mayUse'] = (name, actions, isRequired, kind) =>
+    (kind !== 'group' && name === (log || defaultLog)) || caller.mayUse(name, actions, isRequired, kind);
+  return { ...caller, mayUse };
 }

@@ -8,7 +8,7 @@ it('a removed node that was restarted is no problem of the cluster', async () =>
   const member = (nodeId: string, role: adminV1.Role) => ({ nodeId, address: '', role, health: Health.ALIVE });
   const status = { nodeId: 'n1', leaderId: 'n1', targetVoters: 1 };
   const request = {
-    visitor: { may: () => true },
+    session: { permissions: { requireClusterAdmin() {} } },
     ...{ context: {}, host: '127.0.0.1', clock: { wallMs: () => 0 } },
     services: {
       adminService: {

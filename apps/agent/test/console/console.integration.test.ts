@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { ApiError, partitionOf } from '@commitlog/api';
-import type { Caller } from '@commitlog/broker';
+import { brokerWith, caller } from '@commitlog/broker/test/test-broker.js';
 import type { CatalogEntry } from '@commitlog/catalog';
 import type { LogAnswer, LogsAnswer, NodesAnswer, RecordsAnswer } from '@commitlog/console';
 import { SimulatedClock } from '@commitlog/simulation';
@@ -29,7 +29,20 @@ async function ask(components: object, url: string, query: object): Promise<unkn
   return await handlers.get(url)!({ headers: {}, ip: '', query }, { header: () => {}, raw: { once: () => {} } });
 }
 
-const noPartitions = { find: async () => undefined };
+/** Knows these logs, and `orders` with two partitions. */
+function brokerOf(...entries: CatalogEntry[]) {
+  const catalog = {
+    partitioned: { find: async (name: string) => (name === 'orders' ? { name, count: 2 } : undefined) },
+    find: async (name: string) => entries.find(({ log }) => log.name === name),
+    findDeadLetters: async (id: string) => entries.flatMap(({ log }) => (log.deadLettersOf === id ? log : [])),
+  };
+  return brokerWith({ logs: () => ({ catalog }) });
+}
+
+function sessionWith(logs: object, entries = [entry], mayUse = caller.mayUse) {
+  const { names, permissions } = brokerOf(...entries).session({ ...caller, mayUse });
+  return { names, permissions, logs, close() {} };
+}
 
 async function startAgent() {
   const dir = await mkdtemp(join(tmpdir(), 'commitlog-console-'));
@@ -186,13 +199,12 @@ it('the name of a partitioned log works in each query and action', async () => {
 
 it('lists dead letters with their source, as far as the visitor may use both', async () => {
   const dead = { ...entry, log: { ...entry.log, id: 'b', name: 'chat.dead', deadLettersOf: 'a' } };
+  const info = async () => ({ startOffset: 1, endOffset: 3 });
   const listFor = async (...usable: string[]) => {
     const request = {
-      ...{ parameters: {}, context: { mayUse: (name: string) => usable.includes(name) } },
+      ...{ parameters: {}, context: {} },
       ...{ searchNames: async () => usable, cursorsIn: async () => [], riskOf: () => undefined },
-      findLog: async (name: string) => (name === 'chat' ? entry : dead),
-      findDeadLetters: async (id: string) => (id === 'a' ? [dead.log] : []),
-      broker: { session: () => ({ logs: { info: async () => ({ startOffset: 1, endOffset: 3 }) } }) },
+      session: sessionWith({ info }, [entry, dead], (name) => usable.includes(name)),
     };
     return (await logsOf(request as unknown as ConsoleRequest)).logs.map(({ name, deadLetters }) => [
       name,
@@ -206,7 +218,7 @@ it('lists dead letters with their source, as far as the visitor may use both', a
 
 it('a token for one log shows and changes nothing else, although its creator may', async () => {
   const answerTo = async (url: string, query: object, mayUse: (name: string) => boolean): Promise<unknown> => {
-    const visitor = { subject: 'root', mayUse, may: (_action: string, name: string) => mayUse(name), done: () => {} };
+    const visitor = { subject: 'root', mayUse, done: () => {} };
     const groupsService = {
       listGroups: async ({ after }: { after: string }) =>
         after === '' ? { groups: [{ group: 'billing' }], next: 'billing' } : { groups: [{ group: 'chat' }], next: '' },
@@ -216,7 +228,7 @@ it('a token for one log shows and changes nothing else, although its creator may
       access: { authorize: () => visitor },
       services: { groupsService },
       // A denial must not tell that the log is partitioned.
-      broker: { session: () => ({ logs: { partitioned: { find: async () => ({ name: 'orders', count: 2 }) } } }) },
+      broker: brokerOf(),
       hasLeader: () => true,
       clock: { after: () => ({ cancel: () => {} }), wallMs: () => 0 },
     };
@@ -225,18 +237,18 @@ it('a token for one log shows and changes nothing else, although its creator may
   const isChat = (name: string): boolean => name === 'chat';
   expect(await answerTo('/console/groups', {}, isChat)).toEqual({ groups: [{ name: 'chat' }], next: '' });
   expect(await answerTo('/console/groups', {}, () => false)).toEqual({ groups: [], next: '' });
-  const refused = { statusCode: 401, message: 'root has no permission to admin "orders"' };
+  const refused = { statusCode: 401, message: '"root" may not admin on log "orders"' };
   for (const action of ['create-log', 'change-log', 'trim-log', 'delete-log']) {
     await expect(answerTo(`/console/${action}`, { log: 'orders', before: 1 }, isChat)).rejects.toMatchObject(refused);
   }
   for (const [what, action] of Object.entries({ search: 'consume', download: 'consume', 'append-log': 'produce' })) {
-    const message = `root has no permission to ${action} "orders"`;
+    const message = `"root" may not ${action} on log "orders"`;
     await expect(answerTo(`/console/${what}`, { log: 'orders' }, isChat)).rejects.toMatchObject({ message });
   }
   await expect(answerTo('/console/create-log', { log: 'chat', partitions: 2 }, isChat)).rejects.toThrow('"chat/*"');
   for (const action of ['delete-group', 'reset-group', 'replay-group']) {
     const request = answerTo(`/console/${action}`, { group: 'orders' }, isChat);
-    const message = expect.stringMatching(/^root has no permission to admin "orders": .*"group:orders"/);
+    const message = expect.stringMatching(/^"root" may not admin the consumer group "orders": .*"group:orders"/);
     await expect(request).rejects.toMatchObject({ ...refused, message });
   }
 });
@@ -247,16 +259,9 @@ it('lets the broker check all partitions of a log, and audits its denial', async
     if (name !== 'orders/0' && isRequired) audited.push(`${actions} ${name}`);
     return name === 'orders/0';
   };
-  const may = (action: string, name: string): boolean => mayUse(name, [action], true);
-  const sessionOf = (caller: Caller) => {
-    const require = (action: string): void => {
-      if (!caller.mayUse('orders/1', [action], true)) throw new ApiError('PERMISSION_DENIED', 'needs "orders/*"');
-    };
-    return { logs: { partitioned: { require, find: async () => ({ name: 'orders', count: 2 }) } } };
-  };
   const components = {
-    access: { authorize: () => ({ subject: 'shop', may, mayUse, done: () => {} }) },
-    broker: { session: sessionOf },
+    access: { authorize: () => ({ subject: 'shop', mayUse, done: () => {} }) },
+    broker: brokerOf(),
     ...{ hasLeader: () => true, clock: new SimulatedClock() },
   };
   const needed = {
@@ -275,19 +280,16 @@ it('lets the broker check all partitions of a log, and audits its denial', async
 
 it('shows a log without a quorum, as the node knows it', async () => {
   const logs = {
-    partitioned: noPartitions,
     forksOf: async () => undefined,
     describe: () => Promise.reject(new ApiError('NO_LEADER', 'the catalog has no leader')),
     info: async () => ({ startOffset: 0, endOffset: 2, bytes: 10 }),
   };
   const request = {
     parameters: { log: 'chat' },
-    context: { mayUse: () => true },
-    findLog: async () => entry,
-    findDeadLetters: async () => [],
+    context: {},
     riskOf: () => 'stopped',
     cursorsIn: async () => [],
-    broker: { session: () => ({ logs }) },
+    session: sessionWith(logs),
   };
   expect(await logOf(request as unknown as ConsoleRequest)).toMatchObject({
     ...{ name: 'chat', start: 0, end: 2, risk: 'stopped' },
@@ -300,13 +302,9 @@ it('answers after 2 s without a leader, with what the node knows', async () => {
   const never = () => new Promise<never>(() => {});
   const components = {
     access: { authorize: () => ({ subject: 'root', mayUse: () => true, done: () => {} }) },
-    broker: {
-      session: () => ({
-        logs: { describe: never, info: never, forksOf: async () => undefined, partitioned: noPartitions },
-      }),
-    },
-    ...{ findLog: async () => entry, searchNames: async () => ['chat'], cursorsIn: async () => [] },
-    ...{ riskOf: () => 'stopped', findDeadLetters: async () => [], hasLeader: () => false, clock },
+    broker: { session: () => sessionWith({ describe: never, info: never, forksOf: async () => undefined }) },
+    ...{ searchNames: async () => ['chat'], cursorsIn: async () => [] },
+    ...{ riskOf: () => 'stopped', hasLeader: () => false, clock },
   };
   const answers = Promise.all(['logs', 'log'].map((what) => ask(components, `/console/${what}`, { log: 'chat' })));
   await setImmediate();

@@ -1,6 +1,7 @@
 import { Buffer } from 'node:buffer';
 import { offsetOutOfRange } from '@commitlog/api';
 import type { Call, ReadOptions, Slice } from '@commitlog/broker';
+import { brokerWith, caller } from '@commitlog/broker/test/test-broker.js';
 import type { ShownRecord } from '@commitlog/console';
 import { encodeBatch, stampBatch } from '@commitlog/record';
 import { TaskLimit } from '@commitlog/runtime';
@@ -26,7 +27,9 @@ class Partitions {
   }
 
   request(parameters: Parameters): ConsoleRequest {
-    const partitioned = { find: async () => ({ id: 'a', name: 'orders', count: this.#values.length }), require() {} };
+    const partitioned = { find: async () => ({ id: 'a', name: 'orders', count: this.#values.length }) };
+    const catalog = { partitioned, find: async (id: string) => ({ log: { id, partition: { of: 'a' } } }) };
+    const { names, permissions } = brokerWith({ logs: () => ({ catalog }) }).session(caller);
     const after = (_ms: number, run: () => void) => {
       this.#nowMs += 700;
       this.onStep();
@@ -35,9 +38,8 @@ class Partitions {
     };
     return {
       parameters: { log: 'orders', ...parameters },
-      context: { mayUse: () => true, signal: new AbortController().signal },
-      broker: { session: () => ({ logs: { partitioned }, read: this.#read.bind(this) }) },
-      findLog: async (id: string) => ({ log: { id, partition: { of: 'a' } } }),
+      context: caller,
+      session: { names, permissions, read: this.#read.bind(this) },
       searches: new TaskLimit(1),
       clock: { monotonicMs: () => this.#nowMs, after },
     } as unknown as ConsoleRequest;

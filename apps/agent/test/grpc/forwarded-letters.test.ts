@@ -4,7 +4,6 @@ import { brokerWith, caller, readAll } from '@commitlog/broker/test/test-broker.
 import { MemoryCatalog } from '@commitlog/catalog/test/records/memory-catalog.js';
 import { encodeBatch } from '@commitlog/record';
 import { expect, it } from 'vitest';
-import { guarded } from '../../src/grpc/listener.js';
 import { answerAppend } from '../../src/grpc/log-messages.js';
 
 /** The dead-letter log of `orders`, which another node stores. */
@@ -31,7 +30,7 @@ it('a letter that was passed on does not reach a log that has taken the name mea
   await catalog.create(call.log, {});
 
   const context = { ...caller, timesForwarded: 1 } as CallContext;
-  const session = brokerWith({ logs }).session(context, guarded);
+  const session = brokerWith({ logs }).session(context);
   const { result } = await answerAppend(session, logV1.AppendRequest.decode(sent[0]!), context, () => undefined);
   expect(result?.$case === 'error' && fromStatus(result.value).message).toContain('it was created again');
 });
@@ -45,7 +44,7 @@ it.each([0, 1])('the denial of a source holds for a read that was passed on %i t
   const forwarding = { open: () => ({ channel: { client: () => ({ read }) }, settings: {}, release() {} }) };
   const broker = brokerWith({ logs, security, forwarding });
   const readAs = (subject: string) => {
-    const session = broker.session({ ...caller, principal: { kind: 'client', subject }, timesForwarded }, guarded);
+    const session = broker.session({ ...caller, principal: { kind: 'client', subject }, timesForwarded });
     return readAll(session.read(call, { from: 'start' }));
   };
   await expect(readAs('ann')).rejects.toMatchObject({ code: 'PERMISSION_DENIED', metadata: { log: 'orders.dead' } });

@@ -7,7 +7,7 @@ import { TestSystem } from '@commitlog/catalog/test/logs/test-system.js';
 import { MemoryCatalog } from '@commitlog/catalog/test/records/memory-catalog.js';
 import { nodeClock as clock, nodeRandom as random } from '@commitlog/runtime/node';
 import { describe, expect, it } from 'vitest';
-import { LogsService } from '../../src/grpc/logs-service.js';
+import { logsService } from '../../src/grpc/logs-service.js';
 
 const tokens = new Tokens({ cluster: 'shop' }, { clock, random, keys: TokenKeys.random(random) });
 const addressOf = () => undefined;
@@ -18,12 +18,12 @@ function contextOf(mayUse: CallContext['mayUse'] = () => true): CallContext {
   return { principal, mayUse, timesForwarded: 0, signal: new AbortController().signal } as unknown as CallContext;
 }
 
-function serviceWith(catalog: Catalog | undefined = new MemoryCatalog(['n1'])): LogsService {
+function serviceWith(catalog: Catalog | undefined = new MemoryCatalog(['n1'])) {
   const broker = brokerWith({
     logs: () => catalog && { catalog },
     features: featuresOf(() => protocolNumbers.requests),
   });
-  return new LogsService({ broker, tokens, addressOf, clock });
+  return logsService({ broker, tokens, addressOf, clock });
 }
 
 const listed = { prefix: '', after: '', limit: 0, deleted: false };
@@ -46,7 +46,8 @@ describe('the service that manages logs', () => {
       ids.unshift((await system.result(catalog.delete('run'))).id);
     }
     for (const id of ids) {
-      const { log } = await system.result(serviceWith(catalog).undeleteLog({ log: 'run', newName: id }, contextOf()));
+      const undeleted = serviceWith(catalog).undeleteLog({ log: 'run', newName: id }, contextOf());
+      const { log } = await system.result(Promise.resolve(undeleted));
       expect(log?.id).toBe(id);
     }
   });
@@ -110,12 +111,13 @@ describe('the service that manages logs', () => {
     const service = serviceWith(system.catalog);
     const request = { name: 'orders', partitions: 2, retention: undefined };
     const user = contextOf((log, actions = []) => log.startsWith('orders/') && actions.includes('produce'));
-    await expect(system.result(service.openPartitions(request, user))).rejects.toMatchObject({
+    const open = (context: CallContext) => system.result(Promise.resolve(service.openPartitions(request, context)));
+    await expect(open(user)).rejects.toMatchObject({
       code: 'PERMISSION_DENIED',
       message: expect.stringMatching(/^"alice" may not admin on log "orders\/0": .*"orders\/\*"$/),
     });
-    await system.result(service.openPartitions(request, contextOf()));
-    const { logs } = await system.result(service.openPartitions(request, user));
+    await open(contextOf());
+    const { logs } = await open(user);
     expect(logs.map(({ log }) => log)).toEqual(['orders/0', 'orders/1']);
     const stranger = service.openPartitions(
       request,
@@ -125,7 +127,7 @@ describe('the service that manages logs', () => {
   });
 
   it('explains why a cluster with older nodes has one log', async () => {
-    const service = new LogsService({
+    const service = logsService({
       broker: brokerWith({ features: featuresOf(() => 1) }),
       tokens,
       addressOf,

@@ -2,7 +2,7 @@ import { setMaxListeners } from 'node:events';
 import { setImmediate as settle } from 'node:timers/promises';
 import { ApiError } from '@commitlog/api';
 import type { Broker, Caller, ReadOptions, Slice } from '@commitlog/broker';
-import type { Catalog } from '@commitlog/catalog';
+import { caller as anyCaller, brokerWith } from '@commitlog/broker/test/test-broker.js';
 import { errorCodes, type RequestContext, type RequestOf } from '@commitlog/kafka';
 import { encodeBatch, stampBatch } from '@commitlog/record';
 import { untilAborted } from '@commitlog/runtime';
@@ -19,6 +19,7 @@ const range = (length: number): number[] => Array.from({ length }, (_, at) => at
 class Log {
   readonly batches: Buffer[] = [];
   failure: ApiError | undefined;
+  deadLetterSource: string | undefined;
   openReads = 0;
   /** Whether reads never answer. */
   hangs = false;
@@ -44,7 +45,12 @@ class Log {
     let { offset } = from as { offset: number };
     const sliceOf = (parts: Buffer[]): Slice => {
       offset += parts.length;
-      return { bytes: Buffer.concat(parts), nextOffset: offset, endOffset: this.batches.length };
+      return {
+        bytes: Buffer.concat(parts),
+        nextOffset: offset,
+        endOffset: this.batches.length,
+        deadLetterSource: this.deadLetterSource,
+      };
     };
     this.openReads += 1;
     try {
@@ -74,11 +80,7 @@ function nodeWith(partitions: number, memoryBytes = 2 ** 27) {
   const broker = { session } as unknown as Broker;
   const watches = new EndWatches({ broker, memory });
   const topic = { name: 't', id: 'id', logs: range(partitions).map(String), settings: {} };
-  // Partition 0 has the dead letters of the log "source".
-  const catalog = {
-    find: async (name: string) => ({ log: { name, ...(name === '0' && { deadLettersOf: 'id' }) } }),
-    findById: async () => ({ log: { name: 'source' } }),
-  } as unknown as Catalog;
+  logs[0]!.deadLetterSource = 'source';
   const denied = new Set<string>();
   const security = { authorizer: { isDenied: (_who: unknown, _action: string, log: string) => denied.has(log) } };
   const connections: AbortController[] = [];
@@ -97,10 +99,10 @@ function nodeWith(partitions: number, memoryBytes = 2 ** 27) {
     connections.push(connection);
     setMaxListeners(0, signal);
     const topics = { findEach: async () => new Map([['t', topic]]) };
-    const caller = { signal, principal: { kind: 'client', subject: 'ann' }, mayUse: () => true };
-    const client = { caller, security, session: { require() {} }, topics };
+    const caller = { ...anyCaller, signal };
+    const client = { caller, session: brokerWith({ security }).session(caller), topics };
     const components = { broker, clock, memory, watches, onDefect: (error: unknown) => defects.push(error) };
-    const { Fetch } = fetchHandlers(client as unknown as KafkaClient, { ...components, node: { logs: { catalog } } });
+    const { Fetch } = fetchHandlers(client as unknown as KafkaClient, components);
     const offsets = logs.map(() => 0);
     /** Checks that no record is skipped or repeated. @returns the error code of each partition */
     async function fetch({

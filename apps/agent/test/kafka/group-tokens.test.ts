@@ -1,3 +1,4 @@
+import { brokerWith, caller } from '@commitlog/broker/test/test-broker.js';
 import { errorCodes, type RequestContext } from '@commitlog/kafka';
 import { SimulatedClock } from '@commitlog/simulation';
 import { describe, expect, it, vi } from 'vitest';
@@ -13,8 +14,9 @@ describe.each([
   { rights: ['admin group billing', 'consume log orders'], isAllowed: true, only: { ids: ['id'] } },
   { rights: ['admin group billing', 'admin log billing', 'admin log orders'], isAllowed: true },
 ])('a token with $rights', ({ rights, isAllowed, only }) => {
-  const mayUse = (name: string, actions: readonly string[], _isRequired?: boolean, kind = 'log'): boolean =>
+  const mayUse = (name: string, actions: readonly string[] = [], _isRequired?: boolean, kind = 'log'): boolean =>
     actions.some((action) => rights.includes(`${action} ${kind} ${name}`));
+  const session = brokerWith({}).session({ ...caller, mayUse });
 
   it(`${isAllowed ? 'deletes' : 'does not delete'} the group as a Kafka client`, async () => {
     const remove = vi.fn<(request: object) => Promise<object>>(async () => ({}));
@@ -25,7 +27,7 @@ describe.each([
       ]);
     const groups = { kafka: { committed }, administration: { delete: remove } };
     const node = { system: { opened: { member: { isLeader: true } } }, groups };
-    const client = { caller: { mayUse, signal: new AbortController().signal } } as unknown as KafkaClient;
+    const client = { caller, session } as unknown as KafkaClient;
     const components = { node, clock: new SimulatedClock() } as unknown as GroupComponents;
     const { DeleteGroups } = groupAdministrationHandlers(client, components);
     const { results } = await DeleteGroups!({ groupsNames: ['billing'] }, {} as RequestContext);
@@ -37,7 +39,7 @@ describe.each([
     const answer = async () => ({ logs: [{ log: 'orders', logId: 'id', newCursor: 0n }], next: '' });
     const request = {
       parameters: { group: 'billing', to: 'end' },
-      visitor: { subject: 'ops', mayUse, may: (action: string, log: string) => mayUse(log, [action]) },
+      session,
       services: { groupsService: { describeGroup: answer, resetGroup: answer, deleteGroup: answer } },
     } as unknown as ConsoleRequest;
     for (const change of [resetGroup, deleteGroup]) {

@@ -172,8 +172,9 @@ function handlersOn(agent: Agent, grants: string[], side: 'inside' | 'outside' =
     mayUse: (name: string, actions: readonly string[] = []) =>
       actions.some((each) => grants.includes(`${each} ${name}`)),
   };
-  const topics = new Topics(caller, {
-    catalog: node.logs.catalog,
+  const session = node.broker.session(caller);
+  const topics = new Topics(session.names, {
+    signal: caller.signal,
     clusterId: node.identity.clusterId,
     clock: nodeClock,
   });
@@ -183,14 +184,7 @@ function handlersOn(agent: Agent, grants: string[], side: 'inside' | 'outside' =
     return name === node.identity.nodeId ? { ...known!, tags: { ...known!.tags, 'kafka-out': 'outside:9094' } } : known;
   };
   const brokers = new Brokers(side, { gossip: { member: withOutside, members: () => node.gossip.members() } });
-  const client = {
-    caller,
-    security: 'insecure' as const,
-    topics,
-    session: sessionOn(agent),
-    brokers,
-    host: '127.0.0.1',
-  };
+  const client = { caller, topics, session, brokers, host: '127.0.0.1' };
   const logger = { debug() {}, info() {}, warn: vi.fn<(fields: object, message: string) => void>(), error() {} };
   const components = { node, logger, clock: nodeClock, random: nodeRandom };
   const tables = [groupMemberHandlers, groupOffsetHandlers, groupAdministrationHandlers];

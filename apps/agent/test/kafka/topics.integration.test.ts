@@ -53,19 +53,13 @@ function handlersOn(name: string, mayUse: (log: string, actions?: readonly strin
   const { node } = cluster.agents.get(name)!;
   const [principal, { signal }] = [{ kind: 'client', subject: 'shop' } as const, new AbortController()];
   const caller = { principal, mayUse, signal, timesForwarded: 0, deadlineMs: Number.POSITIVE_INFINITY };
-  const topics = new Topics(caller, {
-    catalog: node.logs.catalog,
+  const session = node.broker.session(caller);
+  const topics = new Topics(session.names, {
+    signal: caller.signal,
     clusterId: node.identity.clusterId,
     clock: nodeClock,
   });
-  const client = {
-    caller,
-    security: 'insecure' as const,
-    topics,
-    session: node.broker.session(caller),
-    host: '',
-    brokers: {} as Brokers,
-  };
+  const client = { caller, topics, session, host: '', brokers: {} as Brokers };
   const components = { broker: node.broker, clock: nodeClock, batchBytesMax: () => 1000, createsLogs: false };
   const handlers = { ...topicAdministrationHandlers(client, components), ...topicConfigsHandlers(client, components) };
   return async (api: keyof typeof handlers, request: object) =>

@@ -27,8 +27,13 @@ export async function wireTo(address: string, options: ConnectionOptions = {}) {
     connection,
     metadata: (topics: string[] | null, mayCreate = false) =>
       answer(metadataV12.api.async(connection, topics, mayCreate)),
-    async produce(topic: string, partition: number, values: string[], numbering?: Numbering) {
-      const messages = values.map((value) => ({ topic, partition, value: Buffer.from(value) }));
+    async produce(topic: string, partition: number, values: string[], numbering?: Numbering, key?: string) {
+      const messages = values.map((value) => ({
+        topic,
+        partition,
+        value: Buffer.from(value),
+        ...(key && { key: Buffer.from(key) }),
+      }));
       const sequences = new NumericMap().set(`${topic}:${partition}`, numbering?.sequence ?? 0);
       const batch = { producerId: BigInt(numbering?.id ?? -1), producerEpoch: 0, sequences };
       const response = await answer(produceV9.api.async(connection, -1, 60_000, messages, batch));

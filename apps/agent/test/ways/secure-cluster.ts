@@ -8,6 +8,7 @@ import { createAuthority, saveIssued } from '@commitlog/auth';
 import { nodeClock, nodeFiles, nodeRandom } from '@commitlog/runtime/node';
 import { vi } from 'vitest';
 import { type Agent, createAgent } from '../../src/index.js';
+import { wireTo } from '../kafka/wire.js';
 
 export type SecureCluster = Awaited<ReturnType<typeof secureCluster>>;
 
@@ -16,8 +17,10 @@ const logger = { debug() {}, info() {}, warn() {}, error() {} };
 const policy = `p, root, *, *, allow
 p, app, *, *, allow
 p, app, forbidden, *, deny
+p, app, denied, *, deny
 p, anonymous, *, *, allow
 p, anonymous, forbidden, *, deny
+p, anonymous, denied, *, deny
 `;
 
 export const until = (isDone: () => boolean | Promise<boolean>) => vi.waitUntil(isDone, { timeout: 120_000 });
@@ -42,6 +45,7 @@ export async function secureCluster() {
       ...{ 'tls.ca': path('ca/ca.crt'), 'tls.cert': certificate, 'tls.key': key, 'acl.policy': path('policy.csv') },
       ...{ listen: any, 'external.listen': any, 'admin-addr': any, 'http.addr': any, 'data-dir': path(nodeId) },
       ...{ 'gossip.keyring': path('keyring'), 'gossip.profile': 'local', 'voter.stable-for': '100 ms' },
+      'kafka.listen': any,
       'small-log.max-bytes': '64 KiB',
       ...(agents.length === 0 ? { bootstrap: true } : { join: [agents[0]!.address] }),
     } as const;
@@ -58,6 +62,7 @@ export async function secureCluster() {
     return ChannelCredentials.createSsl(ca, await readFile(key), await readFile(certificate));
   };
   const credentials = { app: await credentialsOf('app'), root: await credentialsOf('root') };
+  const tls = { ca, cert: await readFile(path('app.crt')), key: await readFile(path('app.key')) };
   const channels = new Map<string, ApiChannel>();
   const agent = new HttpsAgent({ ca, keepAlive: true });
 
@@ -74,6 +79,7 @@ export async function secureCluster() {
       new Promise<IncomingMessage>((resolve, reject) => {
         request(`${httpUrl}${url}`, { method, headers, agent }, resolve).on('error', reject).end(body);
       }),
+    kafka: ({ kafkaAddress }: Agent) => wireTo(kafkaAddress!, { tls }),
     async stop() {
       agent.destroy();
       for (const channel of channels.values()) channel.close();

@@ -3,9 +3,11 @@
  * files test failing nodes: `http/silent-replica` a stalled replica, `node/full-disk` a full disk,
  * and the broker's `requests/silent-leader` a node that stops.
  */
+
 import { text } from 'node:stream/consumers';
 import { setTimeout as pause } from 'node:timers/promises';
 import { ApiError, logsV1, logV1 } from '@commitlog/api';
+import { caller } from '@commitlog/broker/test/test-broker.js';
 import { encodeBatch, nullHeader } from '@commitlog/record';
 import { CompactionSpace } from '@commitlog/replicated-log';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -15,6 +17,7 @@ import { type SecureCluster, secureCluster, until } from './secure-cluster.js';
 import { accepted, appends, HttpError, positionsOf, reads, type Target } from './ways.js';
 
 const two = ['10000', '10001'];
+const denial = { read: 'PERMISSION_DENIED', positions: 'PERMISSION_DENIED', append: 'PERMISSION_DENIED' };
 
 /** What a read returns, where a group begins and ends, and what becomes of an append. */
 const table = {
@@ -28,7 +31,13 @@ const table = {
   closed: { read: two, positions: [0, 2], append: 'LOG_CLOSED' },
   expired: { read: 'LOG_NOT_FOUND', positions: [], append: 'LOG_NOT_FOUND' },
   deleted: { read: 'LOG_NOT_FOUND', positions: [], append: 'LOG_NOT_FOUND' },
-  forbidden: { read: 'PERMISSION_DENIED', positions: 'PERMISSION_DENIED', append: 'PERMISSION_DENIED' },
+  compacted: { read: two, positions: [0, 2], append: 'appended' },
+  partitioned: { read: two, positions: [0, 2], append: 'appended' },
+  'partition/0': { read: two, positions: [0, 2], append: 'appended' },
+  // The policy denies the client a plain log, and the name of a partitioned one.
+  forbidden: denial,
+  denied: denial,
+  'denied/0': denial,
 };
 
 const differences: { ways: Way[]; kinds: Kind[]; roles?: Role[]; result: string; because: string }[] = [
@@ -41,7 +50,7 @@ const differences: { ways: Way[]; kinds: Kind[]; roles?: Role[]; result: string;
     because: 'they go to another log, and a closed log still has records to process',
   },
   {
-    ...{ ways: ['dead letters'], kinds: ['expired', 'deleted'], result: 'PRODUCER_FENCED' },
+    ...{ ways: ['dead letters'], kinds: ['expired', 'deleted', 'partitioned'], result: 'PRODUCER_FENCED' },
     because: 'only the member that has a log may write them',
   },
   {
@@ -49,12 +58,33 @@ const differences: { ways: Way[]; kinds: Kind[]; roles?: Role[]; result: string;
     because: 'they ask for an offset, and not for the start',
   },
   {
-    ...{ ways: ['Consume', 'ConsumeStream'], kinds: ['forked'], result: 'OFFSET_OUT_OF_RANGE' },
+    ...{ ways: ['Consume', 'ConsumeStream', 'Kafka Fetch'], kinds: ['forked'], result: 'OFFSET_OUT_OF_RANGE' },
     because: 'they return only the records that a log stores itself',
   },
   {
-    ...{ ways: ['console'], kinds: ['expired', 'deleted'], result: 'INVALID_REQUEST' },
+    ...{ ways: ['console', 'console form'], kinds: ['expired', 'deleted'], result: 'INVALID_REQUEST' },
     because: 'the log is a parameter of a route that exists',
+  },
+  {
+    ...{ ways: ['console form'], kinds: ['closed'], result: 'INVALID_REQUEST' },
+    because: 'the page shows the message, and needs no other status',
+  },
+  {
+    ways: ['Produce', 'ProduceStream', 'Append', 'AppendMany', 'Read', 'ReadMany', 'Consume', 'ConsumeStream'],
+    ...{ kinds: ['partitioned'], result: 'LOG_NOT_FOUND' },
+    because: 'the SDK chooses the partition',
+  },
+  {
+    ...{ ways: ['GET', 'events'], kinds: ['partitioned', 'compacted'], result: 'INVALID_REQUEST' },
+    because: 'a stream is one sequence of bytes that never change',
+  },
+  {
+    ...{ ways: ['Consume', 'ConsumeStream'], kinds: ['compacted'], result: 'FAILED_PRECONDITION' },
+    because: 'their clients expect a record at each offset',
+  },
+  {
+    ...{ ways: ['Produce', 'ProduceStream'], kinds: ['compacted'], result: 'INVALID_REQUEST' },
+    because: 'their records have no keys',
   },
 ];
 
@@ -86,6 +116,7 @@ const targetOf = (log: string, agent = founder): Target => ({
   log,
   logId: ids.get(log)!,
   contentType: typeOf(log),
+  acceptsGaps: log === 'compacted',
 });
 const find = async (log: string) => (await founder.node.logs.catalog.find(log, { isCurrent: true }))?.log;
 const asRoot = () => cluster.client(founder.address, logsV1.LogsDefinition, 'root');
@@ -135,6 +166,14 @@ beforeAll(async () => {
   await send('PUT', 'forked', forkOfSmall);
   ids.set('forked', (await find('forked'))!.id);
   for (const log of ['default', 'small', 'json', 'forked', 'closed']) await send('POST', log, {}, two[1]);
+  ids.set('compacted', (await asRoot().createLog({ log: 'compacted', retention: undefined, compaction: {} })).log!.id);
+  for (const name of ['partitioned', 'partition', 'denied']) {
+    const { partitioned, logs } = await asRoot().createPartitionedLog({ name, partitions: 1, retention: undefined });
+    ids.set(name, partitioned!.id).set(`${name}/0`, logs[0]!.id);
+  }
+  for (const log of ['compacted', 'partitioned', 'partition/0']) {
+    for (const value of two) await send('POST', log, { 'record-key': value }, value);
+  }
   await send('POST', 'closed', { 'stream-closed': 'true' });
   await send('PUT', 'expired', { 'stream-ttl': '1' }, two[0]);
   ids.set('expired', (await find('expired'))?.id ?? ids.get('deleted')!);
@@ -184,12 +223,31 @@ describe.each(keysOf(table))('the %s log', (kind) => {
       const log = kind === 'empty' ? await create(`empty-${value}`) : kind;
       const role = await roleOf(agent, log);
       const result = await resultOf(() => appends[way](targetOf(log, agent), value).then(() => 'appended'));
-      const stored = await resultOf(() => reads.Read(targetOf(way === 'dead letters' ? `${log}.dead` : log)));
+      const storing = kind === 'partitioned' ? `${log}/0` : log;
+      const stored = await resultOf(() => reads.Read(targetOf(way === 'dead letters' ? `${storing}.dead` : storing)));
       const copies = [stored].flat().filter((each) => each === value).length;
       const expected = differenceOf(way, kind, role) ?? append;
       expect({ role, result, copies }).toEqual({ role, result: expected, copies: expected === 'appended' ? 1 : 0 });
     }
   });
+});
+
+it('denies a client in its session, also without the checks of the gRPC server and the gateway', async () => {
+  const { logService, logsService, adminService, streams } = founder.node;
+  const [log, never] = ['small', () => false];
+  const context = { ...caller, method: '', peer: '', mayUse: never };
+  for (const call of [
+    () => logService.produce(logV1.ProduceRequest.fromPartial({ log, record: {} }), context),
+    () => logService.consume({ log, offset: 0n }, context),
+    () => logsService.deleteLog({ log }, context),
+    () => adminService.getLogInfo({ log }, context),
+  ]) {
+    await expect(call()).rejects.toMatchObject({ code: 'PERMISSION_DENIED' });
+  }
+  const visitor = { subject: 'ann', may: never, mayUse: never, done() {} };
+  const client = { subject: 'ann', signal: caller.signal, visitor };
+  await expect(streams.read(log, { from: 0, bytesMax: 100 }, client)).rejects.toMatchObject({ code: 'forbidden' });
+  await expect(streams.delete(log, client)).rejects.toMatchObject({ code: 'forbidden' });
 });
 
 describe('a compacted log', () => {
@@ -252,7 +310,8 @@ describe('a compacted log', () => {
     });
   });
 
-  it.each(keysOf(reads).filter((way) => way !== 'console'))('refuses a reader without gaps by %s', async (way) => {
+  const withoutGaps = keysOf(reads).filter((way) => way !== 'console' && way !== 'Kafka Fetch');
+  it.each(withoutGaps)('refuses a reader without gaps by %s', async (way) => {
     const refusal = { message: expect.stringContaining('is compacted') };
     const cause = way === 'GET' || way === 'events' ? { status: 400 } : { code: 'FAILED_PRECONDITION' };
     for (const agent of cluster.agents) {
@@ -298,7 +357,8 @@ describe('a compacted log', () => {
 
 describe.each([0, 1, 2, 3])('node %i', (at) => {
   it.each(keysOf(appends).filter((way) => way !== 'dead letters'))('refuses text for a JSON log by %s', async (way) => {
-    const refusal = way === 'POST' ? { status: 400 } : { code: 'INVALID_REQUEST', metadata: { problem: 'not-json' } };
+    const metadata = way === 'Kafka Produce' ? {} : { problem: 'not-json' };
+    const refusal = way === 'POST' || way === 'console form' ? { status: 400 } : { code: 'INVALID_REQUEST', metadata };
     await expect(appends[way](targetOf('json', cluster.agents[at]), 'text')).rejects.toMatchObject(refusal);
   });
 

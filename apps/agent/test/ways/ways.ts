@@ -1,9 +1,12 @@
 /** The ways into a node. Each does the same in its own protocol, and throws if it is refused. */
+
 import type { IncomingMessage } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { setTimeout as pause } from 'node:timers/promises';
+import type { ApiErrorCode } from '@commitlog/api';
 import { ApiError, fromStatus, groupsV1, logV1, manyLogsV1 } from '@commitlog/api';
 import { TestMember } from '@commitlog/groups/test/member.js';
+import { errorCodes } from '@commitlog/kafka';
 import { encodeBatch, recordsFrom } from '@commitlog/record';
 import type { Agent } from '../../src/index.js';
 import type { SecureCluster } from './secure-cluster.js';
@@ -36,7 +39,7 @@ const logOf = ({ cluster, agent }: Target) => cluster.client(agent.address, logV
 const manyOf = ({ cluster, agent }: Target) => cluster.client(agent.address, manyLogsV1.ManyLogsDefinition);
 const groupsOf = ({ cluster, agent }: Target) => cluster.client(agent.address, groupsV1.GroupsDefinition);
 const get = ({ cluster, agent }: Target, url: string) => accepted(cluster.http(agent, 'GET', url));
-const batchOf = (value: string) => encodeBatch([{ value: Buffer.from(value) }]);
+const batchOf = (value: string) => encodeBatch([{ key: Buffer.from(value), value: Buffer.from(value) }]);
 const recordOf = (value: string) => logV1.Record.fromPartial({ value: Buffer.from(value) });
 const readOf = ({ log, acceptsGaps }: Target) =>
   logV1.ReadRequest.fromPartial({ log, acceptsGaps, consistency: logV1.Consistency.LINEARIZABLE });
@@ -59,12 +62,26 @@ function requireAppended({ result }: Pick<manyLogsV1.AppendManyResponse, 'result
   if (result!.$case === 'error') throw fromStatus(result!.value);
 }
 
+const topicOf = (log: string) => log.replace('/0', '');
+const codeOfKafka: Record<number, ApiErrorCode> = {
+  [errorCodes.INVALID_RECORD]: 'INVALID_REQUEST',
+  [errorCodes.NOT_LEADER_OR_FOLLOWER]: 'NO_LEADER',
+  [errorCodes.OFFSET_OUT_OF_RANGE]: 'OFFSET_OUT_OF_RANGE',
+  [errorCodes.POLICY_VIOLATION]: 'LOG_CLOSED',
+  [errorCodes.TOPIC_AUTHORIZATION_FAILED]: 'PERMISSION_DENIED',
+  [errorCodes.UNKNOWN_TOPIC_OR_PARTITION]: 'LOG_NOT_FOUND',
+};
+
+function requireNoError({ errorCode }: { readonly errorCode: number }) {
+  if (errorCode !== 0) throw new ApiError(codeOfKafka[errorCode] ?? 'UNKNOWN', `Kafka's error ${errorCode}`);
+}
+
 const members = new Map<string, TestMember>();
 
 /** The only member of the log's own group, and the epoch in which it has the log. */
 async function ownerOf(target: Target) {
   const { log, logId } = target;
-  const group = `of-${log}`;
+  const group = `of-${log.replace('/', '-')}`;
   const ask = async (one: groupsV1.GroupMember) => (await groupsOf(target).sync({ members: [one] })).members[0]!;
   const member = members.get(log) ?? new TestMember('only', { ask, pause }, { group, logs: [log], acceptsGaps: true });
   members.set(log, member);
@@ -91,7 +108,16 @@ export const appends = {
     requireAppended(await first(stream));
   },
   async POST({ cluster, agent, log, contentType }, value) {
-    await text(await accepted(cluster.http(agent, 'POST', `/streams/${log}`, { 'content-type': contentType }, value)));
+    const headers = { 'content-type': contentType, 'record-key': value };
+    await text(await accepted(cluster.http(agent, 'POST', `/streams/${log}`, headers, value)));
+  },
+  async 'console form'({ cluster, agent, log }, value) {
+    await text(
+      await accepted(cluster.http(agent, 'POST', `/console/append-log?log=${log}&key=${value}&value=${value}`)),
+    );
+  },
+  async 'Kafka Produce'({ cluster, agent, log }, value) {
+    requireNoError(await (await cluster.kafka(agent)).produce(topicOf(log), 0, [value], undefined, value));
   },
   async 'dead letters'(target, value) {
     const owner = await ownerOf(target);
@@ -153,6 +179,15 @@ export const reads = {
     const encoding = response.headers['stream-sse-data-encoding'] === 'base64' ? 'base64' : 'utf8';
     const events = [...body.matchAll(/event: ?data\n((?:data:.*\n)+)/g)];
     return events.flatMap(([, data]) => valuesIn(String(Buffer.from(data!.replaceAll('data:', ''), encoding))));
+  },
+  async 'Kafka Fetch'({ cluster, agent, log }, count) {
+    const wire = await cluster.kafka(agent);
+    const values: string[] = [];
+    for (;;) {
+      const answer = (await wire.fetch(topicOf(log), [values.length], { waitMs: 10 }))[0]!;
+      requireNoError(answer);
+      if (values.push(...answer.values) >= count) return values;
+    }
   },
   async console(target) {
     const { records } = JSON.parse(await text(await get(target, `/console/records?log=${target.log}&offset=start`)));

@@ -1,4 +1,5 @@
-import { ApiError, type ApiErrorCode } from '@commitlog/api';
+import { ApiError, type ApiErrorCode, defaultLog } from '@commitlog/api';
+import type { Catalog } from '@commitlog/catalog';
 import { CatalogError, type CatalogErrorCode } from '@commitlog/catalog';
 import { KvError, type KvErrorCode } from '@commitlog/kv';
 
@@ -55,4 +56,11 @@ export function toStoreError(error: unknown, what: string): unknown {
   const code = error instanceof KvError ? storeCodes[error.code] : undefined;
   if (code === undefined) return error;
   return new ApiError(code, `${what} is not available: ${(error as KvError).message}`, { cause: error });
+}
+
+/** @param logs `undefined` until every node knows more than one log */
+export function requireCatalog(logs: { readonly catalog: Catalog } | undefined): Catalog {
+  if (logs !== undefined) return logs.catalog;
+  const message = `this cluster has only the log "${defaultLog}" until all nodes run a release that knows others: \`commitlog cluster status\` names the older ones`;
+  throw new ApiError('FAILED_PRECONDITION', message);
 }

@@ -8,12 +8,25 @@ export async function lastDeleted(name: string, catalog: Catalog): Promise<Catal
   const named = await catalog.find(name, { isCurrent: true, hasForksOnly: true });
   if (named !== undefined && isForksOnly(named.log)) return named.log;
   let latest: CatalogLog | undefined;
-  for await (const log of deletedLogs(name, catalog)) {
+  for await (const log of listedLogs({ prefix: name, isDeleted: true }, catalog)) {
     // Logs with exactly this name come first.
     if (log.name !== name) break;
     if ((log.deletedMs ?? 0) > (latest?.deletedMs ?? -1)) latest = log;
   }
   return latest;
+}
+
+/** The same for a partitioned log, or the deleted one with this id. */
+export async function deletedPartitioned(
+  name: string,
+  id: string | undefined,
+  catalog: Catalog,
+): Promise<PartitionedLog | undefined> {
+  let found: PartitionedLog | undefined;
+  for await (const each of catalog.partitioned.list({ prefix: `${name} `, isDeleted: true })) {
+    if (id === undefined ? each.deletedMs! > (found?.deletedMs ?? -1) : each.id === id) found = each;
+  }
+  return found;
 }
 
 /** The partitions of a deleted log. */
@@ -24,7 +37,8 @@ export async function deletedPartitions({ id, name, count }: PartitionedLog, cat
     const named = await catalog.find(each, { hasForksOnly: true });
     if (named?.log.partition?.of === id) logs.push(named.log);
   }
-  for await (const log of deletedLogs(`${name}/`, catalog)) if (log.partition?.of === id) logs.push(log);
+  for await (const log of listedLogs({ prefix: `${name}/`, isDeleted: true }, catalog))
+    if (log.partition?.of === id) logs.push(log);
   return logs;
 }
 
@@ -39,15 +53,19 @@ export async function namesWithDeadLetters(logs: readonly CatalogLog[], catalog:
 }
 
 /** Where a list continues after a log. Deleted logs may share a name. */
-export function placeOf({ name, id, state }: CatalogLog): string {
-  return state === 'deleted' ? `${name} ${id}` : name;
+export function placeOf({ name, id }: Pick<CatalogLog, 'name' | 'id'>, isDeleted = false): string {
+  return isDeleted ? `${name} ${id}` : name;
 }
 
-async function* deletedLogs(prefix: string, catalog: Catalog): AsyncGenerator<CatalogLog, void, undefined> {
-  for (let from: { readonly after?: string } = {}; ; ) {
-    const { logs, hasMore } = await catalog.list({ prefix, isDeleted: true, ...from });
+/** The logs on all pages of a list. */
+export async function* listedLogs(
+  { after = '', ...filter }: NonNullable<Parameters<Catalog['list']>[0]>,
+  catalog: Catalog,
+): AsyncGenerator<CatalogLog, void, undefined> {
+  for (let last = after; ; ) {
+    const { logs, hasMore } = await catalog.list({ ...filter, ...(last !== '' && { after: last }) });
     yield* logs;
     if (!hasMore || logs.length === 0) return;
-    from = { after: placeOf(logs.at(-1)!) };
+    last = placeOf(logs.at(-1)!, filter.isDeleted);
   }
 }

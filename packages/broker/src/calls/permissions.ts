@@ -1,32 +1,31 @@
-import { ApiError, requireLogName } from '@commitlog/api';
+import { ApiError, partitionName, requireLogName, type Security } from '@commitlog/api';
 import { groupRuleName, subjectOf } from '@commitlog/auth/server';
+import type { Catalog, CatalogLog } from '@commitlog/catalog';
+import { partitionNames } from '@commitlog/catalog/internal';
 import type { Caller } from './call.js';
+import { deadLetterSourceOf, isSourceDenied, requireSource } from './source-denials.js';
 
 export type Action = 'produce' | 'consume' | 'admin';
+/** `any` lets a caller know of a log, in lists, descriptions and hints. */
+export type Need = Action | 'any';
+export type GroupNeed = 'join' | 'admin' | 'any';
+
+/** A log, or with `count` a partitioned log. That has the permissions of its partitions. */
+export interface LogName {
+  readonly name: string;
+  readonly count?: number | undefined;
+}
 
 export interface SessionOptions {
-  /**
-   * Whether the front end has checked the permission for each log that it appends to, reads or
-   * changes, as the gRPC server does for messages that name a log. Default: false.
-   */
+  /** @deprecated Skips most checks of logs. Let `mayUse` of the caller allow them instead. */
   readonly isAuthorized?: boolean;
 }
 
-/** A caller may know of a log, in lists and hints, if it has one of these permissions. */
 export const anyAction: readonly string[] = ['produce', 'consume', 'admin'];
 
-/**
- * Whether a caller has one of these permissions for a consumer group.
- *
- * @param options `isRequired` audits a denial
- */
-export function mayUseGroup(
-  { mayUse }: Pick<Caller, 'mayUse'>,
-  group: string,
-  actions: readonly string[],
-  { isRequired = false }: { readonly isRequired?: boolean } = {},
-): boolean {
-  return mayUse(group, actions, isRequired, 'group');
+/** The names of the partitions, or that of the log itself. */
+export function namesIn({ name, count }: LogName): readonly string[] {
+  return count === undefined ? [name] : partitionNames(name, count);
 }
 
 /** Ends a denial for a consumer group. */
@@ -34,17 +33,41 @@ export function groupPermissionsText(group: string): string {
   return `a rule of the policy names it as "${groupRuleName(group)}"`;
 }
 
+/** Ends a denial for a partitioned log. */
+export function partitionPermissionsText(name: string): string {
+  return `a partitioned log has the denials of its name and the permissions of its partitions, so a rule must name "${name}/*"`;
+}
+
 /**
- * The permission checks of one caller. They come before the lookup, so that a denial does not tell
- * whether a log exists. They throw ApiError `PERMISSION_DENIED` or `INVALID_LOG_NAME`.
+ * The permissions of one caller. A denial does not tell whether a log exists. The checks throw
+ * ApiError `PERMISSION_DENIED` or `INVALID_LOG_NAME`.
  */
 export class Permissions {
   readonly #caller: Caller;
   readonly #isAuthorized: boolean;
+  readonly #security: Security;
 
-  constructor(caller: Caller, { isAuthorized = false }: SessionOptions = {}) {
+  /** @internal */
+  constructor(caller: Caller, options?: SessionOptions, security: Security = 'insecure') {
     this.#caller = caller;
-    this.#isAuthorized = isAuthorized;
+    // oxlint-disable-next-line typescript/no-deprecated -- released programs pass it
+    this.#isAuthorized = options?.isAuthorized === true;
+    this.#security = security;
+  }
+
+  /** An action needs all partitions, and `any` one of them. Nothing is audited. */
+  may(need: Need, log: string | LogName): boolean {
+    const { mayUse } = this.#caller;
+    if (typeof log === 'string') return mayUse(log, need === 'any' ? anyAction : [need]);
+    if (need !== 'any') return namesIn(log).every((each) => this.may(need, each));
+    // Usually the first partition decides, so that a request need not build all their names.
+    if (log.count !== undefined && this.may(need, partitionName(log.name, 0))) return true;
+    return namesIn(log).some((each) => this.may(need, each));
+  }
+
+  /** The part of a list that the caller may see. */
+  filter<Log extends string | LogName>(need: Need, logs: readonly Log[]): Log[] {
+    return logs.filter((log) => this.may(need, log));
   }
 
   /** Audits a denial. @returns the name of the log */
@@ -54,11 +77,58 @@ export class Permissions {
     throw this.denied(`not ${action} on log "${log}"`, { action, log });
   }
 
+  /** As {@link require}, for a log or all its partitions. */
+  requireAll(action: Action, { name, count }: LogName): void {
+    if (count === undefined) return void this.require(action, name);
+    const log = partitionNames(name, count).find((each) => !this.#caller.mayUse(each, [action], true));
+    if (log === undefined) return;
+    const what = `not ${action} on log "${log}": ${partitionPermissionsText(name)}`;
+    throw this.denied(what, { action, log, partitions: String(count) });
+  }
+
   /** For the description of a log. @returns its name */
   requireAny(name: string): string {
     const log = requireLogName(name);
-    if (this.#isAuthorized || this.#caller.mayUse(log, anyAction)) return log;
+    if (this.#isAuthorized || this.may('any', log)) return log;
     throw this.denied(`not use log "${log}"`, { log });
+  }
+
+  /** After a lookup. Only a permission for the name or a partition tells whether the log exists. */
+  requireKnown(name: string, found: LogName | undefined): void {
+    if (this.may('any', found ?? { name, count: 1 })) return;
+    const mayAsk = this.may('any', name);
+    if (!mayAsk || found !== undefined) throw this.unusable(name, mayAsk ? found?.count : undefined);
+  }
+
+  /** For records that were read before the policy may have changed. Audits a denial of the log. */
+  requireReadable(log: string, deadLetterSource: string | undefined): void {
+    this.require('consume', log);
+    if (deadLetterSource === undefined || !isSourceDenied(this.#security, this.#caller.principal, deadLetterSource))
+      return;
+    throw this.denied(`not consume the dead letters in log "${log}"`, { action: 'consume', log });
+  }
+
+  /** Audits a denial. */
+  requireClusterAdmin(): void {
+    if (this.#caller.mayUse('*', ['admin'], true)) return;
+    throw this.denied('not admin on this cluster: that needs the permission admin for *', {
+      action: 'admin',
+      log: '*',
+    });
+  }
+
+  /** Nothing is audited. */
+  mayUseGroup(need: GroupNeed, group: string): boolean {
+    return this.#caller.mayUse(group, need === 'any' ? ['join', 'admin'] : [need], false, 'group');
+  }
+
+  /** Audits a denial. */
+  requireGroup(need: GroupNeed, group: string): void {
+    if (need === 'any' && this.mayUseGroup(need, group)) return;
+    const action = need === 'any' ? 'join' : need;
+    if (this.#caller.mayUse(group, [action], true, 'group')) return;
+    const advice = `${groupPermissionsText(group)}, and a token with ${action === 'join' ? '--group' : '--admin-group'}`;
+    throw this.denied(`not ${action} the consumer group "${group}": ${advice}`, { group });
   }
 
   /**
@@ -66,15 +136,23 @@ export class Permissions {
    *
    * @param audited the action whose denial is audited, if the error does not end the client's call
    * @returns the name of the log
+   * @internal
    */
   requireUser(name: string, audited?: Action): string {
     const log = requireLogName(name);
     if (this.#caller.mayUse(log)) return log;
-    if (audited !== undefined) this.#caller.mayUse(log, [audited], true);
+    if (audited !== undefined) this.audit(audited, log);
     throw this.denied(`neither append to log "${log}" nor read it`, { log });
   }
 
-  /** Other rules apply to a new name, so only a reader may rename logs. Audits a denial. */
+  /** Audits a denial. @returns whether the log has the dead letters of a source @internal */
+  async requireSourceOf(log: CatalogLog, catalog: Catalog): Promise<boolean> {
+    const source = await deadLetterSourceOf(log, catalog);
+    if (source !== undefined) requireSource(this.#security, this.#caller.principal, log.name, source);
+    return source !== undefined;
+  }
+
+  /** Other rules apply to a new name, so only a reader may rename logs. Audits. @internal */
   requireRenaming(logs: readonly string[]): void {
     const log = logs.find((each) => !this.#caller.mayUse(each, ['consume'], true));
     if (log === undefined) return;
@@ -82,13 +160,19 @@ export class Permissions {
     throw this.denied(what, { action: 'consume', log });
   }
 
-  /** For the producers of a consumer group. Audits a denial. */
-  requireMember(group: string): void {
-    if (mayUseGroup(this.#caller, group, ['join'], { isRequired: true })) return;
-    throw this.denied(`not join the consumer group "${group}": ${groupPermissionsText(group)}`, { group });
+  /** Writes a line to the audit log unless the caller may do this. @internal */
+  audit(action: Action, log: string): void {
+    this.#caller.mayUse(log, [action], true);
   }
 
-  /** @param what continues the sentence after `"subject" may` */
+  /** The denial of a name that may be that of a partitioned log. @internal */
+  unusable(name: string, count?: number): ApiError {
+    const log = partitionName(name, 0);
+    const metadata = { log, ...(count !== undefined && { partitions: String(count) }) };
+    return this.denied(`not use log "${log}": ${partitionPermissionsText(name)}`, metadata);
+  }
+
+  /** @param what continues the sentence after `"subject" may` @internal */
   denied(what: string, metadata: Readonly<Record<string, string>>): ApiError {
     return new ApiError('PERMISSION_DENIED', `"${subjectOf(this.#caller.principal)}" may ${what}`, { metadata });
   }

@@ -1,7 +1,8 @@
-import { ApiError, defaultLog, type Principal, type Security } from '@commitlog/api';
+import { ApiError, type Principal, type Security } from '@commitlog/api';
 import { formerSourceOf, subjectOf } from '@commitlog/auth/server';
 import type { Catalog, CatalogLog } from '@commitlog/catalog';
 import { withCatalog } from './catalog-errors.js';
+import { traitsOf } from './log-traits.js';
 
 /*
  * Dead letters are copies of their source's records. So a rule that denies `consume` for the source
@@ -23,8 +24,9 @@ export async function deadLetterSourceOf(
   let root: CatalogLog | undefined = log;
   while (root?.stream?.fork !== undefined) root = await logOf(root.stream.fork.source);
   if (root?.deadLettersOf === undefined) return undefined;
-  if (root.deadLettersOf === defaultLog) return defaultLog;
-  return (await logOf(root.deadLettersOf))?.name ?? formerSourceOf(root.name);
+  // The id of a fixed log is its name.
+  const source = traitsOf(root.deadLettersOf).fixed ?? (await logOf(root.deadLettersOf));
+  return source?.name ?? formerSourceOf(root.name);
 }
 
 /** Whether a principal may not read the dead letters of a source. Nothing is audited. */

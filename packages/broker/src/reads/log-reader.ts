@@ -1,10 +1,11 @@
-import { ApiError, defaultLog, offsetOutOfRange, type Security } from '@commitlog/api';
+import { ApiError, offsetOutOfRange, type Security } from '@commitlog/api';
 import type { Features } from '@commitlog/api/peer';
 import type { CatalogLog, LogFork } from '@commitlog/catalog';
 import { startOf } from '@commitlog/catalog/internal';
 import type { ReadFrom, ServedLog } from '@commitlog/replicated-log';
 import type { Call, Caller } from '../calls/call.js';
 import { withCatalog } from '../calls/catalog-errors.js';
+import { traitsOf } from '../calls/log-traits.js';
 import { ReadScope } from '../calls/read-scope.js';
 import type { LogBounds, ReadOptions, Slice, Slices } from '../calls/read-types.js';
 import { deadLetterSourceOf, mayHaveDeadLetters, requireSource } from '../calls/source-denials.js';
@@ -142,7 +143,7 @@ export class LogReader {
   }
 
   #here(replica: ServedLog, log: CatalogLog, options: ReadOptions, { signal }: Caller): Slices {
-    const named = log.name === defaultLog ? undefined : { log, names: this.#with.router.names };
+    const named = traitsOf(log.name).fixed ? undefined : { log, names: this.#with.router.names };
     return readReplica(replica, options, { signal, stalls: this.#stalls, named });
   }
 

@@ -19,7 +19,7 @@ export interface AdmissionComponents extends HoldComponents {
 
 /**
  * What every append passes between its permission check and its replica, as a batch or as an HTTP
- * request: lookup (deleted, expired, sealed) and route on each node, and then content type, keys and
+ * request: lookup (deleted, expired, sealed) and route on each node, then content type, keys and
  * time to live on the leader.
  */
 export class Admission {

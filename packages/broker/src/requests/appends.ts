@@ -1,9 +1,10 @@
-import { ApiError, defaultLog } from '@commitlog/api';
+import { ApiError } from '@commitlog/api';
 import { subjectOf } from '@commitlog/auth/server';
 import { isCompressed } from '@commitlog/record';
 import type { AppendOptions as ReplicaOptions } from '@commitlog/replicated-log';
 import type { AppendCall, Appended, AppendOptions, ProducerAnswer, ProducerRequest } from '../calls/append-types.js';
 import type { Caller } from '../calls/call.js';
+import { traitsOf } from '../calls/log-traits.js';
 import type { Permissions } from '../calls/permissions.js';
 import { ledBy, needsUpgrade } from '../routing/errors.js';
 import { Hold, type Waits } from '../routing/hold.js';
@@ -63,7 +64,7 @@ export class Appends {
     if (unknown !== undefined) return await this.#order.refuse(log, unknown);
     const { registersProducer = false, needsPrevious = false } = options;
     const isNumbered = hasProducer(batch);
-    const followsLeaders = log === defaultLog || isNumbered;
+    const followsLeaders = traitsOf(log).isRoutedByClients || isNumbered;
     const sender = isNumbered && !registersProducer ? 'sdk' : 'others';
     const waits = (): Waits => this.#waitsOf(sender, call, followsLeaders);
     const init = { log, batch, isAfterOwn: needsPrevious, waiting: this.#early };
@@ -102,7 +103,7 @@ export class Appends {
   async appendValue(call: AppendCall, value: Uint8Array): Promise<number> {
     const log = this.#permitted(call);
     const { unansweredBytes } = this.#with;
-    const waits = (): Waits => this.#waitsOf('others', call, log === defaultLog);
+    const waits = (): Waits => this.#waitsOf('others', call, traitsOf(log).isRoutedByClients);
     unansweredBytes.others += value.length;
     try {
       return await new Hold(log, this.#caller, this.#with).repeat(() => this.#appendValueOnce(log, call, value), waits);
@@ -142,7 +143,7 @@ export class Appends {
     if (appender.replica !== undefined) {
       return (await this.#appendHere(appender, batchOf(value), {}, { signal: caller.signal })).baseOffset;
     }
-    this.#requireStaying(appender, log === defaultLog);
+    this.#requireStaying(appender, traitsOf(log).isRoutedByClients);
     return await this.#passOn(log, appender, (peer) => peer.appendValue(log, value));
   }
 
@@ -165,7 +166,7 @@ export class Appends {
     const log = this.#permissions.require('produce', call.log);
     if (group === undefined) return log;
     if (!this.#with.features.has('requests')) throw needsUpgrade('consumer groups');
-    this.#permissions.requireMember(group);
+    this.#permissions.requireGroup('join', group);
     return log;
   }
 

@@ -124,7 +124,7 @@ export class LogRequests {
       const result = await (first === undefined
         ? untilAborted(this.appendOnce(log, batch, limited), limited.signal)
         : this.#appendHere(first, batch, limited));
-      // Such a log cannot tell whether it has an earlier attempt. The error of that attempt replaces
+      // Such a log cannot tell whether it has an earlier attempt. That attempt's error replaces
       // this one, so that the records are not appended again with another producer.
       if (isOwn && isForgotten(result)) throw new ApiError('UNKNOWN_PRODUCER', 'the log has forgotten the producer');
       return result;

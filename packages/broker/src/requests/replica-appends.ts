@@ -4,7 +4,7 @@ import { batchBytesMaxLargest, encodeBatch, headerBytes, indexOf, producerIdOf, 
 import type { AppendOptions, OpenedProducer, ServedLog } from '@commitlog/replicated-log';
 import type { Appended, ProducerRequest } from '../calls/append-types.js';
 import type { Caller } from '../calls/call.js';
-import { ledBy, toApiError } from '../routing/errors.js';
+import { ledBy, toApiError, withApiErrors } from '../routing/errors.js';
 import type { LogLeaders } from '../routing/log-leaders.js';
 
 /**
@@ -35,11 +35,7 @@ export async function openOnReplica(
   { name, group, groupEpoch }: ProducerRequest,
   { principal, signal }: Caller,
 ): Promise<OpenedProducer> {
-  try {
-    return await replica.openProducer({ subject: ownerOf(principal, group), name, groupEpoch, signal });
-  } catch (error) {
-    throw toApiError(error);
-  }
+  return await withApiErrors(replica.openProducer({ subject: ownerOf(principal, group), name, groupEpoch, signal }));
 }
 
 /** The owner of a producer. No client has a subject that begins with `#`. */

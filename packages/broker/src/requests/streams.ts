@@ -1,4 +1,4 @@
-import { ApiError, defaultLog, isLogName, partitionOf } from '@commitlog/api';
+import { ApiError, isLogName, partitionOf } from '@commitlog/api';
 import type { Features } from '@commitlog/api/peer';
 import type { CatalogEntry, CatalogLog, LogStream, PartitionedLog } from '@commitlog/catalog';
 import { contentTypeOf, isForksOnly, isSealed, mayLackSeal, startOf } from '@commitlog/catalog/internal';
@@ -6,11 +6,12 @@ import type { LogRequest, RequestResult, ServedLog } from '@commitlog/replicated
 import { mediaTypeOf } from '@commitlog/runtime';
 import type { Caller } from '../calls/call.js';
 import { withCatalog } from '../calls/catalog-errors.js';
+import { traitsOf } from '../calls/log-traits.js';
 import type { Permissions } from '../calls/permissions.js';
 import type { LogBounds } from '../calls/read-types.js';
-import { deadLetterSourceOf, requireSource } from '../calls/source-denials.js';
 import type { LogReader, LogReaderComponents } from '../reads/log-reader.js';
 import type { LogRouter } from '../routing/log-router.js';
+import { isPartitioned, NameResolver } from '../routing/name-resolver.js';
 import type { Logs } from '../routing/routes.js';
 import type { LocalLeader, LogRequests } from './log-requests.js';
 import type { StreamUses } from './stream-uses.js';
@@ -58,6 +59,7 @@ export class Streams {
   readonly #caller: Caller;
   readonly #permissions: Permissions;
 
+  /** @internal */
   constructor(caller: Caller, permissions: Permissions, components: StreamsComponents) {
     this.#caller = caller;
     this.#permissions = permissions;
@@ -92,13 +94,9 @@ export class Streams {
     name: string,
     { isCurrent }: { readonly isCurrent: boolean },
   ): Promise<PartitionedLog | undefined> {
-    if (name === defaultLog) return undefined;
-    const { catalog } = this.#logs;
-    return await withCatalog(async () => {
-      const known = await catalog.partitioned.find(name);
-      if (known !== undefined || !isCurrent || (await catalog.find(name)) !== undefined) return known;
-      return await catalog.partitioned.find(name, { isCurrent });
-    });
+    const names = new NameResolver(this.#permissions, () => this.#logs);
+    const owner = await names.ownerOf(name, isCurrent ? 'confirmed' : 'known');
+    return isPartitioned(owner) ? owner : undefined;
   }
 
   /** The bounds of a stream, which its leader confirms. @throws MissingStream */
@@ -120,10 +118,7 @@ export class Streams {
    * @throws ApiError `PERMISSION_DENIED` if they keep the caller from reading it
    */
   async hasDeadLetters(log: CatalogLog): Promise<boolean> {
-    const { security = 'insecure' } = this.#with;
-    const source = await deadLetterSourceOf(log, this.#logs.catalog);
-    if (source !== undefined) requireSource(security, this.#caller.principal, log.name, source);
-    return source !== undefined;
+    return await this.#permissions.requireSourceOf(log, this.#logs.catalog);
   }
 
   /** Starts the time to live of a stream again. An append does that itself. */
@@ -181,7 +176,7 @@ export class Streams {
     if (!isLogName(name)) throw new MissingStream(name);
     this.#permissions.require('produce', name);
     // It cannot be deleted and created again, so it would never take a record again.
-    if (request.close && name === defaultLog) {
+    if (request.close && traitsOf(name).fixed) {
       throw new ApiError(
         'INVALID_REQUEST',
         `"${name}" belongs to the cluster and cannot be closed: use another stream`,

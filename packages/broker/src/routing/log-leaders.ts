@@ -1,8 +1,8 @@
-import { defaultLog } from '@commitlog/api';
 import { membersOf, nodeOf } from '@commitlog/raft';
 import type { ServedLog } from '@commitlog/replicated-log';
 import type { Clock, Wakeup } from '@commitlog/runtime';
 import type { Caller } from '../calls/call.js';
+import { traitsOf } from '../calls/log-traits.js';
 import type { LogLocation } from '../calls/read-types.js';
 import { isMissing } from './errors.js';
 import { leaderOf } from './leader-of.js';
@@ -34,7 +34,7 @@ export class LogLeaders {
     const empty = (): LogLocation => ({ ...locationOf(main), term: 0 });
     try {
       return await router.read(name, caller, {
-        elsewhere: name === defaultLog ? 'redirect' : 'forward',
+        elsewhere: traitsOf(name).isRoutedByClients ? 'redirect' : 'forward',
         here: async (log) => {
           if (termMin !== undefined) await leaderOf(termMin, { log, clock, wakeup, signal: caller.signal });
           return locationOf(log);

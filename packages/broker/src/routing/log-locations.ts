@@ -30,45 +30,33 @@ const nowhere: LogLocation = { nodes: [], leader: undefined, term: 0 };
 /**
  * Finds many logs at once, from what this node knows. It opens no replica and waits for no
  * election, so that one log does not hold up the others.
+ *
+ * @param isForAppend whether the caller is about to append. Then nodes are chosen for logs that
+ * have none, in few transactions for all of them
+ * @returns for each name, where the log is, or why the caller cannot use it
+ * @throws ApiError `UNIMPLEMENTED` until every node knows more than one log
  */
-export class LogLocations {
-  readonly #with: LogLocationsComponents;
-
-  constructor(components: LogLocationsComponents) {
-    this.#with = components;
+export async function locateLogs(
+  names: readonly string[],
+  caller: Caller,
+  { isForAppend }: { readonly isForAppend: boolean },
+  components: LogLocationsComponents,
+): Promise<readonly (LogLocation | ApiError)[]> {
+  const logs = components.logs();
+  if (logs === undefined) throw new ApiError('UNIMPLEMENTED', 'a node runs a release that has only one log');
+  const search = new Search(logs, caller, isForAppend, components);
+  const locations: Promise<LogLocation | ApiError>[] = [];
+  for (const [at, name] of names.entries()) {
+    // Let other work run.
+    if (at % logsPerTurn === logsPerTurn - 1) await sleep(0, components.clock);
+    const location = withCatalog(() => search.locate(name), name).catch((error: unknown) =>
+      refusal(components.router.appendError(error, name, caller)),
+    );
+    // Avoid an unhandled rejection: a defect is thrown below.
+    location.catch(() => {});
+    locations.push(location);
   }
-
-  /**
-   * @param isForAppend whether the caller is about to append. Then nodes are chosen for logs that
-   * have none, in few transactions for all of them
-   * @returns for each name, where the log is, or why the caller cannot use it
-   * @throws ApiError `UNIMPLEMENTED` until every node knows more than one log
-   */
-  async locate(
-    names: readonly string[],
-    caller: Caller,
-    { isForAppend }: { readonly isForAppend: boolean },
-  ): Promise<readonly (LogLocation | ApiError)[]> {
-    const logs = this.#with.logs();
-    if (logs === undefined) throw new ApiError('UNIMPLEMENTED', 'a node runs a release that has only one log');
-    const search = new Search(logs, { caller, isForAppend }, this.#with);
-    const locations: Promise<LogLocation | ApiError>[] = [];
-    for (const [at, name] of names.entries()) {
-      if (at % logsPerTurn === logsPerTurn - 1) await this.#pause();
-      const location = withCatalog(() => search.locate(name), name).catch((error: unknown) =>
-        refusal(this.#with.router.appendError(error, name, caller)),
-      );
-      // Avoid an unhandled rejection: a defect is thrown below.
-      location.catch(() => {});
-      locations.push(location);
-    }
-    return await Promise.all(locations);
-  }
-
-  /** Lets other work run. */
-  #pause(): Promise<void> {
-    return sleep(0, this.#with.clock);
-  }
+  return await Promise.all(locations);
 }
 
 /** The search for the logs of one answer. */
@@ -81,11 +69,7 @@ class Search {
   #isCurrent: Promise<unknown> | undefined;
   #missing = 0;
 
-  constructor(
-    logs: Logs,
-    { caller, isForAppend }: { readonly caller: Caller; readonly isForAppend: boolean },
-    components: LogLocationsComponents,
-  ) {
+  constructor(logs: Logs, caller: Caller, isForAppend: boolean, components: LogLocationsComponents) {
     this.#logs = logs;
     this.#caller = caller;
     this.#isForAppend = isForAppend;

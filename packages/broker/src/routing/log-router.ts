@@ -1,5 +1,5 @@
-import { ApiError, defaultLog } from '@commitlog/api';
-import type { CatalogEntry, CatalogLog, CatalogReplica } from '@commitlog/catalog';
+import { ApiError } from '@commitlog/api';
+import type { CatalogEntry, CatalogReplica } from '@commitlog/catalog';
 import { memberOf } from '@commitlog/catalog/internal';
 import type { Forwarding } from '@commitlog/cluster';
 import { isReplaced, PendingAnswers } from '@commitlog/cluster/internal';
@@ -8,6 +8,7 @@ import type { ServedLog } from '@commitlog/replicated-log';
 import type { Clock, Wakeup } from '@commitlog/runtime';
 import type { Caller } from '../calls/call.js';
 import { withCatalog } from '../calls/catalog-errors.js';
+import { traitsOf } from '../calls/log-traits.js';
 import { isMissing, isNoAnswer, ledBy, unstored } from './errors.js';
 import { LogPeer } from './log-peer.js';
 import { missingLog } from './missing-log.js';
@@ -41,12 +42,6 @@ const forwardsMax = 2;
 
 const retryAfterMs = 100;
 
-/** As much of `default` as requests need. It is found without the catalog. */
-const defaultRecord: CatalogLog = {
-  ...{ id: defaultLog, name: defaultLog, group: defaultLog, state: 'active', createdMs: 0 },
-  settings: { replicas: 1, retention: {} },
-};
-
 /** The reason for which this node has cancelled a read that it had passed on. */
 class SilentReplica extends Error {}
 
@@ -56,19 +51,18 @@ export class LogRouter {
   readonly names: NameWatch;
   readonly #with: LogRouterComponents;
   readonly #pending: PendingAnswers;
-  readonly #default: LocalAppender;
   #turn = 0;
 
   constructor(components: LogRouterComponents) {
     this.#with = components;
     this.names = new NameWatch(components);
     this.#pending = new PendingAnswers(components);
-    this.#default = { log: defaultRecord, replica: components.main };
   }
 
   /** The replica of a log that needs no lookup. So `default` works without the system group. */
   known(name: string): LocalAppender | undefined {
-    return name === defaultLog ? this.#default : undefined;
+    const { fixed } = traitsOf(name);
+    return fixed && { log: fixed, replica: this.#with.main };
   }
 
   /** As {@link appenderAt}, for a log that needs no lookup. */
@@ -239,7 +233,7 @@ export class LogRouter {
     const { self, logs, main, isDown } = this.#with;
     const catalog = logs()?.catalog;
     // If the lookup fails, so will the next attempt, with the better error.
-    const entry = name === defaultLog ? undefined : await catalog?.find(name).catch(() => undefined);
+    const entry = traitsOf(name).fixed ? undefined : await catalog?.find(name).catch(() => undefined);
     const voters = entry?.replicas.filter(({ state, isJoining }) => isKept(state) && !isJoining) ?? [];
     const nodes =
       voters.length > 0

@@ -3,7 +3,7 @@ import { MemoryCatalog } from '@commitlog/catalog/test/records/memory-catalog.js
 import { memberId } from '@commitlog/raft';
 import { SimulatedClock } from '@commitlog/simulation';
 import { expect, it } from 'vitest';
-import { LogLocations } from '../../src/routing/log-locations.js';
+import { locateLogs } from '../../src/routing/log-locations.js';
 
 const context: CallContext = {
   ...{ method: '', principal: anonymous, peer: '', deadlineMs: 0, timesForwarded: 0 },
@@ -20,23 +20,21 @@ function given(leaders: Readonly<Record<string, readonly [string, number]>> = {}
     return leader && { member: { appliedIndex: 1, leader: memberId(leader, 'disk'), status: { term } } };
   };
   const logs = { catalog, replicas: { openReplicaOf }, hasCatalogLeader: true };
-  const locations = new LogLocations({
-    logs: () => logs as never,
-    router: { wouldCreate: () => false, appendError: (error) => error },
-    clock,
-  });
-  return { catalog, clock, logs, locations };
+  const router = { wouldCreate: () => false, appendError: (error: unknown) => error };
+  const locate = (names: string[], options: { isForAppend: boolean }) =>
+    locateLogs(names, context, options, { logs: () => logs as never, router, clock });
+  return { catalog, clock, logs, locate };
 }
 
 const codesOf = (found: readonly object[]) => found.map((each) => (each instanceof ApiError ? each.code : each));
 const nodes = ['n1', 'n2', 'n3'];
 
 it('finds the leaders of logs, and guesses those of logs that this node does not store', async () => {
-  const { catalog, locations } = given({ id0: ['n2', 3] });
+  const { catalog, locate } = given({ id0: ['n2', 3] });
   for (const name of ['here', 'elsewhere']) await catalog.activate((await catalog.create(name, {})).id);
   await catalog.create('empty', {});
   const names = ['here', 'elsewhere', 'empty', 'missing', 'secret', 'a//b'];
-  const found = await locations.locate(names, context, { isForAppend: false });
+  const found = await locate(names, { isForAppend: false });
   expect(codesOf(found)).toEqual([
     { nodes, leader: 'n2', term: 3 },
     { nodes, leader: 'n1', term: 0 },
@@ -46,7 +44,7 @@ it('finds the leaders of logs, and guesses those of logs that this node does not
 });
 
 it('chooses nodes for all empty logs that get an append, after one question to the leader of the catalog', async () => {
-  const { catalog, locations } = given();
+  const { catalog, locate } = given();
   const names = ['one', 'two', 'three'];
   for (const name of names) await catalog.create(name, {});
   let questions = 0;
@@ -55,18 +53,18 @@ it('chooses nodes for all empty logs that get an append, after one question to t
     if (options?.isCurrent) questions += 1;
     return find(name);
   };
-  const found = await locations.locate(names, context, { isForAppend: true });
+  const found = await locate(names, { isForAppend: true });
   expect([questions, ...found]).toEqual([1, ...names.map(() => ({ nodes, leader: 'n1', term: 0 }))]);
 });
 
 it('finds logs with records while the catalog has no leader', async () => {
-  const { catalog, clock, locations } = given();
+  const { catalog, clock, locate } = given();
   await catalog.activate((await catalog.create('used', {})).id);
   await catalog.create('empty', {});
   const find = catalog.find.bind(catalog);
   catalog.find = (name: string, options?: { readonly isCurrent?: boolean }) =>
     options?.isCurrent ? new Promise(() => {}) : find(name);
-  const located = locations.locate(['empty', 'used'], context, { isForAppend: false });
+  const located = locate(['empty', 'used'], { isForAppend: false });
   for (let turn = 0; turn < 100; turn += 1) await Promise.resolve();
   clock.advance(1000);
   expect(codesOf(await located)).toEqual(['NO_LEADER', { nodes, leader: 'n1', term: 0 }]);
@@ -77,12 +75,12 @@ it.each([
   ['does not wait for a new log while the catalog has no leader', 1000, false, 'NO_LEADER'],
   ['waits for a new log for ten seconds at most', 11_000, true, 'NO_LEADER'],
 ])('%s', async (_name, activationMs, hasCatalogLeader, expected) => {
-  const { catalog, clock, logs, locations } = given();
+  const { catalog, clock, logs, locate } = given();
   await catalog.create('new', {});
   logs.hasCatalogLeader = hasCatalogLeader;
   const activate = catalog.activate.bind(catalog);
   catalog.activate = (id) => new Promise((resolve) => clock.after(activationMs, () => resolve(activate(id))));
-  const located = locations.locate(['new'], context, { isForAppend: true });
+  const located = locate(['new'], { isForAppend: true });
   for (let passedMs = 0; passedMs <= activationMs; passedMs += 500) {
     for (let turn = 0; turn < 100; turn += 1) await Promise.resolve();
     clock.advance(500);

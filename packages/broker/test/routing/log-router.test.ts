@@ -8,7 +8,7 @@ import { SimulatedClock } from '@commitlog/simulation';
 import { expect, it } from 'vitest';
 import { ReadScope } from '../../src/calls/read-scope.js';
 import { Admission } from '../../src/requests/admission.js';
-import { LogLocations } from '../../src/routing/log-locations.js';
+import { locateLogs } from '../../src/routing/log-locations.js';
 import { LogRouter } from '../../src/routing/log-router.js';
 
 function routerOf(catalog: MemoryCatalog, replica?: ServedLog, createsLogs = false, isCatchingUp = false) {
@@ -184,8 +184,8 @@ it('with auto-create, an append that races a deletion can be retried', async () 
 it('with auto-create, a lookup for an append that races a deletion can be retried', async () => {
   const catalog = await deletedBeforeActivation();
   const { router } = routerOf(catalog, undefined, true);
-  const locations = new LogLocations({ logs: () => ({ catalog }) as never, router, clock: new SimulatedClock() });
-  expect(await locations.locate(['orders'], context, { isForAppend: true })).toMatchObject([{ retry: 'yes' }]);
+  const parts = { logs: () => ({ catalog }) as never, router, clock: new SimulatedClock() };
+  expect(await locateLogs(['orders'], context, { isForAppend: true }, parts)).toMatchObject([{ retry: 'yes' }]);
 });
 
 it('without auto-create, an append that races a deletion fails', async () => {

@@ -24,7 +24,7 @@ export interface LogsHealth {
 export type LogRisk = 'stopped' | 'fragile' | 'under-replicated';
 
 /** Maximum number of names in an answer. */
-export const examplesMax = 20;
+const examplesMax = 20;
 
 export async function healthOf(entries: AsyncIterable<CatalogEntry>, nodes: Nodes): Promise<LogsHealth> {
   let [logs, underReplicated] = [0, 0];

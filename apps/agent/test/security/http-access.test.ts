@@ -5,7 +5,7 @@ import { nodeRandom as random } from '@commitlog/runtime/node';
 import { SimulatedClock } from '@commitlog/simulation';
 import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { resolveConfiguration } from '../../src/configuration/configuration.js';
-import { HttpAccess } from '../../src/http/access.js';
+import { HttpAccess } from '../../src/security/http-access.js';
 
 const secure = { 'tls.ca': 'a', 'tls.cert': 'b', 'tls.key': 'c', 'acl.policy': 'd' };
 const insecure = { insecure: true, 'node-id': 'n1' };

@@ -67,3 +67,38 @@ test('creates no partition of a deleted log for a producer that still runs', asy
   expect(await system.result(session.locate([log], { isForAppend: true }))).toMatchObject([refusal]);
   await system.result(session.logs.partitioned.undelete('orders'));
 });
+
+test('resolves names of every kind, and hides them from a stranger', async () => {
+  const { system, sessionFor } = await withOrders();
+  await system.result(system.catalog.create('plain', {}));
+  const [{ names }, { names: hidden }] = [sessionFor(/./), sessionFor(/^other$/)];
+  const logsOf = {
+    default: ['default'],
+    plain: ['plain'],
+    orders: ['orders/0', 'orders/1', 'orders/2'],
+    no: undefined,
+  };
+  for (const [name, logs] of Object.entries(logsOf)) {
+    expect((await system.result(names.resolve(name, 'confirmed')))?.logs).toEqual(logs);
+    expect(await system.result(Promise.all([hidden.find(name), hidden.entryOf(name)]))).toEqual([undefined, undefined]);
+    const denial = await system.result(hidden.resolve(name, 'confirmed')).catch((error) => error);
+    expect([denial.code, denial.metadata]).toEqual(['PERMISSION_DENIED', { log: `${name}/0` }]);
+  }
+  expect(await system.result(hidden.topLevel())).toEqual([]);
+  expect(await brokerWith({}).session(caller).names.find('default')).toMatchObject({ logs: ['default'] });
+});
+
+test.each(['plain', 'orders'])('updates and removes "%s", but no other log with its name', async (name) => {
+  const { system, sessionFor } = await withOrders();
+  await system.result(system.catalog.create('plain', {}));
+  const { names, logs } = sessionFor(/./);
+  const find = () => system.result(names.find(name, 'current'));
+  const found = (await find())!;
+  await system.result(logs.update(found, () => ({ replicas: 1 })));
+  await expect(system.result(logs.remove({ ...found, id: 'earlier' }))).rejects.toThrow('created again');
+  const ofFirst = sessionFor(/\/0$/).logs.remove({ name, count: found.count && 1 });
+  await expect(system.result(ofFirst)).rejects.toMatchObject({ code: 'PERMISSION_DENIED' });
+  expect(await find()).toMatchObject({ settings: { replicas: 1 } });
+  await system.result(logs.remove(found));
+  expect(await find()).toBeUndefined();
+});

@@ -7,12 +7,13 @@ import {
   type Tokens,
   type VerifiedToken,
 } from '@commitlog/auth/server';
+import type { Caller } from '@commitlog/broker';
 import { isIp } from '@commitlog/cluster/internal';
-import type { Refusal, Visit, Visitor } from '@commitlog/http';
+import type { Caller as HttpCaller, Refusal, Visit, Visitor } from '@commitlog/http';
 import { isLoopback } from '@commitlog/membership/core';
 import type { Clock, Logger } from '@commitlog/runtime';
 import type { Configuration } from '../configuration/settings.js';
-import { grantsOf } from '../security/grants.js';
+import { grantsOf } from './grants.js';
 import { RequestLimits } from './request-limits.js';
 
 export interface HttpAccessComponents {
@@ -26,6 +27,12 @@ export interface HttpAccessComponents {
 export interface HttpVisitor extends Visitor {
   /** Whether the visitor may do at least one of these, to a log or a consumer group. */
   readonly mayUse: CallContext['mayUse'];
+}
+
+/** @param named the logs of the call. A program that embeds the node has checked them itself */
+export function httpCaller({ subject, signal, visitor }: HttpCaller, deadlineMs: number, named: string[] = []): Caller {
+  const { mayUse = (log: string) => named.includes(log) } = (visitor ?? {}) as Partial<HttpVisitor>;
+  return { principal: { kind: 'client', subject }, mayUse, signal, deadlineMs, timesForwarded: 0 };
 }
 
 const anyone: Principal = { kind: 'client', subject: anonymous };

@@ -1,0 +1,57 @@
+import type {
+  ChangeOptions,
+  DeletedLog,
+  LogSettings,
+  NameOptions,
+  OpenedPartitions,
+  PartitionedEntry,
+  PartitionedLog,
+  WantedPartitions,
+} from '@commitlog/catalog';
+import type { Action, LogName } from './permissions.js';
+
+export type Naming = Pick<NameOptions, 'isForced'>;
+export type Condition = Pick<ChangeOptions, 'unchangedSince'>;
+export type Deletion = Pick<DeletedLog, 'isSealPending'>;
+
+/** A log of any kind. Default of `id`: that of the log which has the name at first. */
+export type MeantLog = LogName & { readonly id?: string | undefined };
+
+export interface PageOptions {
+  readonly prefix: string;
+  /** The `next` of the previous page, or empty. */
+  readonly after: string;
+  /** At most 1,000. 0 means 100. */
+  readonly limit: number;
+  /** Lists the deleted logs instead. */
+  readonly isDeleted: boolean;
+}
+
+export interface ListOptions extends PageOptions {
+  /** Also lists the deleted logs that forks still read. */
+  readonly hasForksOnly: boolean;
+}
+
+export interface Page<Log> {
+  readonly logs: readonly Log[];
+  /** Empty on the last page. */
+  readonly next: string;
+}
+
+/** Methods without a comment are like those of `LogAdministration`. */
+export interface PartitionedAdministration {
+  /** For routing by key. It checks no permission: the call to the partition does. */
+  find(name: string, options?: { readonly isCurrent?: boolean }): Promise<PartitionedLog | undefined>;
+  /** Checks a permission for all partitions. Audits a denial. */
+  require(action: Action, log: Pick<PartitionedLog, 'name' | 'count'>): void;
+  /** Opens the partitions with any permission, or creates them with `admin`. */
+  open(log: string, wanted: WantedPartitions, naming?: Naming): Promise<OpenedPartitions>;
+  /** Makes existing logs a partitioned log. */
+  adopt(log: string, wanted: Pick<WantedPartitions, 'count' | 'hash'>): Promise<PartitionedLog>;
+  describe(log: string): Promise<PartitionedEntry & { readonly revision: bigint }>;
+  list(options: PageOptions): Promise<Page<PartitionedLog>>;
+  change(log: string, settings: Partial<LogSettings>, condition?: Condition): Promise<PartitionedLog>;
+  delete(log: string, condition?: Condition): Promise<PartitionedLog & Deletion>;
+  undelete(log: string, newName?: string, naming?: Naming): Promise<PartitionedLog>;
+  purge(log: string, id: string): Promise<PartitionedLog>;
+}
